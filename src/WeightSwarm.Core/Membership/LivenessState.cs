@@ -55,6 +55,9 @@ public sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     public long? LastHeardMs(NodeId node) =>
         _pulses.Find(node) is { HeardMs: > long.MinValue } pulse ? pulse.HeardMs : null;
 
+    /// <summary>The same, or this node's start where there was none.</summary>
+    public long UnheardSinceMs(NodeId node) => LastHeardMs(node) ?? startedMs;
+
     /// <summary>Whether this node itself fails to hear a node that it ought to hear.</summary>
     public void Silent(NodeId node, bool silent)
     {

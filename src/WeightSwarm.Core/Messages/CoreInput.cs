@@ -81,6 +81,9 @@ public abstract record CoreInput
     /// <summary>These models, and no others, have an origin that can be fetched from now.</summary>
     public sealed record OriginsUsable(ImmutableSortedSet<Hash256> Models) : CoreInput;
 
+    /// <summary>This node reports what it saw at a model's origin, for the first time or again.</summary>
+    public sealed record OriginSeen(Hash256 Model, OriginFinding Finding) : CoreInput;
+
     /// <summary>Every piece of a slice is verified and on disk, fsynced.</summary>
     public sealed record SliceVerified(Hash256 Model, int Slice) : CoreInput;
 

@@ -130,12 +130,12 @@ internal sealed class PlanPass
     }
 
     private static string NoSource(long absenceMs) => absenceMs == long.MaxValue
-        ? "no source: no holder has a live record"
+        ? "no source: no holder was heard of lately"
         : $"no source: no holder is present, the last was seen {Words.Time(absenceMs)} ago";
 
     private static PlanStep Keep(Entry model, int slice, SliceTally count) => new(
         PlanAction.Keep, model.ModelId, slice, Urgency.None, model.SliceBytes(slice), 0, 0,
-        $"held; {Words.Count(count.Counts.Durable, "copy", "copies")} of {count.Counts.Target} counted");
+        $"held; {Words.Count(count.Counts.Durable, "copy", "copies")} of {count.Counts.Target}");
 
     /// <summary>Stops what is fetched of models that the catalogue has dropped, but not before it is known.</summary>
     private void CancelUnknown()

@@ -28,4 +28,6 @@ public enum RecordKind
     Refusal = 10,
     /// <summary>Keeps its author's node record and holdings, which are not written anew for it.</summary>
     Renewal = 11,
+    /// <summary>What a holder saw at the place that a model came from.</summary>
+    OriginReport = 12,
 }

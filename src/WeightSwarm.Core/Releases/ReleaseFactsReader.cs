@@ -19,7 +19,8 @@ internal sealed class ReleaseFactsReader(SwarmView view, NodeId self, Instant no
         if (ModelOf(model) is not { IsWatched: true } seen) return null;
         return new ReleaseFacts
         {
-            Target = seen.Target(view.Policy),
+            // What others report of an origin must not keep an owner from the own disk.
+            Target = seen.CataloguedTarget(view.Policy),
             Holders = [.. seen.Holders.Where(h => h.Node != self && h.Verified.Contains(slice))
                 .Select(h => HolderOf(h, model, slice))],
             Intents = [.. seen.Intents.Where(i => i.Slice == slice && i.Ticket.Node != self)],

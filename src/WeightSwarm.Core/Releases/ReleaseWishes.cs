@@ -18,7 +18,7 @@ internal sealed record ReleaseWish(ReleaseReason Reason, long DelayMs, long? Dea
 
 /// <summary>
 /// Which slices this node wants to give up: those that free what an owner demands, safest first, and those of which the
-/// network has had more copies than N + h for a week.
+/// network has had more copies than N + h for a week, unless their origin has changed.
 /// </summary>
 internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, SplitMix64 random)
 {
@@ -88,7 +88,7 @@ internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, S
     {
         var since = _surplusSince;
         _surplusSince = [];
-        foreach (var model in view.Models)
+        foreach (var model in view.Models.Where(model => !model.Origin.HasChanged))
             foreach (var slice in replication.Releasable(model.Entry.ModelId).Slices)
             {
                 var key = (model.Entry.ModelId, slice);

@@ -115,6 +115,11 @@ public sealed record Pace
     public required long OriginStallMs { get; init; }
     /// <summary>An origin that gave other files than the model's is not asked again for this time.</summary>
     public required long OriginDistrustMs { get; init; }
+    /// <summary>A watcher looks about this often whether a model's origin still has it.</summary>
+    public required long OriginLookMs { get; init; }
+    /// <summary>Each later place in the draw of watchers waits so much longer for its first look; and no watcher looks
+    /// again sooner.</summary>
+    public required long OriginStepMs { get; init; }
     /// <summary>The core is woken this often.</summary>
     public required long TickMs { get; init; }
     /// <summary>A failed dial is tried again after this time, doubled each time up to sixteen-fold.</summary>
@@ -186,6 +191,8 @@ public sealed record Pace
         OriginRetryMostMs = 15 * Minute,
         OriginStallMs = 20 * Second,
         OriginDistrustMs = Day,
+        OriginLookMs = 7 * Day,
+        OriginStepMs = Hour,
         TickMs = Second,
         DialRetryMs = 15 * Second,
         AnnounceMs = Second / 4,
@@ -239,6 +246,8 @@ public sealed record Pace
         OriginRetryMostMs = 2 * Second,
         OriginStallMs = Second,
         OriginDistrustMs = 5 * Minute,
+        OriginLookMs = 5 * Second,
+        OriginStepMs = Second,
         TickMs = Second / 10,
         DialRetryMs = Second / 2,
         AnnounceMs = Second / 10,

@@ -32,7 +32,7 @@ internal sealed class PlanRound(SwarmParts parts)
         or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
         or CoreInput.Bootstrap or CoreInput.Remembered or CoreInput.Found or CoreInput.Knocked
         or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRemembered or CoreInput.ModelsWanted
-        or CoreInput.TimedEnded or CoreInput.ProgressEnded);
+        or CoreInput.TimedEnded or CoreInput.ProgressEnded or CoreInput.OriginSeen);
 
     /// <summary>Plans if that is due and may give another plan than the last one; moves releases on.</summary>
     /// <returns>Whether there is a new plan.</returns>
@@ -59,7 +59,7 @@ internal sealed class PlanRound(SwarmParts parts)
         var reached = monitors.Count(parts.Gossip.HasSessionWith);
         var health = parts.Replication.Health;
         return new ReleaseCircumstances(
-            Forbidden: parts.Trust.IsQuiet(now) ? "just started: judges nobody yet"
+            Forbidden: parts.Trust.TakesUp(now) ? "just started: first looks who is there"
                 : parts.Replication.StormBreakerOpen ? "the storm breaker is open"
                 : health >= LocalHealth.Sick ? $"local health is {health} of 8"
                 : parts.Clones.IsCloned(now) ? "another node runs with this node's key"
@@ -73,14 +73,15 @@ internal sealed class PlanRound(SwarmParts parts)
     private bool MayDiffer(Instant now) =>
         _ownChanged || parts.Replication.IsCloned != parts.Clones.IsCloned(now) ||
         _version != parts.Views.Version || _plannedLiveness != _livenessSeen ||
-        _wasQuiet != parts.Trust.IsQuiet(now) || _wasSick != parts.Trust.IsSick(now) ||
+        _wasQuiet != parts.Trust.TakesUp(now) || _wasSick != parts.Trust.IsSick(now) ||
         now.MonotonicMs >= _standsUntilMs;
 
     private void Plan(SwarmView view, Instant now)
     {
         MindStorms(view, now);
         parts.Replication.IsCloned = parts.Clones.IsCloned(now);
-        (_ownChanged, _wasQuiet, _wasSick) = (false, parts.Trust.IsQuiet(now), parts.Trust.IsSick(now));
+        // What earlier runs held may lie in any folder: until all of it is found, it would be fetched a second time.
+        (_ownChanged, _wasQuiet, _wasSick) = (false, parts.Trust.TakesUp(now), parts.Trust.IsSick(now));
         (_version, _plannedLiveness) = (view.Version, _livenessSeen);
         parts.Replication.DoPlan(view, _wasQuiet, now);
         parts.Progress.Doubt(parts.Replication.Plan.Doubts, now);

@@ -81,6 +81,10 @@ public sealed class SwarmCore
             case CoreInput.Lagged lagged: _parts.Trust.Lagged(lagged.Ms, now); break;
             case CoreInput.ModelsWanted wanted: _parts.Buckets.Want(wanted.Models); break;
             case CoreInput.OriginsUsable origins: replication.Origins = origins.Models; break;
+            case CoreInput.OriginSeen seen:
+                _parts.Publisher.Publish(
+                    RecordKind.OriginReport, seen.Model.ToArray(), OriginReports.Write(seen.Finding), pace.LeaseTtlMs);
+                break;
             case CoreInput.RoomChanged room:
                 _parts.Node.RoomChanged(room);
                 replication.RoomChanged(room);
@@ -245,6 +249,9 @@ public sealed class SwarmCore
         _parts.Records.OfAuthor(node) is { } record ? [.. record.PublicKey] : [];
     /// <summary>Since when (monotonic) a node is absent, or null while it is present.</summary>
     public long? AbsentSinceMs(NodeId node) => _parts.View.AbsentSinceMs(node);
+
+    /// <summary>Since when (monotonic) nothing has proved a node alive.</summary>
+    public long UnheardSinceMs(NodeId node) => _parts.Liveness.UnheardSinceMs(node);
 
     /// <summary>Peers with an open stream.</summary>
     public IEnumerable<PeerSession> Peers => _parts.Gossip.Peers;

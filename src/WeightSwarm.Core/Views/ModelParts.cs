@@ -13,6 +13,8 @@ internal sealed class ModelParts
     /// <summary>What this node has seen of each claim, also of those that were taken back.</summary>
     public SortedDictionary<(int Slice, NodeId Node), ClaimTry> Tries { get; } = [];
     public SortedDictionary<(int Slice, NodeId Node), SliceIntent> Intents { get; } = [];
+    /// <summary>What nodes report of its origin, holders or not.</summary>
+    public SortedDictionary<NodeId, OriginFinding> OriginReports { get; } = [];
     /// <summary>The view made last; null when something has changed since.</summary>
     public ModelView? View { get; set; }
     /// <summary>The bucket of the model, once it was asked for.</summary>

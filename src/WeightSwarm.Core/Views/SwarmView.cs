@@ -107,9 +107,21 @@ public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, Immu
     public bool IsFounders { get; init; } = true;
     /// <summary>Whether the viewer knows who holds it; if not, others watch it.</summary>
     public bool IsWatched { get; init; } = true;
+    /// <summary>What has become of it where it came from.</summary>
+    public OriginView Origin { get; init; } = OriginView.Unwatched;
 
-    /// <summary>Wanted copies of every slice.</summary>
-    public int Target(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
+    /// <summary>Copies of every slice that its entry, or else the charter, asks for.</summary>
+    public int CataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
+
+    /// <summary>
+    /// Wanted copies of every slice. Once its origin has changed that is a third more, and two more at most: daemons
+    /// that know nothing of origins trim what lies above that, and would give up what the others fetch.
+    /// </summary>
+    public int Target(Policy policy)
+    {
+        var catalogued = CataloguedTarget(policy);
+        return Origin.HasChanged ? catalogued + Math.Min(2, (catalogued + 2) / 3) : catalogued;
+    }
 }
 
 /// <summary>One node's signed statement of what it holds of a model.</summary>

@@ -65,6 +65,9 @@ public sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             case RecordKind.ReleaseIntent:
                 TakeIntent(record);
                 break;
+            case RecordKind.OriginReport:
+                TakeOriginReport(record, OriginReports.Read(record));
+                break;
         }
     }
 
@@ -89,6 +92,9 @@ public sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 break;
             case RecordKind.ReleaseIntent:
                 Parts(record).Intents.Remove((RecordBodies.SliceOf(record), record.Author));
+                break;
+            case RecordKind.OriginReport:
+                TakeOriginReport(record, finding: null);
                 break;
         }
     }
@@ -214,22 +220,40 @@ public sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             key.Item1, new ReleaseTicket((long)body.TicketMs, record.Author));
     }
 
+    private void TakeOriginReport(Record record, OriginFinding? finding)
+    {
+        if (!OriginReports.IsAboutModel(record)) return;
+        var known = _models.GetValueOrDefault(RecordBodies.ModelOf(record))?.OriginReports;
+        if (finding == known?.GetValueOrDefault(record.Author)) return;
+        if (finding is null) Parts(record).OriginReports.Remove(record.Author);
+        else Parts(record).OriginReports[record.Author] = finding;
+    }
+
     private ModelView? ViewOf(ModelParts parts)
     {
         if (parts.View is not null) return Seen(parts.View, parts);
         if (EntryChoice.Of(parts.Entries.Values, _founder, Curation) is not { } choice) return null;
         var entry = choice.Entry;
         var holders = parts.Holdings.Select(h => HolderOf(h.Key, h.Value, entry))
-            .Where(h => !h.Verified.IsEmpty || !h.Trash.IsEmpty);
+            .Where(h => !h.Verified.IsEmpty || !h.Trash.IsEmpty).ToImmutableArray();
         var claims = parts.Claims.Values.Where(c => c.Slice < entry.Slices);
-        parts.View = new ModelView(entry, [.. holders], [.. claims])
+        parts.View = new ModelView(entry, holders, [.. claims])
         {
             Intents = [.. parts.Intents.Values.Where(i => i.Slice < entry.Slices)],
             ChangedMs = choice.ChangedMs,
             AddedMs = choice.AddedMs,
             IsFounders = choice.IsFounders,
+            Origin = OriginOf(entry.ModelId, parts, holders),
         };
         return Seen(parts.View, parts);
+    }
+
+    private OriginView OriginOf(Hash256 model, ModelParts parts, ImmutableArray<Holder> holders)
+    {
+        if (parts.OriginReports.Count == 0) return OriginView.Unwatched;
+        var reports = holders.Where(h => !h.Verified.IsEmpty && parts.OriginReports.ContainsKey(h.Node))
+            .Select(h => new OriginWatcher(h.Node, parts.OriginReports[h.Node]));
+        return OriginView.Of(model, reports, Pace);
     }
 
     private ModelView Seen(ModelView view, ModelParts parts)

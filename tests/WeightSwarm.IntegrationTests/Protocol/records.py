@@ -80,6 +80,9 @@ def accepted(cast):
         vector(cast, "proposal", cast.node, 9, model, "Proposal", {"entry": cast.entry, "note": "please"},
                ttl=90 * DAY),
         vector(cast, "refusal", cast.curator, 10, model + cast.node.id, "Refusal", refusal, ttl=90 * DAY),
+        vector(cast, "origin report", cast.node, 12, model, "OriginReport",
+               {"state": 3, "detail": "org/other", "since_ms": ISSUED - 60_000, "looked_ms": ISSUED}, ttl=72 * HOUR),
+        vector(cast, "origin report that is not read", cast.founder, 12, b"\1", None, {}, b"\x08\x63"),
     ]
     return catalogue, [
         vector(cast, "node", cast.node, 3, b"", "Node", node, ttl=72 * HOUR),

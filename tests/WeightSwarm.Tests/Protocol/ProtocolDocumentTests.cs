@@ -37,7 +37,7 @@ public sealed class ProtocolDocumentTests
     public void Document_HasEveryFieldOfTheBodies() => AssertHas(
         new[] { V1.Envelope.Descriptor, V1.Hello.Descriptor, V1.Reconcile.Descriptor, V1.Range.Descriptor,
             V1.Charter.Descriptor, V1.Curator.Descriptor, V1.Policy.Descriptor, V1.Holding.Descriptor,
-            V1.Decline.Descriptor, V1.Renewal.Descriptor,
+            V1.Decline.Descriptor, V1.Renewal.Descriptor, V1.OriginReport.Descriptor,
             V1.Answer.Descriptor, V1.LeafProof.Descriptor }
             .SelectMany(type => type.Fields.InDeclarationOrder()).Select(field => field.Name)
             .Except(["key", "in_place", "author", "signature", "session"]).Select(name => $"`{name}`"));

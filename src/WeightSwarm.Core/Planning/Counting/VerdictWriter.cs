@@ -30,11 +30,11 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
         return new CopyVerdict(holder.Node, counted, online, fate switch
         {
             CopyFate.Counted => "counted: " + Presence(at, node, holder.Releasing.Contains(slice)),
-            CopyFate.NoRecord => "not counted: no live record of this node",
+            CopyFate.NoRecord => "not counted: not heard of lately",
             CopyFate.Lost => $"not counted: {Absence(at, node)}, given up as lost after {Limit}",
-            CopyFate.OverGrace => $"not counted: {Absence(at, node)}, longer than its grace of {Grace}",
+            CopyFate.OverGrace => $"not counted: {Absence(at, node)}, longer than {Grace}",
             CopyFate.Probation => "not counted: " + Probation(node),
-            CopyFate.FailedAudit => "not counted: failed an audit " +
+            CopyFate.FailedAudit => "not counted: failed a check " +
                 $"{Words.Time(Math.Max(1, nodes.Now.UnixMs - tally.FailedAuditMs(at, slice)))} ago",
             _ => "not counted: " + Clash(nodes.CountedClash(node, out var by), by),
         });
@@ -54,7 +54,7 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
     private string Presence(int at, int node, bool releasing)
     {
         var isHere = nodes.AbsentMs[node] == 0 && !tally.IsAway(at, slice);
-        var seen = isHere ? "present" : $"{Absence(at, node)}, within its grace of {Grace}";
+        var seen = isHere ? "present" : $"{Absence(at, node)}, less than {Grace}";
         return nodes.Nodes[node].Draining ? seen + "; draining, so one more copy is wanted"
             : releasing ? seen + "; its owner wants the space back, so one more copy is wanted"
             : nodes.Struck[node] ? seen + "; it fell silent with many others"
@@ -64,8 +64,8 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
     private string Probation(int node)
     {
         var why = nodes.Young[node]
-            ? $"on probation for {Words.Time(nodes.Nodes[node].YoungUntilMs!.Value - nodes.Now.MonotonicMs)} more"
-            : "on probation, since other slices of this node failed audits";
+            ? $"new for {Words.Time(nodes.Nodes[node].YoungUntilMs!.Value - nodes.Now.MonotonicMs)} more"
+            : "not relied on, since other parts on this node failed checks";
         return $"{why}, and of copies on such nodes only {tally.ProbationMax} of {count.Counts.Target} may count";
     }
 
@@ -110,23 +110,23 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
         var fetched = $"fetching, {claim.ProgressPercent} % done";
         switch (fate)
         {
-            case ClaimFate.Counted: return $"counted as a claim: {fetched}";
-            case ClaimFate.NoRecord: return "claim not counted: no live record of this node";
-            case ClaimFate.Absent: return $"claim not counted: absent {Absence(node)}";
+            case ClaimFate.Counted: return $"on its way: {fetched}";
+            case ClaimFate.NoRecord: return "not relied on: not heard of lately";
+            case ClaimFate.Absent: return $"not relied on: absent {Absence(node)}";
             case ClaimFate.Stalled:
                 var limit = Words.Time(nodes.Pace.Take(urgency).ClaimTtlMs);
                 var none = claim.IsDoubted ? "no progress shown" : "no progress";
-                return $"claim not counted: {fetched}, {none} for longer than {limit}";
+                return $"not relied on: {fetched}, {none} for longer than {limit}";
             case ClaimFate.Overdue:
                 var most = Words.Time(nodes.Pace.Take(urgency).FetchMostMs);
-                return $"claim not counted: {fetched}, not done within {most}";
+                return $"not relied on: {fetched}, not done within {most}";
             case ClaimFate.Disproved:
-                return $"claim not counted: {fetched} as it says, and it cannot show it";
+                return $"not relied on: {fetched} as it says, and it cannot show it";
             case ClaimFate.Broken:
-                return "claim not counted: it claimed slices that others had to fetch";
-            case ClaimFate.Probation: return "claim not counted: " + Probation(node);
+                return "not relied on: it began parts that others had to fetch";
+            case ClaimFate.Probation: return "not relied on: " + Probation(node);
             default:
-                return "claim not counted: " + Clash(nodes.OccupiedClash(node, out var by), by);
+                return "not relied on: " + Clash(nodes.OccupiedClash(node, out var by), by);
         }
     }
 }

@@ -25,10 +25,10 @@ internal static class FetchReview
         if (own.IsPaused) return "paused: takes nothing new";
         // A node that doubts its own view gives nothing up on the strength of it.
         if (own.InStartupQuiet || own.Health >= LocalHealth.Sick) return null;
-        if (count.NeedBeforeClaims == 0) return "no longer wanted: enough copies are counted";
+        if (count.NeedBeforeClaims == 0) return "no longer wanted: there are enough copies";
         var better = tally.ValidClaims.Count(c => c.Claim.IsBetterThan(claim));
         if (better >= count.NeedBeforeClaims)
-            return better == 1 ? "a better claim exists" : $"{better} better claims exist";
+            return better == 1 ? "another node makes this copy" : $"{better} other nodes make these copies";
         return WhyNotCounted(nodes, tally, claim);
     }
 
@@ -43,7 +43,7 @@ internal static class FetchReview
             var claimed = tally.ValidClaims.Any(c => c.Node == by);
             if (!claimed) return $"another copy in the same {nodes.DomainName(domain)}";
             if (tally.ValidClaims.Any(c => c.Node == by && c.Claim.IsBetterThan(claim)))
-                return $"a better claim in the same {nodes.DomainName(domain)}";
+                return $"another node makes a copy in the same {nodes.DomainName(domain)}";
         }
         return null;
     }

@@ -101,20 +101,21 @@ internal sealed class TakeLoop(
     private string NoRoom(Deficit deficit)
     {
         if (RoomOf(deficit) < Math.Min(_room, deficit.Bytes))
-            return $"no room where the model lies already: the slice takes {Words.Bytes(deficit.Bytes)}, "
+            return $"no room where the model lies already: the part takes {Words.Bytes(deficit.Bytes)}, "
                 + $"{Words.Bytes(RoomOf(deficit))} are free there";
         var (_, others, full) = deficit.Takers;
         if (others == 0 && full > 0) return $"nobody has room: all {full + 1} nodes that could take it are full";
-        return $"no room: the slice takes {Words.Bytes(deficit.Bytes)}, {Words.Bytes(_room)} are free";
+        return $"no room: the part takes {Words.Bytes(deficit.Bytes)}, {Words.Bytes(_room)} are free";
     }
 
     private string? Gate(Urgency urgency)
     {
         if (own.IsCloned) return "another node runs with this node's key";
-        if (own.InStartupQuiet) return "just started: judges nobody yet";
+        if (own.InStartupQuiet) return "just started: first looks who is there";
         if (own.Health >= LocalHealth.Sick)
-            return $"local health is {own.Health} of 8: this node may be the one that is slow";
-        return own.StormBreakerOpen && urgency > Urgency.U1 ? "storm breaker is open: only U0 and U1 run" : null;
+            return "this machine is busy, or its network slow: copying is paused";
+        return own.StormBreakerOpen && urgency > Urgency.U1
+            ? "many nodes vanished together: only urgent copies are made" : null;
     }
 
     private PlanStep WaitOrTake(Deficit deficit)
@@ -153,10 +154,10 @@ internal sealed class TakeLoop(
     private PlanStep TakeIfAllowed(Deficit deficit, int slot, (Hash256, int) key)
     {
         if (_room - _promised < deficit.Bytes)
-            return Step(PlanAction.Wait, deficit, _pace.PlanMs, "its room is kept for slices with fewer copies");
+            return Step(PlanAction.Wait, deficit, _pace.PlanMs, "its room is kept for parts with fewer copies");
         if (!budget.TryOpen(deficit.Bytes, deficit.Urgency))
             return Step(PlanAction.Wait, deficit, _pace.PlanMs,
-                $"{Words.Count(budget.Open, "claim", "claims")} of its own to finish first");
+                $"{Words.Count(budget.Open, "other part", "other parts")} to fetch first");
         _room -= deficit.Bytes;
         if (slot <= LastSlotWithRoomKept) _promisedToLevel -= deficit.Bytes;
         StillWaiting.Remove(key);
@@ -167,8 +168,8 @@ internal sealed class TakeLoop(
     {
         var c = tally.Counts;
         var struck = c.Struck == 0 ? "" : $", {c.Struck} of them silent since many others are";
-        return $"{Words.Count(c.Durable, "copy", "copies")} of {c.Target} counted, {c.Recent} recent{struck}, "
-            + $"{c.Online} online, {Words.Count(c.Claims, "claim", "claims")}: {tally.Need} more wanted";
+        return $"{Words.Count(c.Durable, "copy", "copies")} of {c.Target}, {c.Recent} seen lately{struck}, "
+            + $"{c.Online} online, {c.Claims} on the way: {tally.Need} more wanted";
     }
 
     private static PlanStep Step(PlanAction action, Deficit deficit, long dueInMs, string reason) => new(

@@ -84,7 +84,7 @@ public sealed class Unwanted
             if (_declined.Count > 0) parts.Add(Declined());
             Add(parts, _full, "has no room", "have no room");
             Add(parts, _lendNothing, "lends no space", "lend no space");
-            Add(parts, _sameDomain, "is in one failure domain with a copy", "are in one failure domain with a copy");
+            Add(parts, _sameDomain, "shares a home or provider with a copy", "share a home or provider with a copy");
             Add(parts, _closed, "takes nothing new", "take nothing new");
             Add(parts, _away, "is away", "are away");
             return $"of {Core.Words.Count(_asked, "other node", "other nodes")} {string.Join(", ", parts)}";

@@ -31,7 +31,7 @@ public sealed class FailedAuditTests
         var view = _swarm.SeenBy(1).Failing((2, 1));
         var copies = SliceCounter.Explain(view.Models[0], 1, view, Swarm.Now).Copies;
         var verdict = copies.Single(c => c.Node == Swarm.Id(2));
-        Assert.Equal((false, "not counted: failed an audit 90 s ago"), (verdict.Counted, verdict.Reason));
+        Assert.Equal((false, "not counted: failed a check 90 s ago"), (verdict.Counted, verdict.Reason));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using WeightSwarm.Core;
 using WeightSwarm.Core.Models;
 
 namespace WeightSwarm.Tests.Core.Models;
@@ -9,8 +8,9 @@ public sealed class ModelSearchTests
 
     private static readonly Entry[] _entries =
     [
-        EntryOf("Qwen/Qwen3-8B", Commit, 1), EntryOf("acme/Tiny", "r1", 2), EntryOf("acme/Tiny", "r2", 3),
-        EntryOf("acme/base", "r1", 4), EntryOf("other/base", "r1", 5),
+        NamedEntry.Of("Qwen/Qwen3-8B", Commit, 1),
+        NamedEntry.Of("acme/Tiny", "r1", 2), NamedEntry.Of("acme/Tiny", "r2", 3),
+        NamedEntry.Of("acme/base", "r1", 4), NamedEntry.Of("other/base", "r1", 5),
     ];
 
     [Theory]
@@ -62,7 +62,10 @@ public sealed class ModelSearchTests
     [Fact]
     public void Apart_PartsOfOneCommit_AreToldByTheirInfoHash()
     {
-        Entry[] entries = [EntryOf("a/b", Commit, 0xAB), EntryOf("a/b", Commit, 0xCD), EntryOf("a/b", "r1", 3)];
+        Entry[] entries =
+        [
+            NamedEntry.Of("a/b", Commit, 0xAB), NamedEntry.Of("a/b", Commit, 0xCD), NamedEntry.Of("a/b", "r1", 3),
+        ];
         var texts = ModelSearch.Apart(entries).ToList();
         Assert.Equal("a/b@r1", texts[2]);
         Assert.All(entries.Zip(texts), pair =>
@@ -71,22 +74,4 @@ public sealed class ModelSearchTests
 
     [Fact]
     public void Near_SomethingElse_IsNothing() => Assert.Empty(ModelSearch.Near("meta-llama/Llama-3.1-405B", _entries));
-
-    private static Entry EntryOf(string model, string revision, byte id) => new()
-    {
-        ModelId = new Hash256([.. Enumerable.Repeat(id, 32)]),
-        Model = model,
-        Revision = revision,
-        InfoHashV1 = [.. Enumerable.Repeat(id, 20)],
-        ManifestHash = default,
-        MetainfoHash = default,
-        MetainfoBytes = 1,
-        PieceLength = 1 << 20,
-        Pieces = 1,
-        PiecesPerSlice = 1,
-        Bytes = 1,
-        Files = 1,
-        Licence = "MIT",
-        SliceLeaves = [1],
-    };
 }

@@ -65,7 +65,7 @@ public sealed class ConsentTests
         var swarm = OneSlice().Node(1).Holds(1, 0).Declining(1, _noMit);
         var own = Swarm.Own(held: SliceSet.All(1)) with { Declines = new Declines([_noMit]) };
         var step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), own, Swarm.Now).Steps);
-        Assert.Equal((PlanAction.Keep, "held; 2 copies of 2 counted"), (step.Action, step.Reason));
+        Assert.Equal((PlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
     }
 
     /// <summary>Those on probation may hold more where established nodes cannot; nor can those who decline.</summary>

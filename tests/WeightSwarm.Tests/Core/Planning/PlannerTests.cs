@@ -32,7 +32,7 @@ public sealed class PlannerTests
     {
         var step = StepWhenDue(OneSlice());
         Assert.Equal((PlanAction.Take, Urgency.U0, Slice), (step.Action, step.Urgency, step.Bytes));
-        Assert.Equal("1 copy of 2 counted, 1 recent, 1 online, 0 claims: 1 more wanted", step.Reason);
+        Assert.Equal("1 copy of 2, 1 seen lately, 1 online, 0 on the way: 1 more wanted", step.Reason);
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class PlannerTests
     public void Plan_HeldAndEnough_Keeps()
     {
         var step = Step(OneSlice(2).Holds(1, 0), Swarm.Own(held: SliceSet.All(1)));
-        Assert.Equal((PlanAction.Keep, "held; 2 copies of 2 counted"), (step.Action, step.Reason));
+        Assert.Equal((PlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
     }
 
     [Fact]
@@ -141,13 +141,13 @@ public sealed class PlannerTests
         var swarm = new Swarm().Wanting(2).With(Swarm.Model(0, 1)).Node(1).Node(9);
         var step = StepWhenDue(swarm, own);
         Assert.Equal((PlanAction.Take, Urgency.U0), (step.Action, step.Urgency));
-        Assert.StartsWith("0 copies of 2 counted, 0 recent, 0 online", step.Reason, StringComparison.Ordinal);
+        Assert.StartsWith("0 copies of 2, 0 seen lately, 0 online", step.Reason, StringComparison.Ordinal);
         Assert.Equal(PlanAction.Blocked, StepWhenDue(swarm, own with { Origins = [Swarm.Model(1, 1).ModelId] }).Action);
     }
 
     [Fact]
     public void Plan_HoldersWithoutRecords_IsNoSource() =>
-        Assert.Equal("no source: no holder has a live record",
+        Assert.Equal("no source: no holder was heard of lately",
             Step(new Swarm().Wanting(2).With(Swarm.Model(0, 1)).Node(1).Holds(9, 0)).Reason);
 
     [Fact]
@@ -155,7 +155,7 @@ public sealed class PlannerTests
     {
         var step = Step(OneSlice().Node(2), Swarm.Own(room: 14_200_000));
         Assert.Equal(
-            (PlanAction.Blocked, "no room: the slice takes 67.1 MB, 14.2 MB are free"), (step.Action, step.Reason));
+            (PlanAction.Blocked, "no room: the part takes 67.1 MB, 14.2 MB are free"), (step.Action, step.Reason));
     }
 
     /// <summary>A model that lies in a full donation grows there alone, whatever room another donation has.</summary>
@@ -166,7 +166,7 @@ public sealed class PlannerTests
         var model = Swarm.Model(0, 1).ModelId;
         var rooms = ImmutableSortedDictionary<Hash256, long>.Empty.Add(model, 14_200_000);
         var step = Step(swarm, Swarm.Own() with { ModelRooms = rooms });
-        const string reason = "no room where the model lies already: the slice takes 67.1 MB, 14.2 MB are free there";
+        const string reason = "no room where the model lies already: the part takes 67.1 MB, 14.2 MB are free there";
         Assert.Equal((PlanAction.Blocked, reason), (step.Action, step.Reason));
         var other = rooms.Remove(model).Add(Swarm.Model(1, 1).ModelId, 0);
         Assert.NotEqual(PlanAction.Blocked, Step(swarm, Swarm.Own() with { ModelRooms = other }).Action);
@@ -182,7 +182,7 @@ public sealed class PlannerTests
     {
         var swarm = new Swarm().Wanting(2).With(Swarm.Model(0, 1, 1L << 40))
             .Nodes(1, 2, free: 1L << 41).Node(9).Holds(9, 0);
-        Assert.Equal($"no room: the slice takes 1.0 TB, {words} are free", Step(swarm, Swarm.Own(room)).Reason);
+        Assert.Equal($"no room: the part takes 1.0 TB, {words} are free", Step(swarm, Swarm.Own(room)).Reason);
     }
 
     [Fact]
@@ -236,8 +236,8 @@ public sealed class PlannerTests
     }
 
     [Theory]
-    [InlineData("health", "local health is 3 of 8: this node may be the one that is slow")]
-    [InlineData("quiet", "just started: judges nobody yet")]
+    [InlineData("health", "this machine is busy, or its network slow: copying is paused")]
+    [InlineData("quiet", "just started: first looks who is there")]
     public void Plan_NodeThatDoubtsItself_Waits(string gate, string reason)
     {
         var own = gate == "health" ? Swarm.Own() with { Health = 3 } : Swarm.Own() with { InStartupQuiet = true };
@@ -252,7 +252,8 @@ public sealed class PlannerTests
         Assert.Equal(PlanAction.Take, StepWhenDue(OneSlice(4), own).Action);
         Assert.Equal(PlanAction.Take, StepWhenDue(OneSlice(4).Node(8).Holds(8, 0), own).Action);
         var step = StepWhenDue(OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0), own);
-        Assert.Equal((PlanAction.Wait, "storm breaker is open: only U0 and U1 run"), (step.Action, step.Reason));
+        Assert.Equal(
+            (PlanAction.Wait, "many nodes vanished together: only urgent copies are made"), (step.Action, step.Reason));
     }
 
     [Fact]
@@ -314,7 +315,7 @@ public sealed class PlannerTests
             Assert.True(steps[0].Model == single.ModelId, "the slice with one copy comes first");
             if (steps[0].Action == PlanAction.Take) continue;
             Assert.DoesNotContain(steps, s => s.Action == PlanAction.Take);
-            if (steps[1].Reason == "its room is kept for slices with fewer copies") return;
+            if (steps[1].Reason == "its room is kept for parts with fewer copies") return;
         }
         Assert.Fail("no arrangement had this node later for the first slice and first for the second");
     }
@@ -396,7 +397,7 @@ public sealed class PlannerTests
     {
         var swarm = OneSlice().Node(2).Holds(2, 0).Claims(1, 0, score: 5, progress: 30);
         var step = Step(swarm, Swarm.Own(fetching: SliceSet.All(1)));
-        Assert.Equal((PlanAction.Cancel, "no longer wanted: enough copies are counted"), (step.Action, step.Reason));
+        Assert.Equal((PlanAction.Cancel, "no longer wanted: there are enough copies"), (step.Action, step.Reason));
         var quiet = Swarm.Own(fetching: SliceSet.All(1)) with { InStartupQuiet = true };
         Assert.Equal(PlanAction.Fetch, Step(swarm, quiet).Action);
     }
@@ -407,7 +408,8 @@ public sealed class PlannerTests
         var swarm = OneSlice(5, DomainRule.Subnet).Node(1, site: "attic").Node(2, site: "attic")
             .Claims(1, 0, score: 5).Claims(2, 0, score: 4);
         var step = Step(swarm, Swarm.Own(fetching: SliceSet.All(1)));
-        Assert.Equal((PlanAction.Cancel, "a better claim in the same site attic"), (step.Action, step.Reason));
+        Assert.Equal(
+            (PlanAction.Cancel, "another node makes a copy in the same site attic"), (step.Action, step.Reason));
         var worse = OneSlice(5, DomainRule.Subnet).Node(1, site: "attic").Node(2, site: "attic")
             .Claims(1, 0, score: 5).Claims(2, 0, score: 6);
         Assert.Equal(PlanAction.Fetch, Step(worse, Swarm.Own(fetching: SliceSet.All(1))).Action);

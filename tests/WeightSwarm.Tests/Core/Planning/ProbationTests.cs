@@ -64,7 +64,7 @@ public sealed class ProbationTests
         var count = SliceCounter.Explain(view.Models[0], 0, view, Swarm.Now);
         Assert.Equal((2, 2), (count.Claims, count.Need));
         Assert.Contains(count.Copies, c => c.Reason.StartsWith(
-            "claim not counted: on probation for 3 min", StringComparison.Ordinal));
+            "not relied on: new for 3 min", StringComparison.Ordinal));
     }
 
     [Fact]

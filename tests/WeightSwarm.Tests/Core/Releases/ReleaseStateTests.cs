@@ -13,8 +13,10 @@ using Record = WeightSwarm.Core.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Releases;
 
-/// <summary>The release path in a whole core; the test plays the other holders. Two copies are wanted, pace
-/// drill.</summary>
+/// <summary>
+/// The release path in a whole core, and what a core does before it knows all that it has; the test plays the other
+/// holders. Two copies are wanted, pace drill.
+/// </summary>
 public sealed class ReleaseStateTests
 {
     private static readonly Pace _pace = Pace.Drill;
@@ -28,8 +30,15 @@ public sealed class ReleaseStateTests
     /// <summary>This node holds all four slices, and so do the given peers.</summary>
     private void Begin(params int[] peers)
     {
-        _bench.Handle(new CoreInput.Publish(TestRecords.Entry(TestRecords.Founder, "org/model")));
         _bench.Handle(new CoreInput.SlicesHeld(Model, SliceSet.All(4), InPlace: false));
+        _bench.Handle(new CoreInput.TakenUp());
+        Meet(peers);
+    }
+
+    /// <summary>The given peers hold all four slices.</summary>
+    private void Meet(params int[] peers)
+    {
+        _bench.Handle(new CoreInput.Publish(TestRecords.Entry(TestRecords.Founder, "org/model")));
         foreach (var peer in peers)
         {
             _peers[peer] = _bench.Linked(peer);
@@ -87,6 +96,19 @@ public sealed class ReleaseStateTests
     private static List<Record> Kept(IEnumerable<CoreOutput> outputs, RecordKind kind) =>
         [.. outputs.OfType<CoreOutput.Persist>().Select(p => p.Record)
             .Where(r => r.Kind == kind && r.Author == TestRecords.Alice.Id)];
+
+    /// <summary>What an owner's slow disk has not told yet would be fetched a second time, and the copy there be
+    /// forgotten.</summary>
+    [Fact]
+    public void Fetch_BeforeAllOfEarlierRunsIsTakenUp_Waits()
+    {
+        Meet(2);
+        _bench.Handle(new CoreInput.RoomChanged(1L << 40, 1L << 40, 1L << 40));
+        Assert.Empty(Pass(5 * _pace.StartupQuietMs).OfType<CoreOutput.StartFetch>());
+        _bench.Handle(new CoreInput.TakenUp());
+        var fetched = Pass(4 * _pace.StartupQuietMs).OfType<CoreOutput.StartFetch>();
+        Assert.Equal([0, 1, 2, 3], fetched.Select(fetch => fetch.Slice).Distinct().Order());
+    }
 
     [Fact]
     public void Drain_OthersProveTheirCopies_HoldingGoesOutBeforeTheDataMoves()
@@ -221,6 +243,19 @@ public sealed class ReleaseStateTests
         Assert.Empty(outputs.OfType<CoreOutput.MoveToTrash>());
         // The others do not prove: it keeps everything.
         Assert.Equal(4, _bench.Core.Held[Model].Count);
+    }
+
+    [Fact]
+    public void Trim_OfAModelThatIsGoneFromItsOrigin_IsFrozen_UntilItIsBack()
+    {
+        Begin(2, 3, 4, 5, 6, 7);
+        _bench.Handle(new CoreInput.OriginSeen(Model, new OriginFinding(OriginState.Gone, "", 1, 1)));
+        Assert.Empty(Kept(Pass(_pace.EntrySettleMs + _pace.SurplusMs + 8_000), RecordKind.ReleaseIntent));
+        Assert.Empty(_bench.Core.Releases);
+
+        _bench.Handle(new CoreInput.OriginSeen(Model, new OriginFinding(OriginState.There, "", 2, 2)));
+        Pass(_pace.SurplusMs + 2_000);
+        Assert.Equal(4, _bench.Core.Releases.Length);
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class DiscreditTests
         var copies = SliceCounter.Explain(view.Models[0], Slice, view, Swarm.Now).Copies;
         var left = Assert.Single(copies, copy => !copy.Counted);
         Assert.Equal(
-            "not counted: on probation, since other slices of this node failed audits, and of copies on such nodes "
+            "not counted: not relied on, since other parts on this node failed checks, and of copies on such nodes "
                 + "only 1 of 5 may count", left.Reason);
     }
 

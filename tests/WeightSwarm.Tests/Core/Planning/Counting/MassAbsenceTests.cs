@@ -92,7 +92,7 @@ public sealed class MassAbsenceTests
         Assert.Equal((5, 5, 1, 1, Urgency.U0),
             (count.Durable, count.Recent, count.Online, count.Need, count.Urgency));
         Assert.Equal(4, count.Copies.Count(c =>
-            c.Reason == "counted: absent 4 s, within its grace of 20 s; it fell silent with many others"));
+            c.Reason == "counted: absent 4 s, less than 20 s; it fell silent with many others"));
     }
 
     [Theory]

@@ -27,10 +27,10 @@ public sealed class SliceCounterTests
         Assert.Equal(
             [
                 "counted: present",
-                "counted: absent 3 s, within its grace of 20 s",
-                "counted: absent 7 s, within its grace of 20 s",
-                "counted: absent 12 s, within its grace of 20 s",
-                "not counted: absent 31 s, longer than its grace of 20 s",
+                "counted: absent 3 s, less than 20 s",
+                "counted: absent 7 s, less than 20 s",
+                "counted: absent 12 s, less than 20 s",
+                "not counted: absent 31 s, longer than 20 s",
             ],
             count.Copies.Select(c => c.Reason));
         Assert.Equal([true, true, false, false, false], count.Copies.Select(c => c.Online));
@@ -78,7 +78,7 @@ public sealed class SliceCounterTests
     {
         var count = Explain(OneModel().Node(1).Holds(2, 0));
         Assert.Equal(0, count.Durable);
-        Assert.Equal("not counted: no live record of this node", Assert.Single(count.Copies).Reason);
+        Assert.Equal("not counted: not heard of lately", Assert.Single(count.Copies).Reason);
     }
 
     [Fact]
@@ -119,11 +119,11 @@ public sealed class SliceCounterTests
         Assert.Equal(
             [
                 "counted: present",
-                "counted: on a volume that is away for 3 s, within its grace of 20 s",
-                "counted: on a volume that is away for 7 s, within its grace of 20 s",
-                "counted: on a volume that is away for 12 s, within its grace of 20 s",
-                "not counted: on a volume that is away for 31 s, longer than its grace of 20 s",
-                "counted: absent 15 s, within its grace of 20 s",
+                "counted: on a volume that is away for 3 s, less than 20 s",
+                "counted: on a volume that is away for 7 s, less than 20 s",
+                "counted: on a volume that is away for 12 s, less than 20 s",
+                "not counted: on a volume that is away for 31 s, longer than 20 s",
+                "counted: absent 15 s, less than 20 s",
             ],
             count.Copies.Select(c => c.Reason));
         Assert.Equal([true, true, false, false, false, false], count.Copies.Select(c => c.Online));
@@ -204,7 +204,7 @@ public sealed class SliceCounterTests
     {
         var count = Explain(OneModel().Node(1).Holds(1, 0).Node(2).Claims(2, 0, progress: 40, quietMs: 9_000));
         Assert.Equal((1, 1), (count.Claims, count.Need));
-        Assert.Equal("counted as a claim: fetching, 40 % done", count.Copies[1].Reason);
+        Assert.Equal("on its way: fetching, 40 % done", count.Copies[1].Reason);
         Assert.False(count.Copies[1].Counted);
     }
 
@@ -215,7 +215,7 @@ public sealed class SliceCounterTests
         var count = Explain(OneModel().Node(1).Holds(1, 0).Node(2).Claims(2, 0, progress: 40, quietMs: 10_001));
         Assert.Equal((0, 2), (count.Claims, count.Need));
         Assert.Equal(
-            "claim not counted: fetching, 40 % done, no progress for longer than 10 s", count.Copies[1].Reason);
+            "not relied on: fetching, 40 % done, no progress for longer than 10 s", count.Copies[1].Reason);
     }
 
     [Fact]
@@ -224,7 +224,7 @@ public sealed class SliceCounterTests
         var count = Explain(OneModel().Node(1).Node(2, absentMs: 2_000).Claims(2, 0).Claims(3, 0));
         Assert.Equal(0, count.Claims);
         Assert.Equal(
-            ["claim not counted: absent 2 s", "claim not counted: no live record of this node"],
+            ["not relied on: absent 2 s", "not relied on: not heard of lately"],
             count.Copies.Select(c => c.Reason));
     }
 
@@ -242,7 +242,7 @@ public sealed class SliceCounterTests
         var count = Explain(OneModel(5, DomainRule.Subnet).Node(1)
             .Node(2, site: "attic").Claims(2, 0, score: 9).Node(3, site: "attic").Claims(3, 0, score: 4));
         Assert.Equal(1, count.Claims);
-        Assert.Equal($"claim not counted: same site attic as {Swarm.Id(3).Brief}…", count.Copies[0].Reason);
+        Assert.Equal($"not relied on: same site attic as {Swarm.Id(3).Brief}…", count.Copies[0].Reason);
     }
 
     [Fact]
