@@ -19,6 +19,7 @@ internal sealed class Database : IDisposable
     private readonly SqliteConnection _connection;
     private readonly string _path;
     private StoreCorruptException? _damage;
+    private bool _isClosed;
 
     private Database(SqliteConnection connection, string path) => (_connection, _path) = (connection, path);
 
@@ -114,7 +115,11 @@ internal sealed class Database : IDisposable
     /// <summary>Closes the file; a healthy one is checkpointed, a damaged one is left alone.</summary>
     public void Dispose()
     {
-        lock (_lock) _connection.Dispose();
+        lock (_lock)
+        {
+            _isClosed = true;
+            _connection.Dispose();
+        }
     }
 
     internal static string ConnectionString(string path, SqliteOpenMode mode) => new SqliteConnectionStringBuilder
@@ -139,6 +144,8 @@ internal sealed class Database : IDisposable
 
     private T Guard<T>(Func<T> work)
     {
+        // After a start that failed, loops outlive the store for a moment: by this they know that nothing is wrong.
+        ObjectDisposedException.ThrowIf(_isClosed, this);
         if (_damage is not null) throw new StoreCorruptException(_path, _damage.Message, _damage);
         try
         {

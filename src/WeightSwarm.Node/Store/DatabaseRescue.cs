@@ -57,7 +57,7 @@ internal static class DatabaseRescue
     /// <summary>How the database came to be; null when it was never rescued, or that is long ago.</summary>
     internal static StoreRescue? Read(Database database) => database.Read(session => session.QueryOne(
         "SELECT value FROM meta WHERE key = $key",
-        row => JsonSerializer.Deserialize<StoreRescue>(row.GetString(0))!, ("$key", RescueKey)));
+        row => JsonSerializer.Deserialize(row.GetString(0), RescueJson.Default.StoreRescue)!, ("$key", RescueKey)));
 
     /// <summary>Forgets that the database was rescued, and deletes the damaged files.</summary>
     internal static void Forget(Database database)
@@ -106,7 +106,7 @@ internal static class DatabaseRescue
             session.Execute($"DELETE FROM scrub_read WHERE local_model IN {inPlace}");
             return session.Execute(
                 "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $value)",
-                ("$key", RescueKey), ("$value", JsonSerializer.Serialize(rescue)));
+                ("$key", RescueKey), ("$value", JsonSerializer.Serialize(rescue, RescueJson.Default.StoreRescue)));
         });
     }
 

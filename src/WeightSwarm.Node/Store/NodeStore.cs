@@ -16,7 +16,7 @@ public sealed class NodeStore : IDisposable
     private static readonly HashSet<string> OwnersTables =
     [
         "membership", "invite_peer", "donation", "donation_deadline", "drain", "label", "limit_rule", "decline_rule",
-        "local_model",
+        "local_model", "receiver",
     ];
 
     private readonly Database _database;
@@ -37,16 +37,19 @@ public sealed class NodeStore : IDisposable
         Limits = new LimitStore(database);
         Labels = new LabelStore(database);
         Drills = new DrillStore(database);
+        CopyHistory = new CopyHistoryStore(database);
         Scrubs = new ScrubStore(database, time);
         Trash = new TrashStore(database, time);
         Drain = new DrainStore(database);
         Pause = new PauseStore(database);
+        Given = new GivenStore(database);
         Shortages = new ShortageStore(database);
         Declines = new DeclineStore(database);
         Lifetimes = new LifetimeStore(database);
         Audits = new AuditStore(database);
         Unshared = new UnsharedStore(database);
         ConfiguredDonations = new ConfiguredDonationStore(database);
+        Notices = new NoticeStore(database);
         Content = new ContentStore(folder);
         ClosedCleanly = database.Read(
             session => session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", CleanKey))) != 0;
@@ -112,12 +115,16 @@ public sealed class NodeStore : IDisposable
     public ReputationStore Reputation { get; }
     /// <summary>What was donated because the configuration says so.</summary>
     public ConfiguredDonationStore ConfiguredDonations { get; }
+    /// <summary>Who is told of troubles.</summary>
+    public NoticeStore Notices { get; }
     /// <summary>The owner's bandwidth limits.</summary>
     public LimitStore Limits { get; }
     /// <summary>What the owner says of the node.</summary>
     public LabelStore Labels { get; }
     /// <summary>How trial restores ended.</summary>
     public DrillStore Drills { get; }
+    /// <summary>How many copies each model had.</summary>
+    public CopyHistoryStore CopyHistory { get; }
     /// <summary>When own data was read again, and what was found.</summary>
     public ScrubStore Scrubs { get; }
     /// <summary>What was given up and not deleted yet.</summary>
@@ -126,6 +133,9 @@ public sealed class NodeStore : IDisposable
     public DrainStore Drain { get; }
     /// <summary>Whether the owner has paused the node.</summary>
     public PauseStore Pause { get; }
+
+    /// <summary>How much the node has given.</summary>
+    public GivenStore Given { get; }
     /// <summary>For how long owners have lacked room.</summary>
     public ShortageStore Shortages { get; }
     /// <summary>Which models the owner declines.</summary>

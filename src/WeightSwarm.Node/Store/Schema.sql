@@ -265,3 +265,32 @@ CREATE TABLE audit_evidence (
     answer BLOB NOT NULL,
     PRIMARY KEY (holder, model, slice)
 ) STRICT;
+
+CREATE TABLE receiver (
+    address TEXT PRIMARY KEY,
+    is_for_life INTEGER NOT NULL
+) STRICT;
+
+CREATE TABLE notice (
+    address TEXT PRIMARY KEY,
+    sent_ms INTEGER NOT NULL,
+    gap_ms INTEGER NOT NULL
+) STRICT;
+
+CREATE TABLE told_trouble (
+    address TEXT NOT NULL,
+    name TEXT NOT NULL,
+    about TEXT NOT NULL,
+    text TEXT NOT NULL,
+    told_ms INTEGER NOT NULL,
+    times INTEGER NOT NULL,
+    over_ms INTEGER NOT NULL,
+    PRIMARY KEY (address, name, about)
+) STRICT, WITHOUT ROWID;
+
+CREATE TABLE copy_count (
+    model BLOB NOT NULL,
+    since_ms INTEGER NOT NULL,
+    copies INTEGER NOT NULL,
+    PRIMARY KEY (model, since_ms)
+) STRICT, WITHOUT ROWID;

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace WeightSwarm.Node.Store;
 
 /// <summary>How this node came to its database after the one before was damaged. Immutable.</summary>
@@ -7,3 +9,7 @@ namespace WeightSwarm.Node.Store;
 /// <param name="CopyMs">When the copy was made that it went on from, Unix milliseconds; null when there was none, and
 /// it goes on with what could be read of the damaged file.</param>
 public sealed record StoreRescue(long AtMs, string Detail, string Aside, long? CopyMs);
+
+/// <summary>The JSON in which the database keeps it.</summary>
+[JsonSerializable(typeof(StoreRescue))]
+internal sealed partial class RescueJson : JsonSerializerContext;

@@ -36,16 +36,27 @@ public sealed partial class DatabaseTests : IDisposable
     [Fact]
     public void Open_FileOfVersion13_KeepsItsLabels()
     {
-        var migrations = Enumerable.Range(1, 13).Select(number => Resource(
-            typeof(NodeStore).Assembly.GetManifestResourceNames()
-                .Single(n => n.StartsWith($"Migrations/{number:D4}-", StringComparison.Ordinal))));
         StoreFiles.Sql(DatabasePath,
         [
-            .. migrations, "PRAGMA user_version = 13", "PRAGMA application_id = 0x5753776D",
+            .. MigrationsUpTo(13), "PRAGMA user_version = 13", "PRAGMA application_id = 0x5753776D",
             "INSERT INTO label VALUES (1, 'acme', 'attic')",
         ]);
         using var store = StoreFiles.Open(_folder);
         Assert.Equal(new NodeLabels("acme", "attic", 0, ""), store.Labels.Get());
+    }
+
+    [Fact]
+    public void Open_FileOfVersion14_KeepsWhatItHas_AndTellsNobody()
+    {
+        StoreFiles.Sql(DatabasePath,
+        [
+            .. MigrationsUpTo(14), "PRAGMA user_version = 14", "PRAGMA application_id = 0x5753776D",
+            "INSERT INTO label VALUES (1, 'acme', 'attic', 3320, 'DE')",
+        ]);
+        using var store = StoreFiles.Open(_folder);
+        Assert.Equal(new NodeLabels("acme", "attic", 3320, "DE"), store.Labels.Get());
+        Assert.Empty(store.Notices.Receivers());
+        Assert.Equal(0, store.Notices.ToldTo("a@example.org").SentMs);
     }
 
     [Fact]
@@ -159,6 +170,10 @@ public sealed partial class DatabaseTests : IDisposable
             path, "SELECT type, name, tbl_name, sql FROM sqlite_schema ORDER BY type, name", "PRAGMA user_version",
             "PRAGMA application_id")
         .ConvertAll(row => Space().Replace(row, " "));
+
+    private static IEnumerable<string> MigrationsUpTo(int version) => Enumerable.Range(1, version).Select(number =>
+        Resource(typeof(NodeStore).Assembly.GetManifestResourceNames()
+            .Single(n => n.StartsWith($"Migrations/{number:D4}-", StringComparison.Ordinal))));
 
     private static string Resource(string name)
     {
