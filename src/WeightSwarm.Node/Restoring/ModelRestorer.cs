@@ -197,7 +197,7 @@ public sealed class ModelRestorer(
         var entry = selection.Content.Entry;
         if (await fetch.RunAsync(token => SourcesAsync(selection, own, token), patience, cancellation))
             return fetch.FetchedBytes;
-        throw await StalledAsync(entry, staging.Folder, patience, fetch.Peers, cancellation);
+        throw await StalledAsync(entry, staging.Folder, patience, fetch, cancellation);
     }
 
     private ITorrentEngine CreateEngine() =>
@@ -219,12 +219,12 @@ public sealed class ModelRestorer(
     }
 
     private async Task<ControlException> StalledAsync(
-        Entry entry, string staging, TimeSpan patience, int peers, CancellationToken cancellation)
+        Entry entry, string staging, TimeSpan patience, RestoreFetch fetch, CancellationToken cancellation)
     {
         var missing = await inbox.AskAsync(core => SourcePeers.SlicesWithoutSource(core, entry.ModelId), cancellation);
         var why = missing.IsEmpty
-            ? $"every slice has a present holder, but {WhyNot(peers)}"
-            : $"slices {string.Join(", ", missing.Slices.Take(20))} have no present holder " +
+            ? $"a node that has it is online for every part, but {WhyNot(fetch)}"
+            : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +
                 $"(see `weightswarm why {entry.Model}`)";
         if (origins.Describe(entry) is { Length: > 0 } origin) why += $"; the origin {entry.Origin} is {origin}";
         return new ControlException(
@@ -233,9 +233,12 @@ public sealed class ModelRestorer(
             $"What is here stays in {staging}; run the same command again to go on");
     }
 
-    private static string WhyNot(int peers) => peers == 0
-        ? "none answers at its BitTorrent port: see that it is open there"
-        : $"none delivers, of {peers} connected; see the log of the holders";
+    private static string WhyNot(RestoreFetch fetch) => fetch switch
+    {
+        { GotWrongPiece: true } => "a copy is damaged: its owner can find and mend it with `weightswarm verify`",
+        { Peers: 0 } => "none answers at its BitTorrent port: see that it is open there",
+        _ => $"none delivers, of {fetch.Peers} connected; see the log of the holders",
+    };
 
     private static async Task<FileVerdict?> FirstFaultAsync(
         RestoreSelection selection, RestoreStaging staging, Action<RestoreProgress> report,

@@ -1,6 +1,7 @@
 using System.Net;
 using WeightSwarm.Node.Origins;
 using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Torrents;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Restoring;
@@ -23,9 +24,12 @@ internal sealed class RestoreFetch(
     private const long ConnectEveryMs = 1_000, FirstSaveMs = 1_000, SaveEveryMs = 20_000;
 
     private readonly TaskCompletionSource<TorrentFileError> _fileError = new();
+    private readonly BanWatch _bans = new();
     private string _key = "";
     private bool _isChecked;
     private long _connectAtMs, _saveAtMs, _saveGapMs = FirstSaveMs;
+
+    private enum RoundEnd { Done, Stalled, LiftBans }
 
     /// <summary>The model's origin in this engine; null: it is not to be used.</summary>
     public OriginLink? Origin { get; init; }
@@ -39,6 +43,9 @@ internal sealed class RestoreFetch(
     /// <summary>Peers that it was connected to when it looked last.</summary>
     public int Peers { get; private set; }
 
+    /// <summary>A source has lately sent a piece whose hash is wrong.</summary>
+    public bool GotWrongPiece => _bans.MayHaveBans;
+
     /// <summary>Returns true when every wanted piece is in its file, false when nothing came for so long.</summary>
     /// <param name="sources">Where pieces may be had now.</param>
     /// <param name="patience">How long nothing may come.</param>
@@ -49,6 +56,21 @@ internal sealed class RestoreFetch(
         CancellationToken cancellation)
     {
         var watching = WatchAsync();
+        RoundEnd end;
+        do
+        {
+            end = await RoundAsync(sources, patience, cancellation);
+            if (watching.IsFaulted) await watching;
+        }
+        while (end == RoundEnd.LiftBans);
+        return end == RoundEnd.Done;
+    }
+
+    /// <summary>From adding the torrent to the engine to removing it.</summary>
+    private async Task<RoundEnd> RoundAsync(
+        Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan patience, CancellationToken cancellation)
+    {
+        _isChecked = false;
         _key = await engine.AddAsync(new TorrentSpec
         {
             Metainfo = selection.Content.Metainfo.ToEngineBytes(),
@@ -65,34 +87,37 @@ internal sealed class RestoreFetch(
         {
             await SaveAtEndAsync();
             await engine.RemoveAsync(_key, CancellationToken.None);
-            if (watching.IsFaulted) await watching;
+            Origin?.Dispose();
         }
     }
 
-    private async Task<bool> UntilDoneAsync(
+    private async Task<RoundEnd> UntilDoneAsync(
         Func<CancellationToken, Task<RestoreSources>> sources, Stall stall, CancellationToken cancellation)
     {
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
+        var earlier = FetchedBytes;
         using var timer = new PeriodicTimer(Poll, clock.Time);
         do
         {
             var status = await engine.GetStatusAsync(_key, cancellation)
                 ?? throw new TorrentEngineException("the restore's torrent is gone from its engine");
-            (FetchedBytes, Peers) = (status.TotalDownloadedBytes, status.Peers);
+            (FetchedBytes, Peers) = (earlier + status.TotalDownloadedBytes, status.Peers);
             _isChecked = status.State is not TorrentState.Checking;
             report(new RestoreProgress(
                 _isChecked ? "fetching" : "checking", status.TotalWantedDoneBytes, status.TotalWantedBytes,
                 status.Peers, status.DownloadBytesPerSecond, ""));
             if (_fileError.Task.IsCompleted || status.State == TorrentState.Error)
                 throw await FaultAsync(status.Error);
-            if (status.State is TorrentState.Finished or TorrentState.Seeding) return true;
+            if (status.State is TorrentState.Finished or TorrentState.Seeding) return RoundEnd.Done;
+            if (_bans.ShouldLift(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
+                return RoundEnd.LiftBans;
             // While the folder is hashed nothing comes, however long that takes.
-            if (_isChecked && stall.After(status.TotalWantedDoneBytes)) return false;
+            if (_isChecked && stall.After(status.TotalDownloadedBytes)) return RoundEnd.Stalled;
             await ConnectAsync(sources, cancellation);
             await SaveInTimeAsync(cancellation);
         }
         while (await timer.WaitForNextTickAsync(cancellation));
-        return false;
+        return RoundEnd.Stalled;
     }
 
     private async Task ConnectAsync(
@@ -148,8 +173,8 @@ internal sealed class RestoreFetch(
     private async Task WatchAsync()
     {
         await foreach (var happened in engine.ReadEventsAsync(CancellationToken.None))
-            if (happened is TorrentFileError error)
-                _fileError.TrySetResult(error);
+            if (happened is TorrentFileError error) _fileError.TrySetResult(error);
+            else if (happened is PieceFailed) _bans.PieceFailed();
     }
 
     private async Task<ControlException> FaultAsync(string stopped)

@@ -13,6 +13,8 @@ add_library(weightswarm_torrent SHARED
 target_link_libraries(weightswarm_torrent PRIVATE LibtorrentRasterbar::torrent-rasterbar)
 target_compile_options(weightswarm_torrent PRIVATE -Wall -Wextra -Werror -ffile-prefix-map=${CMAKE_SOURCE_DIR}=.)
 set_target_properties(weightswarm_torrent PROPERTIES
+  UNITY_BUILD ON # most of the time goes into libtorrent's headers
+  UNITY_BUILD_BATCH_SIZE 6
   CXX_STANDARD 17
   CXX_STANDARD_REQUIRED ON
   CXX_EXTENSIONS OFF
@@ -20,3 +22,5 @@ set_target_properties(weightswarm_torrent PROPERTIES
   VISIBILITY_INLINES_HIDDEN ON
   BUILD_RPATH "$ORIGIN" # a libtorrent that lies beside it is taken first
   LINK_OPTIONS "-Wl,--no-undefined")
+# A class of its header has members of types that are the file's own, which compilers refuse in an included file.
+set_source_files_properties(read_ahead.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -2,7 +2,6 @@
 #include "internal.hpp"
 
 #include <libtorrent/alert_types.hpp>
-#include <libtorrent/extensions/smart_ban.hpp>
 #include <libtorrent/extensions/ut_metadata.hpp>
 #include <libtorrent/extensions/ut_pex.hpp>
 #include <libtorrent/ip_filter.hpp>
@@ -27,9 +26,10 @@ void apply_limits_to_all_peers(lt::session& session)
     session.set_peer_class_filter(filter);
 }
 
+// Not smart_ban: of several peers behind one address it bans the first, whoever sent the wrong block. Those who shared
+// a wrong piece are asked for whole pieces afterwards, which finds the right one.
 void add_extensions(lt::session& session, bool plain_peers)
 {
-    session.add_extension(&lt::create_smart_ban_plugin);
     // Magnet links work wherever peers do.
     session.add_extension(&lt::create_ut_metadata_plugin);
     if (!plain_peers)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using WeightSwarm.Tests.Support;
 
@@ -10,6 +11,8 @@ namespace WeightSwarm.IntegrationTests.Torrent;
 internal sealed class OtherProgram : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    private static int _lastPort = 20_000 + Environment.ProcessId % 100 * 100;
 
     private readonly Process _process;
     private readonly ConcurrentQueue<string> _lines = new();
@@ -37,12 +40,16 @@ internal sealed class OtherProgram : IAsyncDisposable
         return other;
     }
 
-    /// <summary>A port of 127.0.0.1 that was free a moment ago, for programs that cannot choose one.</summary>
+    /// <summary>
+    /// A free port of 127.0.0.1, for programs that cannot choose one. It lies below those that the system hands out, so
+    /// that no connection of another test takes it meanwhile.
+    /// </summary>
     public static int FreePort()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
+        var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(at => at.Port).ToList();
+        while (true)
+            if (Interlocked.Increment(ref _lastPort) is var port && !taken.Contains(port))
+                return port;
     }
 
     /// <summary>Waits until somebody accepts connections on the port.</summary>

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 using WeightSwarm.Tests.Torrent;
 using WeightSwarm.Torrent;
 
@@ -37,6 +38,7 @@ public sealed class WebSeedTests
     private static async Task<WebApplication> StartServerAsync(string folder)
     {
         var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
         builder.WebHost.UseKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         var server = builder.Build();
         server.MapGet("/{**path}", (string path) =>
