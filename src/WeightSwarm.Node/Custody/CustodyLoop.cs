@@ -26,7 +26,7 @@ namespace WeightSwarm.Node.Custody;
 internal sealed class CustodyLoop(
     FetchQueue queue, EngineHost engine, Clock clock, SliceFetcher fetcher, TrashBin trash, LocalModels locals,
     FilesInPlace inPlace, DonationVolumes volumes, SliceRepair repair, ModelTorrents torrents, EngineEvents events,
-    ModelUnsharing unsharing, ModelArrivals arrivals, CustodyUpdate update, HostFailure failure)
+    ModelUnsharing unsharing, ModelArrivals arrivals, FileMerger merger, CustodyUpdate update, HostFailure failure)
     : BackgroundLoop(failure)
 {
     private static readonly TimeSpan RefreshEvery = TimeSpan.FromSeconds(1);
@@ -72,6 +72,7 @@ internal sealed class CustodyLoop(
         FetchQueue.Strays strays => volumes.FoundAsync(strays, stopping),
         FetchQueue.Happened happened => events.HappenedAsync(happened.Event, stopping),
         FetchQueue.Secured secured => events.SecuredAsync(secured, stopping),
+        FetchQueue.Compared compared => merger.ComparedAsync(compared, stopping),
         FetchQueue.ToTrash gone => PutInTrash(gone),
         FetchQueue.Found found => CompleteAsync(found.Done, repair.FoundAsync(found.Finding, stopping)),
         FetchQueue.Adopt adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),

@@ -14,6 +14,8 @@ internal static class CustodyServices
         .AddSingleton<HoldingBook>()
         .AddSingleton<TwinTorrents>()
         .AddSingleton<ModelTorrents>()
+        .AddSingleton<IdenticalFiles>()
+        .AddSingleton<SharedDamage>()
         .AddSingleton<TrashBin>()
         // From "take this slice" to a slice that is on disk for good.
         .AddSingleton<SliceSecurer>()
@@ -35,5 +37,6 @@ internal static class CustodyServices
         .AddSingleton<OriginFeeds>()
         .AddSingleton<ModelUnsharing>()
         .AddSingleton<DonationReturns>()
+        .AddSingleton<FileMerger>()
         .AddSingleton<CustodyUpdate>();
 }

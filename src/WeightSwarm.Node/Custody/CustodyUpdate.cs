@@ -4,11 +4,12 @@ using WeightSwarm.Node.Gossip;
 
 namespace WeightSwarm.Node.Custody;
 
-/// <summary>What is looked at every second, because nothing tells of it: volumes, origins, twins, progress, and what
-/// has to go.</summary>
+/// <summary>What is looked at every second, because nothing tells of it: volumes, origins, twins, progress, files
+/// that are here twice, and what has to go.</summary>
 internal sealed class CustodyUpdate(
     SwarmInbox inbox, DonationLedger ledger, CustodyTable table, HoldingBook holdings, ModelTorrents torrents,
-    TwinTorrents twins, DonationVolumes volumes, OriginFeeds origins, TrashBin trash, DonationReturns returns)
+    TwinTorrents twins, DonationVolumes volumes, OriginFeeds origins, TrashBin trash, DonationReturns returns,
+    FileMerger merger)
 {
     // Of the network, as it was when something was demanded last.
     private Pace? _pace;
@@ -25,7 +26,9 @@ internal sealed class CustodyUpdate(
             holdings.PublishProgress(custody);
             if (custody.Wanted.Count > 0) await torrents.ConnectAsync(custody, stopping);
             await origins.UpdateAsync(custody, stopping);
+            await torrents.LiftBansAsync(custody, stopping);
         }
+        merger.Update(stopping);
         await ReleaseAsync(stopping);
         holdings.PublishRoom();
     }

@@ -59,7 +59,7 @@ internal sealed partial class DiskRefusals(
         if (!await volumes.IsAwayAsync(custody, stopping))
         {
             warnings.Set(new CustodyWarnings.Files(custody.SaveFolder),
-                $"{custody.Entry.Model}: slice {slice} cannot be brought to disk: {problem.Message}", LookAtDisk);
+                $"{custody.Entry.Model}: part {slice} cannot be brought to disk: {problem.Message}", LookAtDisk);
             var isDiskError = problem is IOException io && DiskFaults.IsDiskError(io);
             await RestAsync(custody, isDiskError, problem.Message, stopping);
         }

@@ -15,7 +15,8 @@ namespace WeightSwarm.Node.Custody;
 /// What owners and volumes ask to have given up, told to the core; and the end of donations that are given back.
 /// <para>
 /// Models that the catalogue dropped may lie there. Nobody takes copies of them any more, so waiting would never end;
-/// and that an entry is gone authorises no deletion. Their files stay, and are the owner's.
+/// and that an entry is gone authorises no deletion. Their files stay, and are the owner's. So do those of a model that
+/// this node serves from another folder: the network does not know of them, and cannot take them over.
 /// </para>
 /// </summary>
 internal sealed partial class DonationReturns(
@@ -71,7 +72,7 @@ internal sealed partial class DonationReturns(
     }
 
     /// <summary>
-    /// Lets go of what the catalogue does not name once nothing else is in the donation; answers what that was, in
+    /// Lets go of what nobody can take over once nothing else is in the donation; answers what that was, in
     /// words. Entries come with the first records after a start, so it has to have been so for a while.
     /// </summary>
     private async Task<List<string>> LeaveBehindAsync(Donation donation, Pace pace, CancellationToken stopping)
@@ -93,10 +94,15 @@ internal sealed partial class DonationReturns(
 
     private Task<bool> AreDroppedAsync(IReadOnlyList<LocalModel> here, CancellationToken stopping)
     {
-        var models = here.Select(m => m.Key.Model).ToHashSet();
+        var models = here.Where(m => ServedElsewhere(m) is null).Select(m => m.Key.Model).ToHashSet();
         return inbox.AskAsync(
             core => core?.View is { } view && !view.Models.Any(m => models.Contains(m.Entry.ModelId)), stopping);
     }
+
+    /// <summary>The other folder of this node that has all that this one has; null where there is none.</summary>
+    private ModelCustody? ServedElsewhere(LocalModel local) =>
+        table.Models.TryGetValue(local.Key.Model, out var custody) && custody.LocalKey != local.Key
+        && local.Verified.Slices.All(custody.Held.Contains) ? custody : null;
 
     /// <summary>Whether it only has to be waited for: its trash, the owner's deadline, or work in progress.</summary>
     private bool EndsByItself(Donation donation, LocalModel local) =>
@@ -106,6 +112,11 @@ internal sealed partial class DonationReturns(
     /// <summary>The network is told first; then the engine and the store let go. No file is touched.</summary>
     private async Task<string> LeaveBehindAsync(LocalModel local, CancellationToken stopping)
     {
+        if (ServedElsewhere(local) is { } served)
+        {
+            store.Models.Remove(local.Key);
+            return $"{served.Entry.Model} in {local.Key.Folder} (served from {served.LocalKey.Folder})";
+        }
         var name = local.Key.Model.ToString();
         holdings.PublishLost(local.Key.Model, local.Verified.Slices);
         holdings.PublishTrash(local.Key.Model, SliceSet.Empty);
@@ -115,7 +126,7 @@ internal sealed partial class DonationReturns(
             await torrents.LeaveAsync(custody, stopping);
         }
         store.Models.Remove(local.Key);
-        return $"{name} in {local.Key.Folder}";
+        return $"{name} in {local.Key.Folder} (no longer in the catalogue)";
     }
 
     private void WarnOfLeft(string path, List<string> left)
@@ -123,9 +134,8 @@ internal sealed partial class DonationReturns(
         var more = left.Count > MaxNamed ? $", and {left.Count - MaxNamed} more" : "";
         var named = string.Join(", ", left.Take(MaxNamed)) + more;
         warnings.Set(new CustodyWarnings.LeftBehind(path),
-            $"{path} is given back, with files of models that are no longer in the catalogue: nobody can prove other " +
-            $"copies of them, so nothing of them is deleted: {named}",
-            "They are yours, to keep or to delete; if they are catalogued anew, this node takes them up again with " +
+            $"{path} is given back, with files that no other node can take over, so none of them is deleted: {named}",
+            "They are yours, to keep or to delete; what is catalogued anew, this node takes up again with " +
             $"`weightswarm donate SIZE {ShellText.Word(path)}`");
         LogLeft(path, named);
     }
@@ -133,7 +143,6 @@ internal sealed partial class DonationReturns(
     [LoggerMessage(2080, LogLevel.Information, "{Path} is given back: nothing of this node lies in it any more")]
     private partial void LogReturned(string path);
 
-    [LoggerMessage(2081, LogLevel.Warning,
-        "{Path} is given back; files of models that are no longer in the catalogue stay there: {Models}")]
+    [LoggerMessage(2081, LogLevel.Warning, "{Path} is given back; these files stay there: {Models}")]
     private partial void LogLeft(string path, string models);
 }

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Custody;
 /// </summary>
 internal sealed class EngineEvents(
     CustodyTable table, HoldingBook holdings, ModelTorrents torrents, SliceSecurer securer, FilesInPlace inPlace,
-    DiskRefusals refusals)
+    DiskRefusals refusals, SharedDamage shared)
 {
     /// <summary>Something happened to a torrent. What comes late, of one that was taken out since, says
     /// nothing.</summary>
@@ -20,6 +20,7 @@ internal sealed class EngineEvents(
         {
             case PieceVerified piece: await VerifiedAsync(custody, piece.Piece, stopping); break;
             case PieceFailed piece:
+                custody.Bans.PieceFailed();
                 custody.Pieces.Lost(piece.Piece);
                 holdings.Withdraw(
                     custody, custody.Entry.SliceOf(piece.Piece), $"piece {piece.Piece} has a wrong hash");
@@ -40,6 +41,7 @@ internal sealed class EngineEvents(
             return;
         }
         holdings.Hold(custody, slice);
+        await shared.MendedAsync(custody, slice, stopping);
         if (custody.Wanted.Count > 0) await torrents.ConnectAsync(custody, stopping);
     }
 

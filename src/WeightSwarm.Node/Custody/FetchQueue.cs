@@ -59,6 +59,8 @@ public sealed class FetchQueue
 
     internal sealed record Strays(ModelCustody Custody, ImmutableArray<int> Slices) : Work;
 
+    internal sealed record Compared(ModelCustody Custody, IReadOnlyList<Duplicate> Found, bool IsWhole) : Work;
+
     internal sealed record ToTrash(CoreOutput.MoveToTrash Release) : Work;
 
     internal sealed record Called(Hash256 Model, IPEndPoint Address) : Work;

@@ -88,9 +88,38 @@ internal sealed partial class FilesInPlace(
     {
         var known = table.Models.GetValueOrDefault(key.Model);
         var content = known is null ? _changed.GetValueOrDefault(key.Model) : known.Content;
-        if (content is null || known is not null && known.LocalKey != key) return;
-        if (store.Models.Find(key) is not { InPlace: true } local) return;
+        if (content is null || store.Models.Find(key) is not { InPlace: true } local) return;
+        // While the files were away, a donation of this node may have begun another copy.
+        var other = known?.LocalKey == key ? null : known;
+        if (other is not null && !other.GivesWayTo(local.Verified)) return;
         local = await recogniser.RecogniseAsync(content, local, stopping);
+        if (other is not null)
+        {
+            var back = Unchanged(content, local.Verified, InPlaceFolder.Changes(key.Folder, local.Files));
+            if (!other.GivesWayTo(back)) return;
+            holdings.PublishLost(key.Model, other.Held.Slices);
+            await torrents.GiveWayAsync(other, stopping);
+        }
+        await ServeAsItIsAsync(content, local, stopping);
+    }
+
+    /// <summary>
+    /// Whether what the engine complains of is that the owner changed this file, or (null) any: then the slices are
+    /// withdrawn already, and may be served again when the file is back.
+    /// </summary>
+    public async Task<bool> IsOwnersDoingAsync(ModelCustody custody, string? file, CancellationToken stopping)
+    {
+        if (!custody.InPlace) return false;
+        await LookAsync(custody.LocalKey, stopping);
+        if (!table.Has(custody)) return true;
+        return file is not null && InPlaceFolder.Changes(custody.LocalKey.Folder, custody.Files)
+            .Any(change => file.EndsWith($"/{change.Path}", StringComparison.Ordinal));
+    }
+
+    private async Task ServeAsItIsAsync(ModelContent content, LocalModel local, CancellationToken stopping)
+    {
+        var key = local.Key;
+        var known = table.Models.GetValueOrDefault(key.Model);
         if (known is not null) known.Files = local.Files;
         var changes = Compare(local);
         var served = Unchanged(content, local.Verified, changes);
@@ -114,19 +143,6 @@ internal sealed partial class FilesInPlace(
                 $"{content.Entry.Model}: not served from {key.Folder} any more: {e.Message}",
                 $"When that is mended, `weightswarm add {ShellText.Word(key.Folder)}`", key.Model);
         }
-    }
-
-    /// <summary>
-    /// Whether what the engine complains of is that the owner changed this file, or (null) any: then the slices are
-    /// withdrawn already, and may be served again when the file is back.
-    /// </summary>
-    public async Task<bool> IsOwnersDoingAsync(ModelCustody custody, string? file, CancellationToken stopping)
-    {
-        if (!custody.InPlace) return false;
-        await LookAsync(custody.LocalKey, stopping);
-        if (!table.Has(custody)) return true;
-        return file is not null && InPlaceFolder.Changes(custody.LocalKey.Folder, custody.Files)
-            .Any(change => file.EndsWith($"/{change.Path}", StringComparison.Ordinal));
     }
 
     private ImmutableArray<FileChange> Compare(LocalModel local)

@@ -22,6 +22,9 @@ internal sealed partial class HoldingBook(
     // Room of fetches that have ended; what they left on the disk is not counted yet.
     private readonly List<SpaceReservation> _ended = [];
 
+    // The donation of each model that was found away with it.
+    private readonly Dictionary<Hash256, Guid> _awayIn = [];
+
     /// <summary>A slice is on disk for good: recorded, and only then advertised.</summary>
     public void Hold(ModelCustody custody, int slice)
     {
@@ -128,9 +131,16 @@ internal sealed partial class HoldingBook(
     public void PublishAway(LocalModel local)
     {
         if (table.Models.ContainsKey(local.Key.Model)) return;
+        if (!local.Verified.IsEmpty) _awayIn[local.Key.Model] = local.Donation!.Value;
         inbox.Post(new CoreInput.SlicesHeld(local.Key.Model, local.Verified, InPlace: false));
         inbox.Post(new CoreInput.SlicesAway(local.Key.Model, local.Verified));
     }
+
+    /// <summary>
+    /// Whether what this node has of a model is on a volume that is away. A model is served from one folder, so no
+    /// other is begun for it: that would keep the first from being served when it is back.
+    /// </summary>
+    public bool IsAway(Hash256 model) => AwayAmong(ledger.Look()).Contains(model);
 
     /// <summary>Tells the core how far the fetches of a model have come.</summary>
     public void PublishProgress(ModelCustody custody)
@@ -143,12 +153,14 @@ internal sealed partial class HoldingBook(
     /// <summary>Tells the core what another slice may take now.</summary>
     public void PublishRoom()
     {
-        var rooms = ledger.Look().Where(d => d is { State: DonationState.Present, Rests: false })
+        var donations = ledger.Look();
+        var rooms = donations.Where(d => d is { State: DonationState.Present, Rests: false })
             .ToDictionary(d => d.Donation.Id, d => d.RoomBytes + table.SpareBytesIn(d.Donation.Id));
         var largest = rooms.Values.DefaultIfEmpty(0).Max();
         // A model that has a folder grows there, and an owner's own files never do.
         var tight = table.Models.Values.Where(c => c.Held.Count < c.Entry.Slices)
             .Select(c => (c.Entry.ModelId, Room: c.Donation is { } id ? rooms.GetValueOrDefault(id) : 0))
+            .Concat(AwayAmong(donations).Select(model => (ModelId: model, Room: 0L)))
             .Where(m => m.Room < largest).ToImmutableSortedDictionary(m => m.ModelId, m => m.Room);
         var reserved = table.Models.Values.Where(c => c.Reserved.Count > 0)
             .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => SliceSet.Of(c.Reserved.Keys));
@@ -161,6 +173,10 @@ internal sealed partial class HoldingBook(
             IsPaused = gate.IsPaused,
         });
     }
+
+    private IEnumerable<Hash256> AwayAmong(IEnumerable<DonationStatus> donations) => _awayIn
+        .Where(away => donations.Any(d => d.Donation.Id == away.Value && d.State == DonationState.Away))
+        .Select(away => away.Key).Where(model => !table.Models.ContainsKey(model));
 
     private void Withdraw(ModelCustody custody, int slice, string reason, SliceState to)
     {

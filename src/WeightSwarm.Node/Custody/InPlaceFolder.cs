@@ -99,7 +99,8 @@ internal static class InPlaceFolder
                 file.Path, $"{(new FileInfo(path).LinkTarget is ['/', ..] target ? target : path)} is gone");
         if (now.Bytes != file.Bytes)
             return new FileChange(file.Path, $"{path} has {now.Bytes} bytes, it had {file.Bytes}");
-        return now.ModifiedNs != file.ModifiedNs || now.Inode != file.Inode
+        // An empty file that was made anew is as it was.
+        return now.Bytes > 0 && (now.ModifiedNs != file.ModifiedNs || now.Inode != file.Inode)
             ? new FileChange(file.Path, $"{path} was changed or replaced")
             : null;
     }

@@ -59,6 +59,7 @@ internal sealed class LocalPieces(Entry entry, SliceSet held)
     {
         Part(slice).Fill(true);
         foreach (var piece in bad) _here[piece] = false;
+        _bad.RemoveWhere(piece => _here[piece]);
     }
 
     /// <summary>Only the pieces of these slices still count as here.</summary>

@@ -5,12 +5,17 @@ using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Origins;
 using WeightSwarm.Node.Scrub;
 using WeightSwarm.Node.Store;
+using WeightSwarm.Node.Torrents;
 
 namespace WeightSwarm.Node.Custody;
 
 /// <summary>One model in the engine: the state of its slices, and which of its pieces are here.</summary>
 internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid? donation, SliceStates slices)
 {
+    // By slice, the number of its last repair.
+    private readonly Dictionary<int, int> _repairOf = [];
+    private volatile int _repairs;
+
     public ModelContent Content => content;
     public Entry Entry => content.Entry;
     public LocalModelKey LocalKey => key;
@@ -61,15 +66,28 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
     /// <summary>Which pieces are here.</summary>
     public LocalPieces Pieces { get; } = new(content.Entry, slices.In(SliceState.Held));
 
+    /// <summary>When peers that sent a wrong piece are asked again.</summary>
+    public BanWatch Bans { get; } = new();
+
     /// <summary>Room promised to slices that are being read, fetched or secured.</summary>
     public SortedDictionary<int, SpaceReservation> Reserved { get; } = [];
 
-    /// <summary>Slices of which a fetch that has ended may have left something, which their donation counts.</summary>
+    /// <summary>Slices of which something is here that their donation counts already: what a fetch left that has
+    /// ended, or the file of another model.</summary>
     public HashSet<int> Begun { get; } = [];
 
     /// <summary>Slices that the plan wanted no further before they were whole. What is here of them gives way to
     /// others.</summary>
     public HashSet<int> Dropped { get; } = [];
+
+    /// <summary>Missing slices whose bytes stayed in a file for another model, which has given it up since.</summary>
+    public HashSet<int> LeftByOthers { get; } = [];
+
+    /// <summary>Slices that are in doubt for what another model found in a file that both have.</summary>
+    public HashSet<int> DoubtedByOthers { get; } = [];
+
+    /// <summary>Its files were compared with those of other models since its last slice came.</summary>
+    public bool IsMerged { get; set; }
 
     /// <summary>Bytes of dropped slices that are here; whole pieces alone.</summary>
     public long DroppedBytes => Dropped.Sum(slice => Entry.SliceBytes(slice) * Pieces.Percent(slice) / 100);
@@ -87,6 +105,13 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
 
     /// <summary>Slices that are wanted and whose pieces are not all here.</summary>
     public IReadOnlyList<int> Wanted => [.. Reading.Slices.Concat(Fetching.Slices).Order()];
+
+    /// <summary>
+    /// A node serves a model from one place. Whether this one, in a donation, gives way to an owner's folder that has
+    /// come back with these slices: it does when they are all that it has, and more.
+    /// </summary>
+    public bool GivesWayTo(SliceSet others) =>
+        !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);
 
     /// <summary>Something is being read, fetched or secured.</summary>
     public bool IsBusy => !(Reading.IsEmpty && Fetching.IsEmpty && Securing.IsEmpty);
@@ -117,6 +142,10 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
         var from = slices[slice];
         slices.Move(slice, to);
         if (to != SliceState.Missing) Dropped.Remove(slice);
+        LeftByOthers.Remove(slice);
+        if (to is SliceState.Held or SliceState.Missing) DoubtedByOthers.Remove(slice);
+        if (to == SliceState.Held) IsMerged = false;
+        if (to == SliceState.Held && Mending.Contains(slice)) _repairOf[slice] = ++_repairs;
         if (from == SliceState.Reading) BeingRead = BeingRead?.Without(slice);
         // What was not read to its end, or was not flushed, may be there or not.
         if (to == SliceState.Reading) Unread = Unread.Without(slice);
@@ -138,7 +167,13 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
     /// <summary>The model as it lies on the disk now.</summary>
     public HeldModel OnDisk() => new(
         key, content, donation, DiskFiles,
-        InPlace ? key.Folder : Path.Combine(SaveFolder, content.Metainfo.Name), Held, Doubted, Mending);
+        InPlace ? key.Folder : Path.Combine(SaveFolder, content.Metainfo.Name), Held, Doubted, Mending)
+    {
+        Repairs = _repairs,
+    };
+
+    /// <summary>Whether the slice was mended after the reading began: what that found bad is right by now.</summary>
+    public bool WasMendedSince(SliceFinding finding) => _repairOf.GetValueOrDefault(finding.Slice) > finding.Repairs;
 
     /// <summary>One byte per piece for the engine: fetch what is wanted, serve what is held, ask for nothing
     /// else.</summary>

@@ -14,7 +14,8 @@ namespace WeightSwarm.Node.Custody;
 /// </summary>
 internal sealed partial class ModelOpener(
     SwarmInbox inbox, FetchQueue queue, ModelContents contents, NodeStore store, DonationLedger ledger,
-    CustodyTable table, CustodyWarnings warnings, TrashBin trash, ModelTorrents torrents, ILogger<ModelOpener> log)
+    CustodyTable table, CustodyWarnings warnings, TrashBin trash, ModelTorrents torrents, IdenticalFiles identical,
+    ILogger<ModelOpener> log)
 {
     // The slices that wait for the content of their model.
     private readonly SortedDictionary<Hash256, SortedSet<int>> _waiting = [];
@@ -54,7 +55,7 @@ internal sealed partial class ModelOpener(
     {
         // While it was prepared the owner may have added the model: it is here, in place, and is not to be replaced.
         if (table.Models.TryGetValue(content.Entry.ModelId, out var known)) return known;
-        if (await ChooseAsync(sliceBytes, stopping) is not { } donation) return null;
+        if (await ChooseAsync(content, sliceBytes, stopping) is not { } donation) return null;
         var folder = DonationFolder.OfModel(donation.Path, content.Entry.ModelId);
         try
         {
@@ -79,10 +80,11 @@ internal sealed partial class ModelOpener(
         return await torrents.AddAsync(custody, here: null, stopping) ? custody : null;
     }
 
-    /// <summary>The donation with room; where none has any, the one whose trash makes the most of it.</summary>
-    private async Task<Donation?> ChooseAsync(long bytes, CancellationToken stopping)
+    /// <summary>A donation with room, best one that has the model's files; where none has any room, the one whose
+    /// trash makes the most of it.</summary>
+    private async Task<Donation?> ChooseAsync(ModelContent content, long bytes, CancellationToken stopping)
     {
-        if (ledger.Choose(bytes) is { } roomy) return roomy;
+        if (ledger.Choose(bytes, identical.DonationsFor(content)) is { } roomy) return roomy;
         var fullest = ledger.Look().Where(d => d is { State: DonationState.Present, Rests: false })
             .MaxBy(d => d.RoomBytes + table.SpareBytesIn(d.Donation.Id))?.Donation;
         return fullest is not null && await trash.MakeRoomAsync(fullest.Id, bytes, stopping) ? fullest : null;

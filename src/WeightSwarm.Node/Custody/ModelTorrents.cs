@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using WeightSwarm.Core;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Models;
+using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Torrents;
 using WeightSwarm.Torrent;
 
@@ -14,7 +15,7 @@ namespace WeightSwarm.Node.Custody;
 /// </summary>
 internal sealed partial class ModelTorrents(
     EngineHost host, SwarmInbox inbox, HiddenHolders hidden, HoldingBook holdings, TwinTorrents twins,
-    CustodyTable table, ILogger<ModelTorrents> log)
+    CustodyTable table, Clock clock, ILogger<ModelTorrents> log)
 {
     private long _additions;
 
@@ -73,7 +74,7 @@ internal sealed partial class ModelTorrents(
         table.Models.TryRemove(custody.Entry.ModelId, out _);
         foreach (var slice in custody.Held.Slices)
             holdings.Withdraw(custody, slice, "the engine does not take it back");
-        foreach (var slice in custody.Wanted.Concat(custody.Securing.Slices)) holdings.EndFetch(custody, slice);
+        EndFetches(custody);
     }
 
     /// <summary>The engine gets exactly those pieces that are right, after some were found bad or found here.</summary>
@@ -81,6 +82,16 @@ internal sealed partial class ModelTorrents(
     {
         await CloseAsync(custody, stopping);
         await ReturnAsync(custody, custody.PiecesHere(), stopping);
+    }
+
+    /// <summary>Where a fetch has stood still since a wrong piece, those who sent one are asked again.</summary>
+    public async Task LiftBansAsync(ModelCustody custody, CancellationToken stopping)
+    {
+        if (!custody.Bans.MayHaveBans || custody.Stopped || custody.Fetching.IsEmpty || !custody.Securing.IsEmpty
+            || await Engine.GetStatusAsync(custody.Key, stopping) is not { State: TorrentState.Downloading } status)
+            return;
+        if (custody.Bans.ShouldLift(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
+            await RenewAsync(custody, stopping);
     }
 
     /// <summary>A failed write has stopped the torrent: it starts again with what is vouched for.</summary>
@@ -91,6 +102,13 @@ internal sealed partial class ModelTorrents(
         foreach (var slice in custody.Securing.Slices) holdings.EndFetch(custody, slice);
         custody.Pieces.KeepOnly(custody.Held);
         await ReturnAsync(custody, here: null, stopping);
+    }
+
+    /// <summary>Another place of this node is about to serve the model: fetches end, and this one is left.</summary>
+    public Task GiveWayAsync(ModelCustody custody, CancellationToken stopping)
+    {
+        EndFetches(custody);
+        return LeaveAsync(custody, stopping);
     }
 
     /// <summary>Nothing of a model is served or fetched here any more. Its files and its records stay.</summary>
@@ -131,6 +149,11 @@ internal sealed partial class ModelTorrents(
         table.Models.TryGetValue(model, out var custody)
             ? Engine.ConnectPeerAsync(custody.Key, peer, stopping)
             : Task.CompletedTask;
+
+    private void EndFetches(ModelCustody custody)
+    {
+        foreach (var slice in custody.Wanted.Concat(custody.Securing.Slices)) holdings.EndFetch(custody, slice);
+    }
 
     [LoggerMessage(2002, LogLevel.Error, "The engine refuses {Model}: {Problem}")]
     private partial void LogRefusedByEngine(string model, string problem);

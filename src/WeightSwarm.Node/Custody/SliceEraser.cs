@@ -14,16 +14,25 @@ namespace WeightSwarm.Node.Custody;
 /// file in which nothing is kept any more is deleted, and of a shared file only the range is given back to the volume
 /// (fallocate(2)). Pieces are multiples of 16 KiB, so that a range is whole blocks and no neighbour is touched.
 /// </para>
+/// <para>
+/// A file with a second name is another model's, too, or that of a program to which <c>export</c> gave it: its bytes
+/// stay, and a deleted file is only the end of this model's name.
+/// </para>
 /// </summary>
 public static class SliceEraser
 {
+    /// <summary>A name in a model's save folder for a file on its way to its place; what a crash leaves there goes with
+    /// the model.</summary>
+    public static string ScratchIn(string saveFolder) => Path.Combine(saveFolder, ".scratch");
+
     /// <summary>Deletes the bytes of some slices; the torrent must not be in the engine.</summary>
     /// <param name="content">The model.</param>
     /// <param name="files">The files that it lies in.</param>
     /// <param name="saveFolder">Where its own folder lies.</param>
     /// <param name="slices">What goes.</param>
     /// <param name="kept">What stays; nothing of it is touched.</param>
-    /// <returns>Bytes that stay on the disk because the volume cannot give back parts of files.</returns>
+    /// <returns>Bytes that stay on the disk because the volume cannot give back parts of files, or because the file
+    /// has a second name.</returns>
     /// <exception cref="IOException">The disk refuses.</exception>
     public static long Erase(
         ModelContent content, DiskFiles files, string saveFolder, SliceSet slices, SliceSet kept)
@@ -55,6 +64,7 @@ public static class SliceEraser
         var root = Path.Combine(saveFolder, content.Metainfo.Name);
         if (!Directory.Exists(saveFolder)) return true;
         foreach (var file in files.All) File.Delete(Path.Combine(root, file.Path));
+        File.Delete(ScratchIn(saveFolder));
         // What the engine keeps of pieces that it fetched by halves.
         foreach (var parts in Directory.EnumerateFiles(saveFolder, ".*.parts")) File.Delete(parts);
         foreach (var folder in Directory.Exists(root)
@@ -72,7 +82,8 @@ public static class SliceEraser
         var from = Math.Max(0, first - file.FirstPiece) * metainfo.PieceLength;
         var to = Math.Min(file.Pieces, first + count - file.FirstPiece) * metainfo.PieceLength;
         if (to <= from) return 0;
-        return Posix.PunchHole(path, from, to - from) ? 0 : Math.Min(to, file.Bytes) - from;
+        var isShared = FileFacts.Of(path) is { Links: > 1 };
+        return !isShared && Posix.PunchHole(path, from, to - from) ? 0 : Math.Min(to, file.Bytes) - from;
     }
 
     private static void DeleteIfEmpty(string folder)

@@ -6,7 +6,8 @@ namespace WeightSwarm.Node.Custody;
 /// <summary>From "take this slice" to its pieces being asked for, and back.</summary>
 internal sealed class SliceFetcher(
     FetchQueue queue, DonationLedger ledger, CustodyTable table, HoldingBook holdings, ModelTorrents torrents,
-    TrashBin trash, ModelOpener opener, LeftoverReader leftovers, SliceSecurer securer)
+    TrashBin trash, ModelOpener opener, LeftoverReader leftovers, SliceSecurer securer, IdenticalFiles identical,
+    SharedDamage shared)
 {
     /// <summary>The plan wants a slice.</summary>
     public Task TakeAsync(Hash256 model, int slice, CancellationToken stopping)
@@ -21,7 +22,7 @@ internal sealed class SliceFetcher(
     {
         var slices = opener.Take(prepared);
         if (slices.Count == 0) return;
-        var custody = prepared.Content is { } content
+        var custody = prepared.Content is { } content && !holdings.IsAway(prepared.Model)
             ? await opener.OpenAsync(content, slices.Max(content.Entry.SliceBytes), stopping)
             : null;
         foreach (var slice in slices)
@@ -61,6 +62,7 @@ internal sealed class SliceFetcher(
         var custody = looked.Custody;
         if (!table.Has(custody)) return;
         var here = leftovers.Take(looked);
+        foreach (var finding in looked.Findings) shared.Found(custody, finding);
         leftovers.ReadWhatWaits(custody, stopping);
         // The engine has to be told what is here, and learns that only when a torrent is added.
         if (here > 0) await torrents.RenewAsync(custody, stopping);
@@ -90,6 +92,11 @@ internal sealed class SliceFetcher(
             return;
         }
         custody.Reserved[slice] = reservation;
+        if (identical.Link(custody, slice))
+        {
+            custody.Unread = custody.Unread.With(slice);
+            custody.Begun.Add(slice);
+        }
         custody.Move(slice, custody.Unread.Contains(slice) ? SliceState.Reading : SliceState.Fetching);
         holdings.PublishRoom();
         if (custody.Stopped) await torrents.RestartAsync(custody, stopping);

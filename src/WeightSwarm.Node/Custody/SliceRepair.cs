@@ -17,7 +17,7 @@ namespace WeightSwarm.Node.Custody;
 internal sealed partial class SliceRepair(
     SwarmInbox inbox, DonationLedger ledger, Quarantine quarantine, DiskWatch disks, CustodyTable table,
     CustodyWarnings warnings, HoldingBook holdings, ModelTorrents torrents, SliceSecurer securer, FilesInPlace inPlace,
-    ILogger<SliceRepair> log)
+    SharedDamage shared, ILogger<SliceRepair> log)
 {
     /// <summary>Somebody has read a slice. Returns once what is not right any more is withdrawn, and the engine has let
     /// go of it.</summary>
@@ -25,7 +25,7 @@ internal sealed partial class SliceRepair(
     {
         try
         {
-            if (OnDisk(finding) is not { } custody) return;
+            if (OnDisk(finding) is not { } custody || custody.WasMendedSince(finding)) return;
             if (!finding.Bad.IsEmpty)
             {
                 if (await IsNoDamageAsync(custody, finding, stopping)) return;
@@ -59,9 +59,10 @@ internal sealed partial class SliceRepair(
     {
         var fresh = finding.Bad.Where(bad => !custody.Pieces.IsBad(bad.Piece)).ToImmutableArray();
         holdings.Doubt(custody, finding.Slice, finding.Bad[0].Detail);
+        shared.Found(custody, finding);
         // Only when the others have been told, and a crash would not make this node forget it, goes anything on.
         var pace = await inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping) ?? Pace.Real;
-        disks.Found(custody.OnDisk(), finding, pace);
+        if (!SharedDamage.IsKnown(custody, finding)) disks.Found(custody.OnDisk(), finding, pace);
         if (fresh.IsEmpty) return;
         foreach (var bad in fresh) custody.Pieces.Spoilt(bad.Piece);
         await torrents.CloseAsync(custody, stopping);
@@ -100,7 +101,7 @@ internal sealed partial class SliceRepair(
         if (fetches) return;
         warnings.Set(
             new CustodyWarnings.Damage(folder, slice),
-            $"{custody.Entry.Model}: slice {slice} is no longer served from {folder}: {finding.Bad[0].Detail}",
+            $"{custody.Entry.Model}: part {slice} is no longer shared from {folder}: {finding.Bad[0].Detail}",
             custody.InPlace
                 ? "Nothing is written to your files: put the right bytes back, for example with `weightswarm " +
                     $"restore {custody.Entry.Model} DIR`, and then `weightswarm add {ShellText.Word(folder)}`"

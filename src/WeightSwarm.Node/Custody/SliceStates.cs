@@ -46,7 +46,8 @@ internal sealed class SliceStates
         // Securing: a check of the folder has found all of its pieces there.
         SliceState.Missing => to is SliceState.Reading or SliceState.Fetching or SliceState.Securing,
         SliceState.Reading => to is SliceState.Fetching or SliceState.Missing,
-        SliceState.Fetching => to is SliceState.Securing or SliceState.Missing,
+        // Doubted: another model with the same file may have mended it.
+        SliceState.Fetching => to is SliceState.Securing or SliceState.Missing or SliceState.Doubted,
         SliceState.Securing => to is SliceState.Held or SliceState.Missing,
         SliceState.Held => to is SliceState.Doubted or SliceState.Trash or SliceState.Missing,
         // Fetching: what was bad of it. Securing: an owner's file that is right, which nobody writes to.

@@ -17,7 +17,8 @@ namespace WeightSwarm.Node.Custody;
 /// </summary>
 internal sealed partial class TrashBin(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, CustodyTable table,
-    CustodyWarnings warnings, HoldingBook holdings, ModelTorrents torrents, ILogger<TrashBin> log)
+    CustodyWarnings warnings, HoldingBook holdings, ModelTorrents torrents, IdenticalFiles identical,
+    ILogger<TrashBin> log)
 {
     private const long EraseAgainMs = 60_000;
 
@@ -70,6 +71,7 @@ internal sealed partial class TrashBin(
         var now = clock.Now.UnixMs;
         var shortage = donations.ToDictionary(s => s.Donation.Id, ReleaseDemands.ShortOf);
         foreach (var (donation, _) in shortage.Where(s => s.Value > 0)) await EmptyDroppedAsync(donation, stopping);
+        await EmptyLeftByOthersAsync(stopping);
         foreach (var model in store.Trash.List().GroupBy(t => t.Key))
         {
             if (!table.Models.TryGetValue(model.Key.Model, out var custody) || custody.LocalKey != model.Key) continue;
@@ -109,6 +111,17 @@ internal sealed partial class TrashBin(
     {
         foreach (var custody in table.Models.Values.Where(c => c.Donation == donation && c.DroppedBytes > 0))
             await EmptyAsync(custody, SliceSet.Of(custody.Dropped), stopping);
+    }
+
+    /// <summary>Deletes what models do not hold of files that have become theirs alone.</summary>
+    private async Task EmptyLeftByOthersAsync(CancellationToken stopping)
+    {
+        foreach (var custody in table.Models.Values.Where(c => c.LeftByOthers.Count > 0 && !c.IsBusy && !c.SeeksStrays))
+        {
+            var slices = SliceSet.Of(custody.LeftByOthers.Except(store.Scrubs.Doubted(custody.LocalKey)));
+            custody.LeftByOthers.Clear();
+            if (!slices.IsEmpty && !custody.ChecksFirst) await EmptyAsync(custody, slices, stopping);
+        }
     }
 
     /// <summary>Whether nothing of a model is here or on its way, and nothing waits to be deleted.</summary>
@@ -153,7 +166,11 @@ internal sealed partial class TrashBin(
         var kept = custody.NotMissing;
         custody.Dropped.ExceptWith(slices.Slices);
         custody.Pieces.Forget(SliceSet.Of(slices.Slices.Where(slice => !kept.Contains(slice))));
+        var others = DonatedFile.Of(custody).Where(file => file.Slices.Any(slices.Contains))
+            .SelectMany(identical.OtherNamesOf).ToList();
         await EraseAsync(custody, slices, kept, stopping);
+        foreach (var last in others.Where(other => other.Look() is { Links: 1 }))
+            last.Custody.LeftByOthers.UnionWith(last.Slices.Except(last.Custody.NotMissing.Slices));
         if (IsEmpty(custody)) await RemoveFolderAsync(custody, stopping);
         else await torrents.ReturnAsync(custody, custody.PiecesHere(), stopping);
         if (custody.Donation is { } donation) await ledger.RecountAsync(donation, stopping);

@@ -326,7 +326,7 @@ public sealed class DonationLedger
         Save(donation);
         return new DonateResult(
             DonateOutcome.ReturnStarted, donation,
-            $"giving {known.Path} back: its slices are handed over to other nodes, then it is emptied", "");
+            $"giving {known.Path} back: what it holds is handed over to other nodes, then it is emptied", "");
     }
 
     private DonateResult Done(DonateOutcome outcome, Donation donation, string message)
@@ -335,8 +335,8 @@ public sealed class DonationLedger
         var missing = donation.QuotaBytes - status.UsedBytes - (status.VolumeFreeBytes - donation.ReserveBytes);
         var warning = "";
         if (status.UsedBytes > donation.QuotaBytes)
-            warning = $"{ByteSize.Format(status.UsedBytes)} lie in {donation.Path}, more than the quota: what is too " +
-                "much is handed over first";
+            warning = $"{ByteSize.Format(status.UsedBytes)} lie in {donation.Path}, more than is given now: what is " +
+                "too much is handed over first";
         else if (missing > 0)
             warning = $"{ByteSize.Format(Math.Max(0, donation.QuotaBytes - missing))} fit into {donation.Path} now: " +
                 $"its volume has {ByteSize.Format(status.VolumeFreeBytes)} free, of which " +

@@ -37,8 +37,6 @@ internal sealed record DonationMarker(
     private const int LargestBytes = 4096;
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
-    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
-
     internal static DonationMarker For(NodeId node, Guid donation) => new(
         node.ToString(), donation,
         "This folder is donated to WeightSwarm. The daemon uses models/, trash/ and quarantine/ in it and nothing " +
@@ -56,7 +54,7 @@ internal sealed record DonationMarker(
             if (FileFacts.Of(path) is not { } facts) return null;
             if (facts.Kind != FileKind.File || facts.Bytes > LargestBytes)
                 throw new InvalidDataException($"{path} is not a marker file");
-            return JsonSerializer.Deserialize<DonationMarker>(File.ReadAllBytes(path))
+            return JsonSerializer.Deserialize(File.ReadAllBytes(path), MarkerJson.Default.DonationMarker)
                 ?? throw new InvalidDataException($"{path} is empty");
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
@@ -65,6 +63,12 @@ internal sealed record DonationMarker(
         }
     }
 
-    internal void Write(string folder) =>
-        AtomicFile.Write(PathIn(folder), JsonSerializer.SerializeToUtf8Bytes(this, Indented), Mode0640, replace: true);
+    internal void Write(string folder) => AtomicFile.Write(
+        PathIn(folder), JsonSerializer.SerializeToUtf8Bytes(this, MarkerJson.Default.DonationMarker), Mode0640,
+        replace: true);
 }
+
+/// <summary>The JSON of a marker; indented, since owners come across the file.</summary>
+[JsonSourceGenerationOptions(WriteIndented = true)]
+[JsonSerializable(typeof(DonationMarker))]
+internal sealed partial class MarkerJson : JsonSerializerContext;

@@ -9,6 +9,9 @@ public static class FileOwner
     private const uint BasicStats = 0x7FF;
     private const uint SameGroup = uint.MaxValue;
 
+    /// <summary>The number of the user as whom this process runs.</summary>
+    public static uint OwnUser => Libc.EffectiveUser();
+
     /// <summary>The number of the user that a path belongs to; a link is not followed.</summary>
     /// <exception cref="IOException">The system does not say.</exception>
     public static uint Of(string path) =>

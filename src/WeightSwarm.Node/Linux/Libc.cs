@@ -43,6 +43,9 @@ internal static class Libc
     internal static extern int ChangeOwner(
         int folder, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, uint user, uint group, int flags);
 
+    [DllImport("libc", EntryPoint = "geteuid")]
+    internal static extern uint EffectiveUser();
+
     [DllImport("libc", EntryPoint = "link", SetLastError = true)]
     internal static extern int Link(
         [MarshalAs(UnmanagedType.LPUTF8Str)] string from, [MarshalAs(UnmanagedType.LPUTF8Str)] string to);

@@ -34,4 +34,8 @@ public sealed record BadPiece(int Piece, PieceFault Fault, string Path, string D
 /// <param name="Slice">Which slice.</param>
 /// <param name="Bad">Its bad pieces as far as it was read, in their order.</param>
 /// <param name="IsWhole">All of it was read: every other piece is right.</param>
-public sealed record SliceFinding(LocalModelKey Key, int Slice, ImmutableArray<BadPiece> Bad, bool IsWhole);
+public sealed record SliceFinding(LocalModelKey Key, int Slice, ImmutableArray<BadPiece> Bad, bool IsWhole)
+{
+    /// <summary><see cref="HeldModel.Repairs"/> before the reading began; null: it is of this moment.</summary>
+    public int? Repairs { get; init; }
+}

@@ -17,7 +17,10 @@ public static class FileLook
             .. model.Files.All.Where(file => file.Pieces > 0)
                 .SelectMany(file => Absent(model, file, reader))
                 .GroupBy(bad => entry.SliceOf(bad.Piece))
-                .Select(slice => new SliceFinding(model.Key, slice.Key, [.. slice], IsWhole: false)),
+                .Select(slice => new SliceFinding(model.Key, slice.Key, [.. slice], IsWhole: false)
+                {
+                    Repairs = model.Repairs,
+                }),
         ];
     }
 

@@ -17,6 +17,9 @@ public sealed record HeldModel(
     LocalModelKey Key, ModelContent Content, Guid? Donation, DiskFiles Files, string Root, SliceSet Held,
     SliceSet Doubted, SliceSet Mending)
 {
+    /// <summary>How many slices of it were mended so far: tells whether a reading is older than a repair.</summary>
+    public int Repairs { get; init; }
+
     /// <summary>Nothing of it is held, in doubt or being mended.</summary>
     public bool IsEmpty => Held.IsEmpty && Doubted.IsEmpty && Mending.IsEmpty;
 

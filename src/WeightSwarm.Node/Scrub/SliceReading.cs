@@ -49,7 +49,7 @@ public sealed class SliceReading
     /// <summary>Nothing is left to read.</summary>
     public bool IsDone => Piece == _end;
     /// <summary>What was found so far.</summary>
-    public SliceFinding Finding => new(_model.Key, Slice, [.. _bad], IsDone);
+    public SliceFinding Finding => new(_model.Key, Slice, [.. _bad], IsDone) { Repairs = _model.Repairs };
 
     private Metainfo Metainfo => _model.Content.Metainfo;
 

@@ -1,9 +1,12 @@
 using WeightSwarm.Core.Identity;
+using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Store;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 
+/// <summary>Mounts are numbered machine-wide, so no other test mounts anything beside these.</summary>
+[Collection(Alone.Name)]
 public sealed class DonationOnBtrfsTests : IDisposable
 {
     private const long Mega = 1_000_000;

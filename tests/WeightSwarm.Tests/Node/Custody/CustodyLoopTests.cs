@@ -44,6 +44,41 @@ public sealed class CustodyLoopTests : IAsyncDisposable
         Assert.DoesNotContain("core: lost 1", _rig.Steps);
     }
 
+    [Fact]
+    public async Task OnlySourceSentAWrongPiece_IsAskedAgain()
+    {
+        await _rig.HoldAsync(1);
+        await _rig.SeedAsync();
+        var source = Path.Combine(_rig.At("seeder"), _rig.Content.Metainfo.Name);
+        foreach (var path in new[] { Path.Combine(source, "a"), _rig.FileOf("a") })
+            await using (var file = File.OpenWrite(path)) file.WriteByte(0x5a);
+        _rig.Queue.Start(_rig.Content.Entry.ModelId, 0);
+        await _rig.UntilAsync(
+            () => _rig.Get<CustodyTable>().Models[_rig.Content.Entry.ModelId].Bans.MayHaveBans, "a wrong piece");
+
+        ScrubbedModel.Write(source);
+
+        await _rig.TickUntilAsync("core: verified 0");
+        Assert.Equal(ScrubbedModel.Files[0].Content, await File.ReadAllBytesAsync(_rig.FileOf("a")));
+        Assert.DoesNotContain("core: lost 1", _rig.Steps);
+    }
+
+    /// <summary>The slow scrub meets a bad piece; `verify` overtakes it, and has the piece mended.</summary>
+    [Fact]
+    public async Task FoundBad_BeforeItWasMended_IsNotWithdrawnAgain()
+    {
+        await _rig.HoldAsync(0, 1);
+        await _rig.SeedAsync();
+        await using (var file = File.OpenWrite(_rig.FileOf("a"))) file.WriteByte(0x5a);
+        var slow = SliceReading.From(_rig.Get<IHeldModels>().Held()[0], slice: 0, cursor: null, new DiskReader(), 0);
+        await Find(slice: 0, slow.Next().Bad!);
+        await _rig.SeesAsync("core: verified 0");
+        while (!slow.IsDone) slow.Next();
+        await _rig.Queue.FoundAsync(slow.Finding);
+        Assert.Single(await _rig.StepsSoFarAsync(), "core: lost 0");
+        Assert.Equal(1, _rig.Store.Scrubs.FaultsSince(0).Sum(fault => fault.BadPieces));
+    }
+
     /// <summary>Somebody reads a slice that was mended meanwhile, or never was bad.</summary>
     [Fact]
     public async Task FoundRight_WhileItIsHeld_ChangesNothing()

@@ -143,6 +143,16 @@ internal sealed class CustodyRig : IAsyncDisposable
     /// <summary>Returns when a step was made, and so many times.</summary>
     public Task SeesAsync(string step, int times = 1) => UntilAsync(() => _steps.Count(s => s == step) >= times, step);
 
+    /// <summary>Lets second after second pass, until a step was made.</summary>
+    public Task TickUntilAsync(string step) => UntilAsync(
+        () =>
+        {
+            ((JumpingTime)Get<TimeProvider>()).Take(1_000);
+            Queue.Post(new FetchQueue.Refresh());
+            return _steps.Contains(step);
+        },
+        step);
+
     public Task UntilAsync(Func<bool> condition, string what) =>
         Eventually.True(condition, Patience, () => $"no '{what}' in\n{string.Join('\n', _steps)}");
 

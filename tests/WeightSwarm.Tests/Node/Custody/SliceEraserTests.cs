@@ -79,6 +79,22 @@ public sealed class SliceEraserTests : IDisposable
     }
 
     [Fact]
+    public void Erase_FileThatAnotherProgramHas_LeavesItWholeThere()
+    {
+        WriteAll();
+        const int large = 6;
+        var other = Path.Combine(Root, "other program's");
+        Assert.Equal(LinkOutcome.Made, HardLink.Make(PathOf(large), other, out _));
+        var file = _model.Metainfo.Files[large];
+        var own = Enumerable.Range(file.FirstPiece, file.Pieces).Select(_model.Entry.SliceOf).Distinct().ToList();
+        var kept = SliceSet.Of(own.Where(slice => slice != own[1]));
+        Assert.True(SliceEraser.Erase(Content, Files, Root, SliceSet.Of([own[1]]), kept) > 0);
+        SliceEraser.Erase(Content, Files, Root, SliceSet.Of(own), SliceSet.Empty);
+        Assert.False(File.Exists(PathOf(large)));
+        Assert.True(File.ReadAllBytes(other).AsSpan().SequenceEqual(_model.ContentOf(large)));
+    }
+
+    [Fact]
     public void Erase_FileOfWhichNothingIsKept_IsDeleted()
     {
         WriteAll();

@@ -153,7 +153,7 @@ public sealed class DonationLedgerTests : IDisposable
         var donation = Donate(10 * Giga, _disk.At("a"));
         _ledger.AddUsed(donation.Id, 5 * Giga);
         var result = _ledger.Donate(Giga, _disk.At("a"));
-        Assert.Contains("more than the quota", result.Warning, StringComparison.Ordinal);
+        Assert.Contains("more than is given now", result.Warning, StringComparison.Ordinal);
         Assert.Equal(0, _ledger.LargestRoomBytes());
     }
 

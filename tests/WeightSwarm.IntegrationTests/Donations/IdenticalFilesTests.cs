@@ -1,0 +1,145 @@
+using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Hubs;
+using WeightSwarm.Node.Linux;
+
+namespace WeightSwarm.IntegrationTests.Donations;
+
+/// <summary>The same weights in several models lie on a donor's disk once, and no model is harmed by it.</summary>
+public sealed class IdenticalFilesTests
+{
+    private const int MiB = ModelFolder.MiB, WeightBytes = 6 * MiB, Donor = 1;
+
+    [Fact]
+    public async Task Reupload_IsNotFetchedAgain_FitsTheSameRoom_AndOutlivesTheFirst()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
+        await swarm.DonateAsync(Donor, "11MB");
+        await KeepAsync(swarm, 1);
+        await KeepAsync(swarm, 2);
+        Assert.Equal([2, 2], Weights(swarm, Donor).Select(path => FileFacts.Of(path)!.Links));
+        await swarm.UntilAsync(async () => await UsedAsync(swarm, Donor) < WeightBytes + MiB, "it to count once");
+        Assert.InRange(await swarm[Donor].ReceivedAsync(), 0, WeightBytes * 3 / 2);
+
+        await swarm[0].KillAsync();
+        await swarm[Donor].AskAsync("restore", "org/m2", swarm.At("back"));
+        ModelFolder.AssertSame(swarm.At("m2"), swarm.At("back"));
+
+        // The owner wins at once, and parts of both models go: what is still vouched for must be right.
+        await swarm[Donor].AskAsync("donate", "5MB", swarm.DonationOf(Donor), "--deadline", "1s");
+        await swarm.UntilAsync(async () => await UsedAsync(swarm, Donor) <= 5_000_000, "the room to be given back");
+        Assert.True(await Swarm.SlicesHeldAsync(swarm[Donor]) > 0, swarm[Donor].LogTail);
+        await swarm[Donor].AskAsync("verify");
+    }
+
+    [Fact]
+    public async Task File_OfWhichTheLastModelHoldsOnePart_ShrinksToThat()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 1, slice: "2MiB");
+        foreach (var model in (int[])[1, 2]) await swarm.AddAsync(0, Make(swarm, model), $"org/m{model}");
+        foreach (var model in (int[])[1, 2]) await swarm.HasCopiesAsync(swarm[Donor], $"org/m{model}", 1);
+        await swarm.DonateAsync(Donor, "100MB");
+        using var client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{swarm[Donor].HttpPort}") };
+        await client.GetByteArrayAsync("/org/m1/resolve/main/weights1.bin");
+        await swarm.HasCopiesAsync(swarm[Donor], "org/m1", 2);
+        client.DefaultRequestHeaders.Range = new(0, 1000);
+        await client.GetByteArrayAsync("/org/m2/resolve/main/weights2.bin");
+        Assert.Equal([2, 2], Weights(swarm, Donor).Select(path => FileFacts.Of(path)!.Links));
+
+        await swarm[Donor].AskAsync("unshare", "org/m1");
+        await swarm.UntilAsync(
+            async () => await UsedAsync(swarm, Donor) < 3 * MiB, "the trash to go", patience: TimeSpan.FromMinutes(3));
+        Assert.Equal(1, await Swarm.SlicesHeldAsync(swarm[Donor]));
+        await swarm[Donor].AskAsync("verify");
+    }
+
+    [Fact]
+    public async Task BadBlock_IsWithdrawnFromEveryModel_CountsOnce_AndOneSourceMendsAll()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
+        await swarm.DonateAsync(Donor, "100MB");
+        foreach (var model in (int[])[1, 2, 3]) await KeepAsync(swarm, model);
+        var all = await Swarm.SlicesHeldAsync(swarm[Donor]);
+        foreach (var model in (int[])[1, 2, 3]) await swarm[0].AskAsync("unshare", $"org/m{model}");
+
+        Damage.Flip(Weights(swarm, Donor)[0], 3 * MiB);
+        await swarm[Donor].RunAsync("verify", "org/m1");
+        Assert.Equal(all - 3, await Swarm.SlicesHeldAsync(swarm[Donor]));
+        await swarm.UntilAsync(
+            () => Task.FromResult(swarm[Donor].Log.Split("has 1 bad pieces").Length > 3), "each to read its part");
+
+        await swarm.AddAsync(0, swarm.At("m2"), "org/m2");
+        await swarm.UntilAsync(async () => await Swarm.SlicesHeldAsync(swarm[Donor]) == all, "all to be mended");
+        await swarm[Donor].AskAsync("verify");
+        Assert.DoesNotContain("is drained", swarm[Donor].Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Files_ThatLieThereTwice_BecomeOne_ButNotWhileOneHasRotted()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
+        await swarm.DonateAsync(Donor, "100MB");
+        await KeepAsync(swarm, 1);
+        await KeepAsync(swarm, 2);
+        var files = Weights(swarm, Donor);
+        int Logged(string words) => swarm[Donor].Log.Split("-- start")[^1].Split(words).Length - 1;
+        bool BothCompared() => Logged("stay two files: they differ") >= 2;
+
+        // The scrub may mend the file before both models have compared it. Then it has to rot once more.
+        for (var round = 0; round < 3 && !BothCompared(); round++)
+        {
+            await swarm[Donor].KillAsync();
+            File.Delete(files[1]);
+            File.Copy(files[0], files[1]);
+            Damage.Flip(files[1], WeightBytes - 1);
+            await swarm[Donor].StartAgainAsync();
+            await swarm.UntilAsync(
+                () => Task.FromResult(BothCompared() || Logged("held again") > 0), "both to compare, or a mending");
+        }
+        Assert.True(BothCompared(), swarm[Donor].Log);
+        Assert.Equal(ModelFolder.HashOf(swarm.At("m1", "weights1.bin")), ModelFolder.HashOf(files[0]));
+
+        await swarm[Donor].RunAsync("verify");
+        await swarm.UntilAsync(
+            async () => FileFacts.Of(files[1])!.Links == 2 && await UsedAsync(swarm, Donor) < WeightBytes + 2 * MiB,
+            "the mended file to be stored once");
+        await swarm[Donor].AskAsync("verify");
+    }
+
+    [Fact]
+    public async Task Revision_OfAHub_WithANewCardAlone_NeedsNeitherRoomNorDownloadForItsWeights()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        await swarm.DonateAsync(0, "8MB");
+        await using var hub = await HubUnderTest.StartAsync(new HubRepository("org/m", Make(swarm, 1)));
+        await swarm[0].AskAsync("add", "org/m", "--hub", hub.Url);
+        var second = new HubRepository("org/m", Make(swarm, 2));
+        hub.Add(second);
+        await swarm[0].AskAsync("add", "org/m", "--hub", hub.Url);
+
+        Assert.DoesNotContain(hub.Log, line => line.Contains("weights2", StringComparison.Ordinal));
+        Assert.Equal([2, 2], Weights(swarm, 0).Select(path => FileFacts.Of(path)!.Links));
+        await swarm[0].AskAsync("restore", $"org/m@{second.Commit}", swarm.At("back"));
+        ModelFolder.AssertSame(second.Folder, swarm.At("back"));
+    }
+
+    /// <summary>The same weights under another name, behind so many small files that they lie in other parts.</summary>
+    private static string Make(Swarm swarm, int model)
+    {
+        var folder = swarm.At($"m{model}");
+        for (var note = 0; note < model; note++) ModelFolder.Write(folder, $"note{note}.txt", 100, seed: model);
+        ModelFolder.Write(folder, $"weights{model}.bin", WeightBytes, seed: 7);
+        return folder;
+    }
+
+    private static async Task KeepAsync(Swarm swarm, int model)
+    {
+        await swarm.AddAsync(0, Make(swarm, model), $"org/m{model}");
+        await swarm.HasCopiesAsync(swarm[Donor], $"org/m{model}", 2);
+    }
+
+    private static string[] Weights(Swarm swarm, int node) =>
+        Directory.GetFiles(swarm.DonationOf(node), "weights?.bin", SearchOption.AllDirectories);
+
+    private static async Task<long> UsedAsync(Swarm swarm, int node) =>
+        (await swarm[node].AskAsync("donations")).GetProperty("donations")[0].GetProperty("used_bytes").GetInt64();
+}
