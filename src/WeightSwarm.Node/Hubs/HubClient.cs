@@ -30,10 +30,13 @@ internal sealed class HubClient : IDisposable
     /// <param name="pace">The timers.</param>
     /// <param name="clock">The time.</param>
     public HubClient(HubChoice asked, string token, DaemonOptions options, Func<Pace> pace, Clock clock)
+        : this(asked, token, RuleOf(asked.Hub, options), pace, clock)
     {
-        (_asked, _token, _pace, _clock) = (asked, token, pace, clock);
-        _http = Connect(asked.Hub, options);
     }
+
+    /// <summary>For a hub that the owner has not named: it is asked only where the rule allows.</summary>
+    public HubClient(HubChoice asked, string token, AddressRule rule, Func<Pace> pace, Clock clock) =>
+        (_asked, _token, _pace, _clock, _http) = (asked, token, pace, clock, new OriginClient(() => rule));
 
     /// <summary>
     /// What a hub, and the places that it redirects to, are asked with. A hub that the owner names may be anywhere that

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Hubs;
 /// <summary>Finds out what a model on a hub is now: its commit, its licence and all of its files.</summary>
 internal sealed class HubReader(HubClient client, HubChoice asked, bool hasToken)
 {
-    private const int MaxFiles = 200_000;
+    private const int MaxFiles = 200_000, MaxPages = 4_000;
 
     /// <summary>Asks the hub.</summary>
     /// <exception cref="ControlException">
@@ -53,8 +53,10 @@ internal sealed class HubReader(HubClient client, HubChoice asked, bool hasToken
         string name, string commit, CancellationToken cancellation)
     {
         var files = ImmutableArray.CreateBuilder<HubFile>();
+        var pages = 0;
         for (var page = asked.Hub.TreeOf(name, commit); page is not null;)
         {
+            if (++pages > MaxPages) throw NoHub($"its list of files has more than {MaxPages} pages");
             var (list, next) = await client.JsonAsync(page, cancellation);
             using (list)
             {
@@ -82,7 +84,8 @@ internal sealed class HubReader(HubClient client, HubChoice asked, bool hasToken
     }
 
     private static long Bytes(JsonElement entry) =>
-        entry.TryGetProperty("size", out var size) && size.TryGetInt64(out var bytes) ? bytes : -1;
+        entry.TryGetProperty("size", out var size) && size.ValueKind == JsonValueKind.Number
+            && size.TryGetInt64(out var bytes) ? bytes : -1;
 
     /// <summary>As the card says; hubs repeat it as a tag, which is there without a card, too.</summary>
     private static ImmutableArray<string> Licences(JsonElement card, JsonElement root)

@@ -1,6 +1,8 @@
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using WeightSwarm.Core.Names;
 using WeightSwarm.Node.Donations;
+using WeightSwarm.Node.Hubs;
 using WeightSwarm.Node.Linux;
 
 namespace WeightSwarm.Node.Jobs;
@@ -36,9 +38,9 @@ internal sealed record DownloadFolder(string Path)
 
     /// <summary>Makes it, or takes it up; one that was made for other files is emptied.</summary>
     /// <exception cref="IOException">The disk refuses.</exception>
-    public void Prepare<T>(T model)
+    public void Prepare(HubModel model)
     {
-        var list = JsonSerializer.SerializeToUtf8Bytes(model);
+        var list = JsonSerializer.SerializeToUtf8Bytes(model, JobJson.Default.HubModel);
         var isBegun = Directory.Exists(Files) && File.Exists(List);
         if (isBegun && File.ReadAllBytes(List).AsSpan().SequenceEqual(list)) return;
         Delete();
@@ -48,18 +50,24 @@ internal sealed record DownloadFolder(string Path)
 
     /// <summary>The same where its name tells the files for certain: whatever is there is kept.</summary>
     /// <exception cref="IOException">The disk refuses.</exception>
-    public void Keep<T>(T list)
+    public void Keep(TorrentList torrent)
     {
         Directory.CreateDirectory(Files);
-        AtomicFile.Write(List, JsonSerializer.SerializeToUtf8Bytes(list), Mode0640, replace: true);
+        var list = JsonSerializer.SerializeToUtf8Bytes(torrent, JobJson.Default.TorrentList);
+        AtomicFile.Write(List, list, Mode0640, replace: true);
     }
 
-    /// <summary>What is being downloaded; null where nothing is, or it cannot be read.</summary>
-    public T? Read<T>() where T : class
+    /// <summary>What is being downloaded from a hub; null where nothing is, or it cannot be read.</summary>
+    public HubModel? ReadModel() => Read(JobJson.Default.HubModel);
+
+    /// <summary>The same of a torrent.</summary>
+    public TorrentList? ReadTorrent() => Read(JobJson.Default.TorrentList);
+
+    private T? Read<T>(JsonTypeInfo<T> form) where T : class
     {
         try
         {
-            return File.Exists(List) ? JsonSerializer.Deserialize<T>(File.ReadAllBytes(List)) : null;
+            return File.Exists(List) ? JsonSerializer.Deserialize(File.ReadAllBytes(List), form) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using WeightSwarm.Core;
 using WeightSwarm.Core.Torrents;
 using WeightSwarm.Node.Adding.Hashing;
 using WeightSwarm.Node.Adding.Scanning;
@@ -24,8 +25,7 @@ internal sealed class FileCheck(IngestStore ingest, IngestKey key) : IDisposable
     /// <exception cref="IOException">It cannot be read.</exception>
     public async Task<string?> FaultAsync(HubFile file, string path, CancellationToken cancellation)
     {
-        var stamp = FileStamp.Of(path) ?? throw new IOException($"'{path}' is gone");
-        var sha256 = await _hasher.HashFileAsync(new ScannedFile(file.Path, path, stamp), key, _journal, cancellation);
+        var sha256 = await HashAsync(file, path, cancellation);
         if (file.Sha256.Length > 0)
             return sha256.ToString() == file.Sha256 ? null : $"its SHA-256 is {sha256}, and not {file.Sha256}";
         if (file.GitId.Length == 0 || file.Bytes > MaxWithoutSha256) return null;
@@ -35,6 +35,20 @@ internal sealed class FileCheck(IngestStore ingest, IngestKey key) : IDisposable
 
     /// <summary>Writes down what was hashed.</summary>
     public void Dispose() => _journal.Flush();
+
+    private async Task<Hash256> HashAsync(HubFile file, string path, CancellationToken cancellation)
+    {
+        var stamp = FileStamp.Of(path) ?? throw new IOException($"'{path}' is gone");
+        try
+        {
+            return await _hasher.HashFileAsync(new ScannedFile(file.Path, path, stamp), key, _journal, cancellation);
+        }
+        catch (IOException) when (FileStamp.Of(path) is { } now && now != stamp && now.HasBytesOf(stamp))
+        {
+            // Another model has taken the same file meanwhile, or given it up.
+            return await HashAsync(file, path, cancellation);
+        }
+    }
 
     private static string GitIdOf(string path, long bytes)
     {

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Formats;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Node.Adding;
+using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Hubs;
@@ -40,6 +41,7 @@ public sealed partial class HubJobs : BackgroundLoop
     private readonly ModelAdder _adder;
     private readonly TorrentDownload _torrents;
     private readonly DonationLedger _ledger;
+    private readonly IdenticalFiles _identical;
     private readonly SwarmInbox _inbox;
     private readonly WorkGate _gate;
     private readonly Clock _clock;
@@ -49,14 +51,14 @@ public sealed partial class HubJobs : BackgroundLoop
     /// <summary>With what earlier runs left.</summary>
     public HubJobs(
         DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, OriginBook origins,
-        ModelAdder adder, SwarmInbox inbox, TorrentDownload torrents, WorkGate gate, Clock clock, HostFailure failure,
-        ILoggerFactory logs) : base(failure)
+        ModelAdder adder, SwarmInbox inbox, TorrentDownload torrents, IdenticalFiles identical, WorkGate gate,
+        Clock clock, HostFailure failure, ILoggerFactory logs) : base(failure)
     {
         (_options, _origins, _adder, _ledger, _inbox, _clock) = (options, origins, adder, ledger, inbox, clock);
         _log = logs.CreateLogger<HubJobs>();
         _store = new JobStore(state, logs.CreateLogger<JobStore>());
-        (_torrents, _gate) = (torrents, gate);
-        _run = new JobRun(options, store, ledger, origins, adder, torrents, clock);
+        (_torrents, _identical, _gate) = (torrents, identical, gate);
+        _run = new JobRun(options, store, ledger, origins, adder, torrents, identical, clock);
     }
 
     /// <summary>ORG/MODEL of what is being fetched.</summary>
@@ -85,7 +87,7 @@ public sealed partial class HubJobs : BackgroundLoop
         plan = plan with { Known = known, IsPreserved = isPreserved };
         if (plan.Known is null)
             await _adder.CheckNewAsync(plan.Name, plan.Licence, plan.LicenceProblem, cancellation);
-        if (!plan.IsPreserved) RoomFor(Wanted(plan, order), earlier: null);
+        if (!plan.IsPreserved) RoomFor(Wanted(plan, order), plan.Model.Files, earlier: null);
         return plan;
     }
 
@@ -114,19 +116,20 @@ public sealed partial class HubJobs : BackgroundLoop
         if (plan.Preserved is not null) return plan;
         // Else the model card says it, which is among the files.
         if (plan.Licence.Length > 0) await _adder.CheckNewAsync(plan.Name, plan.Licence, "", cancellation);
-        RoomFor(wanted, earlier: null);
+        RoomFor(wanted, files: [], earlier: null);
         return plan;
     }
 
     /// <summary>Begins to fetch a model; where that is under way already, answers with the job that does it.</summary>
     /// <exception cref="ControlException">No donation has room for it.</exception>
     internal Task<Job> StartAsync(HubPlan plan, HubOrder order, CancellationToken cancellation) => StartAsync(
-        Wanted(plan, order), folder => folder.Prepare(plan.Model), plan.Asked.Guard(order.Token), cancellation);
+        Wanted(plan, order), plan.Model.Files, folder => folder.Prepare(plan.Model), plan.Asked.Guard(order.Token),
+        cancellation);
 
     /// <summary>The same of a torrent.</summary>
     /// <exception cref="ControlException">No donation has room for it.</exception>
     internal Task<Job> StartAsync(TorrentPlan plan, TorrentOrder order, CancellationToken cancellation) =>
-        StartAsync(Wanted(plan, order), folder => folder.Keep(plan.List), token: "", cancellation);
+        StartAsync(Wanted(plan, order), files: [], folder => folder.Keep(plan.List), token: "", cancellation);
 
     /// <summary>Ends a job, and deletes what it has fetched; of one that is over, forgets it.</summary>
     /// <param name="name">Its number, or the model's name.</param>
@@ -174,7 +177,8 @@ public sealed partial class HubJobs : BackgroundLoop
     }
 
     private async Task<Job> StartAsync(
-        StoredJob wanted, Action<DownloadFolder> prepare, string token, CancellationToken cancellation)
+        StoredJob wanted, IReadOnlyList<HubFile> files, Action<DownloadFolder> prepare, string token,
+        CancellationToken cancellation)
     {
         var stopping = await _started.Task.WaitAsync(cancellation);
         lock (_lock)
@@ -185,7 +189,7 @@ public sealed partial class HubJobs : BackgroundLoop
                 same.Give(token);
                 return same;
             }
-            var donation = RoomFor(wanted, same?.Stored.Donation);
+            var donation = RoomFor(wanted, files, same?.Stored.Donation);
             var stored = wanted with
             {
                 Number = same?.Number ?? _jobs.Keys.DefaultIfEmpty(0).Max() + 1,
@@ -228,14 +232,17 @@ public sealed partial class HubJobs : BackgroundLoop
         return job;
     }
 
-    private Donation RoomFor(StoredJob wanted, Guid? earlier)
+    private Donation RoomFor(StoredJob wanted, IReadOnlyList<HubFile> files, Guid? earlier)
     {
         var present = _ledger.Look().Where(d => d.State == DonationState.Present).ToList();
         // What is here already has its room.
         if (present.Find(d => d.Donation.Id == earlier
             || Directory.Exists(wanted.FolderIn(d.Donation.Path).Path)) is { } begun)
             return begun.Donation;
-        if (_ledger.Choose(wanted.Bytes) is { } roomy) return roomy;
+        var (best, _) = present.Select(d => (Status: d, ToCome: wanted.Bytes - BytesHeld(files, d.Donation)))
+            .Where(d => d.ToCome <= d.Status.RoomBytes).OrderBy(d => d.ToCome).ThenByDescending(d => d.Status.RoomBytes)
+            .FirstOrDefault();
+        if (best is not null) return best.Donation;
         var most = present.Select(d => d.RoomBytes).DefaultIfEmpty(0).Max();
         throw new ControlException(
             ControlExit.NoSpace, "no-room",
@@ -244,6 +251,13 @@ public sealed partial class HubJobs : BackgroundLoop
                 : $"no donation of this node has room for more than {SizeText.Format((ulong)most)}")
                 + ": give more with `weightswarm donate SIZE`"
                 + (wanted.IsTorrent ? "" : ", or fetch a part of it with --files"));
+    }
+
+    /// <summary>So much of some files lies in a donation already, as files of other models.</summary>
+    private long BytesHeld(IReadOnlyList<HubFile> files, Donation donation)
+    {
+        var held = _identical.HeldIn(donation.Id);
+        return files.Where(file => held.Contains(file.Sha256)).Sum(file => file.Bytes);
     }
 
     private Job Begin(StoredJob stored, string token, CancellationToken stopping)

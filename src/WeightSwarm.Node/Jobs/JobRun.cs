@@ -3,6 +3,7 @@ using WeightSwarm.Core.Names;
 using WeightSwarm.Core.Torrents;
 using WeightSwarm.Node.Adding;
 using WeightSwarm.Node.Adding.Hashing;
+using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Hubs;
 using WeightSwarm.Node.Linux;
@@ -15,9 +16,10 @@ namespace WeightSwarm.Node.Jobs;
 /// <summary>One job from its begin, or from where an earlier run left it, to a model that the network has.</summary>
 internal sealed class JobRun(
     DaemonOptions options, NodeStore store, DonationLedger ledger, OriginBook origins, ModelAdder adder,
-    TorrentDownload torrents, Clock clock)
+    TorrentDownload torrents, IdenticalFiles identical, Clock clock)
 {
     private const string Returned = "donation-returned";
+    private const int MaxChanges = 3;
 
     private readonly CommitFetch _commits = new(options, origins, clock);
 
@@ -28,7 +30,7 @@ internal sealed class JobRun(
         var donation = await PresentAsync(job, cancellation);
         if (job.Stored.IsTorrent) return;
         var folder = job.Stored.FolderIn(donation.Path);
-        await TokenAsync(job, folder.Read<HubModel>() is { IsGated: true }, cancellation);
+        await TokenAsync(job, folder.ReadModel() is { IsGated: true }, cancellation);
     }
 
     /// <summary>Downloads, and adds. A disk that is away or full is waited for.</summary>
@@ -58,7 +60,7 @@ internal sealed class JobRun(
         var donation = await PresentAsync(job, cancellation);
         var folder = stored.FolderIn(donation.Path);
         if (stored.IsTorrent) return await TorrentAsync(job, folder, cancellation);
-        var model = folder.Read<HubModel>() ?? throw Gone(stored, folder);
+        var model = folder.ReadModel() ?? throw Gone(stored, folder);
         var place = new Hub(new Uri(stored.Hub + "/")).FilesOf(stored.Model, model.Commit);
         var moved = Directory.Exists(folder.Files) ? null : Moved(donation, name.TorrentName(stored.Revision));
         if (moved is null) folder.Prepare(model);
@@ -105,7 +107,7 @@ internal sealed class JobRun(
     private async Task<AddOutcome> TorrentAsync(Job job, DownloadFolder folder, CancellationToken cancellation)
     {
         var stored = job.Stored;
-        var torrent = folder.Read<TorrentList>() ?? throw Gone(stored, folder);
+        var torrent = folder.ReadTorrent() ?? throw Gone(stored, folder);
         var missing = Math.Max(0, stored.Bytes - folder.BlockBytes());
         using var room = await ReserveAsync(job, missing, cancellation);
         try
@@ -175,7 +177,7 @@ internal sealed class JobRun(
         var download = new ModelDownload(
             model, folder, files, origins.ServerOf(origin), new RangeSource(http, clock), log, check,
             () => origins.Pace, clock, job.Progress, () => CheckDonation(job));
-        var missing = download.Prepare();
+        var missing = download.Prepare(identical.HeldIn(job.Stored.Donation));
         var room = await ReserveAsync(job, missing, cancellation);
         try
         {
@@ -215,7 +217,7 @@ internal sealed class JobRun(
     {
         var phase = "scanning";
         var progress = new Relay(p => job.Progress.Set(phase, p.Bytes, p.TotalBytes));
-        while (true)
+        for (var changes = 0; ;)
         {
             try
             {
@@ -227,6 +229,11 @@ internal sealed class JobRun(
                         job.Progress.Set(next, 0, 0);
                     },
                     cancellation);
+            }
+            catch (ControlException e) when (e.Code == "changed" && ++changes <= MaxChanges)
+            {
+                // A file that another model has, too, seems changed when it gets or loses a name.
+                await PauseAsync(cancellation);
             }
             catch (ControlException e) when (e.Code == "no-charter")
             {

@@ -22,7 +22,8 @@ internal sealed partial class JobStore(StateFolder state, ILogger<JobStore> log)
         {
             try
             {
-                if (JsonSerializer.Deserialize<StoredJob>(File.ReadAllBytes(path)) is { } job) jobs.Add(job);
+                if (JsonSerializer.Deserialize(File.ReadAllBytes(path), JobJson.Default.StoredJob) is { } job)
+                    jobs.Add(job);
             }
             catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
             {
@@ -36,7 +37,8 @@ internal sealed partial class JobStore(StateFolder state, ILogger<JobStore> log)
     public void Save(StoredJob job)
     {
         Directory.CreateDirectory(_folder);
-        AtomicFile.Write(PathOf(job.Number), JsonSerializer.SerializeToUtf8Bytes(job), Mode0640, replace: true);
+        var json = JsonSerializer.SerializeToUtf8Bytes(job, JobJson.Default.StoredJob);
+        AtomicFile.Write(PathOf(job.Number), json, Mode0640, replace: true);
     }
 
     /// <summary>Forgets a job.</summary>

@@ -5,6 +5,7 @@ using System.Threading.Channels;
 using WeightSwarm.Core.Rules;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Hubs;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Origins;
 using WeightSwarm.Node.Runtime;
 
@@ -31,11 +32,17 @@ internal sealed class ModelDownload(
     private long _written;
 
     /// <summary>Looks what is here, and makes the rest of the files; answers how many bytes are to come.</summary>
+    /// <param name="held">Files of other models in the donation, by their SHA-256: these need not come again.</param>
     /// <exception cref="IOException">The disk refuses.</exception>
-    public long Prepare()
+    public long Prepare(ILookup<string, string> held)
     {
         progress.Begin("downloading", model.Bytes);
-        for (var file = 0; file < model.Files.Length; file++) Begin(file);
+        for (var file = 0; file < model.Files.Length; file++)
+        {
+            if (held[model.Files[file].Sha256].FirstOrDefault() is { } same)
+                HardLink.TryMake(same, PathOf(file), model.Files[file].Bytes);
+            Begin(file);
+        }
         return model.Bytes - progress.Now.Done;
     }
 
@@ -74,10 +81,13 @@ internal sealed class ModelDownload(
         if (!File.Exists(path) || new FileInfo(path).Length != bytes)
         {
             log.Forget(file);
+            File.Delete(path);
             using var made = File.Create(path);
             made.SetLength(bytes);
         }
-        var missing = Enumerable.Range(0, RangesOf(bytes)).Where(range => !log.Contains(file, range)).ToList();
+        // A file of another model is hashed like all others, and never written to.
+        var missing = FileFacts.Of(path) is { Links: > 1 } ? []
+            : Enumerable.Range(0, RangesOf(bytes)).Where(range => !log.Contains(file, range)).ToList();
         _left[file] = missing.Count;
         progress.Add(bytes - missing.Sum(range => RangeAt(range, bytes).Length), isFetched: false);
         foreach (var range in missing) _missing.Writer.TryWrite((file, range));

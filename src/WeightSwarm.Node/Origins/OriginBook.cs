@@ -43,7 +43,7 @@ public sealed class OriginBook : IDisposable
     internal RangeRelay Relay { get; }
 
     /// <summary>Which addresses may be connected to now.</summary>
-    private AddressRule Rule => AddressRule.For(_options.Listen, _pace == Pace.Drill, _options.LocalOrigins);
+    internal AddressRule Rule => AddressRule.For(_options.Listen, _pace == Pace.Drill, _options.LocalOrigins);
 
     /// <summary>The network's timers; those of pace real until they are told.</summary>
     public Pace Pace

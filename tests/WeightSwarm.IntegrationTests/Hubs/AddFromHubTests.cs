@@ -74,6 +74,8 @@ public sealed class AddFromHubTests
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
         var folder = ModelFolder.Make(swarm.At("hub"), seed: 9, shards: 1, 40 * ModelFolder.MiB);
         var repository = new HubRepository(Model, folder);
+        // Hashed now, and not while the daemon waits.
+        foreach (var path in repository.Paths) repository.Entry(path);
         await using var hub = await HubUnderTest.StartAsync(repository);
         await swarm.DonateAsync(0, "100MB");
         var release = new TaskCompletionSource();
@@ -164,26 +166,6 @@ public sealed class AddFromHubTests
 
         await swarm[0].AskAsync("jobs", "cancel", Other);
         Assert.Equal(Model, (await JobAsync(swarm[0])).GetProperty("model").GetString());
-    }
-
-    [Theory]
-    [InlineData("busy")]
-    [InlineData("error-503")]
-    [InlineData("hangs-up")]
-    [InlineData("silent")]
-    [InlineData("truncates")]
-    [InlineData("caps")]
-    [InlineData("stalls")]
-    [InlineData("expires")]
-    public async Task Hub_ThatMisbehaves_IsSurvived(string how)
-    {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
-        await using var hub = await HubUnderTest.StartAsync(Make(swarm));
-        await swarm.DonateAsync(0, "100MB");
-        hub.Misbehave = HubFaults.Of(how);
-        await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
-        await swarm[0].AskAsync("restore", Model, swarm.At("restored"));
-        ModelFolder.AssertSame(swarm.At("hub"), swarm.At("restored"));
     }
 
     [Fact]

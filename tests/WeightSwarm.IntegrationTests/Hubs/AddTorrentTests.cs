@@ -5,41 +5,42 @@ using WeightSwarm.IntegrationTests.Torrent;
 namespace WeightSwarm.IntegrationTests.Hubs;
 
 /// <summary><c>add</c> of a magnet link, and of a .torrent that others have made.</summary>
-public sealed class AddTorrentTests
+public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
 {
     private const string Model = "org/model";
 
     [Theory]
-    [InlineData("v1", false)]
-    [InlineData("v1", true)]
-    [InlineData("v2", false)]
-    [InlineData("v2", true)]
-    [InlineData("hybrid", false)]
-    [InlineData("hybrid", true)]
-    public async Task Torrent_OfAnOrdinaryClient_IsFetchedAndAdded(string version, bool isMagnet)
+    [InlineData("v1", false, 1)]
+    [InlineData("v1", true, 2)]
+    [InlineData("v2", false, 3)]
+    [InlineData("v2", true, 4)]
+    [InlineData("hybrid", false, 5)]
+    [InlineData("hybrid", true, 6)]
+    public async Task Torrent_OfAnOrdinaryClient_IsFetchedAndAdded(string version, bool isMagnet, int seed)
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
-        await swarm.DonateAsync(0, "100MB");
-        var folder = ModelFolder.Make(swarm.At("seeds", "model"), seed: 5, shards: 2, 2 * ModelFolder.MiB);
-        var torrent = swarm.At("model.torrent");
+        var (swarm, model) = (donor.Swarm, $"org/model{seed}");
+        string At(params string[] names) => swarm.At([$"{seed}", .. names]);
+        var folder = ModelFolder.Make(At("seeds", "model"), seed, shards: 2, 2 * ModelFolder.MiB);
+        var torrent = At("model.torrent");
         var magnet = await MakeAsync(torrent, folder, version);
-        await using var seeder = await StockClient.ServeAsync(torrent, swarm.At("seeds"));
+        await using var seeder = await StockClient.ServeAsync(torrent, At("seeds"));
         await using var tracker = new Tracker(seeder.Port);
         if (!isMagnet) await MakeAsync(torrent, folder, version, tracker.Url);
         var what = isMagnet ? $"{magnet}&x.pe=127.0.0.1:{seeder.Port}" : torrent;
 
         (await swarm[0].RunAsync("add", what)).Failed(2, "no-name", "--name ORG/MODEL");
-        var added = await swarm[0].AskAsync("add", what, "--name", Model, "--licence", "MIT");
+        var added = await swarm[0].AskAsync("add", what, "--name", model, "--licence", "MIT");
 
-        Assert.Equal(Model, added.GetProperty("model").GetProperty("name").GetString());
-        var job = (await swarm[0].AskAsync("jobs")).GetProperty("jobs").EnumerateArray().Single();
+        Assert.Equal(model, added.GetProperty("model").GetProperty("name").GetString());
+        var job = (await swarm[0].AskAsync("jobs")).GetProperty("jobs").EnumerateArray()
+            .Single(job => job.GetProperty("model").GetString() == model);
         Assert.Equal("done", job.GetProperty("state").GetString());
         Assert.StartsWith("magnet:?xt=urn:", job.GetProperty("hub").GetString(), StringComparison.Ordinal);
-        await swarm.HasCopiesAsync(swarm[0], Model, 1);
-        Assert.True((await swarm[0].AskAsync("add", what, "--name", Model, "--licence", "MIT"))
+        await swarm.HasCopiesAsync(swarm[0], model, 1);
+        Assert.True((await swarm[0].AskAsync("add", what, "--name", model, "--licence", "MIT"))
             .GetProperty("preserved").GetBoolean());
-        await swarm[0].AskAsync("restore", Model, swarm.At("restored"));
-        ModelFolder.AssertSame(folder, swarm.At("restored"));
+        await swarm[0].AskAsync("restore", model, At("restored"));
+        ModelFolder.AssertSame(folder, At("restored"));
     }
 
     [Fact]

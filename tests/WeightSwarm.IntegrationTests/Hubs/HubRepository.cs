@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using WeightSwarm.Core.Torrents;
@@ -7,6 +8,10 @@ namespace WeightSwarm.IntegrationTests.Hubs;
 /// <summary>A model on a hub under test: a folder of files, and what the hub says of it.</summary>
 internal sealed record HubRepository(string Name, string Folder)
 {
+    // Hashing large files for every listing takes a busy machine longer than a daemon of pace drill waits for it.
+    private static readonly ConcurrentDictionary<(string File, long Bytes, DateTime Written), Lazy<object>> _entries =
+        new();
+
     // What a repository keeps itself; larger files lie beside it, and have their SHA-256 in its list.
     private const int MaxOfGit = 10_000;
 
@@ -44,6 +49,13 @@ internal sealed record HubRepository(string Name, string Folder)
     };
 
     public object Entry(string path)
+    {
+        var file = new FileInfo(Path.Combine(Folder, path));
+        return _entries.GetOrAdd((file.FullName, file.Length, file.LastWriteTimeUtc), _ => new(() => EntryOf(path)))
+            .Value;
+    }
+
+    private object EntryOf(string path)
     {
         var content = Read(path);
         if (!IsLarge(path)) return new { type = "file", oid = GitId(content), size = content.Length, path };

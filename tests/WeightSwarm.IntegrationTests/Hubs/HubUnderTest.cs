@@ -53,6 +53,7 @@ internal sealed class HubUnderTest : IAsyncDisposable
     private readonly ConcurrentQueue<string> _log = new();
     private readonly ConcurrentDictionary<string, int> _counts = new();
     private readonly ConcurrentDictionary<string, HubRepository> _models = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(string Name, string Commit), HubRepository> _commits = new();
 
     private HubUnderTest()
     {
@@ -86,8 +87,10 @@ internal sealed class HubUnderTest : IAsyncDisposable
         return hub;
     }
 
-    /// <summary>Adds a model, or replaces it.</summary>
-    public void Add(HubRepository model) => _models[model.Name] = model;
+    /// <summary>Adds a model, or replaces it; of its earlier commits the descriptions stay.</summary>
+    public void Add(HubRepository model) => _models[model.Name] = _commits[(model.Name, model.Commit)] = model;
+
+    public void Remove(string model) => _models.TryRemove(model, out _);
 
     public int Requests(string area) => _counts.GetValueOrDefault(area);
 
@@ -133,7 +136,7 @@ internal sealed class HubUnderTest : IAsyncDisposable
         }
         else if (!_models.TryGetValue(name, out var model))
             await RefuseAsync(context, 401, "RepoNotFound", "Invalid username or password.");
-        else if (revision != "main" && revision != model.Commit)
+        else if (revision != "main" && !_commits.TryGetValue((name, revision), out model))
             await RefuseAsync(context, 404, "RevisionNotFound", $"Invalid rev id: {revision}");
         else await context.Response.WriteAsJsonAsync(model.Info());
     }
@@ -153,7 +156,11 @@ internal sealed class HubUnderTest : IAsyncDisposable
     private async Task FileAsync(HttpContext context, string area, string name, string[] segments)
     {
         var path = string.Join('/', segments);
-        var model = _models[name];
+        if (!_models.TryGetValue(name, out var model))
+        {
+            await RefuseAsync(context, 401, "RepoNotFound", "Invalid username or password.");
+            return;
+        }
         var content = model.Read(path);
         if (await IsAnsweredAsync(context, area, path, content)) return;
         if (area == "resolve" && model.IsGated && context.Request.Headers.Authorization != $"Bearer {Token}")
