@@ -14,7 +14,7 @@ internal sealed class AuditTroubles(SwarmInbox inbox) : ITroubleSource
         var failed = await inbox.AskAsync(
             core => core?.View is { } view ? FailedOf(core, view).Count : 0, cancellation);
         return failed == 0 ? [] : [new Trouble(
-            TroubleKinds.AuditsFailed, "", $"Copies of others that failed an audit do not count: {failed}",
+            TroubleKinds.AuditsFailed, "", $"Copies of others that failed a check do not count: {failed}",
             "Others replace them; `weightswarm why MODEL` names their holders")];
     }
 

@@ -1,41 +1,73 @@
 using WeightSwarm.Core;
+using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Planning.Counting;
+using WeightSwarm.Core.Planning.Forecasts;
+using WeightSwarm.Core.Planning.Taking;
 using WeightSwarm.Core.Views;
+using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Node.Troubles;
 
-/// <summary>Models of the catalogue that are about to be lost, or that were never whole.</summary>
-internal sealed class ModelTroubles(SwarmInbox inbox, Clock clock) : ITroubleSource
+/// <summary>Models of the catalogue that are about to be lost, and the owner's own that are not whole.</summary>
+internal sealed class ModelTroubles(SwarmInbox inbox, DonationLedger ledger, Clock clock) : ITroubleSource
 {
     /// <inheritdoc/>
     public async Task<IEnumerable<Trouble>> LookAsync(CancellationToken cancellation)
     {
         // A large catalogue takes a while to count: not on the core's thread.
         var view = await inbox.AskAsync(core => core?.View, cancellation);
-        return view is null ? [] : Of(view, clock.Now);
+        return view is null ? [] : Of(OwnDonation.In(view, ledger), clock.Now);
     }
 
     /// <summary>As the view stands.</summary>
     internal static IEnumerable<Trouble> Of(SwarmView view, Instant now)
     {
-        // While another copy is on its way there is nothing to be done but wait.
+        if (AtRisk(view, now) is { } risk) yield return risk;
+        if (Incomplete(view) is { } incomplete) yield return incomplete;
+    }
+
+    private static Trouble? AtRisk(SwarmView view, Instant now)
+    {
         var last = HealthReport.Of(view, now).Models
             .Where(m => m is { Risk: Risk.Critical or Risk.Lost, Fetching: 0 } && m.Entry.Slices > 0).ToList();
-        if (last.Count > 0)
-            yield return new Trouble(
-                TroubleKinds.ModelAtRisk, "",
-                $"{Sentence.Count(last.Count, "model")} with one copy or none, and nobody fetches another: " +
-                Sentence.Some([.. last.Select(m => m.Entry.Model)]),
-                $"See what is in the way: `weightswarm why {last[0].Entry.Model}`");
-        var cut = view.Models.Select(m => m.Entry)
-            .Where(entry => entry.Facts is { } facts && facts.ShardsPresent != facts.ShardsExpected).ToList();
-        if (cut.Count > 0)
-            yield return new Trouble(
-                TroubleKinds.ModelIncomplete, "",
-                $"{Sentence.Count(cut.Count, "model")} with files that nobody has added: " +
-                Sentence.Some([.. cut.Select(entry => entry.Model)]),
-                $"`weightswarm show {cut[0].Model}` names them; whoever has them can add the whole model");
+        if (last.Count == 0) return null;
+        var models = view.Models.ToDictionary(model => model.Entry.ModelId);
+        var (next, unwanted) = (new NextCopies(view, now), new Unwanted(view, now));
+        var stuck = last.Select(m => (m.Entry, m.Risk, WhyNobody: unwanted.WhyNobody(models[m.Entry.ModelId])))
+            // While another copy is about to be made there is nothing to be done but wait.
+            .Where(m => m.WhyNobody is not null || next.Of(models[m.Entry.ModelId]) is not { IsExpected: true })
+            .OrderByDescending(m => m.Risk).ToList();
+        if (stuck.Count == 0) return null;
+        var (first, risk, why) = stuck[0];
+        var text = stuck.Count > 1
+            ? $"{stuck.Count} models have one copy or none, and nobody makes another: " +
+                Sentence.Some([.. stuck.Select(m => m.Entry.Model)])
+            : risk == Risk.Lost ? $"Of {first.Model} some part is lost: no node has a copy that counts"
+            : $"{first.Model} is down to its last copy, and nobody makes another";
+        return new Trouble(
+            TroubleKinds.ModelAtRisk, "", text,
+            risk == Risk.Lost || why is null || NetworkTroubles.HasSpareNode(view, now)
+                ? $"See what is in the way: `weightswarm why {first.Model}`" : NetworkTroubles.Invite)
+        {
+            Things = [.. stuck.Select(m => m.Entry.Model)],
+        };
     }
+
+    /// <summary>Nobody but the owner of the folder can do anything about it; a whole one of the same name ends
+    /// it.</summary>
+    private static Trouble? Incomplete(SwarmView view)
+    {
+        var whole = view.Models.Where(m => !LacksFiles(m.Entry)).Select(m => m.Entry.Model).ToHashSet();
+        var cut = view.Models.Where(m => LacksFiles(m.Entry) && !whole.Contains(m.Entry.Model)
+            && m.Holders.Any(holder => holder.Node == view.Self && holder.InPlace)).Select(m => m.Entry.Model).ToList();
+        return cut.Count == 0 ? null : new Trouble(
+            TroubleKinds.ModelIncomplete, "",
+            $"{Sentence.Some(cut)} {(cut.Count == 1 ? "lacks" : "lack")} files, and cannot run without them",
+            $"`weightswarm show {cut[0]}` names them: put them into its folder, and `weightswarm add` it again");
+    }
+
+    private static bool LacksFiles(Entry entry) =>
+        entry.Facts is { } facts && facts.ShardsPresent != facts.ShardsExpected;
 }

@@ -2,21 +2,31 @@ using WeightSwarm.Core;
 using WeightSwarm.Core.Planning.Counting;
 using WeightSwarm.Core.Rules;
 using WeightSwarm.Core.Views;
+using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Node.Troubles;
 
 /// <summary>Whether there are other nodes, and enough of them.</summary>
-internal sealed class NetworkTroubles(SwarmInbox inbox, Clock clock) : ITroubleSource
+internal sealed class NetworkTroubles(SwarmInbox inbox, DonationLedger ledger, Clock clock) : ITroubleSource
 {
-    private const string Invite = "Invite somebody who lives elsewhere: `weightswarm invite`";
+    /// <summary>What mends it where too few nodes are there.</summary>
+    public const string Invite = "Invite somebody who lives elsewhere: `weightswarm invite`";
+
+    // When a stream to another node was last seen open, monotonic milliseconds.
+    private long _linkedMs = clock.Now.MonotonicMs;
 
     /// <inheritdoc/>
     public async Task<IEnumerable<Trouble>> LookAsync(CancellationToken cancellation)
     {
-        var (isMember, view) = await inbox.AskAsync(core => (core is not null, core?.View), cancellation);
-        return (isMember ? Of(view, clock.Now) : NoNetwork) is { } trouble ? [trouble] : [];
+        var (isMember, isLinked, view) = await inbox.AskAsync(
+            core => (core is not null, core?.Peers.Any() == true, core?.View), cancellation);
+        var now = clock.Now;
+        if (isLinked || !isMember) Interlocked.Exchange(ref _linkedMs, now.MonotonicMs);
+        if (!isMember) return [NoNetwork];
+        var silentMs = now.MonotonicMs - Interlocked.Read(ref _linkedMs);
+        return Of(view is null ? null : OwnDonation.In(view, ledger), now, silentMs) is { } trouble ? [trouble] : [];
     }
 
     private static Trouble NoNetwork => new(
@@ -27,7 +37,9 @@ internal sealed class NetworkTroubles(SwarmInbox inbox, Clock clock) : ITroubleS
     /// <summary>What a member lacks.</summary>
     /// <param name="view">Null: it has joined, and does not know the network's rules yet.</param>
     /// <param name="now">The moment of the view.</param>
-    internal static Trouble? Of(SwarmView? view, Instant now)
+    /// <param name="silentMs">For how long it has had no link to any other node. One that is cut off takes nobody for
+    /// absent, since it may be itself that is.</param>
+    internal static Trouble? Of(SwarmView? view, Instant now, long silentMs = 0)
     {
         if (view is null)
             return new Trouble(
@@ -39,11 +51,13 @@ internal sealed class NetworkTroubles(SwarmInbox inbox, Clock clock) : ITroubleS
             return new Trouble(
                 TroubleKinds.NoSpareNode, "", "This node is alone in its network: what it holds has no other copy",
                 Invite);
-        if (others.TrueForAll(node => node.AbsentSinceMs is not null))
+        if (others.TrueForAll(node => node.AbsentSinceMs is not null)
+            || silentMs > view.Policy.Pace.ProbeMs * view.Policy.Pace.ProbeMisses)
             return new Trouble(
-                TroubleKinds.NobodyOnline, "", $"Of {Sentence.Count(others.Count, "other node")} none is online",
-                "Look whether this machine has a network: `ip route`. If it has, ask a member for a new invite, and " +
-                "`weightswarm network join INVITE`");
+                TroubleKinds.NobodyOnline, "", others.Count == 1 ? "The other node cannot be reached"
+                    : $"None of the {others.Count} other nodes can be reached",
+                "Look whether this machine has a network: `ip route`. If it has, they may be switched off; or ask a " +
+                "member for a new invite, and `weightswarm network join INVITE`");
         if (view.Nodes.GetValueOrDefault(view.Self) is { DonatedBytes: 0 }
             && !view.Models.Any(m => m.Holders.Any(h => h.Node == view.Self && !h.Verified.IsEmpty)))
             return new Trouble(
@@ -52,9 +66,13 @@ internal sealed class NetworkTroubles(SwarmInbox inbox, Clock clock) : ITroubleS
         var (places, wanted) = (Places(view, now), view.Policy.Copies);
         return places > wanted ? null : new Trouble(
             TroubleKinds.NoSpareNode, "",
-            $"No spare node: copies wanted of each model {wanted}, places for them {places}, so nobody takes over " +
-            "when one goes", Invite);
+            $"Each model should have {wanted} {(wanted == 1 ? "copy" : "copies")}, and there are nodes for {places}: " +
+            "when one goes, nobody takes over" +
+            (view.Policy.Domains == DomainRule.Subnet ? ". Nodes in one home count as one" : ""), Invite);
     }
+
+    /// <summary>Whether a node is left that could take over from another.</summary>
+    public static bool HasSpareNode(SwarmView view, Instant now) => Places(view, now) > view.Policy.Copies;
 
     /// <summary>How many copies of one slice could count: of nodes that may fail together only one does.</summary>
     private static int Places(SwarmView view, Instant now)

@@ -23,6 +23,9 @@ internal sealed class ProposalTroubles(SwarmInbox inbox, NetworkService network)
                 TroubleKinds.ProposalsWait, "",
                 $"{Sentence.Count(waiting.Count, "proposed model")} for you to accept or refuse: " +
                 Sentence.Some(waiting),
-                $"`weightswarm proposals` lists them; `weightswarm proposals accept {waiting[0]}` takes the first");
+                $"`weightswarm proposals` lists them; `weightswarm proposals accept {waiting[0]}` takes the first")
+            {
+                Things = waiting,
+            };
     }
 }

@@ -26,10 +26,10 @@ internal sealed class SelfTroubles(SwarmInbox inbox) : ITroubleSource
             yield return new Trouble(
                 TroubleKinds.KeyShared, "", "Another node runs with this node's key, and until one of them is gone " +
                 "neither takes on anything", "Stop one of the two, and give it a state folder of its own");
-        if (core.WhySick is { } sick)
+        if (core.WhySick is not null)
             yield return new Trouble(
-                TroubleKinds.MachineBusy, "", $"This node does not trust itself: {sick}",
-                "It goes on by itself when the machine is less busy, and the network answers");
+                TroubleKinds.MachineBusy, "", "This machine is busy, or its network slow: copying is paused",
+                "It goes on by itself when that is over");
         if (core.StormBreakerOpen)
             yield return new Trouble(
                 TroubleKinds.ManyNodesGone, "",

@@ -16,7 +16,7 @@ internal sealed class StateTroubles(StateFolder state, NodeStore store) : ITroub
             ? $"its copy of {Time(copy)}"
             : "what could be read of it and what its folders hold";
         var doubted = store.Scrubs.CountDoubted();
-        var reading = doubted == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" ({doubted} slices to go)");
+        var reading = doubted == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" ({doubted} parts to go)");
         return new Trouble(
             TroubleKinds.DatabaseRescued, "",
             $"The database was damaged, and since {Time(rescue.AtMs)} this node goes on from {from}; it reads again " +

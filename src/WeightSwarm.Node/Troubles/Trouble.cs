@@ -13,6 +13,9 @@ public sealed partial record Trouble(TroubleKind Kind, string About, string Text
     /// <summary>Since when it is known, Unix milliseconds; 0: just now.</summary>
     public long SinceMs { get; init; }
 
+    /// <summary>What it is about, where that is several, such as models: a new one among them is news.</summary>
+    public IReadOnlyList<string> Things { get; init; } = [];
+
     /// <summary>The first command of the remedy, to be copied into a shell; empty when there is none.</summary>
     public string Command => Commands().Match(Remedy).Groups[1].Value;
 

@@ -1,37 +1,52 @@
 using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Rules;
+using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
 
 namespace WeightSwarm.Node.Troubles;
 
-/// <summary>Looks every minute, so that it is known since when something is wrong, and writes into the log what begins
-/// and what ends.</summary>
+/// <summary>Looks every minute, so that it is known since when something is wrong, writes into the log what begins and
+/// what ends, and hands on what it sees.</summary>
 internal sealed partial class TroubleWatch(
-    TroubleList troubles, Clock clock, HostFailure failure, ILogger<TroubleWatch> log) : BackgroundLoop(failure)
+    TroubleList troubles, LatestTroubles latest, SwarmInbox inbox, Clock clock, HostFailure failure,
+    ILogger<TroubleWatch> log)
+    : BackgroundLoop(failure)
 {
-    private static readonly TimeSpan _look = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan _step = TimeSpan.FromSeconds(1);
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         Dictionary<(string Name, string About), Trouble> known = [];
-        using var timer = new PeriodicTimer(_look, clock.Time);
-        while (await timer.WaitForNextTickAsync(stopping))
+        while (true)
         {
+            await PauseAsync(stopping);
             try
             {
-                var found = (await troubles.LookAsync(stopping)).ToDictionary(t => (t.Kind.Name, t.About));
+                var all = await troubles.LookAsync(stopping);
+                var found = all.ToDictionary(t => (t.Kind.Name, t.About));
                 foreach (var (key, trouble) in found)
                     if (!known.ContainsKey(key)) LogBegun(trouble.Kind.Name, trouble.Text);
                 foreach (var (key, trouble) in known)
                     if (!found.ContainsKey(key)) LogEnded(trouble.Kind.Name, trouble.Text);
                 known = found;
+                latest.Set(all);
             }
             catch (Exception e) when (e is StoreException or IOException or UnauthorizedAccessException)
             {
                 LogNotLooked(e.Message);
             }
         }
+    }
+
+    /// <summary>A minute; in a network for demonstrations a second, also when the node joins it meanwhile.</summary>
+    private async Task PauseAsync(CancellationToken stopping)
+    {
+        var started = clock.Now;
+        do await Task.Delay(_step, clock.Time, stopping);
+        while (clock.Now.Since(started)
+            < (await inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping) ?? Pace.Real).ProbeMs);
     }
 
     [LoggerMessage(2400, LogLevel.Information, "{Name} begins: {Text}")]

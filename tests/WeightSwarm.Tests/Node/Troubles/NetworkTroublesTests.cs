@@ -44,4 +44,14 @@ public sealed class NetworkTroublesTests
         Assert.Equal("nobody-online", Name(null));
         Assert.Equal("nobody-online", Name(new Swarm().Nodes(1, 1).Node(2, absentMs: 5_000).SeenBy(1)));
     }
+
+    /// <summary>Such a node takes nobody for absent.</summary>
+    [Theory]
+    [InlineData(2_000, null)]
+    [InlineData(4_000, "nobody-online")]
+    public void NobodyOnline_WhenThereIsNoLinkForAWhile(long silentMs, string? name)
+    {
+        var view = new Swarm().Wanting(2).Nodes(1, 3).SeenBy(1);
+        Assert.Equal(name, NetworkTroubles.Of(view, Swarm.Now, silentMs)?.Kind.Name);
+    }
 }
