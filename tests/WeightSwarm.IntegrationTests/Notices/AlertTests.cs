@@ -1,0 +1,88 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
+using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Torrent;
+using WeightSwarm.Tests.Support;
+
+namespace WeightSwarm.IntegrationTests.Notices;
+
+/// <summary>The rules that users give to Prometheus, judged by its own tools, and fired by a real daemon.</summary>
+public sealed class AlertTests
+{
+    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(90);
+    private static readonly string _rules = Path.GetFullPath(Path.Combine(Here(), "../../../deploy/alerts.yml"));
+
+    [Fact]
+    public async Task Rules_AreRight_ByPromtool()
+    {
+        (await RunResult.OfAsync("promtool", ["check", "rules", _rules])).Succeeded();
+        (await RunResult.OfAsync("promtool", ["test", "rules", Path.Combine(Here(), "alerts-test.yml")]))
+            .Succeeded();
+    }
+
+    [Fact]
+    public async Task Daemon_InTrouble_AndThenDead_FiresThem()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 2);
+        await swarm.AddAsync(0, ModelFolder.Make(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB), "org/model");
+        await swarm.DonateAsync(0, "50MB");
+        Directory.Move(swarm.DonationOf(0), swarm.At("unplugged"));
+
+        var port = OtherProgram.FreePort();
+        // Nobody waits for hours here: what is true is told at once.
+        await File.WriteAllTextAsync(
+            swarm.At("alerts.yml"), Regex.Replace(await File.ReadAllTextAsync(_rules), @"for: \w+", "for: 0s"));
+        await File.WriteAllTextAsync(swarm.At("prometheus.yml"), string.Create(CultureInfo.InvariantCulture, $$"""
+            global: {scrape_interval: 1s, evaluation_interval: 1s}
+            rule_files: [alerts.yml]
+            scrape_configs:
+              - job_name: weightswarm
+                static_configs: [{targets: ["127.0.0.1:{{swarm[0].HttpPort}}"]}]
+            """));
+        using var prometheus = Process.Start(ProgramUnderTest.Start("prometheus",
+        [
+            $"--config.file={swarm.At("prometheus.yml")}", $"--storage.tsdb.path={swarm.At("data")}",
+            string.Create(CultureInfo.InvariantCulture, $"--web.listen-address=127.0.0.1:{port}"),
+        ]))!;
+        try
+        {
+            // Nobody reads what it logs, and it must not wait for that.
+            prometheus.BeginOutputReadLine();
+            prometheus.BeginErrorReadLine();
+            foreach (var alert in new[] { "WeightSwarmLastCopy", "WeightSwarmDanger", "WeightSwarmNeedsYou" })
+                await FiresAsync(port, alert);
+            await swarm[0].KillAsync();
+            await FiresAsync(port, "WeightSwarmDown");
+        }
+        finally
+        {
+            prometheus.Kill();
+            await prometheus.WaitForExitAsync();
+        }
+    }
+
+    private static async Task FiresAsync(int port, string alert)
+    {
+        using var http = new HttpClient();
+        var address = new Uri(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}/api/v1/alerts"));
+        var seen = "";
+        await Eventually.True(
+            async () =>
+            {
+                try
+                {
+                    seen = await http.GetStringAsync(address);
+                }
+                catch (HttpRequestException e)
+                {
+                    seen = e.Message;
+                }
+                return seen.Contains($"\"alertname\":\"{alert}\"", StringComparison.Ordinal);
+            },
+            _patience, () => $"{alert} does not fire, but {seen}");
+    }
+
+    private static string Here([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;
+}

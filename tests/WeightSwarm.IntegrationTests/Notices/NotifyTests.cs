@@ -1,0 +1,95 @@
+using System.Globalization;
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Tests.Support;
+
+namespace WeightSwarm.IntegrationTests.Notices;
+
+/// <summary>A real daemon whose donated folder goes away, and those who are told of it.</summary>
+public sealed class NotifyTests
+{
+    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    public async Task DiskThatGoesAway_IsToldOnce_ByEveryWay_AndThatItIsBack()
+    {
+        using var work = new WorkFolder();
+        using var mail = new MailSink();
+        await using var chat = await WebhookSink.StartAsync();
+        var (program, told) = (work.At("tell"), work.At("told"));
+        await File.WriteAllTextAsync(program, $"#!/bin/sh\ncat >>'{told}'\n");
+        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        await File.WriteAllTextAsync(work.At("settings"), string.Create(CultureInfo.InvariantCulture,
+            $"[notify]\nto = [\"anna@example.org\"]\nsmtp-port = {mail.Port}\n"));
+        await using var node = await DaemonProcess.StartAsync(
+            work.At("state"), new DaemonStart { Config = work.At("settings") });
+        await node.AskAsync("network", "create", "test", "--pace", "drill", "--domains", "node");
+        await node.AskAsync("notify", "add", chat.Address);
+        await node.AskAsync("notify", "add", program);
+        await node.AskAsync("donate", "50MB", work.At("donation"));
+
+        Directory.Move(work.At("donation"), work.At("unplugged"));
+        await ToldAsync(chat, node, "donation-away");
+        await Eventually.True(
+            () => mail.Got.Any(m => m.Contains(work.At("donation"), StringComparison.Ordinal)) && File.Exists(told)
+                && File.ReadAllText(told).Contains(work.At("donation"), StringComparison.Ordinal),
+            _patience, () => $"{string.Join('\n', mail.Got)}\n{node.LogTail}");
+        Assert.Contains("RCPT TO:<anna@example.org>", mail.Got[0], StringComparison.Ordinal);
+
+        await node.TerminateAsync(_patience);
+        await node.StartAgainAsync();
+        Directory.Move(work.At("unplugged"), work.At("donation"));
+        await ToldAsync(chat, node, "-donation-away");
+        Assert.Single(chat.Told, "donation-away");
+    }
+
+    [Fact]
+    public async Task Receiver_ThatRefuses_IsNamedByTheTest_AndIsATroubleAfterAWhile()
+    {
+        using var work = new WorkFolder();
+        await using var chat = await WebhookSink.StartAsync();
+        await using var node = await DaemonProcess.StartAsync(work.At("state"));
+        await node.AskAsync("network", "create", "test", "--pace", "drill", "--domains", "node");
+        await node.AskAsync("notify", "add", chat.Address);
+        chat.Status = StatusCodes.Status302Found;
+        var test = await node.RunAsync("notify", "test");
+        Assert.Equal(1, test.ExitCode);
+        Assert.Contains("answered 302", test.Output, StringComparison.Ordinal);
+        Assert.Equal(0, chat.Strays);
+        await Eventually.True(
+            async () => (await node.RunAsync("doctor")).Output.Contains("not-told", StringComparison.Ordinal),
+            _patience, () => node.LogTail);
+
+        chat.Status = StatusCodes.Status200OK;
+        Assert.Contains("answered 200 OK: ok", (await node.RunAsync("notify", "test")).Succeeded().Output,
+            StringComparison.Ordinal);
+        Assert.DoesNotContain("not-told", (await node.RunAsync("doctor")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task SignsOfLife_Come_UntilTheDaemonDies()
+    {
+        using var work = new WorkFolder();
+        await using var watcher = await WebhookSink.StartAsync();
+        await using var node = await DaemonProcess.StartAsync(work.At("state"));
+        await node.AskAsync("network", "create", "test", "--pace", "drill", "--domains", "node");
+        await node.AskAsync("notify", "add", watcher.Address, "--alive");
+        await Eventually.True(() => watcher.Got.Count >= 3, _patience, () => node.LogTail);
+        Assert.Empty(watcher.Told);
+    }
+
+    [Fact]
+    public async Task Receivers_OutsideThisMachine_AreRefused_ByADaemonThatStaysOnIt()
+    {
+        using var work = new WorkFolder();
+        await using var node = await DaemonProcess.StartAsync(work.At("state"));
+        (await node.RunAsync("notify", "add", "https://chat.example.org/hook"))
+            .Failed(2, "bad-receiver", "listens on 127.0.0.1 only");
+        (await node.RunAsync("notify", "add", "/bin/sh")).Failed(2, "bad-receiver", "take the message for commands");
+        (await node.RunAsync("notify", "remove", "anna")).Failed(3, "no-such-receiver", "weightswarm notify");
+    }
+
+    private static Task ToldAsync(WebhookSink chat, DaemonProcess node, string name) => Eventually.True(
+        () => chat.Told.Contains(name), _patience,
+        () => $"{name} is not told, but {string.Join(", ", chat.Told)}\n{node.LogTail}");
+}
