@@ -2,6 +2,7 @@ using BenchmarkDotNet.Running;
 using WeightSwarm.Benchmarks.Bandwidth;
 using WeightSwarm.Benchmarks.Flood;
 using WeightSwarm.Benchmarks.Ingest;
+using WeightSwarm.Benchmarks.Loading;
 using WeightSwarm.Benchmarks.Models;
 using WeightSwarm.Benchmarks.Seeding;
 using WeightSwarm.Benchmarks.Speed;
@@ -50,6 +51,13 @@ internal static class BenchList
             {Folder}
             {Json}
             """, IngestBench.Run),
+        ["loading"] = new("a file through the endpoint for tools, beside nginx with the same file", $"""
+              --bytes SIZE      of the file (1G)
+              --rounds N        of each server (5)
+              --nginx PATH      the program (/usr/sbin/nginx)
+            {Folder}
+            {Json}
+            """, LoadingBench.Run),
         ["models"] = new("what 2,000 models cost one daemon: start, idle processor time, memory", $"""
               --models N        in its catalogue (2000)
               --place PLACE     folder: all of them served in place; donation: all of them donated (folder)

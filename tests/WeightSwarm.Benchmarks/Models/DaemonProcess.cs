@@ -22,12 +22,16 @@ internal sealed class DaemonProcess : IAsyncDisposable
 
     public Control.ControlClient Control { get; }
 
+    /// <summary>The native one that tests/bench names, else the one that was built beside the benchmarks.</summary>
+    private static string Executable => Environment.GetEnvironmentVariable("PROGRAM_UNDER_TEST")
+        ?? Path.Combine(AppContext.BaseDirectory, "weightswarm");
+
     /// <summary>Starts it, and waits until it is ready; answers how long that took.</summary>
     public static async Task<(DaemonProcess Daemon, TimeSpan Start)> StartAsync(string state)
     {
         var started = Stopwatch.GetTimestamp();
         var process = new PeerProcess(
-            Path.Combine(AppContext.BaseDirectory, "weightswarm"), "--state", state, "daemon", "--listen", "127.0.0.1",
+            Executable, "--state", state, "daemon", "--listen", "127.0.0.1",
             "--gossip-port", "0", "--torrent-port", "0", "--http-port", "0");
         await process.LineAsync("listening on");
         return (new DaemonProcess(process, state), Stopwatch.GetElapsedTime(started));

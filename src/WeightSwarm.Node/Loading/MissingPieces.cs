@@ -1,0 +1,121 @@
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Core;
+using WeightSwarm.Node.Adding;
+using WeightSwarm.Node.Custody;
+using WeightSwarm.Node.Donations;
+using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Models;
+using WeightSwarm.Node.Origins;
+using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Torrents;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Loading;
+
+/// <summary>
+/// Has custody fetch what a reader waits for. It comes like everything else that this node holds: whole slices, into a
+/// donation and never beyond it, and goes as any copy does that the network can spare.
+/// </summary>
+public sealed class MissingPieces(
+    FetchQueue queue, CustodyTable custody, DonationLedger ledger, EngineHost host, SwarmInbox inbox,
+    OriginBook origins, ModelWants wants, Clock clock)
+{
+    private const int HurriedPieces = 16;
+
+    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50), PieceWait = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Starts to fetch what is missing of a range; null when nothing is. The model counts as wanted until the
+    /// answer is disposed of.</summary>
+    /// <exception cref="LoadRefusal">Nobody has it now, or it has no room here.</exception>
+    internal async Task<IDisposable?> AskAsync(ServedFile file, ByteRange range, CancellationToken cancellation)
+    {
+        var entry = file.Content.Entry;
+        var here = custody.Models.GetValueOrDefault(entry.ModelId);
+        var (first, last) = (entry.SliceOf(file.PieceAt(range.First)), entry.SliceOf(file.PieceAt(range.Last)));
+        var missing = Enumerable.Range(first, last - first + 1)
+            .Where(slice => here?[slice] != SliceState.Held).ToList();
+        if (missing.Count == 0) return null;
+        await CheckSourcesAsync(file, missing, cancellation);
+        CheckRoom(file, here, missing.Where(slice => here?[slice] is null or SliceState.Missing));
+        foreach (var slice in missing) queue.Start(entry.ModelId, slice);
+        return wants.Want(entry.ModelId);
+    }
+
+    /// <summary>Looks whether a slice can still come.</summary>
+    /// <exception cref="LoadRefusal">Nobody has it now.</exception>
+    internal Task CheckSourceAsync(ServedFile file, int piece, CancellationToken cancellation) =>
+        CheckSourcesAsync(file, [file.Content.Entry.SliceOf(piece)], cancellation);
+
+    /// <summary>Whether nobody fetches the piece, however long one waits: an owner's file has changed.</summary>
+    internal bool NeverComes(ServedFile file, int piece) =>
+        custody.Models.TryGetValue(file.Content.Entry.ModelId, out var here) && here.InPlace
+            && here[file.Content.Entry.SliceOf(piece)] != SliceState.Held;
+
+    /// <summary>Waits for a piece; false when it has not come in time.</summary>
+    internal async Task<bool> ArriveAsync(
+        ServedFile file, int piece, TimeSpan patience, CancellationToken cancellation)
+    {
+        var model = file.Content.Entry.ModelId;
+        var slice = file.Content.Entry.SliceOf(piece);
+        // What could not begin a moment ago, or was given up since, is begun now.
+        queue.Start(model, slice);
+        await HurryAsync(file, piece, cancellation);
+        using var timer = new PeriodicTimer(Look, clock.Time);
+        for (var waited = TimeSpan.Zero; waited < patience; waited += Look)
+        {
+            await timer.WaitForNextTickAsync(cancellation);
+            if (custody.StateOf(model, slice).Held || custody.HasPiece(model, piece)) return true;
+        }
+        return false;
+    }
+
+    /// <summary>The next pieces come before all others. What has come is written to its file now.</summary>
+    private async Task HurryAsync(ServedFile file, int piece, CancellationToken cancellation)
+    {
+        var model = file.Content.Entry.ModelId;
+        if (custody.Models.GetValueOrDefault(model) is not { Key: { Length: > 0 } key } here) return;
+        try
+        {
+            await host.Engine.FlushAsync(key, cancellation);
+            var end = Math.Min(piece + HurriedPieces, file.Layout.FirstPiece + file.Layout.Pieces);
+            // A deadline makes the engine fetch a piece, wanted or not: into a slice without room, or a shared file.
+            for (var next = piece; next < end; next++)
+                if (here[here.Entry.SliceOf(next)] == SliceState.Fetching && !here.Pieces.Has(next))
+                    await host.Engine.SetPieceDeadlineAsync(key, next, (next - piece + 1) * PieceWait, cancellation);
+        }
+        catch (TorrentEngineException)
+        {
+            // It was taken out of the engine just now, or a file of it failed: custody sees to that.
+        }
+    }
+
+    private async Task CheckSourcesAsync(ServedFile file, List<int> slices, CancellationToken cancellation)
+    {
+        var entry = file.Content.Entry;
+        var without = await inbox.AskAsync(core => SourcePeers.SlicesWithoutSource(core, entry.ModelId), cancellation);
+        if (slices.Exists(without.Contains) && !origins.IsUsable(entry))
+            throw LoadRefusal.NotNow(
+                $"{file.File.Path} of {entry.Model} is not whole here, and no node that is present has the rest; see " +
+                $"`weightswarm why {entry.Model}`");
+    }
+
+    private void CheckRoom(ServedFile file, ModelCustody? here, IEnumerable<int> slices)
+    {
+        var entry = file.Content.Entry;
+        var bytes = slices.Sum(entry.SliceBytes);
+        if (bytes == 0) return;
+        if (here is { InPlace: true })
+            throw NoRoom($"the files of {entry.Model} lie in a folder of its owner, which is never written to");
+        var room = ledger.Look().Where(d => d.State == DonationState.Present && !d.Rests)
+            .Where(d => here is null || d.Donation.Id == here.Donation)
+            .Select(d => d.RoomBytes + custody.SpareBytesIn(d.Donation.Id)).DefaultIfEmpty(0).Max();
+        if (room < bytes)
+            throw NoRoom(
+                $"{ByteSize.Format(bytes)} of {file.File.Path} are missing here, and what this node donates has room " +
+                $"for {ByteSize.Format(room)}: donate more with `weightswarm donate SIZE`");
+
+        LoadRefusal NoRoom(string why) => new(
+            StatusCodes.Status507InsufficientStorage, "",
+            $"{why}; or fetch it into a folder with `weightswarm restore {entry.Model} DIR`");
+    }
+}

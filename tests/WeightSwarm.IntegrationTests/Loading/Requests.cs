@@ -1,0 +1,80 @@
+using System.Net;
+
+namespace WeightSwarm.IntegrationTests.Loading;
+
+/// <summary>The requests of programs that cannot be run here, as they send them, and what they need of the
+/// answers.</summary>
+internal static class Requests
+{
+    private const HttpStatusCode Ok = HttpStatusCode.OK, Part = HttpStatusCode.PartialContent,
+        Missing = HttpStatusCode.NotFound;
+
+    /// <summary>snapshot_download and from_pretrained, today's and earlier versions.</summary>
+    private static readonly Step[] _python =
+    [
+        new("GET /api/agent-harnesses", Missing),
+        new("GET /api/models/{id}/revision/main", Ok, "\"sha\":\"{commit}\"", "\"rfilename\":\"config.json\""),
+        new("GET /api/models/{id}/tree/{commit}?recursive=true&expand=false", Ok,
+            "\"oid\":\"{sha256}\"", "\"path\":\"notes/is empty.txt\"", "\"type\":\"directory\""),
+        new("GET /api/models/{id}/tree/{commit}/additional_chat_templates?recursive=false&expand=false", Missing,
+            "X-Error-Code: EntryNotFound"),
+        new("GET /api/models/{id}/tree/main/notes%2Fnone", Missing, "X-Error-Code: EntryNotFound"),
+        new("HEAD /{id}/resolve/{commit}/model.safetensors\nAccept-Encoding: identity", Ok,
+            "X-Repo-Commit: {commit}", "ETag: \"{sha256}\"", "X-Linked-ETag: \"{sha256}\"", "Content-Length: {size}"),
+        new("HEAD /{id}/resolve/{commit}/config.json\nAccept-Encoding: identity", Ok,
+            "X-Repo-Commit: {commit}", "ETag: \"{git}\""),
+        new("HEAD /{id}/resolve/{commit}/notes/is%20empty.txt\nAccept-Encoding: identity", Ok, "Content-Length: 0"),
+        new("GET /{id}/resolve/{commit}/config.json\nAccept-Encoding: gzip, deflate", Ok, "TinyModel"),
+        new("GET /{id}/resolve/main/model.safetensors\nRange: bytes=1048576-", Part,
+            "Content-Range: bytes 1048576-{last}/{size}"),
+        new("GET /{id}/resolve/main/none.json", Missing, "X-Error-Code: EntryNotFound", "X-Repo-Commit: {commit}"),
+        new("GET /{id}/resolve/gone/config.json", Missing, "X-Error-Code: RevisionNotFound"),
+        new("GET /api/models/acme/none", Missing, "X-Error-Code: RepoNotFound"),
+        new("GET /api/datasets/{id}", Missing, "X-Error-Code: RepoNotFound"),
+        new("GET /api/models/{id}?blobs=true", Ok, "\"sha256\":\"{sha256}\""),
+        new("GET /api/models/{id}/commits/main", Ok, "\"id\":\"{commit}\"", "\"authors\""),
+        new("POST /api/models/{id}/paths-info/main", Ok, "\"lastCommit\"", "{sha256}")
+        {
+            Body = "paths=model.safetensors&paths=none&expand=True",
+        },
+        new("POST /api/models/{id}/paths-info/main", HttpStatusCode.BadRequest) { Body = "{\"paths\":3}" },
+        new("HEAD /api/telemetry/transformers", HttpStatusCode.NoContent),
+        new("GET /api/whoami-v2\nAuthorization: Bearer hf_x", HttpStatusCode.Unauthorized),
+        new("DELETE /api/models/{id}", HttpStatusCode.MethodNotAllowed),
+    ];
+
+    /// <summary>llama-server -hf ORG/MODEL:Q4_K_M.</summary>
+    private static readonly Step[] _llama =
+    [
+        new("GET /api/models/{id}/refs\nAccept: application/json", Ok, "\"name\":\"main\"",
+            "\"targetCommit\":\"{commit}\""),
+        new("GET /api/models/{id}/tree/{commit}?recursive=true", Ok, "gguf/tiny-Q4_K_M.gguf"),
+        new("HEAD /{id}/resolve/{commit}/gguf/tiny-Q4_K_M.gguf", Ok, "Accept-Ranges: bytes", "Content-Length: 100000"),
+        new("GET /{id}/resolve/{commit}/gguf/tiny-Q4_K_M.gguf", Ok, "Content-Length: 100000"),
+        new("GET /{id}/resolve/{commit}/gguf/tiny-Q4_K_M.gguf\nRange: bytes=99999-", Part,
+            "Content-Range: bytes 99999-99999/100000"),
+    ];
+
+    /// <summary>Programs in Rust, and whoever knows what he has.</summary>
+    private static readonly Step[] _others =
+    [
+        new("GET /{id}/resolve/main/model.safetensors\nRange: bytes=0-0", Part, "Content-Range: bytes 0-0/{size}"),
+        new("GET /{id}/resolve/main/model.safetensors\nRange: bytes=-3", Part, "Content-Length: 3"),
+        new("GET /{id}/resolve/main/model.safetensors\nRange: bytes={size}-",
+            HttpStatusCode.RequestedRangeNotSatisfiable, "Content-Range: bytes */{size}"),
+        new("GET /{id}/resolve/main/model.safetensors\nRange: bytes=0-0,5-6", Ok, "Content-Length: {size}"),
+        new("GET /{id}/resolve/main/model.safetensors\nRange: bytes=0-0\nIf-Range: \"other\"", Ok),
+        new("GET /{id}/resolve/main/notes/is%20empty.txt\nRange: bytes=0-0", Ok, "Content-Range: bytes */0"),
+        new("HEAD /{id}/resolve/main/config.json\nIf-None-Match: \"{git}\"", HttpStatusCode.NotModified),
+        new("GET /{id}/raw/main/model.safetensors", Ok, "oid sha256:{sha256}"),
+        new("GET /{id}/raw/main/README.md", Ok, "# tiny"),
+        new("GET /tiny-1/resolve/refs%2Fheads%2Fmain/README.md", Ok, "# tiny"),
+        new("GET /api/models?search=tiny", Ok, "\"id\":\"{id}\""),
+        new("GET /{id}/resolve/main/..%2F..%2Fconfig.json", Missing, "X-Error-Code: EntryNotFound"),
+        new("GET /none", Missing, "X-Error-Code: RepoNotFound"),
+    ];
+
+    /// <summary>Those of one of the programs, in their order.</summary>
+    public static Step[] Of(string program) =>
+        program switch { "python" => _python, "llama.cpp" => _llama, _ => _others };
+}

@@ -1,0 +1,50 @@
+using System.Net;
+using System.Text;
+
+namespace WeightSwarm.IntegrationTests.Loading;
+
+/// <summary>One request of a program, and what it needs to be answered.</summary>
+/// <param name="Request">METHOD TARGET, and headers, each on a line of its own.</param>
+/// <param name="Status">Of the answer.</param>
+/// <param name="Needs">Headers as "Name: value", or parts of the body; none may lack.</param>
+internal sealed record Step(string Request, HttpStatusCode Status, params string[] Needs)
+{
+    // Each of these would send a program somewhere else, or have it fail.
+    private static readonly string[] _never =
+        ["Location", "Link", "X-Xet-Hash", "X-Xet-Refresh-Route", "Transfer-Encoding", "Content-Encoding"];
+
+    /// <summary>The body of the request; empty: none.</summary>
+    public string Body { get; init; } = "";
+
+    /// <summary>Sends it, and looks at the answer.</summary>
+    /// <param name="client">Of the node.</param>
+    /// <param name="fill">Puts names, hashes and sizes in the place of words in braces.</param>
+    public async Task<byte[]> RunAsync(HttpClient client, Func<string, string> fill)
+    {
+        var lines = fill(Request).Split('\n');
+        var first = lines[0].Split(' ', 2);
+        using var request = new HttpRequestMessage(new HttpMethod(first[0]), first[1]);
+        if (Body.Length > 0)
+            request.Content = new StringContent(
+                fill(Body), Encoding.UTF8,
+                Body[0] == '{' ? "application/json" : "application/x-www-form-urlencoded");
+        foreach (var line in lines.Skip(1))
+            Assert.True(request.Headers.TryAddWithoutValidation(line.Split(": ")[0], line.Split(": ", 2)[1]), line);
+        using var response = await client.SendAsync(request);
+        var body = await response.Content.ReadAsByteArrayAsync();
+        var headers = response.Headers.Concat(response.Content.Headers)
+            .ToDictionary(h => h.Key, h => string.Join(',', h.Value), StringComparer.OrdinalIgnoreCase);
+        var text = Encoding.Latin1.GetString(body.AsSpan(0, Math.Min(body.Length, 20_000)));
+        var said = $"{fill(Request)}\n{(int)response.StatusCode}\n{string.Join('\n', headers)}\n\n{text}";
+        Assert.True(Status == response.StatusCode, said);
+        foreach (var need in Needs.Select(fill))
+        {
+            var (name, value) = (need.Split(": ")[0], need.Contains(": ", StringComparison.Ordinal));
+            Assert.True(
+                value && headers.GetValueOrDefault(name) == need[(name.Length + 2)..]
+                || text.Contains(need, StringComparison.Ordinal), $"'{need}' lacks: {said}");
+        }
+        Assert.True(!headers.Keys.Any(_never.Contains) && !text.Contains("xetHash", StringComparison.Ordinal), said);
+        return body;
+    }
+}
