@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using WeightSwarm.Node.Loading;
 using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Node.Web;
@@ -10,25 +11,41 @@ namespace WeightSwarm.Node.Web;
 /// The local web: 127.0.0.1 only, and only for requests whose Host is this machine's own name for itself, so that no
 /// page elsewhere can reach it through a browser (DNS rebinding).
 /// </summary>
-public sealed class LocalWeb(DaemonOptions options, Metrics metrics) : WebServer("http")
+internal sealed class LocalWeb(
+    DaemonOptions options, LocalWebPort port, Metrics metrics, ReadyLook ready, IEnumerable<IWebPart> parts,
+    HubEndpoint endpoint) : WebServer("http")
 {
     private static readonly string[] OwnNames = ["127.0.0.1", "localhost", "[::1]"];
 
     /// <inheritdoc/>
-    protected override void Listen(KestrelServerOptions kestrel) =>
+    protected override void Listen(KestrelServerOptions kestrel)
+    {
+        kestrel.Limits.MaxResponseBufferSize = HubEndpoint.AheadBytes;
         kestrel.Listen(IPAddress.Loopback, options.HttpPort);
+    }
 
     /// <inheritdoc/>
     protected override void Map(WebApplication app)
     {
         app.Use((context, next) => OwnNames.Contains(context.Request.Host.Host) ? next(context) : RefuseAsync(context));
+        app.Use((context, next) => context.GetEndpoint() is null ? endpoint.AnswerAsync(context) : next(context));
         app.MapGet("/healthz", context => context.Response.WriteAsync("ok\n"));
+        app.MapGet("/readyz", async context =>
+        {
+            var problem = await ready.ProblemAsync(context.RequestAborted);
+            if (problem.Length > 0) context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            await context.Response.WriteAsync(problem.Length > 0 ? $"{problem}\n" : "ready\n");
+        });
         app.MapGet("/metrics", async context =>
         {
             context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
             await context.Response.WriteAsync(await metrics.WriteAsync(context.RequestAborted));
         });
+        foreach (var part in parts) part.Map(app);
     }
+
+    /// <inheritdoc/>
+    protected override void Started() => port.Number = Port;
 
     private static Task RefuseAsync(HttpContext context)
     {

@@ -1,67 +1,77 @@
-using System.Globalization;
-using System.Text;
+using WeightSwarm.Core;
+using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Planning.Counting;
+using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Pausing;
 using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Scrub;
 using WeightSwarm.Node.Torrents;
+using WeightSwarm.Node.Troubles;
 
 namespace WeightSwarm.Node.Web;
 
-/// <summary>What the daemon counts, in Prometheus' text format (exposition format 0.0.4). Base units, bounded
-/// labels.</summary>
+/// <summary>What the daemon counts, for Prometheus.</summary>
 public sealed class Metrics(
-    SwarmInbox inbox, DonationLedger ledger, EngineHost engine, CustodyTable custody, Clock clock)
+    SwarmInbox inbox, DonationLedger ledger, EngineHost engine, CustodyTable custody, ScrubProgress scrub,
+    LatestTroubles troubles, WorkGate gate, Clock clock)
 {
     /// <summary>The whole page.</summary>
     public async Task<string> WriteAsync(CancellationToken cancellation)
     {
-        var page = new StringBuilder();
-        Gauge(page, "build_info", "The version that runs.", $"{{version=\"{DaemonVersion.Text}\"}}", 1);
-        Gauge(page, "disk_pledged_bytes", "Sum of the quotas.", "", ledger.DonatedBytes);
-        Gauge(page, "disk_used_bytes", "What lies in the donations, by blocks.", "",
-            ledger.Look().Sum(d => d.UsedBytes));
-        var (peers, held, fetching, risks) = await inbox.AskAsync(core => (
-            core?.Peers.Count() ?? 0,
-            core?.Held.Values.Sum(s => s.Count) ?? 0,
-            core?.Fetching.Values.Sum(s => s.Count) ?? 0,
-            core?.View is { } view ? HealthReport.Of(view, clock.Now) : null), cancellation);
-        Gauge(page, "peers", "Nodes with an open stream.", "", peers);
-        Gauge(page, "slices_held", "Verified slices on this node.", "", held);
-        Gauge(page, "slices_fetching", "Slices that are on their way.", "", fetching);
+        var page = new MetricPage();
+        page.Add(MetricTable.BuildInfo, [([DaemonVersion.Text], 1)]);
+        if (troubles.All is { } all) AddTroubles(page, all);
+        page.Add(MetricTable.Paused, gate.IsPaused ? 1 : 0);
+        var (peers, held, fetching, view) = await inbox.AskAsync(core => (
+            core?.Peers.Count() ?? 0, Count(core?.Held.Values), Count(core?.Fetching.Values), core?.View),
+            cancellation);
+        // A large catalogue takes a while to count: not on the core's thread.
+        if (view is not null) AddNetwork(page, view, clock.Now);
+        page.Add(MetricTable.Peers, peers);
+        page.Add(MetricTable.Given, ledger.DonatedBytes);
+        var donations = ledger.Look();
+        page.Add(MetricTable.Used, donations.Sum(d => d.UsedBytes));
+        page.Add(MetricTable.Free, donations.Sum(d => d.RoomBytes));
+        page.Add(MetricTable.Held, held);
+        page.Add(MetricTable.Fetching, fetching);
+        AddChecks(page);
         var counters = await engine.Engine.GetCountersAsync(cancellation);
-        Counter(page, "torrent_received_bytes_total", "Payload received over BitTorrent, waste included.",
-            counters.GetValueOrDefault("net.recv_payload_bytes"));
-        Counter(page, "torrent_sent_bytes_total", "Payload sent over BitTorrent.",
-            counters.GetValueOrDefault("net.sent_payload_bytes"));
-        Counter(page, "proof_read_bytes_total", "Read from the disk to prove to other nodes what is held.",
-            custody.BytesProved);
-        if (risks is not null) Risks(page, risks);
+        page.Add(MetricTable.Received, counters.GetValueOrDefault("net.recv_payload_bytes"));
+        page.Add(MetricTable.Sent, counters.GetValueOrDefault("net.sent_payload_bytes"));
+        page.Add(MetricTable.ProofRead, custody.BytesProved);
         return page.ToString();
     }
 
-    private static void Risks(StringBuilder page, HealthReport report)
+    private static int Count(IEnumerable<SliceSet>? sets) => sets?.Sum(set => set.Count) ?? 0;
+
+    private static void AddTroubles(MetricPage page, IReadOnlyList<Trouble> all)
     {
-        Head(page, "models", "Catalogued models by risk.");
-        foreach (var risk in Enum.GetValues<Risk>())
-            page.Append(CultureInfo.InvariantCulture,
-                $"weightswarm_models{{risk=\"{HealthReport.Word(risk)}\"}} {report.Count(risk)}\n");
+        page.Add(MetricTable.NeedOwner, all.Count(trouble => trouble.Kind.Gravity > Gravity.Note));
+        page.Add(MetricTable.Troubles, all.GroupBy(trouble => trouble.Kind)
+            .Select(kind => (new[] { kind.Key.Name, TroubleWords.Of(kind.Key.Gravity) },
+                (long)kind.Sum(trouble => Math.Max(1, trouble.Things.Count)))));
     }
 
-    private static void Gauge(StringBuilder page, string name, string help, string labels, long value)
+    private static void AddNetwork(MetricPage page, SwarmView view, Instant now)
     {
-        Head(page, name, help);
-        page.Append(CultureInfo.InvariantCulture, $"weightswarm_{name}{labels} {value}\n");
+        var report = HealthReport.Of(view, now);
+        page.Add(MetricTable.Models, Enum.GetValues<Risk>()
+            .Select(risk => (new[] { HealthReport.Word(risk) }, (long)report.Count(risk))));
+        var models = report.Models.Where(model => model.Entry.Slices > 0).ToList();
+        if (models.Count > 0) page.Add(MetricTable.FewestCopies, models.Min(model => model.Counted));
+        var others = view.Nodes.Values.Where(node => node.Id != view.Self).ToList();
+        var online = others.Count(node => node.AbsentSinceMs is null);
+        page.Add(MetricTable.Nodes, [(["online"], online), (["absent"], others.Count - online)]);
     }
 
-    private static void Counter(StringBuilder page, string name, string help, long value)
+    private void AddChecks(MetricPage page)
     {
-        Head(page, name, help, "counter");
-        page.Append(CultureInfo.InvariantCulture, $"weightswarm_{name} {value}\n");
+        var reads = scrub.Reads();
+        page.Add(MetricTable.LastCheck, reads.Select(read => read.ReadMs ?? 0).DefaultIfEmpty(0).Max() / 1000);
+        if (reads.Count > 0)
+            page.Add(MetricTable.OldestCheck, reads.Min(read => Math.Max(read.VerifiedMs, read.ReadMs ?? 0)) / 1000);
     }
-
-    private static void Head(StringBuilder page, string name, string help, string type = "gauge") =>
-        page.Append(CultureInfo.InvariantCulture,
-            $"# HELP weightswarm_{name} {help}\n# TYPE weightswarm_{name} {type}\n");
 }

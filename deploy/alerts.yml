@@ -1,0 +1,52 @@
+# Rules for Prometheus: it tells you when the node is down, which no node can do itself. The job is called weightswarm;
+# docs/metrics.md shows the lines for prometheus.yml.
+groups:
+  - name: weightswarm
+    rules:
+      - alert: WeightSwarmDown
+        expr: up{job="weightswarm"} == 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "The node on {{ $labels.instance }} is down"
+          description: "Start it with `sudo systemctl start weightswarm`; its log says why it ended."
+
+      - alert: WeightSwarmLastCopy
+        expr: sum by(job, instance) (weightswarm_models{risk=~"critical|lost"}) > 0
+        for: 1h
+        labels: {severity: critical}
+        annotations:
+          summary: "Models with one copy or none: {{ $value }}"
+          description: "`weightswarm health` names them, and `weightswarm why MODEL` what is in the way of more."
+
+      - alert: WeightSwarmDanger
+        expr: weightswarm_troubles{gravity="danger"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.name }} on {{ $labels.instance }}"
+          description: "Copies are in danger: `weightswarm doctor` says what mends it."
+
+      - alert: WeightSwarmNeedsYou
+        expr: weightswarm_troubles{gravity="attention"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} on {{ $labels.instance }}"
+          description: "`weightswarm doctor` says what mends it."
+
+      - alert: WeightSwarmNotChecked
+        expr: time() - weightswarm_oldest_check_timestamp_seconds > 36 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Copies on {{ $labels.instance }} were not checked for {{ $value | humanizeDuration }}"
+          description: "`weightswarm verify` checks them now."
+
+      - alert: WeightSwarmPaused
+        expr: weightswarm_paused == 1
+        for: 2d
+        labels: {severity: warning}
+        annotations:
+          summary: "The node on {{ $labels.instance }} has rested for two days"
+          description: "`weightswarm resume` lets it go on; `weightswarm status` says why it rests."

@@ -1,0 +1,28 @@
+using System.Globalization;
+using WeightSwarm.Node.Dashboard.Markup;
+using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Store;
+using WeightSwarm.Node.Troubles;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Dashboard.Sections;
+
+/// <summary>What the owner has done for others so far.</summary>
+internal static class GivenSection
+{
+    /// <param name="node">What <c>status</c> says.</param>
+    /// <param name="given">What was sent in all.</param>
+    /// <param name="now">The local time.</param>
+    public static Html Of(StatusReply node, Given given, DateTimeOffset now)
+    {
+        var since = DateTimeOffset.FromUnixTimeMilliseconds(given.SinceMs).ToOffset(now.Offset);
+        return Html.Of($"""
+            <section class="card given" aria-labelledby="given">
+            <h2 id="given">Given so far</h2>
+            <p class="figure">{SizeText.Format((ulong)Math.Max(0, given.Bytes))} <span>sent to others</span></p>
+            <p>You hold {Sentence.Count(node.ModelsHeld, "model")} for everybody, {SizeText.Format(node.BytesHeld)}.</p>
+            <p class="small">Counted since {since.ToString("d MMMM yyyy", CultureInfo.InvariantCulture)}.</p>
+            </section>
+            """);
+    }
+}

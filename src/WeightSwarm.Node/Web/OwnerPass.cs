@@ -1,0 +1,91 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Store;
+
+namespace WeightSwarm.Node.Web;
+
+/// <summary>
+/// Who may change something through a browser: whoever was let in by a link that only those get who may command the
+/// daemon. A link opens once, within ten minutes, and leaves a cookie for half a day. Both say when they end, signed
+/// with a secret in the state folder. May be used from any thread.
+/// </summary>
+internal sealed class OwnerPass(StateFolder state, LocalWebPort port, Clock clock)
+{
+    /// <summary>What the key of a link is called in its address.</summary>
+    public const string KeyName = "key";
+
+    private const int SecretBytes = 32;
+    private const long LinkMs = 10 * 60_000, PassMs = 12 * 3_600_000;
+
+    private readonly Lazy<byte[]> _secret = new(() => ReadOrMake(Path.Combine(state.FolderPath, "web.key")));
+    // Links of a daemon that ran before are void: it cannot be known which of them were used.
+    private readonly string _run = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
+    private readonly Dictionary<string, long> _used = [];
+    private readonly Lock _lock = new();
+
+    // Browsers share cookies among the ports of a host, and there may be several daemons.
+    private string Cookie => string.Create(CultureInfo.InvariantCulture, $"weightswarm-{port.Number}");
+
+    /// <summary>The address that lets somebody in.</summary>
+    public string Link() => string.Create(CultureInfo.InvariantCulture,
+        $"http://127.0.0.1:{port.Number}/?{KeyName}={Signed($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
+
+    /// <summary>Lets in who comes with the key of a link.</summary>
+    /// <returns>Whether the key is right, in time, and was not used before.</returns>
+    public bool Admit(HttpContext context, string key)
+    {
+        if (!IsValid($"link-{_run}", key) || !IsFirstUse(key)) return false;
+        context.Response.Cookies.Append(Cookie, Signed("pass", clock.Now.UnixMs + PassMs), new CookieOptions
+        {
+            HttpOnly = true,
+            SameSite = SameSiteMode.Strict,
+            MaxAge = TimeSpan.FromMilliseconds(PassMs),
+            Path = "/",
+        });
+        return true;
+    }
+
+    /// <summary>Whether a request comes from somebody who was let in.</summary>
+    public bool IsOwner(HttpRequest request) =>
+        request.Cookies.TryGetValue(Cookie, out var pass) && IsValid("pass", pass);
+
+    private bool IsFirstUse(string key)
+    {
+        var now = clock.Now.UnixMs;
+        lock (_lock)
+        {
+            foreach (var (old, _) in _used.Where(used => used.Value < now).ToList()) _used.Remove(old);
+            return _used.TryAdd(key, now + LinkMs);
+        }
+    }
+
+    private string Signed(string purpose, long untilMs)
+    {
+        var text = untilMs.ToString(CultureInfo.InvariantCulture);
+        return $"{text}.{Convert.ToHexStringLower(Mac(purpose, text))}";
+    }
+
+    private bool IsValid(string purpose, string signed)
+    {
+        var dot = signed.IndexOf('.', StringComparison.Ordinal);
+        if (dot < 0 || !long.TryParse(signed[..dot], CultureInfo.InvariantCulture, out var untilMs)) return false;
+        var mac = Encoding.ASCII.GetBytes(signed[(dot + 1)..]);
+        var right = Encoding.ASCII.GetBytes(Convert.ToHexStringLower(Mac(purpose, signed[..dot])));
+        return CryptographicOperations.FixedTimeEquals(mac, right) && clock.Now.UnixMs < untilMs;
+    }
+
+    private byte[] Mac(string purpose, string text) =>
+        HMACSHA256.HashData(_secret.Value, Encoding.ASCII.GetBytes($"{purpose} {text}"));
+
+    private static byte[] ReadOrMake(string path)
+    {
+        if (FileFacts.Of(path) is { Bytes: SecretBytes }) return File.ReadAllBytes(path);
+        var secret = RandomNumberGenerator.GetBytes(SecretBytes);
+        AtomicFile.Write(path, secret, UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: true);
+        return secret;
+    }
+}

@@ -1,0 +1,132 @@
+using Microsoft.Playwright;
+using WeightSwarm.Tests.Repository;
+
+namespace WeightSwarm.IntegrationTests.Web;
+
+/// <summary>The pages of a node, as people use them.</summary>
+public sealed class PagesTests(TroubledNetwork network) : IClassFixture<TroubledNetwork>
+{
+    private const string Owners = "";
+
+    /// <summary>
+    /// Every view: a path, in which the name of a model stands for its info-hash; or empty for the overview of who was
+    /// let in.
+    /// </summary>
+    public static TheoryData<string> Views => new()
+    {
+        "/", Owners, $"/models/{TroubledNetwork.Thin}", $"/models/{TroubledNetwork.Last}",
+    };
+
+    [Theory, MemberData(nameof(Views))]
+    public async Task Page_OnPhoneAndDesk_ServesEverybody(string view)
+    {
+        foreach (var look in new[] { Look.Phone, Look.Desk })
+        {
+            await using var tab = await OpenAsync(view, look);
+            // What is folded is part of the page.
+            await tab.Page.EvaluateAsync(
+                "() => document.querySelectorAll('details').forEach(fold => fold.open = true)");
+            await tab.AssertWholeAsync();
+            Assert.Equal(0, await tab.Page.Locator("img[onerror]").CountAsync());
+            Assert.NotEqual(0, await tab.Page.GetByText(TroubledNetwork.Hostile).CountAsync());
+            if (look == Look.Phone) continue;
+
+            var walked = await tab.WalkAsync();
+            Assert.Equal("Skip to the content", walked[0]);
+            Assert.DoesNotContain(walked, name => name.StartsWith("UNSEEN", StringComparison.Ordinal));
+            var reachable = tab.Page.Locator("a[href], button, input:not([type=hidden]), summary");
+            Assert.Equal(await reachable.CountAsync(), walked.Count);
+        }
+    }
+
+    [Fact]
+    public async Task Overview_LeadsToAModel_AndBack()
+    {
+        await using var tab = await OpenAsync("/", Look.Phone);
+        await tab.Page.GetByRole(AriaRole.Link, new() { Name = TroubledNetwork.Last }).ClickAsync();
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Level = 1 }))
+            .ToHaveTextAsync(TroubledNetwork.Last);
+        await Assertions.Expect(tab.Page.GetByText("There is one copy left.")).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.Locator(".history"))
+            .ToContainTextAsync("1 all the time.");
+        await tab.Page.Locator(".restore .copy").ClickAsync();
+        Assert.Equal($"weightswarm restore {TroubledNetwork.Last} FOLDER", await tab.CopiedAsync());
+        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "All models" }).ClickAsync();
+        await Assertions.Expect(tab.Page).ToHaveURLAsync("/");
+    }
+
+    [Fact]
+    public async Task Buttons_OfTheOwner_DoWhatTheySay()
+    {
+        await network.Node.AskAsync("donate", "5MB", network.Spare);
+        await using var tab = await OpenAsync(Owners, Look.Desk);
+        var page = tab.Page;
+        var buttons = await page.Locator("button:not(.copy)").AllTextContentsAsync();
+        Assert.Equal(
+            ["Change", "Invite somebody", "Make an invite", "Pause for an hour", "Take all of it back",
+                "Try a restore now"],
+            buttons.Distinct().Order(StringComparer.Ordinal));
+
+        await PressAsync("Pause for an hour");
+        await Assertions.Expect(page.Locator(".now")).ToContainTextAsync("Paused");
+        await PressAsync("Go on now");
+        await Assertions.Expect(Button("Pause for an hour")).ToBeVisibleAsync();
+
+        await PressAsync("Invite somebody");
+        Assert.StartsWith("wsw1", await page.GetByLabel("The invite").InputValueAsync(), StringComparison.Ordinal);
+        await tab.AssertWholeAsync();
+        await page.GetByText("Back to the overview").ClickAsync();
+
+        var spare = page.Locator(".disk").Filter(new() { HasText = network.Spare });
+        await spare.GetByText("Change", new() { Exact = true }).First.ClickAsync();
+        await spare.GetByLabel("Give in all").FillAsync("6 MB");
+        await spare.GetByRole(AriaRole.Button, new() { Name = "Change", Exact = true }).ClickAsync();
+        await Assertions.Expect(spare).ToContainTextAsync("6.0 MB given");
+        await spare.GetByText("Take back", new() { Exact = true }).ClickAsync();
+        await spare.GetByRole(AriaRole.Button, new() { Name = "Take all of it back" }).ClickAsync();
+        await Assertions.Expect(spare.GetByRole(AriaRole.Button, new() { Name = "Take all of it back" }))
+            .ToHaveCountAsync(0);
+
+        await PressAsync("Try a restore now");
+        await Assertions.Expect(page.GetByText("came back whole")).ToBeVisibleAsync();
+
+        ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).First;
+
+        Task PressAsync(string name) => Button(name).ClickAsync();
+    }
+
+    [Fact]
+    public async Task Page_FollowsWhatHappens_WithoutBeingLoadedAgain()
+    {
+        await using var tab = await OpenAsync("/", Look.Phone);
+        await tab.Page.EvaluateAsync("() => document.body.dataset.stays = 'yes'");
+        await network.Node.AskAsync("pause", "1h");
+        var now = tab.Page.Locator(".now");
+        await Assertions.Expect(now).ToContainTextAsync("weightswarm resume");
+        await network.Node.AskAsync("resume");
+        await Assertions.Expect(now).ToContainTextAsync("weightswarm pause 1h");
+        Assert.Equal("yes", await tab.Page.EvaluateAsync<string>("() => document.body.dataset.stays"));
+    }
+
+    /// <summary>The manual shows them. With WEIGHTSWARM_PICTURES set, they are made anew.</summary>
+    [Theory, InlineData("overview", "/"), InlineData("model", $"/models/{TroubledNetwork.Thin}")]
+    public async Task Picture_InTheManual_IsThere(string picture, string view)
+    {
+        var path = RepositoryFiles.Absolute($"docs/images/{picture}.png");
+        if (Environment.GetEnvironmentVariable("WEIGHTSWARM_PICTURES") is { Length: > 0 })
+        {
+            await using var tab = await OpenAsync(view, new Look(1100, IsDark: false));
+            await tab.SaveAsync(path, network.Polish);
+        }
+        Assert.True(File.Exists(path), $"{path} is missing: run this test with WEIGHTSWARM_PICTURES=1");
+        Assert.InRange(new FileInfo(path).Length, 1, 300_000);
+        Assert.Contains(RepositoryFiles.Below("docs", ".md"), page =>
+            RepositoryFiles.Text(page).Contains($"(images/{picture}.png)", StringComparison.Ordinal));
+    }
+
+    private Task<Tab> OpenAsync(string view, Look look)
+    {
+        foreach (var (name, hash) in network.Models) view = view.Replace(name, hash, StringComparison.Ordinal);
+        return network.OpenAsync(view, look);
+    }
+}

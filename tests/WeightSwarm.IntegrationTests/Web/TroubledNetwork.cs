@@ -1,0 +1,146 @@
+using Microsoft.Data.Sqlite;
+using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Donations;
+using WeightSwarm.Node.Store;
+using WeightSwarm.Tests.Support;
+
+namespace WeightSwarm.IntegrationTests.Web;
+
+/// <summary>
+/// A browser, and one network for all tests of the pages, in which much is wrong: a model of which one copy is left, a
+/// dead node, a full disk, a volume that is away, and names that would be markup if nobody looked.
+/// </summary>
+public sealed class TroubledNetwork : IAsyncLifetime, IDisposable
+{
+    internal const string Hostile = "<img src=x onerror=alert(1)>";
+    internal const string Thin = "openlab/atlas-7b", Last = "museum/first-words", Safe = "openlab/sparrow";
+
+    private readonly Swarm _swarm = new();
+    private readonly TmpfsVolume _disk = new(16 * ModelFolder.MiB);
+    private Browser? _browser;
+
+    /// <summary>The node whose pages are looked at.</summary>
+    internal DaemonProcess Node => _swarm[0];
+
+    /// <summary>Info-hashes by name.</summary>
+    internal Dictionary<string, string> Models { get; } = [];
+
+    /// <summary>A folder that only one test donates.</summary>
+    internal string Spare => _swarm.At("spare");
+
+    /// <summary>What pictures show in place of what only tests have.</summary>
+    internal Dictionary<string, string> Polish => new()
+    {
+        [$": {Hostile}"] = "",
+        [$" {Hostile}"] = "",
+        [Hostile] = "Porto",
+        [_swarm.At()] = "/media",
+        [_disk.Folder] = "/srv",
+    };
+
+    /// <inheritdoc/>
+    public async Task InitializeAsync()
+    {
+        var browser = Browser.StartAsync();
+        await _swarm.AddNodesAsync(4);
+        await Node.AskAsync(
+            "network", "create", $"Friends {Hostile}", "--copies", "3", "--pace", "drill", "--domains", "node",
+            "--slice", "1MiB");
+        await _swarm.JoinAsync(_swarm.Nodes.Skip(1));
+        (string Site, string Country)[] places = [("Ghent", "BE"), ("Oslo", "NO"), (Hostile, "PT")];
+        for (var node = 1; node <= places.Length; node++)
+        {
+            await _swarm[node].AskAsync(
+                "labels", "set", "--site", places[node - 1].Site, "--country", places[node - 1].Country);
+            await _swarm[node].AskAsync("decline", "--name", "museum/*", "--reason", Hostile);
+            await _swarm.DonateAsync(node, "100MB");
+        }
+        await Node.AskAsync("donate", "10MB", _disk.At("full"));
+        await Node.AskAsync("donate", "50MB", _swarm.At("usb"));
+        await AddAsync(Thin, seed: 1, shards: 7, "--copies", "4");
+        await AddAsync(Safe, seed: 2, shards: 2);
+        await AddAsync(Last, seed: 3, shards: 3);
+        await _swarm.HasCopiesAsync(Node, Thin, 4);
+        await _swarm.HasCopiesAsync(Node, Safe, 3);
+        Directory.Move(_swarm.At("usb"), _swarm.At("aside"));
+        var room = (int)new DriveInfo(_disk.Folder).AvailableFreeSpace;
+        ModelFolder.Write(_disk.Folder, "owners.bin", room - 100_000, seed: 4);
+        await _swarm[3].KillAsync();
+        // The last comes once the dead node is not waited for any more.
+        string[] troubles = ["donation-away", "disk-full", "model-at-risk", "no-spare-node"];
+        await _swarm.UntilAsync(
+            async () =>
+            {
+                var status = await Node.AskAsync("status");
+                var found = status.GetProperty("troubles").EnumerateArray()
+                    .Select(trouble => trouble.GetProperty("name").GetString());
+                return !troubles.Except(found).Any() && status.GetProperty("nodes_online").GetInt32() == 2;
+            },
+            $"the troubles {string.Join(", ", troubles)}", Last);
+        Remember(Thin, (350, 1), (341, 3), (200, 4), (120, 3), (112, 4), (31, 2), (19, 4));
+        _browser = await browser;
+    }
+
+    /// <summary>Opens a page of the node.</summary>
+    /// <param name="path">Its path; empty: the link that lets its owner in.</param>
+    /// <param name="look">How its user sees.</param>
+    internal async Task<Tab> OpenAsync(string path, Look look)
+    {
+        var isDoor = path.Length == 0;
+        if (isDoor)
+            path = new Uri((await Node.AskAsync("open")).GetProperty("address").GetString()!).PathAndQuery;
+        var tab = await _browser!.OpenAsync(new Uri($"http://127.0.0.1:{Node.HttpPort}"), look);
+        await tab.GoAsync(path);
+        if (!isDoor) return tab;
+        // It leads to the overview by itself, and so soon that a wait for that event may begin after it.
+        await Eventually.True(
+            () => new Uri(tab.Page.Url).PathAndQuery == "/", TimeSpan.FromSeconds(30), () => tab.Page.Url);
+        await Eventually.True(
+            () => tab.Page.EvaluateAsync<bool>("document.readyState === 'complete'"), TimeSpan.FromSeconds(30),
+            () => "the overview is still loading");
+        return tab;
+    }
+
+    /// <inheritdoc/>
+    public async Task DisposeAsync()
+    {
+        if (_browser is not null) await _browser.DisposeAsync();
+        await _swarm.DisposeAsync();
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _disk.Dispose();
+
+    private async Task AddAsync(string name, int seed, int shards, params string[] more)
+    {
+        var folder = ModelFolder.Make(_swarm.At($"model{seed}"), seed, shards, ModelFolder.MiB);
+        ModelFolder.Write(folder, $"{Hostile}.txt", 500, seed);
+        var added = await _swarm.AddAsync(0, folder, name, more);
+        Models[name] = added.GetProperty("model").GetProperty("info_hash_v2").GetString()!;
+    }
+
+    /// <summary>
+    /// Gives a model a year that nobody waits for: so many days ago it came to have so many copies. The daemon writes a
+    /// row a month, too.
+    /// </summary>
+    private void Remember(string model, params (int DaysAgo, int Copies)[] past)
+    {
+        using var database = new SqliteConnection(
+            $"Data Source={Path.Combine(Node.State, NodeStore.DatabaseName)};Pooling=False");
+        database.Open();
+        for (var change = 0; change < past.Length; change++)
+        {
+            var next = change + 1 < past.Length ? past[change + 1].DaysAgo : 0;
+            for (var daysAgo = past[change].DaysAgo; daysAgo > next; daysAgo -= 30)
+            {
+                using var command = database.CreateCommand();
+                command.CommandText = "INSERT INTO copy_count VALUES ($model, $since, $copies)";
+                command.Parameters.AddWithValue("$model", Convert.FromHexString(Models[model]));
+                command.Parameters.AddWithValue(
+                    "$since", DateTimeOffset.UtcNow.AddDays(-daysAgo).ToUnixTimeMilliseconds());
+                command.Parameters.AddWithValue("$copies", past[change].Copies);
+                command.ExecuteNonQuery();
+            }
+        }
+    }
+}
