@@ -12,7 +12,20 @@ namespace WeightSwarm.Node.Adding;
 /// </summary>
 internal static class HubCache
 {
-    private const string Prefix = "models--", Snapshots = "snapshots";
+    private const string Prefix = "models--", Snapshots = "snapshots", Blobs = "blobs";
+
+    /// <summary>The folder of a model in the cache.</summary>
+    /// <param name="model">ORG/MODEL.</param>
+    public static string RepositoryFor(string model) => Prefix + model.Replace("/", "--", StringComparison.Ordinal);
+
+    /// <summary>Where a blob lies in its repository's folder.</summary>
+    public static string BlobAt(string blob) => $"{Blobs}/{blob}";
+
+    /// <summary>Where a file of a commit lies in its repository's folder.</summary>
+    public static string SnapshotAt(string commit, string path) => $"{Snapshots}/{commit}/{path}";
+
+    /// <summary>Where the commit of the main branch is written.</summary>
+    public static string Main => "refs/main";
 
     /// <summary>The repositories of a cache: of <c>hub</c> itself, or of the folder that it lies in.</summary>
     public static ImmutableArray<string> Repositories(string folder)
@@ -48,7 +61,7 @@ internal static class HubCache
     /// <summary>The snapshots of a repository: that of main first, then the newest.</summary>
     public static ImmutableArray<string> SnapshotsOf(string repository)
     {
-        var main = SmallFile.Lines(Path.Combine(repository, "refs", "main")).FirstOrDefault("");
+        var main = SmallFile.Lines(Path.Combine(repository, Main)).FirstOrDefault("");
         return
         [
             .. Folders(Path.Combine(repository, Snapshots)).OrderByDescending(f => Path.GetFileName(f) == main)
@@ -79,7 +92,7 @@ internal static class HubCache
     public static IEnumerable<string> Unfinished(string path)
     {
         if (!Directory.Exists(path) || RepositoryOf(path) is not { } repository) return [];
-        var blobs = Path.Combine(repository, "blobs");
+        var blobs = Path.Combine(repository, Blobs);
         if (!Directory.Exists(blobs)) return [];
         var tree = HubTree.Of(path, Path.GetFileName(path));
         return Directory.EnumerateFiles(blobs, "*.incomplete").Where(file =>

@@ -124,7 +124,8 @@ public sealed class ModelAdder(
         if (candidates.Alike.IsEmpty && !order.Force) HubCache.CheckWhole(plan.Path);
         if (key is null && candidates.Alike.IsEmpty)
             await proposals.RefuseTooManyAsync(model: null, cancellation);
-        FolderAtRest.CheckWriters(scan);
+        // Into a donation nobody else writes; the engine may have a file open that another model has, too.
+        if (order.Donation is null) FolderAtRest.CheckWriters(scan);
         phase("inspecting");
         var facts = await Task.Run(
             () => RelatedFiles.AddTo(
@@ -133,7 +134,6 @@ public sealed class ModelAdder(
         phase("hashing");
         var model = await HashAsync(scan, name.TorrentName(order.Revision), progress, cancellation);
         phase("cataloguing");
-        // Into a donation nobody else writes.
         if (order.Donation is null) await _rest.CheckAsync(scan, () => plan.ScanAgain(cancellation), cancellation);
         var notes = Notes(plan, facts, model, order);
         if (await _match.ExactAsync(model, cancellation) is { } existing)
@@ -253,8 +253,8 @@ public sealed class ModelAdder(
         if (network.Network is null) throw NetworkService.NoNetwork();
         return await inbox.AskAsync(core => core?.Charter, cancellation) ?? throw new ControlException(
             ControlExit.Refused, "no-charter",
-            "this node has not heard the network's charter yet; look at `weightswarm peers`, " +
-            "and try again when it has a peer");
+            "this node has not heard its network's rules yet: see `weightswarm peers`, and try again once it has " +
+            "met another node");
     }
 
     /// <summary>One more holder: what the entry's .torrent says of the files is what was hashed.</summary>

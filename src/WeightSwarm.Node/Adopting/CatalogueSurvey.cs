@@ -4,6 +4,7 @@ using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Custody;
+using WeightSwarm.Node.Finding;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Runtime;
@@ -13,7 +14,7 @@ namespace WeightSwarm.Node.Adopting;
 
 /// <summary>Finds models of this machine in the catalogue, without reading their weights.</summary>
 internal sealed class CatalogueSurvey(
-    SwarmInbox inbox, NodeStore store, StateFolder state, ModelContents contents, Clock clock)
+    SwarmInbox inbox, NodeStore store, StateFolder state, ModelContents contents, FileFinder finder, Clock clock)
 {
     // Each may have to be asked of other nodes, who may not answer.
     private const int MaxCompared = 8;
@@ -34,9 +35,9 @@ internal sealed class CatalogueSurvey(
         IReadOnlyCollection<FoundModel> models, CancellationToken cancellation)
     {
         var catalogue = await ListAsync(cancellation);
+        var byHash = await ByHashAsync(models, catalogue, cancellation);
         using var late = new CancellationTokenSource(_patience, clock.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        var byHash = new Lazy<ILookup<string, Entry>>(() => KeptHashes(catalogue));
         var standings = ImmutableArray.CreateBuilder<ModelStanding>(models.Count);
         foreach (var model in models)
         {
@@ -54,8 +55,7 @@ internal sealed class CatalogueSurvey(
     public async Task<Coverage?> CoverAsync(FoundModel model, CancellationToken cancellation)
     {
         var catalogue = await ListAsync(cancellation);
-        return await CoverAsync(
-            model, catalogue, new Lazy<ILookup<string, Entry>>(() => KeptHashes(catalogue)), cancellation);
+        return await CoverAsync(model, catalogue, await ByHashAsync([model], catalogue, cancellation), cancellation);
     }
 
     private Task<List<Listed>> ListAsync(CancellationToken cancellation) => inbox.AskNetworkAsync(core =>
@@ -69,13 +69,10 @@ internal sealed class CatalogueSurvey(
     private static int HeldOf(SwarmCore core, Hash256 model) => core.Held.GetValueOrDefault(model)?.Count ?? 0;
 
     private async Task<Match> FindAsync(
-        FoundModel model, List<Listed> catalogue, Lazy<ILookup<string, Entry>> byHash, CancellationToken patience,
+        FoundModel model, List<Listed> catalogue, ILookup<string, Entry> byHash, CancellationToken patience,
         CancellationToken cancellation)
     {
-        // The same commit with as many bytes needs no look at its list of files.
-        var same = catalogue.Find(listed => listed.Entry.Revision == model.Revision && IsNamed(listed.Entry, model)
-            && IsAsLarge(listed.Entry, model));
-        if (same is not null) return new Match(same.Entry);
+        if (SameCommit(model, catalogue) is { } same) return new Match(same.Entry);
         try
         {
             var cover = await CoverAsync(model, catalogue, byHash, patience);
@@ -88,10 +85,9 @@ internal sealed class CatalogueSurvey(
     }
 
     private async Task<Coverage?> CoverAsync(
-        FoundModel model, List<Listed> catalogue, Lazy<ILookup<string, Entry>> byHash, CancellationToken cancellation)
+        FoundModel model, List<Listed> catalogue, ILookup<string, Entry> byHash, CancellationToken cancellation)
     {
-        var candidates = model.Files.Where(file => file.Sha256.Length > 0).OrderByDescending(file => file.Bytes).Take(1)
-            .SelectMany(file => byHash.Value[file.Sha256])
+        var candidates = LargestHashed(model).SelectMany(file => byHash[file.Sha256])
             .Concat(catalogue.Select(listed => listed.Entry)
                 .Where(entry => IsNamed(entry, model) || IsAsLarge(entry, model))
                 .OrderByDescending(entry => IsAsLarge(entry, model)).ThenBy(entry => entry.ModelId))
@@ -109,12 +105,29 @@ internal sealed class CatalogueSurvey(
         return best;
     }
 
-    /// <summary>The entries by the SHA-256 of their files, as far as this node has their lists of files.</summary>
-    private ILookup<string, Entry> KeptHashes(List<Listed> catalogue) => catalogue
-        .Select(listed => (listed.Entry, store.Content.Read(listed.Entry.ManifestHash).Bytes))
-        .Where(read => read.Bytes is not null)
-        .SelectMany(read => Manifest.Parse(read.Bytes).Manifest?.Files.Select(file => (file.Sha256, read.Entry)) ?? [])
-        .ToLookup(file => file.Sha256.ToString(), file => file.Entry);
+    /// <summary>The entries that have the largest file of one of these models, by its SHA-256.</summary>
+    private async Task<ILookup<string, Entry>> ByHashAsync(
+        IEnumerable<FoundModel> models, List<Listed> catalogue, CancellationToken cancellation)
+    {
+        var files = models.Where(model => SameCommit(model, catalogue) is null).SelectMany(LargestHashed).ToList();
+        var hashes = files.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
+        // There may be no time to ask for all lists of files: first those of models that are little more than the file.
+        var entries = catalogue.Select(listed => listed.Entry)
+            .Where(entry => files.Exists(file => file.Bytes <= entry.Bytes))
+            .OrderBy(entry => entry.Bytes - files.Where(file => file.Bytes <= entry.Bytes).Max(file => file.Bytes));
+        var found = await finder.FindAllAsync(
+            [.. entries], file => hashes.Contains(file.Sha256.ToString()), cancellation);
+        return found.Models.OrderBy(model => model.Entry.ModelId)
+            .SelectMany(model => model.Files.Select(file => (file.Sha256, model.Entry)))
+            .ToLookup(file => file.Sha256.ToString(), file => file.Entry);
+    }
+
+    private static IEnumerable<FoundFile> LargestHashed(FoundModel model) =>
+        model.Files.Where(file => file.Sha256.Length > 0).OrderByDescending(file => file.Bytes).Take(1);
+
+    /// <summary>The same commit with as many bytes needs no look at its list of files.</summary>
+    private static Listed? SameCommit(FoundModel model, List<Listed> catalogue) => catalogue.Find(listed =>
+        listed.Entry.Revision == model.Revision && IsNamed(listed.Entry, model) && IsAsLarge(listed.Entry, model));
 
     private ModelStanding Of(FoundModel model, Listed? listed, Coverage? part)
     {

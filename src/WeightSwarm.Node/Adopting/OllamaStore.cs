@@ -11,7 +11,11 @@ namespace WeightSwarm.Node.Adopting;
 /// </summary>
 internal static class OllamaStore
 {
-    private const string Media = "application/vnd.ollama.image.", Own = "registry.ollama.ai";
+    /// <summary>How the kind of a layer begins in a manifest.</summary>
+    public const string Media = "application/vnd.ollama.image.";
+
+    private const string Own = "registry.ollama.ai", Hub = "hf.co", OnlyTag = "latest";
+    private const int LongestTag = 80;
 
     private sealed record Layer(string Kind, string Name, string Sha256, long Bytes);
 
@@ -19,13 +23,34 @@ internal static class OllamaStore
     public static bool IsOne(string folder) =>
         Directory.Exists(Path.Combine(folder, "manifests")) && Directory.Exists(Path.Combine(folder, "blobs"));
 
+    /// <summary>
+    /// What Ollama calls a file of a hub's model: hf.co/ORG/MODEL:TAG. The tag is what the file's name says beside the
+    /// model's.
+    /// </summary>
+    /// <param name="model">ORG/MODEL.</param>
+    /// <param name="file">The path of the GGUF file.</param>
+    public static string NameOf(string model, string file)
+    {
+        var name = Path.GetFileNameWithoutExtension(file);
+        var stem = Stem(model.Split('/')[^1]);
+        var rest = name.StartsWith(stem, StringComparison.OrdinalIgnoreCase) ? name[stem.Length..] : name;
+        var tag = string.Concat(rest.TrimStart('-', '.', '_').Where(IsOfTag).Take(LongestTag));
+        return $"{Hub}/{model}:{(tag.Length > 0 ? tag : OnlyTag)}";
+    }
+
+    /// <summary>Where the manifest of such a name lies in the store.</summary>
+    public static string ManifestAt(string name) => $"manifests/{name.Replace(':', '/')}";
+
+    /// <summary>Where a blob lies in the store.</summary>
+    public static string BlobAt(string sha256) => $"blobs/sha256-{sha256}";
+
     /// <summary>Its models; tags that mean the same model give one.</summary>
     /// <param name="store">Where it was found.</param>
     /// <param name="folder">In there, that with the manifests and blobs.</param>
     public static IEnumerable<FoundModel> Read(ModelStore store, string folder) =>
         Directory.EnumerateFiles(Path.Combine(folder, "manifests"), "*", SearchOption.AllDirectories)
             .Where(path => !Path.GetFileName(path).StartsWith('.'))
-            .OrderBy(path => Path.GetFileName(path) == "latest").ThenBy(path => path, StringComparer.Ordinal)
+            .OrderBy(path => Path.GetFileName(path) == OnlyTag).ThenBy(path => path, StringComparer.Ordinal)
             .Select(path => Read(store, folder, path)).OfType<FoundModel>()
             .DistinctBy(model => $"{model.Name} {string.Join(' ', model.Files.Select(file => file.Sha256))}");
 
@@ -63,6 +88,8 @@ internal static class OllamaStore
         var organisation = host != Own ? space : space == "library" ? "ollama" : $"ollama.{space}";
         return ModelName.Parse($"{organisation}/{model}", out _)?.ToString() ?? "";
     }
+
+    private static bool IsOfTag(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.';
 
     private static List<Layer>? LayersOf(string manifest)
     {
@@ -103,11 +130,11 @@ internal static class OllamaStore
     };
 
     /// <summary>Most quantisations on hubs are called so: Tiny-1B-GGUF has Tiny-1B-Q4_K_M.gguf.</summary>
-    private static string HubFile(string model, string tag)
-    {
-        var name = model.EndsWith("-GGUF", StringComparison.OrdinalIgnoreCase) ? model[..^5] : model;
-        return tag == "latest" ? $"{name}.gguf" : $"{name}-{tag}.gguf";
-    }
+    private static string HubFile(string model, string tag) =>
+        tag == OnlyTag ? $"{Stem(model)}.gguf" : $"{Stem(model)}-{tag}.gguf";
+
+    private static string Stem(string model) =>
+        model.EndsWith("-GGUF", StringComparison.OrdinalIgnoreCase) ? model[..^5] : model;
 
     /// <summary>Several layers of a kind, such as two licences, get numbers.</summary>
     private static IEnumerable<FoundFile> Distinct(List<FoundFile> files)
@@ -124,7 +151,7 @@ internal static class OllamaStore
 
     private static string BlobOf(string folder, string sha256)
     {
-        var path = Path.Combine(folder, "blobs", $"sha256-{sha256}");
+        var path = Path.Combine(folder, BlobAt(sha256));
         var older = Path.Combine(folder, "blobs", $"sha256:{sha256}");
         return !File.Exists(path) && File.Exists(older) ? older : path;
     }

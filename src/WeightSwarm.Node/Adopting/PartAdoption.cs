@@ -33,7 +33,7 @@ internal sealed class PartAdoption(FetchQueue custody, NodeStore store, StateFol
         if (cover.Slices().IsEmpty)
             throw new ControlException(
                 ControlExit.Incomplete, "less-than-a-slice",
-                $"what is here of {entry.Model} is less than one of its {entry.Slices} slices, and cannot be shared: "
+                $"what is here of {entry.Model} is less than one of its {entry.Slices} parts, and cannot be shared: "
                     + $"'weightswarm restore {entry.Model} {path}' brings the rest");
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
             throw new ControlException(
@@ -86,7 +86,7 @@ internal sealed class PartAdoption(FetchQueue custody, NodeStore store, StateFol
         var missing = cover.Content.Manifest.Files.Where(file => file.Bytes > 0 && !cover.Files.ContainsKey(file.Path))
             .Select(file => file.Path).ToList();
         var more = missing.Count > MaxNamed ? $" and {missing.Count - MaxNamed} more" : "";
-        return $"a part of it is shared, {slices.Count} of {cover.Entry.Slices} slices: here it has no "
+        return $"{slices.Count} of its {cover.Entry.Slices} parts are shared: it has no "
             + string.Join(", ", missing.Take(MaxNamed)) + more;
     }
 }

@@ -5,8 +5,10 @@ namespace WeightSwarm.Node.Adopting;
 /// <summary>Where programs keep the models of one person, and of the whole machine.</summary>
 public static class UsualStores
 {
-    private const string HuggingFace = "Hugging Face", Ollama = "Ollama";
-    private const string LmStudio = "LM Studio", LlamaCpp = "llama.cpp";
+    /// <summary>The programs, as people call them.</summary>
+    public const string HuggingFace = "Hugging Face", Ollama = "Ollama", LmStudio = "LM Studio";
+
+    private const string LlamaCpp = "llama.cpp";
 
     /// <summary>
     /// The places that variables name, and the usual ones beside them: who moves a cache often leaves models behind.
@@ -14,24 +16,46 @@ public static class UsualStores
     /// </summary>
     /// <param name="environment">Reads a variable.</param>
     /// <param name="home">The person's home folder, absolute; empty for none.</param>
-    public static ImmutableArray<ModelStore> Of(Func<string, string?> environment, string home)
+    public static ImmutableArray<ModelStore> Of(Func<string, string?> environment, string home) =>
+    [
+        .. Places(environment, home).Select(place => new ModelStore(place.Tool, place.Path))
+            .DistinctBy(store => store.Path),
+    ];
+
+    /// <summary>
+    /// Where a program looks for its models now: in the place that a variable names; else in the first usual one that
+    /// exists, or would be made.
+    /// </summary>
+    /// <param name="tool">One that keeps models in a usual place.</param>
+    /// <param name="environment">Reads a variable.</param>
+    /// <param name="home">The person's home folder, absolute; empty for none.</param>
+    /// <returns>Absolute; null where there is neither a variable nor a home.</returns>
+    public static string? InUse(string tool, Func<string, string?> environment, string home)
+    {
+        var places = Places(environment, home).Where(place => place.Tool == tool).ToList();
+        return (places.Find(place => place.IsNamed) ?? places.Find(place => Directory.Exists(place.Path))
+            ?? places.FirstOrDefault())?.Path;
+    }
+
+    private sealed record Place(string Tool, string Path, bool IsNamed);
+
+    private static IEnumerable<Place> Places(Func<string, string?> environment, string home)
     {
         var caches = Named("XDG_CACHE_HOME") ?? Below(home, ".cache");
-        (string Tool, string? Path)[] places =
+        (string Tool, string? Path, bool IsNamed)[] places =
         [
-            (HuggingFace, Named("HF_HUB_CACHE")), (HuggingFace, Named("HUGGINGFACE_HUB_CACHE")),
-            (HuggingFace, Below(Named("HF_HOME"), "hub")), (HuggingFace, Named("TRANSFORMERS_CACHE")),
-            (HuggingFace, Below(caches, "huggingface/hub")),
-            (Ollama, Named("OLLAMA_MODELS")), (Ollama, Below(home, ".ollama/models")),
-            (Ollama, "/usr/share/ollama/.ollama/models"), (Ollama, "/var/snap/ollama/common/models"),
-            (LmStudio, Below(home, ".lmstudio/models")), (LmStudio, Below(caches, "lm-studio/models")),
-            (LlamaCpp, Named("LLAMA_CACHE")), (LlamaCpp, Below(caches, "llama.cpp")),
+            (HuggingFace, Named("HF_HUB_CACHE"), true), (HuggingFace, Named("HUGGINGFACE_HUB_CACHE"), true),
+            (HuggingFace, Below(Named("HF_HOME"), "hub"), true),
+            (HuggingFace, Below(caches, "huggingface/hub"), false),
+            // Only old versions of one program look there.
+            (HuggingFace, Named("TRANSFORMERS_CACHE"), false),
+            (Ollama, Named("OLLAMA_MODELS"), true), (Ollama, Below(home, ".ollama/models"), false),
+            (Ollama, "/usr/share/ollama/.ollama/models", false), (Ollama, "/var/snap/ollama/common/models", false),
+            (LmStudio, Below(home, ".lmstudio/models"), false), (LmStudio, Below(caches, "lm-studio/models"), false),
+            (LlamaCpp, Named("LLAMA_CACHE"), true), (LlamaCpp, Below(caches, "llama.cpp"), false),
         ];
-        return
-        [
-            .. places.Where(place => place.Path is not null).Select(place => new ModelStore(place.Tool, place.Path!))
-                .DistinctBy(store => store.Path),
-        ];
+        return places.Where(place => place.Path is not null)
+            .Select(place => new Place(place.Tool, place.Path!, place.IsNamed));
 
         string? Named(string variable) => environment(variable) is { Length: > 0 } path
             ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(Expanded(path))) : null;

@@ -66,10 +66,10 @@ internal static class AuditReplies
     private static string Words(CopyEvidence evidence) => evidence switch
     {
         CopyEvidence.Own => "; this node's own",
-        CopyEvidence.Audited => "; audited lately",
-        CopyEvidence.Stale => "; not audited lately",
-        CopyEvidence.None => "; no audit of it is known yet",
-        CopyEvidence.NoAuditor => "; there is no node of another failure domain that may audit it",
+        CopyEvidence.Audited => "; checked lately",
+        CopyEvidence.Stale => "; not checked lately",
+        CopyEvidence.None => "; not checked yet",
+        CopyEvidence.NoAuditor => "; nobody in another home can check it yet",
         _ => "",
     };
 }

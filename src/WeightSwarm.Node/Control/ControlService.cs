@@ -8,7 +8,8 @@ internal sealed class ControlService(
     StatusVerbs status, NetworkVerbs network, DonationVerbs donations, ModelVerbs models, HubVerbs hubs,
     RestoreVerbs restoring, VerifyVerbs verifying, HealthReader health, PlanVerbs planning, WhatIfVerbs whatIf,
     CurationVerbs curation, ConsentVerbs consent, UnshareVerbs unsharing, LimitVerbs limits, SettingVerbs settings,
-    LabelVerbs labels, AdoptVerbs adopting, PauseVerbs pausing)
+    LabelVerbs labels, AdoptVerbs adopting, PauseVerbs pausing, NotifyVerbs notifying, WebVerbs web,
+    FindVerbs finding, LocateVerb locating)
     : V1.Control.ControlBase
 {
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
@@ -66,6 +67,12 @@ internal sealed class ControlService(
 
     public override Task<ListReply> List(ListRequest request, ServerCallContext context) =>
         models.ListAsync(request, context.CancellationToken);
+
+    public override Task<FindReply> Find(FindRequest request, ServerCallContext context) =>
+        finding.FindAsync(request, context.CancellationToken);
+
+    public override Task<LocateReply> Locate(LocateRequest request, ServerCallContext context) =>
+        locating.LocateAsync(request, context.CancellationToken);
 
     public override Task<ShowReply> Show(ShowRequest request, ServerCallContext context) =>
         models.ShowAsync(request, context.CancellationToken);
@@ -140,6 +147,20 @@ internal sealed class ControlService(
 
     public override Task<PauseReply> Resume(ResumeRequest request, ServerCallContext context) =>
         pausing.ResumeAsync(context.CancellationToken);
+
+    public override Task<ReceiversReply> ShowReceivers(ShowReceiversRequest request, ServerCallContext context) =>
+        Task.FromResult(notifying.Show());
+
+    public override Task<ReceiversReply> AddReceiver(AddReceiverRequest request, ServerCallContext context) =>
+        Task.FromResult(notifying.Add(request, PeerUser.Of(context)));
+
+    public override Task<ReceiversReply> RemoveReceiver(RemoveReceiverRequest request, ServerCallContext context) =>
+        Task.FromResult(notifying.Remove(request));
+
+    public override Task<ReceiversReply> TestReceivers(TestReceiversRequest request, ServerCallContext context) =>
+        notifying.TestAsync(request, context.CancellationToken);
+
+    public override Task<OpenWebReply> OpenWeb(OpenWebRequest request, ServerCallContext context) => web.OpenAsync();
 
     public override Task<LabelsReply> ShowLabels(ShowLabelsRequest request, ServerCallContext context) =>
         labels.ShowLabelsAsync(request, context.CancellationToken);

@@ -2,7 +2,6 @@ using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
 using WeightSwarm.Node.Torrents;
-using WeightSwarm.Node.Web;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Control;
@@ -10,7 +9,7 @@ namespace WeightSwarm.Node.Control;
 /// <summary>Who this daemon is, since when it runs, and where it listens.</summary>
 internal sealed class DaemonFacts(
     DaemonOptions options, StateFolder state, NodeKey key, Clock clock, GossipServer gossip, EngineHost engine,
-    LocalWeb web, Reach reach)
+    LocalWebPort web, Reach reach)
 {
     /// <summary>When it started, in milliseconds since 1970 UTC.</summary>
     public long StartedMs { get; } = clock.Now.UnixMs;
@@ -28,7 +27,7 @@ internal sealed class DaemonFacts(
         {
             Gossip = (uint)gossip.Port,
             Torrent = (uint)engine.Engine.ListenPort,
-            Http = (uint)web.Port,
+            Http = (uint)web.Number,
         },
         Reach = options.StaysOnLoopback ? null : ReachOf(reach.Now),
     };

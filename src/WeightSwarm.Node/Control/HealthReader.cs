@@ -1,5 +1,6 @@
 using WeightSwarm.Core;
 using WeightSwarm.Core.Planning.Counting;
+using WeightSwarm.Core.Planning.Forecasts;
 using WeightSwarm.Core.Planning.Taking;
 using WeightSwarm.Core.Rules;
 using WeightSwarm.Core.Swarm;
@@ -55,6 +56,7 @@ internal sealed class HealthReader(
         var unwanted = new Unwanted(view, now);
         var needed = new NeededReplies(
             core, jobs.Fetching, now, view.Watched.Where(IsAsked).Select(model => model.Entry.Facts?.Related));
+        var next = new NextCopies(view, now);
         var loss = isEstimated ? new LossEstimate(view, now, lifetime.Days) : null;
         foreach (var health in HealthReport.Of(view, now).Models)
         {
@@ -62,7 +64,11 @@ internal sealed class HealthReader(
             if (!IsAsked(model)) continue;
             var info = Of(health);
             info.Verified = (uint)(verified?.GetValueOrDefault(health.Entry.ModelId) ?? 0);
+            info.Origin = OriginReplies.Of(model, view.Policy);
             info.WantedByNobody = unwanted.WhyNobody(model) ?? "";
+            info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasTaker(model, health.WorstSlice);
+            if (health.Risk != Risk.Safe && info.WantedByNobody.Length == 0 && next.Of(model) is { } copy)
+                info.NextCopy = Of(copy, now);
             info.Needed.AddRange(needed.Of(model.Entry.Facts?.Related));
             if (loss is not null) info.LossWithinAYear = loss.Of(model);
             info.LastDrill =
@@ -88,6 +94,15 @@ internal sealed class HealthReader(
         Risk = HealthReport.Word(health.Risk),
         SlicesBelowTarget = (uint)health.SlicesBelowTarget,
         Missing = FactsReplies.MissingOf(health.Entry),
+    };
+
+    private static NextCopyInfo Of(NextCopy copy, Instant now) => new()
+    {
+        Bytes = (ulong)copy.Bytes,
+        BytesDone = (ulong)copy.BytesDone,
+        BeginsMs = copy.BeginsInMs > 0 ? (ulong)(now.UnixMs + copy.BeginsInMs) : 0,
+        ExpectedMs = copy.EndsInMs is { } ends ? (ulong)(now.UnixMs + ends) : 0,
+        WaitsFor = copy.WaitsFor,
     };
 
     private static LifetimeInfo Of(LifetimeEstimate lifetime) => new()

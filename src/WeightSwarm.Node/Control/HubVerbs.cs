@@ -4,14 +4,13 @@ using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Jobs;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Web;
 using WeightSwarm.V1;
 using Entry = WeightSwarm.Core.Models.Entry;
 
 namespace WeightSwarm.Node.Control;
 
 /// <summary>add, of a model that a hub or a torrent has; and jobs.</summary>
-internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWeb web, SwarmInbox inbox, Clock clock)
+internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWebPort web, SwarmInbox inbox, Clock clock)
 {
     private static readonly TimeSpan _lookAgain = TimeSpan.FromMilliseconds(200);
 
@@ -27,7 +26,7 @@ internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWeb web, Swa
 
     private async Task<PreviewInfo> PreviewAsync(HubOrder order, CancellationToken cancellation)
     {
-        var plan = await jobs.LookAsync(order, web.Port, cancellation);
+        var plan = await jobs.LookAsync(order, web.Number, cancellation);
         var related = await jobs.RelatedAsync(plan, order.Token, cancellation);
         var info = PreviewReplies.Of(plan);
         info.Needed.AddRange(await inbox.AskAsync(
@@ -53,7 +52,7 @@ internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWeb web, Swa
             return;
         }
         var order = OrderOf(request);
-        var plan = await jobs.LookAsync(order, web.Port, cancellation);
+        var plan = await jobs.LookAsync(order, web.Number, cancellation);
         if (plan is { IsPreserved: true, Known: { } known })
         {
             var proof = await proofs.AddAsync(plan, plan.Asked.Guard(order.Token), cancellation);

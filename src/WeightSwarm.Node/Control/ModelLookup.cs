@@ -38,7 +38,7 @@ internal static class ModelLookup
         if (core.Charter is not null) return Models(core);
         throw new ControlException(
             ControlExit.Incomplete, "no-charter",
-            "this node has not heard its network's charter yet, so it knows no models: see `weightswarm peers`, and " +
-            "try again once it has met one");
+            "this node has not heard its network's rules yet, so it knows no models: see `weightswarm peers`, and " +
+            "try again once it has met another node");
     }
 }

@@ -28,7 +28,8 @@ internal static class ModelReplies
             Licence = entry.Licence,
             Source = entry.Source,
             Origin = entry.Origin,
-            TargetCopies = (uint)(entry.Copies > 0 ? entry.Copies : core.Charter?.Policy.Copies ?? 0),
+            TargetCopies = (uint)(view?.Target(core.View!.Policy)
+                ?? (entry.Copies > 0 ? entry.Copies : core.Charter?.Policy.Copies ?? 0)),
             State = entry.Active ? "active" : "withdrawn",
             SlicesHeld = (uint)held.Count,
             BytesHeld = (ulong)held.Slices.Sum(entry.SliceBytes),
@@ -37,6 +38,13 @@ internal static class ModelReplies
             Missing = FactsReplies.MissingOf(entry),
         };
     }
+
+    public static V1.FileInfo Of(Core.Models.ManifestFile file) => new()
+    {
+        Path = file.Path,
+        Bytes = (ulong)file.Bytes,
+        Sha256 = file.Sha256.ToString(),
+    };
 
     public static IEnumerable<HolderInfo> Holders(SwarmCore core, ModelView view, Instant now) =>
         view.Holders.Select(holder =>

@@ -71,12 +71,7 @@ internal sealed class ModelVerbs(
             return request.WithMetainfo || request.WithProof
                 ? throw new ControlException(ControlExit.Incomplete, "no-metainfo", problem)
                 : reply;
-        reply.Files.AddRange(content.Manifest.Files.Select(f => new V1.FileInfo
-        {
-            Path = f.Path,
-            Bytes = (ulong)f.Bytes,
-            Sha256 = f.Sha256.ToString(),
-        }));
+        reply.Files.AddRange(content.Manifest.Files.Select(ModelReplies.Of));
         var hints = await links.HintsAsync(content, cancellation);
         reply.Magnet = ClientLinks.Magnet(content, hints, request.Version1);
         if (request.WithMetainfo) reply.Metainfo = ByteString.CopyFrom(request.Version1

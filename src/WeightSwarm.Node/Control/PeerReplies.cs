@@ -31,7 +31,9 @@ internal static class PeerReplies
     private static PeerInfo Of(SwarmCore core, NodeId id, V1.Node record, PeerSession? session, Instant now)
     {
         var seen = core.View?.Nodes.GetValueOrDefault(id);
-        var absentMs = seen?.AbsentMs(now) ?? 0;
+        // A node that is cut off takes nobody for absent, since the fault may be its own. But it sees nobody online.
+        var absentMs = core.Peers.Any() ? seen?.AbsentMs(now) ?? 0
+            : Math.Max(0, now.MonotonicMs - core.UnheardSinceMs(id));
         return new PeerInfo
         {
             NodeId = id.ToString(),

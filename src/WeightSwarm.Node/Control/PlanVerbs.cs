@@ -27,7 +27,8 @@ internal sealed class PlanVerbs(SwarmInbox inbox, Clock clock, OriginBook origin
         var reply = new WhyReply
         {
             Model = ModelReplies.Of(core, view.Entry),
-            Origin = origins.Describe(view.Entry),
+            Origin = OriginReplies.Of(view, core.View!.Policy) is { ExtraCopies: > 0 } changed
+                ? $"changed: the model {changed.Words}" : origins.Describe(view.Entry),
             NotWatched = core.WhyNotWatched(view.Entry.ModelId) ?? "",
         };
         for (var slice = 0; slice < view.Entry.Slices && reply.NotWatched.Length == 0; slice++)

@@ -1,6 +1,9 @@
+using System.Collections.Immutable;
 using System.Net;
+using WeightSwarm.Core;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Scrub;
@@ -12,7 +15,8 @@ namespace WeightSwarm.Node.Control;
 /// <summary>status and peers: how this node is, and whom it knows.</summary>
 internal sealed class StatusVerbs(
     SwarmInbox inbox, Clock clock, DaemonFacts daemon, TroubleList troubles, NetworkVerbs network,
-    DonationVerbs donations, LimitVerbs limits, PauseVerbs pausing, IHeldModels held, ScrubProgress scrub)
+    DonationVerbs donations, LimitVerbs limits, PauseVerbs pausing, IHeldModels held, ScrubProgress scrub,
+    Movement movement)
 {
     public async Task<StatusReply> StatusAsync(StatusRequest request, CancellationToken cancellation)
     {
@@ -25,18 +29,23 @@ internal sealed class StatusVerbs(
         reply.Warnings.AddRange(found.Where(trouble => trouble.Kind.IsWarning).Select(trouble => trouble.ToString()));
         reply.Reads.AddRange(ReadReplies.All(held, scrub));
         reply.Network = await network.InfoAsync(cancellation);
-        await inbox.AskAsync(core => Count(core, reply), cancellation);
+        await movement.AddToAsync(reply, cancellation);
+        // Counting the copies takes a while: not on the core's thread.
+        if (await inbox.AskAsync(core => Count(core, reply), cancellation) is (var view, var slices))
+            LastCopyReplies.AddTo(reply, view, slices, clock.Now);
         return reply;
     }
 
     public Task<PeersReply> PeersAsync(PeersRequest request, CancellationToken cancellation) =>
         inbox.AskNetworkAsync(core => PeerReplies.Of(core, clock.Now), cancellation);
 
-    private static bool Count(SwarmCore? core, StatusReply reply)
+    /// <summary>What was counted; null while the network's rules are not known.</summary>
+    private static (SwarmView View, ImmutableSortedDictionary<Hash256, SliceSet> Held)? Count(
+        SwarmCore? core, StatusReply reply)
     {
         if (core is not null && core.Nodes.TryGetValue(core.Self, out var own))
             reply.Endpoints.AddRange(own.Endpoints.Select(EndpointOf));
-        if (core?.View is not { } view) return false;
+        if (core?.View is not { } view) return null;
         var others = view.Nodes.Values.Where(n => n.Id != core.Self).ToList();
         reply.NodesKnown = (uint)others.Count;
         reply.NodesOnline = (uint)others.Count(n => n.AbsentSinceMs is null);
@@ -50,7 +59,7 @@ internal sealed class StatusVerbs(
         }
         reply.SlicesFetching = (uint)core.Fetching.Values.Sum(s => s.Count);
         AuditReplies.AddTo(reply, core, view);
-        return true;
+        return (view, core.Held);
     }
 
     private static EndpointInfo EndpointOf(Endpoint endpoint) => new()

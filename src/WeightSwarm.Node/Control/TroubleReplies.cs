@@ -10,13 +10,9 @@ public static class TroubleReplies
     public static TroubleInfo Of(Trouble trouble) => new()
     {
         Name = trouble.Kind.Name,
-        Gravity = trouble.Kind.Gravity switch
-        {
-            Gravity.Danger => "danger",
-            Gravity.Attention => "attention",
-            _ => "note",
-        },
+        Gravity = TroubleWords.Of(trouble.Kind.Gravity),
         About = trouble.About,
+        Brief = trouble.Kind.Brief,
         Text = trouble.Text,
         Remedy = trouble.Remedy,
         Command = trouble.Command,

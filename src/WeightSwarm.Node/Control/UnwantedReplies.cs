@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Control;
 /// <summary>Adds to what plan and why say that nobody takes a copy which is wanted.</summary>
 internal static class UnwantedReplies
 {
-    private const string Words = "wanted by nobody: ";
+    private const string Words = "nobody takes a copy: ";
 
     public static void Note(SwarmCore core, PlanReply reply, Instant now)
     {

@@ -58,10 +58,13 @@ internal static class WhyReplies
     private static string Next(SwarmCore core, ModelView view, int slice, SliceCount count)
     {
         var step = core.Plan.Steps.FirstOrDefault(s => s.Model == view.Entry.ModelId && s.Slice == slice);
-        if (step is not null && step.Action != PlanAction.Keep) return $"here: {Word(step.Action)}: {step.Reason}";
+        // Whoever holds it can only look on.
+        var looksOn = step?.Action == PlanAction.Keep || step?.Action == PlanAction.Blocked
+            && core.Held.GetValueOrDefault(view.Entry.ModelId)?.Contains(slice) == true;
+        if (step is not null && !looksOn) return $"here: {Word(step.Action)}: {step.Reason}";
         if (count.Need == 0 && count.Claims == 0)
             return count.Durable >= count.Target ? "nothing: every copy is there"
-                : "nothing while the absent holders are within their grace";
+                : "nothing while the absent copies may come back";
         return count.Need == 0 ? $"{count.Claims} being fetched"
             : $"{count.Need} more wanted; other nodes decide for themselves";
     }

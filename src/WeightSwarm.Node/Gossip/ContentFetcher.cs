@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Google.Protobuf;
 using WeightSwarm.Core;
 using WeightSwarm.Core.Identity;
@@ -14,6 +15,9 @@ public sealed class ContentFetcher(ContentStore store, ContentServer parts, Sess
 {
     private static readonly TimeSpan PartWait = TimeSpan.FromSeconds(10), SessionWait = TimeSpan.FromSeconds(5);
 
+    // An answer names its content and not who asked for it: two who ask at once would take each other's answers.
+    private readonly ConcurrentDictionary<Hash256, Task> _turns = new();
+
     /// <summary>The content, kept in the store from then on; null when no peer that can be reached has it.</summary>
     /// <param name="hash">SHA-256 of the content.</param>
     /// <param name="mostBytes">More than this is refused before it is received.</param>
@@ -23,6 +27,24 @@ public sealed class ContentFetcher(ContentStore store, ContentServer parts, Sess
     public async Task<byte[]?> GetAsync(
         Hash256 hash, long mostBytes, IReadOnlyList<NodeId> holders, CancellationToken cancellation,
         Func<byte[], bool>? isSound = null)
+    {
+        var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        while (store.SizeOf(hash) is null && _turns.GetOrAdd(hash, turn.Task) is var first && first != turn.Task)
+            await first.WaitAsync(cancellation);
+        try
+        {
+            return await ReadOrAskAsync(hash, mostBytes, holders, isSound, cancellation);
+        }
+        finally
+        {
+            _turns.TryRemove(KeyValuePair.Create(hash, turn.Task));
+            turn.SetResult();
+        }
+    }
+
+    private async Task<byte[]?> ReadOrAskAsync(
+        Hash256 hash, long mostBytes, IReadOnlyList<NodeId> holders, Func<byte[], bool>? isSound,
+        CancellationToken cancellation)
     {
         if (store.Read(hash).Bytes is { } here) return isSound?.Invoke(here) != false ? here : null;
         var connected = sessions.Peers;

@@ -62,9 +62,11 @@ public static class DaemonHost
             .AddGossip()
             .AddReplication()
             .AddCuration()
+            .AddUpstream(options)
             .AddScrub()
             .AddTroubles()
-            .AddWeb()
+            .AddNotices()
+            .AddWeb(options)
             .AddControl();
         replace(builder.Services);
         return builder.Build();

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Node.Adding;
@@ -7,10 +8,15 @@ using WeightSwarm.Node.Commits;
 using WeightSwarm.Node.Control;
 using WeightSwarm.Node.Curation;
 using WeightSwarm.Node.Custody;
+using WeightSwarm.Node.Dashboard;
+using WeightSwarm.Node.Dashboard.Models;
 using WeightSwarm.Node.Donations;
+using WeightSwarm.Node.Finding;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Jobs;
+using WeightSwarm.Node.Loading;
 using WeightSwarm.Node.Models;
+using WeightSwarm.Node.Notices;
 using WeightSwarm.Node.Origins;
 using WeightSwarm.Node.Pausing;
 using WeightSwarm.Node.Restoring;
@@ -21,6 +27,7 @@ using WeightSwarm.Node.Store;
 using WeightSwarm.Node.Swarm;
 using WeightSwarm.Node.Torrents;
 using WeightSwarm.Node.Troubles;
+using WeightSwarm.Node.Upstream;
 using WeightSwarm.Node.Web;
 
 namespace WeightSwarm.Node.Hosting;
@@ -65,7 +72,9 @@ internal static class DaemonServices
         .AddSingleton<IEngineFactory, LibtorrentFactory>()
         .AddSingleton<EngineHost>()
         .AddSingleton<Bandwidth>()
-        .AddHosted<BandwidthLoop>();
+        .AddHosted<BandwidthLoop>()
+        .AddSingleton<Traffic>()
+        .AddHosted<TrafficLoop>();
 
     public static IServiceCollection AddPausing(this IServiceCollection services, DaemonOptions options)
     {
@@ -141,6 +150,13 @@ internal static class DaemonServices
         .AddHosted<CustodyRebuilder>()
         .AddHosted<ProofKeeper>();
 
+    // A daemon that stays on this machine asks no server by itself, unless its owner says that origins are here.
+    public static IServiceCollection AddUpstream(this IServiceCollection services, DaemonOptions options) =>
+        options is { StaysOnLoopback: true, LocalOrigins: false } ? services : services
+            .AddSingleton<HubLook>()
+            .AddSingleton<WebLook>()
+            .AddHosted<OriginWatch>();
+
     public static IServiceCollection AddScrub(this IServiceCollection services) => services
         .AddSingleton<ILoadGauge, LoadGauge>()
         .AddSingleton<Func<IScrubReader>>(() => new DiskReader())
@@ -157,9 +173,32 @@ internal static class DaemonServices
         return cancellation => inbox.AskAsync(core => gate.IsPaused ? null : core?.Charter?.Policy.Pace, cancellation);
     }
 
-    public static IServiceCollection AddWeb(this IServiceCollection services) => services
-        .AddSingleton<Metrics>()
-        .AddHosted<LocalWeb>();
+    public static IServiceCollection AddWeb(this IServiceCollection services, DaemonOptions options)
+    {
+        services
+            .AddSingleton<LocalWebPort>()
+            .AddSingleton<Metrics>()
+            .AddSingleton<ReadyLook>()
+            .AddHosted<CopyRecorder>()
+            .AddSingleton<OwnerPass>()
+            .AddSingleton<TrialRestore>()
+            .AddSingleton<IWebPart, OwnerDoor>()
+            .AddSingleton<IWebPart, PageAssets>()
+            .AddSingleton<IWebPart, OverviewPage>()
+            .AddSingleton<IWebPart, Changes>()
+            .AddSingleton<ProofLook>()
+            .AddSingleton<IWebPart, ModelPage>()
+            .AddLoading()
+            .AddHosted<LocalWeb>();
+        return options.LanPort is null ? services : services.AddHosted<LanWeb>();
+    }
+
+    private static IServiceCollection AddLoading(this IServiceCollection services) => services
+        .AddSingleton<ModelLibrary>()
+        .AddSingleton<MissingPieces>()
+        .AddSingleton<PieceStream>()
+        .AddSingleton<FileReplies>()
+        .AddSingleton<HubEndpoint>();
 
     public static IServiceCollection AddTroubles(this IServiceCollection services) => services
         .AddSingleton<ITroubleSource, DonationTroubles>()
@@ -177,12 +216,22 @@ internal static class DaemonServices
         .AddSingleton<ITroubleSource>(s => s.GetRequiredService<ConfiguredDonations>())
         .AddSingleton<ITroubleSource, PauseTroubles>()
         .AddSingleton<ITroubleSource, ProposalTroubles>()
+        .AddSingleton<ITroubleSource, CheckTroubles>()
+        .AddSingleton<ITroubleSource>(s => s.GetRequiredService<Deliveries>())
         .AddSingleton<TroubleList>()
+        .AddSingleton<LatestTroubles>()
         .AddHosted<TroubleWatch>();
+
+    public static IServiceCollection AddNotices(this IServiceCollection services) => services
+        .AddSingleton<Deliveries>()
+        .AddSingleton<Receivers>()
+        .AddSingleton<Messenger>()
+        .AddHosted<NoticeLoop>();
 
     public static IServiceCollection AddControl(this IServiceCollection services) => services
         .AddSingleton<DaemonFacts>()
         .AddSingleton<HealthReader>()
+        .AddSingleton<Movement>()
         .AddSingleton<StatusVerbs>()
         .AddSingleton<NetworkVerbs>()
         .AddSingleton<DonationVerbs>()
@@ -198,10 +247,15 @@ internal static class DaemonServices
         .AddSingleton<LimitVerbs>()
         .AddSingleton<SettingVerbs>()
         .AddSingleton<PauseVerbs>()
+        .AddSingleton<NotifyVerbs>()
         .AddSingleton<LabelVerbs>()
+        .AddSingleton<WebVerbs>()
         .AddSingleton<LateProof>()
         .AddSingleton<HubVerbs>()
         .AddSingleton<AdoptVerbs>()
+        .AddSingleton<FileFinder>()
+        .AddSingleton<FindVerbs>()
+        .AddSingleton<LocateVerb>()
         .AddSingleton<TorrentDownload>()
         .AddHosted<HubJobs>()
         .AddSingleton<ControlService>()
@@ -211,7 +265,9 @@ internal static class DaemonServices
         .AddHosted<StoreUpkeep>()
         .AddHosted<Readiness>();
 
-    private static IServiceCollection AddHosted<T>(this IServiceCollection services)
+    private static IServiceCollection AddHosted<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+        this IServiceCollection services)
         where T : class, IHostedService => services
         .AddSingleton<T>()
         .AddHostedService(s => s.GetRequiredService<T>());

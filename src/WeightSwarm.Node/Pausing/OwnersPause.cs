@@ -34,8 +34,9 @@ public sealed class OwnersPause : IPauseSource
             "owner", $"until {TextOf(end, now)}", "`weightswarm resume` goes on at once", until);
     }
 
-    /// <summary>By the clock on the wall: "18:30", with the day where it is more than half a day away.</summary>
+    /// <summary>By the clock on the wall: "18:30", "Tuesday 18:30", "3 May 2027 18:30".</summary>
     private string TextOf(DateTimeOffset end, DateTimeOffset now) =>
         TimeZoneInfo.ConvertTime(end, _clock.Time.LocalTimeZone).ToString(
-            end - now <= TimeSpan.FromHours(12) ? "HH:mm" : "yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
+            end - now <= TimeSpan.FromHours(12) ? "HH:mm"
+                : end - now < TimeSpan.FromDays(6) ? "dddd HH:mm" : "d MMMM yyyy HH:mm", CultureInfo.InvariantCulture);
 }

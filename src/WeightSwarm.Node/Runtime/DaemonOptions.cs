@@ -36,6 +36,10 @@ public sealed record DaemonOptions
     /// <summary>TCP port of the local web, on 127.0.0.1 only; 0: any free one.</summary>
     public int HttpPort { get; init; } = DefaultHttpPort;
 
+    /// <summary>TCP port under which other machines of the local network may load models; null: none; 0: any free
+    /// one.</summary>
+    public int? LanPort { get; init; }
+
     /// <summary>What the sockets are bound to: :: is every address of IPv4 and IPv6.</summary>
     public IPAddress BindAddress => !IsEverywhere ? Listen : Socket.OSSupportsIPv6 && !OnlyIPv4 ? IPAddress.IPv6Any
         : IPAddress.Any;

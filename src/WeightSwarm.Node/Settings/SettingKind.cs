@@ -62,6 +62,11 @@ public sealed record SettingKind(string Name, string Placeholder, string Remedy,
         "a node of a DHT", "HOST:PORT", "HOST:PORT, such as 10.0.0.1:6891 or [fd00::1]:6891",
         text => IsDhtNode(text) ? text : null);
 
+    /// <summary>A <see cref="Store.Receiver"/>.</summary>
+    public static SettingKind Receiver { get; } = new(
+        "somebody who can be told", "ADDRESS", "a mail address, one that begins with https://, or the whole path of a "
+        + "program", text => Store.Receiver.Parse(text));
+
     /// <summary>A <see cref="LogLevel"/>.</summary>
     public static SettingKind Level { get; } = new(
         "a level of the log", "LEVEL", "trace, debug, information, warning, error, critical or none",

@@ -32,6 +32,16 @@ public static class SettingTable
     public static Setting HttpPort { get; } = Port(
         "http", DaemonOptions.DefaultHttpPort, "TCP port of the local web, on 127.0.0.1 only; 0: any free one");
 
+    /// <summary>TCP port for other machines of the local network.</summary>
+    public static Setting LanPort { get; } = new(
+        "network.lan-port", SettingKind.Port, "",
+        "TCP port under which other machines of the local network may load models; without it none may")
+    {
+        Variable = "WEIGHTSWARM_LAN_PORT",
+        Flag = "--lan-port",
+        Example = "6893",
+    };
+
     /// <summary>Whether origins may be near.</summary>
     public static Setting LocalOrigins { get; } = new(
         "network.local-origins", SettingKind.YesOrNo, "false",
@@ -39,6 +49,15 @@ public static class SettingTable
     {
         Variable = "WEIGHTSWARM_LOCAL_ORIGINS",
         Flag = "--local-origins",
+    };
+
+    /// <summary>Whether this node looks at origins.</summary>
+    public static Setting WatchOrigins { get; } = new(
+        "network.watch-origins", SettingKind.YesOrNo, "true",
+        "Look once a week whether the models that this node keeps can still be had where they came from")
+    {
+        Variable = "WEIGHTSWARM_WATCH_ORIGINS",
+        IsLive = true,
     };
 
     /// <summary>Entrances of the DHT.</summary>
@@ -131,6 +150,32 @@ public static class SettingTable
         IsLive = true,
     };
 
+    /// <summary>Who is told when something is wrong.</summary>
+    public static Setting NotifyTo { get; } = new(
+        "notify.to", SettingKind.Receiver, "",
+        "Who is told when something needs you, beside those of 'weightswarm notify add': mail addresses, webhooks and "
+        + "programs")
+    {
+        IsList = true,
+        IsLive = true,
+        Example = "anna@example.org",
+    };
+
+    /// <summary>Who is told that the node runs.</summary>
+    public static Setting NotifyAlive { get; } = new(
+        "notify.alive", SettingKind.Receiver, "",
+        "Webhooks that are called every five minutes while the node runs, so that somebody else can tell when it does "
+        + "not")
+    {
+        IsList = true,
+        IsLive = true,
+        Example = "https://hc.example.org/ping/nas",
+    };
+
+    /// <summary>Where mail is handed over.</summary>
+    public static Setting SmtpPort { get; } = new(
+        "notify.smtp-port", SettingKind.Port, "25", "The port of this machine's mail server, on 127.0.0.1");
+
     /// <summary>How much is logged.</summary>
     public static Setting LogLevel { get; } = new(
         "log.level", SettingKind.Level, "information",
@@ -144,10 +189,11 @@ public static class SettingTable
     /// <summary>All of them, in the order of the sample file.</summary>
     public static ImmutableArray<Setting> All { get; } =
     [
-        Listen, GossipPort, TorrentPort, HttpPort, LocalOrigins, DhtNodes,
+        Listen, GossipPort, TorrentPort, HttpPort, LanPort, LocalOrigins, WatchOrigins, DhtNodes,
         Upload, Download, ScheduleTimes, ScheduleUpload, ScheduleDownload,
         DonationSize, DonationPath,
         WorkOnBattery, WorkOnMetered,
+        NotifyTo, NotifyAlive, SmtpPort,
         LogLevel,
     ];
 

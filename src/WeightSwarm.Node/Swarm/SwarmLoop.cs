@@ -27,6 +27,7 @@ public sealed class SwarmLoop(
     private const int MaxAge = 10;
 
     private long _scoresKeptMs, _tickedMs;
+    private bool _hasTakenUp, _holdsMore;
     private CoreInput.RoomChanged? _room;
 
     /// <inheritdoc/>
@@ -73,7 +74,10 @@ public sealed class SwarmLoop(
         {
             case SwarmInbox.Input input:
                 if (core is not null && IsNews(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
-                if (input.Value is CoreInput.Tick) _tickedMs = clock.Now.MonotonicMs;
+                if (input.Value is CoreInput.Tick) (_tickedMs, _holdsMore) = (clock.Now.MonotonicMs, false);
+                // A start takes up thousands of models, whose holdings the view has from the last run.
+                _hasTakenUp |= input.Value is CoreInput.TakenUp;
+                _holdsMore |= _hasTakenUp && input.Value is CoreInput.SlicesHeld;
                 input.Handled?.Invoke();
                 break;
             case SwarmInbox.Marker marker:
@@ -105,13 +109,15 @@ public sealed class SwarmLoop(
         return !isOld;
     }
 
-    /// <summary>The core knows the time of its last input only, and may have slept since: who asks it sees today's
-    /// state.</summary>
+    /// <summary>
+    /// Who asks the core sees today's state. It knows the time of its last input only, and may have slept since; and a
+    /// model that was just added has no copy in its view until a tick has published the holding.
+    /// </summary>
     private IReadOnlyList<CoreOutput> CatchUp(SwarmCore core)
     {
         var now = clock.Now;
-        if (now.MonotonicMs - core.Now.MonotonicMs < MaxAge * TickMs(core)) return [];
-        _tickedMs = now.MonotonicMs;
+        if (!_holdsMore && now.MonotonicMs - core.Now.MonotonicMs < MaxAge * TickMs(core)) return [];
+        (_tickedMs, _holdsMore) = (now.MonotonicMs, false);
         return core.Handle(new CoreInput.Tick(), now);
     }
 

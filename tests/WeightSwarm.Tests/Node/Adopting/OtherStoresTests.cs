@@ -107,6 +107,21 @@ public sealed class OtherStoresTests : IDisposable
     }
 
     [Fact]
+    public void InUse_IsWhatAVariableNames_ElseWhatIsThere_ElseWhatWouldBeMade()
+    {
+        var variables = new Dictionary<string, string>();
+        string? InUse(string tool) => UsualStores.InUse(tool, variables.GetValueOrDefault, _folder.Root);
+        Assert.Equal(_folder.Path(".lmstudio/models"), InUse("LM Studio"));
+        Directory.CreateDirectory(_folder.Path(".cache/lm-studio/models"));
+        Assert.Equal(_folder.Path(".cache/lm-studio/models"), InUse("LM Studio"));
+        variables["TRANSFORMERS_CACHE"] = "/old";
+        Assert.Equal(_folder.Path(".cache/huggingface/hub"), InUse("Hugging Face"));
+        variables["HF_HOME"] = "/data/hf";
+        Assert.Equal("/data/hf/hub", InUse("Hugging Face"));
+        Assert.Null(UsualStores.InUse("LM Studio", _ => null, ""));
+    }
+
+    [Fact]
     public void Of_Variables_GoBeforeTheUsualPlaces_WhichAreLookedAtAllTheSame()
     {
         var variables = new Dictionary<string, string> { ["HF_HOME"] = "/data/hf", ["OLLAMA_MODELS"] = "~/ollama/" };

@@ -1,0 +1,59 @@
+using WeightSwarm.Node.Commits;
+using WeightSwarm.Node.Custody;
+using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Loading;
+using WeightSwarm.Node.Models;
+using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Scrub;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Control;
+
+/// <summary>Where the files of a model lie, for <c>export</c> to give them to other programs.</summary>
+internal sealed class LocateVerb(SwarmInbox inbox, CustodyTable custody, ModelLibrary library, IHeldModels held)
+{
+    public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
+    {
+        var (view, reply) = await inbox.AskAsync(core =>
+        {
+            var found = ModelLookup.Find(core, request.Model);
+            return (found, new LocateReply { Model = ModelReplies.Of(core!, found.Entry) });
+        }, cancellation);
+        var entry = view.Entry;
+        var revisions = await library.RevisionsAsync(entry.Model, cancellation);
+        reply.Commit = CataloguedRevision.CommitOf(entry);
+        reply.Newest = revisions[0].Commit == reply.Commit;
+        reply.Architecture = entry.Facts?.Architecture ?? "";
+        var content = custody.ContentOf(entry.ModelId) ?? throw new ControlException(
+            ControlExit.Incomplete, "not-here",
+            $"nothing of {entry.Model} is on this node: `weightswarm restore {entry.Model} DIR` fetches it into a "
+                + "folder, from which programs load it, too");
+        var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), cancellation);
+        var placeOf = HeldFiles.Of(held, entry.ModelId);
+        reply.Files.AddRange((await library.FilesOfAsync(content, holders, cancellation)).Select(file =>
+            new LocatedFileInfo
+            {
+                Path = file.File.Path,
+                Bytes = (ulong)file.File.Bytes,
+                Sha256 = file.File.Sha256.ToString(),
+                Place = RealPath(placeOf(file.File)),
+                Blob = file.Tag,
+            }));
+        return reply;
+    }
+
+    /// <summary>A hard link is made to a file itself, never to a symbolic link that leads to it.</summary>
+    private static string RealPath(string? path)
+    {
+        try
+        {
+            return path is null ? "" : Posix.RealPath(path);
+        }
+        catch (IOException)
+        {
+            // Gone since it was last looked at.
+            return "";
+        }
+    }
+}
