@@ -4,6 +4,7 @@ using WeightSwarm.Cli.Commands;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
+using WeightSwarm.Cli.Usage;
 
 namespace WeightSwarm.Cli;
 
@@ -11,6 +12,7 @@ namespace WeightSwarm.Cli;
 internal sealed class CommandLine
 {
     private readonly Terminal _terminal;
+    private readonly Verbs _verbs;
 
     private readonly Option<string?> _state = new("--state")
     {
@@ -26,42 +28,33 @@ internal sealed class CommandLine
         Recursive = true,
     };
 
+    private readonly Option<bool> _wide = new("--wide", "-v")
+    {
+        Description = "Show all that is known, and all columns of tables, however narrow the terminal is",
+        Recursive = true,
+    };
+
     /// <param name="terminal">Where it prints.</param>
     /// <param name="machine">What <c>service</c> installs on.</param>
     /// <param name="daemon">Runs a daemon until it is stopped; null: there is no such verb.</param>
     public CommandLine(Terminal terminal, Machine machine, DaemonRunner? daemon)
     {
         _terminal = terminal;
-        Root = new RootCommand("Keeps openly released model weights alive: seeds them, and keeps N audited copies.")
-        {
-            _state, _json,
-            NetworkCommand.Create(this), InviteCommand.Create(this),
-            DonateCommand.Create(this), DonationsCommand.Create(this), DrainCommand.Create(this),
-            UnshareCommand.Create(this),
-            LabelsCommand.Create(this),
-            AddCommand.Create(this), AdoptCommand.Create(this), JobsCommand.Create(this),
-            ProposalsCommand.Create(this), WithdrawCommand.Create(this),
-            LsCommand.Create(this), ShowCommand.Create(this), HealthCommand.Create(this),
-            StatusCommand.Create(this), DoctorCommand.Create(this, machine),
-            PeersCommand.Create(this), PlanCommand.Create(this), WhyCommand.Create(this),
-            DeclineCommand.Create(this), DeclinedCommand.Create(this), AcceptCommand.Create(this),
-            RestoreCommand.Create(this), VerifyCommand.Create(this), LimitsCommand.Create(this),
-            ConfigCommand.Create(this),
-            PauseCommand.Create(this), ResumeCommand.Create(this),
-            ServiceCommand.Create(this, machine), VersionCommand.Create(this),
-            CompletionCommand.Create(this), CompletionCommand.CreateManual(this),
-        };
-        if (daemon is not null) Root.Subcommands.Insert(0, DaemonCommand.Create(this, daemon));
+        _verbs = new Verbs(this, machine, daemon);
     }
 
     /// <summary>The verbs and their options.</summary>
-    public RootCommand Root { get; }
+    public RootCommand Root => field ??= RootWith(_verbs.All);
 
     /// <summary>Parses and runs one command line; every way to end is an exit code.</summary>
     public async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
-        // No response files: '@' is an ordinary character of a file name.
-        var parsed = Root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        if (args.Length == 0 && _terminal.OutIsTerminal)
+        {
+            Overview.Write(Root, _terminal);
+            return (int)ExitCode.Usage;
+        }
+        var parsed = Parse(args);
         if (UsageProblem.Of(parsed) is { } problem)
             return (int)Report(
                 new CliException(ExitCode.Usage, "usage", problem), parsed.Tokens.Any(t => t.Value == "--json"));
@@ -81,7 +74,8 @@ internal sealed class CommandLine
         command.SetAction(async (parsed, cancellation) =>
         {
             var json = parsed.GetValue(_json);
-            var session = new Session(_terminal, json, parsed.GetValue(_state), cancellation);
+            var session = new Session(
+                _terminal, json, parsed.GetValue(_wide), parsed.GetValue(_state), cancellation);
             try
             {
                 return (int)await run(options(parsed), session);
@@ -105,6 +99,29 @@ internal sealed class CommandLine
             }
         });
 
+    private RootCommand RootWith(IEnumerable<Command> verbs)
+    {
+        var root = new RootCommand(
+            "Keeps openly released model weights alive: shares them, and sees to it that there are enough copies.")
+        {
+            _state, _json, _wide,
+        };
+        foreach (var verb in verbs) root.Subcommands.Add(verb);
+        Overview.Attach(root, _terminal);
+        return root;
+    }
+
+    /// <summary>With the verbs that are named alone, as far as they make sense of the words; else with all.</summary>
+    private ParseResult Parse(string[] args)
+    {
+        var parsed = Parse(RootWith(_verbs.Named(args)), args);
+        return parsed.CommandResult.Parent is not null && UsageProblem.Of(parsed) is null ? parsed : Parse(Root, args);
+    }
+
+    // No response files: '@' is an ordinary character of a file name.
+    private static ParseResult Parse(RootCommand root, string[] args) =>
+        root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+
     private static bool IsInterruption(Exception e, CancellationToken cancellation) =>
         cancellation.IsCancellationRequested && e is (OperationCanceledException or RpcException);
 
@@ -113,8 +130,9 @@ internal sealed class CommandLine
         if (json) JsonOutput.WriteError(_terminal.Error, error.Code, error.Message, error.Details);
         else
         {
-            _terminal.Error.WriteLine($"weightswarm: {Words.Printable(error.Message)}");
-            foreach (var detail in error.Details) _terminal.Error.WriteLine($"  {Words.Printable(detail)}");
+            var text = _terminal.Aside();
+            text.Line($"weightswarm: {error.Message}");
+            foreach (var detail in error.Details) text.Line($"  {detail}");
         }
         _terminal.Error.Flush();
         return error.ExitCode;

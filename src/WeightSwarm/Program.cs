@@ -9,20 +9,24 @@ using var stop = new CancellationTokenSource();
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 
-Console.OutputEncoding = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+// Plain streams: those of Console first read what this kind of terminal can do, which takes longer than a command.
+var utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
 var terminal = new Terminal
 {
-    Out = Console.Out,
-    Error = Console.Error,
-    In = Console.In,
+    Out = Writer(Console.OpenStandardOutput()),
+    Error = Writer(Console.OpenStandardError()),
+    In = new StreamReader(Console.OpenStandardInput(), utf8),
     InIsTerminal = !Console.IsInputRedirected,
     OutIsTerminal = !Console.IsOutputRedirected,
     ErrorIsTerminal = !Console.IsErrorRedirected,
     Height = () => Console.WindowHeight,
+    Width = () => Console.WindowWidth,
     Environment = Environment.GetEnvironmentVariable,
     Clock = TimeProvider.System,
 };
 return await new CommandLine(terminal, Machine.This, DaemonHost.RunAsync).RunAsync(args, stop.Token);
+
+TextWriter Writer(Stream stream) => TextWriter.Synchronized(new StreamWriter(stream, utf8) { AutoFlush = true });
 
 void Stop(PosixSignalContext signal)
 {

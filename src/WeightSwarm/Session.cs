@@ -5,11 +5,15 @@ using WeightSwarm.Cli.Output;
 namespace WeightSwarm.Cli;
 
 /// <summary>One run of one verb: where it prints, in which form, and which daemon it talks to.</summary>
-internal sealed class Session(Terminal terminal, bool json, string? stateOption, CancellationToken cancellation)
+internal sealed class Session(
+    Terminal terminal, bool json, bool isWide, string? stateOption, CancellationToken cancellation)
 {
     public Terminal Terminal => terminal;
 
     public bool Json => json;
+
+    /// <summary>Whether all is to be shown, however wide that is.</summary>
+    public bool IsWide => isWide;
 
     /// <summary>What <c>--state</c> said, if it was given.</summary>
     public string? StateOption => stateOption;
@@ -30,7 +34,7 @@ internal sealed class Session(Terminal terminal, bool json, string? stateOption,
         StateFolderChoice.OfDaemon(stateOption, terminal.Environment, IsRoot, Directory.Exists);
 
     /// <summary>The same run, printing elsewhere.</summary>
-    public Session On(Terminal other) => new(other, json, stateOption, cancellation);
+    public Session On(Terminal other) => new(other, json, isWide, stateOption, cancellation);
 
     /// <summary>What a person may do after Ctrl-C; empty: nothing is left to be done.</summary>
     public string AfterInterrupt { get; set; } = "";
@@ -47,7 +51,12 @@ internal sealed class Session(Terminal terminal, bool json, string? stateOption,
     public void Print(string schema, Action<Utf8JsonWriter> fields, Action<TextOutput> text)
     {
         if (json) JsonOutput.Write(terminal.Out, schema, fields);
-        else text(new TextOutput(terminal.Out, terminal.OutIsTerminal && !terminal.NoColour));
+        else
+        {
+            var output = terminal.Text(isWide);
+            text(output);
+            output.End();
+        }
         terminal.Out.Flush();
     }
 
@@ -58,5 +67,5 @@ internal sealed class Session(Terminal terminal, bool json, string? stateOption,
     }
 
     /// <summary>Says something beside the data, on stderr.</summary>
-    public void Say(string message) => terminal.Error.WriteLine(Words.Printable(message));
+    public void Say(string message) => terminal.Aside().Line(message);
 }

@@ -59,7 +59,7 @@ internal static class AddCommand
             "--licence", "SPDX", "Its licence, such as Apache-2.0 or LicenseRef-Llama (default: the model card's)");
         licence.Aliases.Add("--license");
         var revision = Text("--revision", "R", "Which revision it is (default: as the folder says, or by its content)");
-        var copies = CommonOptions.Copies("Wanted copies of every slice, 1 to 64 (default: the network's)");
+        var copies = CommonOptions.Copies("How many copies are wanted, 1 to 64 (default: as the network's rules say)");
         var force = new Option<bool>("--force") { Description = "Preserve it even if a weight file is broken" };
         var origin = Text(
             "--origin", "URL",
@@ -75,7 +75,8 @@ internal static class AddCommand
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Show what would be published, and stop" };
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask before it is published" };
-        var command = new Command("add", "Add a model to the catalogue, or join its holders, and seed it in place")
+        var command = new Command(
+            "add", "Have a model preserved; it is listed in the network, and shared from where it lies")
         {
             path, from, name, licence, revision, copies, force, hub, files, origin, include, exclude, withNeeded,
             dryRun, yes,
@@ -166,7 +167,7 @@ internal static class AddCommand
     /// <exception cref="CliException">The answer is not yes.</exception>
     public static void Confirm(Session session, PreviewReply preview)
     {
-        PreviewReport.Write(new TextOutput(session.Terminal.Error, colour: false), preview);
+        PreviewReport.Write(session.Terminal.Aside(), preview);
         if (!IsYes(session, "Everybody in the network can have copies of this, for good. Publish it?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }

@@ -36,7 +36,7 @@ internal static class AdoptCommand
             DefaultValueFactory = _ => "",
         };
         var command = new Command(
-            "adopt", "Find the models that other programs keep on this machine, and share them where they lie")
+            "adopt", "Find models that other programs keep here, and share them; they stay where they lie")
         {
             models, scan, yes, licence,
         };

@@ -12,7 +12,7 @@ internal static class AdoptQuestion
     public static ImmutableArray<AdoptRow> Ask(Session session, ImmutableArray<AdoptRow> rows)
     {
         var error = session.Terminal.Error;
-        AdoptReport.WriteNumbered(new TextOutput(error, colour: false), rows);
+        AdoptReport.WriteNumbered(session.Terminal.Aside(), rows);
         error.WriteLine("Everybody in the network can have copies of what you share, for good.");
         error.Write(rows.Length == 1
             ? "Share it? [y/N] " : "Share which? [numbers such as 1,3-5, all, or Enter for none] ");

@@ -13,6 +13,14 @@ internal static class CommonOptions
         Description = "Name, name@revision, or the first 8 or more characters of an info-hash",
     };
 
+    /// <summary>The option --files: some of a model's files.</summary>
+    public static Option<string[]> Files() => new("--files")
+    {
+        Description = "Only files whose relative path matches: * within a folder, ** across; may be repeated",
+        HelpName = "GLOB",
+        Arity = ArgumentArity.OneOrMore,
+    };
+
     /// <summary>A number of copies; 0 when it is not given.</summary>
     public static Option<uint> Copies(string description)
     {

@@ -74,7 +74,7 @@ internal static class ConfigCommand
     {
         session.Print("config-sample", json => json.WriteString("text", SampleFile.Text()), text =>
         {
-            foreach (var line in SampleFile.Text().TrimEnd('\n').Split('\n')) text.Line(line);
+            foreach (var line in SampleFile.Text().TrimEnd('\n').Split('\n')) text.Whole(line);
         });
         return Task.FromResult(ExitCode.Ok);
     }

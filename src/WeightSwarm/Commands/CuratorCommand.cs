@@ -3,7 +3,6 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -75,7 +74,7 @@ internal static class CuratorCommand
             CustomParser = ParseTime,
         };
         var command = new Command(
-            "remove", "Take a curator's key out of the charter at once; needs the founder's key") { node, since };
+            "remove", "Take a curator's rights away at once; needs the founder's key") { node, since };
         commandLine.Bind(command, parsed => new RemoveOptions(
             parsed.GetRequiredValue(node), parsed.GetValue(since)), RemoveAsync);
         return command;
@@ -131,7 +130,7 @@ internal static class CuratorCommand
             json.WriteNumber("taken_over", reply.TakenOver);
             json.WriteNumber("dropped", reply.Dropped);
             json.WriteObjects("curators", reply.Curators, Write);
-        }, text => WriteText(text, reply));
+        }, text => WriteText(text, reply, session.Terminal.Clock));
         return ExitCode.Ok;
     }
 
@@ -149,19 +148,19 @@ internal static class CuratorCommand
         json.WriteNumber("over_budget", curator.OverBudget);
     }
 
-    private static void WriteText(TextOutput text, CuratorsReply reply)
+    private static void WriteText(TextOutput text, CuratorsReply reply, TimeProvider clock)
     {
-        var table = new Table("CURATOR", "SCOPE", ">MODELS", ">SIZE", ">BUDGET", ">OVER IT", "UNTIL");
+        var table = new Table("CURATOR", "SCOPE", ">MODELS", ">SIZE", ">?BUDGET", ">?OVER IT", "UNTIL");
         foreach (var curator in reply.Curators)
             table.Add(
                 Words.Brief(curator.NodeId) + (curator.Founder ? " (founder)" : "")
                     + (curator.Self ? " (this node)" : ""),
                 curator.Scope.Length == 0 ? "all" : curator.Scope + "*", Cell.Of(curator.Entries),
-                SizeText.Format(curator.Bytes), curator.BudgetBytes == 0 ? "-" : SizeText.Format(curator.BudgetBytes),
-                Cell.Of(curator.OverBudget), Until(curator));
+                Everyday.Size(curator.Bytes), curator.BudgetBytes == 0 ? "-" : Everyday.Size(curator.BudgetBytes),
+                Cell.Of(curator.OverBudget), Until(curator, clock));
         text.Table(table);
     }
 
-    private static string Until(CuratorInfo curator) =>
-        curator.ExpiresMs == 0 ? "-" : Words.IsoTime(curator.ExpiresMs) + (curator.Expired ? " (over)" : "");
+    private static string Until(CuratorInfo curator, TimeProvider clock) =>
+        curator.ExpiresMs == 0 ? "-" : Everyday.Time(curator.ExpiresMs, clock) + (curator.Expired ? " (over)" : "");
 }

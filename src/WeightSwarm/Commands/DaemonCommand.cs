@@ -59,6 +59,7 @@ internal static class DaemonCommand
             GossipPort = settings.Get<int>(SettingTable.GossipPort),
             TorrentPort = settings.Get<int>(SettingTable.TorrentPort),
             HttpPort = settings.Get<int>(SettingTable.HttpPort),
+            LanPort = settings.IsSet(SettingTable.LanPort) ? settings.Get<int>(SettingTable.LanPort) : null,
             LocalOrigins = settings.Get<bool>(SettingTable.LocalOrigins),
             DhtNodes = settings.GetAll<string>(SettingTable.DhtNodes) is { IsEmpty: false } nodes ? [.. nodes] : [],
         };

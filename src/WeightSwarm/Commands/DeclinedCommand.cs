@@ -11,7 +11,7 @@ internal static class DeclinedCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("declined", "List what this node declines, with the numbers that 'accept' takes");
+        var command = new Command("declined", "List what this node declines; 'accept' takes the numbers");
         commandLine.Bind(command, _ => new Options(), RunAsync);
         return command;
     }

@@ -3,7 +3,6 @@ using Grpc.Core;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Control;
-using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Settings;
 using WeightSwarm.Node.Troubles;
@@ -35,7 +34,7 @@ internal static class DoctorCommand
     public static async Task<ExitCode> RunAsync(Session session, Machine machine)
     {
         var (troubles, unseen) = await LookAsync(session, machine);
-        if (session.StateOption is { Length: > 0 } state) troubles = [.. troubles.Select(t => Of(t, state))];
+        troubles = [.. troubles.Select(trouble => TroubleReport.For(session, trouble))];
         var need = TroubleReport.NeedOwner(troubles);
         session.Print("doctor",
             json =>
@@ -47,8 +46,10 @@ internal static class DoctorCommand
             },
             text =>
             {
-                text.Line(TroubleReport.Answer(troubles));
-                TroubleReport.WriteText(text, troubles, session.Terminal.Clock.GetUtcNow());
+                var now = session.Terminal.Clock.GetUtcNow();
+                TroubleReport.WriteAnswer(text, troubles);
+                TroubleReport.WriteNeeds(text, troubles, now);
+                TroubleReport.WriteNotes(text, troubles, now);
                 if (unseen.Count > 0) text.Line();
                 foreach (var what in unseen) text.Hanging("Not looked at: ", what);
             });
@@ -98,19 +99,5 @@ internal static class DoctorCommand
             yield return TroubleReplies.Of(new Trouble(
                 TroubleKinds.OldDaemon, "", $"The daemon still runs version {runs}, and {installed} is installed",
                 "Start it anew: `sudo systemctl restart weightswarm`"));
-    }
-
-    /// <summary>With commands that mean the same daemon as this one did.</summary>
-    private static TroubleInfo Of(TroubleInfo trouble, string state)
-    {
-        const string program = "weightswarm ";
-        var named = $"{program}--state {ShellText.Word(Path.GetFullPath(state))} ";
-        var meant = trouble.Clone();
-        meant.Remedy = trouble.Remedy.Replace($"`{program}", $"`{named}", StringComparison.Ordinal)
-            .Replace($"{named}--state", $"{program}--state", StringComparison.Ordinal);
-        if (trouble.Command.StartsWith(program, StringComparison.Ordinal)
-            && !trouble.Command.StartsWith(program + "--state", StringComparison.Ordinal))
-            meant.Command = named + trouble.Command[program.Length..];
-        return meant;
     }
 }

@@ -20,8 +20,8 @@ internal static class DonateCommand
     {
         var size = new Argument<string>("SIZE")
         {
-            Description = "How much, such as 500GB, or 50% or 'all' of what is free; 0 hands the folder's slices over "
-                + "and then empties it; without it, 'donate' shows what is donated",
+            Description = "How much, such as 500GB, or 50% or 'all' of what is free; 0 hands what it holds over to "
+                + "other nodes, then empties it; without it, 'donate' shows what is given",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var path = new Argument<string>("PATH")

@@ -1,13 +1,12 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
 /// <summary>
-/// <c>drain</c>: hand every slice over to other nodes, see how far that is, or stop it. Somebody who only wonders what
-/// it does is told, and asked.
+/// <c>drain</c>: hand all that is kept for others over to other nodes, see how far that is, or stop it. Somebody who
+/// only wonders what it does is told, and asked.
 /// </summary>
 internal static class DrainCommand
 {
@@ -20,7 +19,7 @@ internal static class DrainCommand
     {
         var deadline = CommonOptions.Deadline();
         var yes = new Option<bool>("--yes", "-y") { Description = "Begin without a question" };
-        var command = new Command("drain", "Hand every slice of every donation over to other nodes, then delete it")
+        var command = new Command("drain", "Hand over all that you keep for others, then delete it")
         {
             deadline, yes,
             Sub(commandLine, "show", "Show how far a drain is", DrainAction.Show),
@@ -63,13 +62,13 @@ internal static class DrainCommand
     /// <exception cref="CliException">The answer is no.</exception>
     private static void Confirm(Session session, DrainReply now)
     {
-        var text = new TextOutput(session.Terminal.Error, colour: false);
-        text.Sentence(now.SlicesLeft == 0
+        var text = session.Terminal.Aside();
+        text.Line(now.SlicesLeft == 0
             ? "This node keeps nothing for others now. While it drains, it takes nothing either."
-            : $"This hands over to other nodes all that this one keeps for others, {SizeText.Format(now.BytesLeft)}, "
+            : $"This hands over to other nodes all that this one keeps for others, {Everyday.Size(now.BytesLeft)}, "
                 + "and then deletes it here. That takes as long as they need to copy it; nothing new comes meanwhile.");
-        if (now.SlicesInPlace > 0) text.Sentence("Your own files stay, and stay shared.");
-        text.Sentence("You can stop at any time with: weightswarm drain cancel");
+        if (now.SlicesInPlace > 0) text.Line("Your own files stay, and stay shared.");
+        text.Line("You can stop at any time with: weightswarm drain cancel");
         if (!AddCommand.IsYes(session, "Begin?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
     }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -19,7 +18,7 @@ internal static class HealthCommand
     {
         var model = CommonOptions.Model();
         model.Arity = ArgumentArity.ZeroOrOne;
-        var command = new Command("health", "Show how many copies of each model there are, and its risk") { model };
+        var command = new Command("health", "Show whether each model is safe, and what it lacks") { model };
         Watching.Bind(commandLine, command, parsed => new Options(parsed.GetValue(model) ?? ""), RunAsync);
         return command;
     }
@@ -29,7 +28,7 @@ internal static class HealthCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.HealthAsync(new HealthRequest { Model = options.Model }, daemon.Unary());
         session.Print("health", json => WriteJson(json, reply),
-            text => WriteText(text, reply, session.Terminal.Clock.GetUtcNow()));
+            text => new HealthText(reply, session.Terminal.Clock).Write(text));
         return reply.Models.Any(model => model.Risk is not ("safe" or "thin")) ? ExitCode.BelowThin : ExitCode.Ok;
     }
 
@@ -67,46 +66,28 @@ internal static class HealthCommand
         if (model.HasLossWithinAYear) json.WriteNumber("loss_within_a_year", model.LossWithinAYear);
         else json.WriteNull("loss_within_a_year");
         if (model.LastDrill is { } drill) DrillReport.WriteObject(json, "last_drill", drill);
+        json.WriteBoolean("spare_node", model.HasSpareNode);
+        WriteNext(json, model.NextCopy);
+        OriginText.Write(json, model.Origin);
+    }
+
+    private static void WriteNext(Utf8JsonWriter json, NextCopyInfo? next)
+    {
+        json.WritePropertyName("next_copy");
+        if (next is null)
+        {
+            json.WriteNullValue();
+            return;
+        }
+        json.WriteStartObject();
+        json.WriteNumber("bytes", next.Bytes);
+        json.WriteNumber("bytes_done", next.BytesDone);
+        json.WriteTime("begins_at", next.BeginsMs);
+        json.WriteTime("expected_at", next.ExpectedMs);
+        json.WriteOptional("waits_for", next.WaitsFor);
+        json.WriteEndObject();
     }
 
     /// <summary>Of the copies that every slice has, what is left beside the verified ones.</summary>
     private static uint Claimed(ModelHealth model) => model.Counted - Math.Min(model.Counted, model.Verified);
-
-    private static void WriteText(TextOutput text, HealthReply reply, DateTimeOffset now)
-    {
-        var isEstimated = reply.Models.Any(model => model.HasLossWithinAYear);
-        string[] headings =
-        [
-            "NAME", "REVISION", ">SIZE", ">WANTED", ">COUNTED", ">VERIFIED", ">CLAIMED", ">ONLINE", ">FETCHING", "RISK",
-        ];
-        var table = new Table(isEstimated ? [.. headings, "LOST IN A YEAR"] : headings);
-        foreach (var model in reply.Models)
-        {
-            Cell[] cells =
-            [
-                model.Name, Words.Brief(model.Revision), SizeText.Format(model.Bytes), Cell.Of(model.TargetCopies),
-                Cell.Of(model.Counted), Cell.Of(model.Verified), Cell.Of(Claimed(model)), Cell.Of(model.Online),
-                Cell.Of(model.Fetching), Cell.Risk(model.Risk, model.Missing),
-            ];
-            table.Add(isEstimated ? [.. cells, LossText.Of(model)] : cells);
-        }
-        text.Table(table);
-        text.Line();
-        foreach (var model in reply.Models) MissingText.Line(text, model.Name, model.Revision, model.Missing);
-        foreach (var model in reply.Models)
-            foreach (var needed in model.Needed.Where(NeededText.IsMissing))
-                text.Sentence($"{model.Name}@{Words.Brief(model.Revision)}: cannot run without "
-                    + $"{NeededText.Name(needed)}: {NeededText.Remedy(needed)}");
-        foreach (var model in reply.Models.Where(model => model.WantedByNobody.Length > 0))
-            text.Line($"{model.Name}@{Words.Brief(model.Revision)}: wanted by nobody: {model.WantedByNobody}");
-        foreach (var model in reply.Models.Where(model => model.LastDrill is not null))
-            text.Line($"{model.Name}@{Words.Brief(model.Revision)}: last trial restore "
-                + $"{Words.Ago(model.LastDrill.AtMs, now)}: {DrillReport.Text(model.LastDrill)}");
-        text.Line(string.Join(", ", _risks.Select(risk => $"{reply.Models.Count(model => model.Risk == risk)} {risk}"))
-            + "; copies are the fewest over a model's slices");
-        if (reply.WatchedByOthers > 0)
-            text.Line($"watched by others: {Words.Count(reply.WatchedByOthers, "model")}");
-        if (reply.Lifetime is { } lifetime) text.Line(LossText.Basis(lifetime));
-        text.Line(reply.Basis);
-    }
 }

@@ -19,7 +19,7 @@ internal static class InviteCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.InviteAsync(new InviteRequest(), daemon.Unary());
-        session.Print("invite", json => json.WriteString("invite", reply.Invite), text => text.Line(reply.Invite));
+        session.Print("invite", json => json.WriteString("invite", reply.Invite), text => text.Whole(reply.Invite));
         return ExitCode.Ok;
     }
 }

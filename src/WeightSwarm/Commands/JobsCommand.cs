@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -70,11 +69,11 @@ internal static class JobsCommand
             text.Line("Nothing is being fetched.");
             return;
         }
-        var table = new Table(">JOB", "MODEL", "REVISION", ">SIZE", "STATE");
+        var table = new Table(">JOB", "MODEL", "?REVISION", "?>SIZE", "STATE");
         foreach (var job in reply.Jobs)
             table.Add(
                 FormattableString.Invariant($"{job.Number}"), job.Model, Words.Brief(job.Revision),
-                SizeText.Format(job.Bytes), State(job));
+                Everyday.Size(job.Bytes), State(job));
         text.Table(table);
     }
 

@@ -19,7 +19,7 @@ internal static class LabelsCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("labels", "Show whose this node is and where it stands, as the others are told")
+        var command = new Command("labels", "Show whose this node is and where it stands; the others are told")
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };
@@ -52,8 +52,8 @@ internal static class LabelsCommand
             Label("--operator", "Who runs it: give the same to all your nodes"),
             Label("--site", "Where it stands: the same for all that a fire or a power cut would take together"));
         var (asn, country) = (Asn(), Label("--country", "The country that it stands in, such as DE", "CODE"));
-        var command = new Command("set", "Of nodes with one operator or site a network counts one copy of a slice; "
-            + "of those in one AS or country it seeks to have no more than a part")
+        var command = new Command("set", "Say whose this node is and where it stands: copies of one owner or at one "
+            + "place count as one, and a network spreads them over internet providers and countries")
         {
             name, site, asn, country,
         };

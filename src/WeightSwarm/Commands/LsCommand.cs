@@ -1,6 +1,5 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -29,17 +28,27 @@ internal static class LsCommand
 
     private static void WriteText(TextOutput text, ListReply reply)
     {
-        var table = new Table("NAME", "REVISION", ">SIZE", "HELD", "STATE") { IsFolded = true };
+        if (reply.Models.Count == 0)
+        {
+            text.Line("No model is here yet: `weightswarm add ORG/MODEL`");
+            return;
+        }
+        var table = new Table("NAME", "?REVISION", "?>SIZE", "HERE", "STATE");
         foreach (var model in reply.Models)
         {
             table.Add(
-                model.Name, Words.Brief(model.Revision), SizeText.Format(model.Bytes), Held(model),
+                model.Name, Words.Brief(model.Revision), Everyday.Size(model.Bytes), Here(model),
                 MissingText.Beside(model.State, model.Missing));
         }
         text.Table(table);
         foreach (var model in reply.Models) MissingText.Line(text, model.Name, model.Revision, model.Missing);
     }
 
-    private static string Held(ModelInfo model) =>
-        $"{model.SlicesHeld}/{model.Slices}{(model.InPlace ? ", in place" : "")}";
+    /// <summary>How much of it is on this node, and whether from a folder of the owner's.</summary>
+    private static string Here(ModelInfo model)
+    {
+        if (model.SlicesHeld == 0) return "-";
+        var share = model.SlicesHeld == model.Slices ? "all" : $"{model.SlicesHeld} of {model.Slices} parts";
+        return model.InPlace ? $"{share}, your folder" : share;
+    }
 }

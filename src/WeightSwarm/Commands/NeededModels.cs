@@ -1,7 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -39,10 +38,10 @@ internal static class NeededModels
     public static bool AreWanted(Session session, IReadOnlyList<PreviewInfo> needed)
     {
         if (needed.Count == 0) return false;
-        var text = new TextOutput(session.Terminal.Error, colour: false);
+        var text = session.Terminal.Aside();
         foreach (var model in needed)
-            text.Sentence(
-                $"To run, it also needs {model.Name}, which nobody keeps: {SizeText.Format(model.Bytes)}, "
+            text.Line(
+                $"To run, it also needs {model.Name}, which nobody keeps: {Everyday.Size(model.Bytes)}, "
                     + Words.OrDash(model.Licence));
         return AddCommand.IsYes(session, needed.Count == 1 ? "Publish that, too?" : "Publish those, too?");
     }

@@ -9,7 +9,8 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>network create|join|show</c>: the network that this node belongs to.</summary>
 internal static class NetworkCommand
 {
-    private static readonly TimeSpan _meeting = TimeSpan.FromSeconds(10), _pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan _meeting = TimeSpan.FromSeconds(10), _company = TimeSpan.FromSeconds(3),
+        _pause = TimeSpan.FromMilliseconds(200);
 
     internal sealed record CreateOptions(
         string Name, uint Copies, string Pace, string Domains, ulong SliceBytes, bool Private);
@@ -21,7 +22,7 @@ internal static class NetworkCommand
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command(
-            "network", "Show the network that this node belongs to, create or join one, or name its curators")
+            "network", "Show, create or join a network, and name its curators")
         {
             CreateCreate(commandLine), CreateJoin(commandLine), CreateShow(commandLine),
             CuratorCommand.Create(commandLine),
@@ -54,13 +55,15 @@ internal static class NetworkCommand
             ? await MeetAsync(daemon, session, reply) : reply);
     }
 
-    /// <summary>Programs are answered at once; people wait a moment, and see which network it is.</summary>
+    /// <summary>Programs are answered at once; people wait a moment, and see which network it is, and whether all its
+    /// nodes are in one home.</summary>
     private static async Task<NetworkReply> MeetAsync(DaemonConnection daemon, Session session, NetworkReply reply)
     {
         session.AfterInterrupt = "the daemon goes on joining; 'weightswarm network' shows how far it is";
         var clock = session.Terminal.Clock;
         var began = clock.GetTimestamp();
-        while (!reply.Network.CharterKnown && clock.GetElapsedTime(began) < _meeting)
+        while (clock.GetElapsedTime(began) < (reply.Network.CharterKnown ? _company : _meeting)
+            && !(reply.Network.CharterKnown && reply.Notes.Count > 0))
         {
             await Task.Delay(_pause, clock, session.Cancellation);
             reply = await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary());
@@ -97,20 +100,22 @@ internal static class NetworkCommand
     private static Command CreateCreate(CommandLine commandLine)
     {
         var name = new Argument<string>("NAME") { Description = "What people call it" };
-        var copies = CommonOptions.Copies("Wanted copies of every slice, 1 to 64 (default: 5)");
+        var copies = CommonOptions.Copies("How many copies are wanted of each model, 1 to 64 (default: 5)");
         var pace = new Option<string>("--pace")
         {
-            Description = "All timers: 'real', or 'drill' for demonstrations and tests on one machine (default: real)",
+            Description = "How long it waits before it replaces a silent node, and the like: 'real', or 'drill' to try "
+                + "it out within minutes (default: real)",
             DefaultValueFactory = _ => "",
         }.AcceptOnlyFromAmong("real", "drill");
         var domains = new Option<string>("--domains")
         {
-            Description = "What makes two copies independent: another subnet, or just another node (default: subnet)",
+            Description = "Which copies count by themselves: those in another home or with another provider "
+                + "('subnet'), or all on other nodes ('node') (default: subnet)",
             DefaultValueFactory = _ => "",
         }.AcceptOnlyFromAmong("subnet", "node");
         var slice = CommonOptions.Size(new Option<ulong>("--slice")
         {
-            Description = "Target size of a slice, such as 64MiB (default: 1GiB)",
+            Description = "How large the parts are that nodes keep of a large model, such as 64MiB (default: 1GiB)",
             HelpName = "SIZE",
         });
         var isPrivate = new Option<bool>("--private")
@@ -145,7 +150,7 @@ internal static class NetworkCommand
 
     private static Command CreateShow(CommandLine commandLine)
     {
-        var command = new Command("show", "Show the network and its policy");
+        var command = new Command("show", "Show the network and its rules");
         commandLine.Bind(command, _ => new ShowOptions(), ShowAsync);
         return command;
     }
@@ -157,7 +162,6 @@ internal static class NetworkCommand
             text =>
             {
                 NetworkReport.WriteText(text, reply.Network);
-                text.IsFolded = true;
                 text.Notes(reply.Notes);
             });
         return ExitCode.Ok;

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -64,18 +63,21 @@ internal static class PeersCommand
 
     private static void WriteText(TextOutput text, PeersReply reply)
     {
-        var table = new Table(
-            "NODE", "ADDRESS", "LINK", "LIVENESS", ">DONATED", ">FREE", ">SLICES", ">RTT", ">SCORE",
-            "VERSION");
-        foreach (var peer in reply.Peers)
-        {
-            table.Add(
-                Words.Brief(peer.NodeId), Words.OrDash(peer.Address), Link(peer), Liveness(peer),
-                SizeText.Format(peer.DonatedBytes), SizeText.Format(peer.FreeBytes), Cell.Of(peer.SlicesHeld),
-                peer.Connected ? $"{peer.RttMs} ms" : "-", Text(peer.Score), Words.OrDash(peer.Version));
-        }
-        text.Table(table);
+        if (reply.Peers.Count == 0) text.Line("No other node is known yet. Invite somebody: `weightswarm invite`");
+        else text.Table(TableOf(reply));
         WriteBans(text, reply);
+    }
+
+    private static Table TableOf(PeersReply reply)
+    {
+        var table = new Table(
+            "NODE", "SEEN", ">GIVES", "?>FREE", "?>PARTS", "?ADDRESS", "?LINK", "?>DELAY", "?>SCORE", "?VERSION");
+        foreach (var peer in reply.Peers)
+            table.Add(
+                Words.Brief(peer.NodeId), Seen(peer), Everyday.Size(peer.DonatedBytes),
+                Everyday.Size(peer.FreeBytes), Cell.Of(peer.SlicesHeld), Words.OrDash(peer.Address), Link(peer),
+                peer.Connected ? $"{peer.RttMs} ms" : "-", Text(peer.Score), Words.OrDash(peer.Version));
+        return table;
     }
 
     private static void WriteBans(TextOutput text, PeersReply reply)
@@ -94,7 +96,7 @@ internal static class PeersCommand
 
     private static string Link(PeerInfo peer) => peer.Neighbour ? "neighbour" : peer.Connected ? "connected" : "-";
 
-    private static string Liveness(PeerInfo peer) => peer.Liveness == "online"
+    private static string Seen(PeerInfo peer) => peer.Liveness == "online"
         ? peer.Liveness
         : $"{peer.Liveness}, {Words.Span(TimeSpan.FromSeconds(peer.AbsentS))}";
 }

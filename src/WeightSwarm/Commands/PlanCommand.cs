@@ -2,12 +2,11 @@ using System.CommandLine;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Control;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>plan</c>: what this node does about each slice, and why.</summary>
+/// <summary><c>plan</c>: what this node does about each part of a model, and why.</summary>
 internal static class PlanCommand
 {
     /// <param name="WhatIf">A question; empty: the plan as it is.</param>
@@ -79,19 +78,32 @@ internal static class PlanCommand
     {
         if (reply.Lines.Count == 0)
         {
-            text.Line("nothing to do: no slice that this node knows lacks a copy, and it holds none");
+            text.Line("Nothing to do: no model lacks a copy that this node could take, and it keeps none.");
             return;
         }
-        var table = new Table("ACTION", "MODEL", "SLICES", ">SIZE", "URGENCY", "DUE", "REASON");
+        var table = new Table("MODEL", "?PARTS", "?>SIZE", "?HURRY", "WHAT", "WHEN", "WHY");
+        var names = new ModelNames(reply.Lines.Select(line => (line.Model, line.Revision)));
         foreach (var line in reply.Lines)
         {
             table.Add(
-                line.Action, $"{line.Model}@{Words.Brief(line.Revision)}",
-                Words.SliceRange(line.FirstSlice, line.LastSlice), SizeText.Format(line.Bytes), line.Urgency,
-                Due(line), line.Reason);
+                names.Of(line.Model, line.Revision), Parts(line), Everyday.Size(line.Bytes), Hurry(line.Urgency),
+                line.Action, Due(line), line.Reason);
         }
         text.Table(table);
     }
+
+    private static string Parts(PlanLine line) => line.FirstSlice == line.LastSlice
+        ? FormattableString.Invariant($"{line.FirstSlice}")
+        : FormattableString.Invariant($"{line.FirstSlice}-{line.LastSlice}");
+
+    private static string Hurry(string urgency) => urgency switch
+    {
+        "U0" => "at once",
+        "U1" => "great",
+        "U2" => "some",
+        "U3" => "little",
+        _ => "-",
+    };
 
     private static string Due(PlanLine line) => line.DueInMs switch
     {

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -21,7 +20,7 @@ internal static class ProposalsCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("proposals", "List the models that are proposed for the catalogue, or decide on one")
+        var command = new Command("proposals", "List the models that are proposed, or decide on one")
         {
             CreateAccept(commandLine), CreateRefuse(commandLine),
         };
@@ -32,7 +31,7 @@ internal static class ProposalsCommand
     private static Command CreateAccept(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
-        var copies = CommonOptions.Copies("Wanted copies of every slice, 1 to 64 (default: as proposed)");
+        var copies = CommonOptions.Copies("How many copies are wanted, 1 to 64 (default: as proposed)");
         var command = new Command("accept", "Add a proposed model to the catalogue; needs a curator's key")
         {
             model, copies,
@@ -112,10 +111,10 @@ internal static class ProposalsCommand
             text.Line("Nothing is proposed.");
             return;
         }
-        var table = new Table("MODEL", "REVISION", ">SIZE", "LICENCE", "PROPOSED BY", "WHEN", "STATE");
+        var table = new Table("MODEL", "?REVISION", ">SIZE", "?LICENCE", "?PROPOSED BY", "?WHEN", "STATE");
         foreach (var proposal in reply.Proposals)
             table.Add(
-                proposal.Name, Words.Brief(proposal.Revision), SizeText.Format(proposal.Bytes),
+                proposal.Name, Words.Brief(proposal.Revision), Everyday.Size(proposal.Bytes),
                 Words.OrDash(proposal.Licence), proposal.Own ? "this node" : Words.Brief(proposal.Proposer),
                 Words.Ago(proposal.ProposedMs, now), State(proposal));
         text.Table(table);

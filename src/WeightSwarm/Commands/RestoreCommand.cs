@@ -4,7 +4,6 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Linux;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -25,7 +24,7 @@ internal static class RestoreCommand
     public static Command Create(CommandLine commandLine)
     {
         var syntax = new Syntax();
-        var command = new Command("restore", "Fetch a model, verify it, and leave it as plain files")
+        var command = new Command("restore", "Fetch a model, check it, and leave it as plain files")
         {
             syntax.Model, syntax.Folder, syntax.Files, syntax.Verify, syntax.Drill, syntax.Into,
         };
@@ -67,7 +66,7 @@ internal static class RestoreCommand
         text =>
         {
             text.Line($"Restored {result.Model.Name}@{result.Model.Revision}: "
-                + $"{Words.Count(result.Files, "file")}, {SizeText.Format(result.Bytes)}, every one verified, in "
+                + $"{Words.Count(result.Files, "file")}, {Everyday.Size(result.Bytes)}, every one checked, in "
                 + result.Folder + (result.FilesKept == 0 ? "" : $"; {result.FilesKept} there before, and kept"));
             if (ProofReport.Sentence("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
         });
@@ -82,8 +81,7 @@ internal static class RestoreCommand
                 DrillReport.WriteObject(json, "drill", drill);
             },
             text => text.Line($"Trial restore of {result.Model.Name}@{result.Model.Revision}: "
-                + $"{DrillReport.Text(drill)}, "
-                + $"{SizeText.Format(drill.Bytes)} verified and removed again"));
+                + $"{DrillReport.Text(drill)}, {Everyday.Size(drill.Bytes)} checked and removed again"));
     }
 
     private static async Task<RestoreResult> RestoreAsync(
@@ -122,12 +120,7 @@ internal static class RestoreCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
 
-        public Option<string[]> Files { get; } = new("--files")
-        {
-            Description = "Only files whose relative path matches: * within a folder, ** across; may be repeated",
-            HelpName = "GLOB",
-            Arity = ArgumentArity.OneOrMore,
-        };
+        public Option<string[]> Files { get; } = CommonOptions.Files();
 
         public Option<bool> Verify { get; } = new("--verify")
         {

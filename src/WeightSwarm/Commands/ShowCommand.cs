@@ -1,7 +1,6 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -83,7 +82,7 @@ internal static class ShowCommand
         session.Print("show", json => WriteJson(json, reply, options), text =>
         {
             if (options.Proof) ProofReport.Write(text, reply.Model, reply.Proof);
-            else if (options.Magnet) text.Line(reply.Magnet);
+            else if (options.Magnet) text.Whole(reply.Magnet);
             else if (options.Torrent is null) WriteText(text, reply, session.Terminal.Clock.GetUtcNow());
         });
         return ExitCode.Ok;
@@ -112,12 +111,7 @@ internal static class ShowCommand
         json.WriteString("magnet", reply.Magnet);
         json.WriteString("torrent", options.Torrent);
         if (options.Proof) ProofReport.WriteObject(json, reply.Proof);
-        json.WriteObjects("files", reply.Files, (item, file) =>
-        {
-            item.WriteString("path", file.Path);
-            item.WriteNumber("bytes", file.Bytes);
-            item.WriteOptional("sha256", file.Sha256);
-        });
+        json.WriteObjects("files", reply.Files, ModelFields.WriteFile);
         json.WriteObjects("holders", reply.Holders, (item, holder) =>
         {
             item.WriteString("node_id", holder.NodeId);
@@ -132,16 +126,14 @@ internal static class ShowCommand
 
     private static void WriteText(TextOutput text, ShowReply reply, DateTimeOffset now)
     {
-        text.IsFolded = true;
         var model = reply.Model;
         text.Fact("Name", model.Name);
         text.Fact("Revision", model.Revision);
         text.Fact("State", $"{MissingText.Beside(model.State, model.Missing)}; added {Words.Ago(model.AddedMs, now)}");
         text.Fact("ID", model.InfoHashV2);
         text.Fact("ID, v1", model.InfoHashV1);
-        text.Fact("Size", $"{SizeText.Format(model.Bytes)} in {Words.Count(model.Files, "file")}; "
-            + $"{Words.Count(model.Slices, "slice")} of {Words.Count(model.PiecesPerSlice, "piece")} of "
-            + SizeText.Format(model.PieceLength));
+        text.Fact("Size", $"{Everyday.Size(model.Bytes)} in {Words.Count(model.Files, "file")}, kept in "
+            + Words.Count(model.Slices, "part"));
         text.Facts(reply.Facts);
         foreach (var needed in reply.Needed)
             text.Fact("Needs", $"{NeededText.Name(needed)}: "
@@ -150,16 +142,16 @@ internal static class ShowCommand
         text.Fact("Source", Words.OrDash(model.Source));
         if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not a copy)");
         text.Fact("Copies", $"{model.TargetCopies} wanted");
-        text.Fact("Held here", $"{model.SlicesHeld} of {Words.Count(model.Slices, "slice")}, "
-            + $"{SizeText.Format(model.BytesHeld)}{(model.InPlace ? ", in place" : "")}");
+        text.Fact("Kept here", $"{model.SlicesHeld} of {Words.Count(model.Slices, "part")}, "
+            + $"{Everyday.Size(model.BytesHeld)}{(model.InPlace ? ", in a folder of yours" : "")}");
         if (reply.Read is { } read) text.Fact("Last read", ReadReport.Text(read, now));
         if (reply.ProofKept)
             text.Fact("Proof", $"'weightswarm show {model.Name} --proof' shows which commit the files are bound to");
         text.Fact("Magnet", $"'weightswarm show {model.Name} --magnet' prints the link");
         text.Line();
-        var files = new Table(">SIZE", "SHA-256", "FILE") { IsFolded = true };
+        var files = new Table(">SIZE", "?SHA-256", "FILE");
         foreach (var file in reply.Files)
-            files.Add(SizeText.Format(file.Bytes), Words.OrDash(Words.Brief(file.Sha256)), file.Path);
+            files.Add(Everyday.Size(file.Bytes), Words.OrDash(Words.Brief(file.Sha256)), file.Path);
         text.Table(files);
         text.Line();
         WriteHolders(text, reply);
@@ -167,11 +159,11 @@ internal static class ShowCommand
 
     private static void WriteHolders(TextOutput text, ShowReply reply)
     {
-        var table = new Table("HOLDER", ">SLICES", ">VERIFIED", "COUNTED", "LAST SEEN");
+        var table = new Table("KEPT BY", ">PARTS", "?>CHECKED", "?COUNTS", "LAST SEEN");
         foreach (var holder in reply.Holders)
         {
             table.Add(
-                $"{Words.Brief(holder.NodeId)}{(holder.InPlace ? " (in place)" : "")}", Cell.Of(holder.Slices),
+                $"{Words.Brief(holder.NodeId)}{(holder.InPlace ? " (own folder)" : "")}", Cell.Of(holder.Slices),
                 Cell.Of(holder.SlicesVerified), holder.Counted ? "yes" : "no",
                 holder.Online ? "online" : $"{Words.Span(TimeSpan.FromSeconds(holder.AbsentS))} ago");
         }

@@ -11,7 +11,7 @@ internal static class TorrentArgument
     private const string Ending = ".torrent";
 
     // The daemon takes no larger request.
-    private const long MostBytes = 63 << 20;
+    private const long MaxBytes = 63 << 20;
 
     /// <exception cref="CliException">It is too large.</exception>
     public static bool IsOne(string argument) => TorrentKinds.IsMagnet(argument) || Read(argument) is not null;
@@ -24,7 +24,7 @@ internal static class TorrentArgument
     private static byte[]? Read(string path)
     {
         if (!path.EndsWith(Ending, StringComparison.OrdinalIgnoreCase) || !File.Exists(path)) return null;
-        if (new FileInfo(path).Length > MostBytes)
+        if (new FileInfo(path).Length > MaxBytes)
             throw new CliException(
                 ExitCode.Usage, "usage", $"'{path}' is larger than 63 MiB: give the torrent's magnet link instead");
         try

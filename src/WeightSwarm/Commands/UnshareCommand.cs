@@ -1,6 +1,5 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -14,7 +13,7 @@ internal static class UnshareCommand
     {
         var model = CommonOptions.Model();
         var command = new Command(
-            "unshare", "Stop sharing one model: your own files stay, and what is donated is handed over") { model };
+            "unshare", "Stop sharing one model; your own files stay, and what you keep for others goes") { model };
         // Never `withdraw`: who tidies a disk up must not take a model from the network.
         command.Aliases.Add("rm");
         commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(model)), RunAsync);
@@ -42,8 +41,8 @@ internal static class UnshareCommand
         text.Line($"{reply.Name}@{reply.Revision} is not shared by this node any more");
         foreach (var folder in reply.Folders) text.Line($"Your files stay as they are in {folder}");
         if (reply.SlicesLeft > 0)
-            text.Line($"{Words.Count(reply.SlicesLeft, "slice")} in donated folders, "
-                + $"{SizeText.Format(reply.BytesLeft)}, will go once other nodes have proved their copies: "
+            text.Line($"{Words.Count(reply.SlicesLeft, "part")} in donated folders, "
+                + $"{Everyday.Size(reply.BytesLeft)}, will go once other nodes have proved their copies: "
                 + "`weightswarm donations` shows how far that is");
         text.Line($"No copy of it is taken again. To allow that: weightswarm accept {reply.Rule}");
     }

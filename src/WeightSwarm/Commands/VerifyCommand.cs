@@ -3,7 +3,6 @@ using System.Text.Json;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -20,7 +19,8 @@ internal static class VerifyCommand
     {
         var model = CommonOptions.Model();
         model.Arity = ArgumentArity.ZeroOrOne;
-        var command = new Command("verify", "Read everything that is held, or one model, and mend what is bad")
+        var command = new Command(
+            "verify", "Read all that this node keeps, and mend what is bad; with MODEL that one alone")
         {
             model,
         };
@@ -87,27 +87,27 @@ internal static class VerifyCommand
 
     private static void WriteText(TextOutput text, VerifyResult result)
     {
-        if (result.Models.Count == 0) text.Line("nothing is held yet, so there is nothing to read");
+        if (result.Models.Count == 0) text.Line("Nothing is kept here yet, so there is nothing to read.");
         foreach (var model in result.Models) WriteModel(text, model);
     }
 
     private static void WriteModel(TextOutput text, VerifiedModel model)
     {
-        var read = $"{model.Model.Name}@{model.Model.Revision}: {Words.Count(model.Slices, "slice")}, "
-            + SizeText.Format(model.Bytes) + " read";
+        var read = $"{model.Model.Name}@{model.Model.Revision}: {Words.Count(model.Slices, "part")}, "
+            + Everyday.Size(model.Bytes) + " read";
         if (model.SlicesDoubted > 0)
-            text.Line($"{model.Model.Name}@{model.Model.Revision}: {Words.Count(model.SlicesDoubted, "slice")} had "
-                + "been withdrawn before, being read and mended");
+            text.Line($"{model.Model.Name}@{model.Model.Revision}: {Words.Count(model.SlicesDoubted, "part")} "
+                + "in doubt from before, being read and mended");
         if (model.Bad.Count == 0)
         {
             text.Line($"{read}, all of it right");
             return;
         }
         text.Line($"{read}, {Words.Count((ulong)model.Bad.Count, "bad piece")} in {model.Folder}");
-        foreach (var bad in model.Bad.Take(MaxShown)) text.Line($"  {bad.Fault,-10}  slice {bad.Slice}: {bad.Detail}");
+        foreach (var bad in model.Bad.Take(MaxShown)) text.Line($"  {bad.Fault,-10}  part {bad.Slice}: {bad.Detail}");
         if (model.Bad.Count > MaxShown) text.Line($"  and {model.Bad.Count - MaxShown} more");
         text.Line(model.Bad.All(bad => bad.Mending)
-            ? "  withdrawn from the network; the bad pieces are fetched again, and then offered anew"
-            : "  withdrawn from the network; what cannot be written to is not mended: see `weightswarm status`");
+            ? "  others are not given this part; what is bad is fetched again, and then it is offered anew"
+            : "  others are not given this part; what cannot be written to is not mended: see `weightswarm status`");
     }
 }

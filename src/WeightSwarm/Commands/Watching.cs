@@ -8,7 +8,7 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>--watch</c>: what a verb shows, again and again on one screen, until Ctrl-C.</summary>
 internal static class Watching
 {
-    private const string Footer = "Ctrl-C ends this view; the daemon goes on";
+    private const string Footer = "Ctrl-C ends this view", Rest = "; the daemon goes on";
 
     // Another screen, without a cursor, on which long lines are cut; and back.
     private const string Enter = "\e[?1049h\e[?25l\e[?7l", Leave = "\e[?7h\e[?25h\e[?1049l";
@@ -88,9 +88,11 @@ internal static class Watching
         var lines = text.TrimEnd('\n').Split('\n');
         var room = Math.Max(1, terminal.Height() - 2);
         var more = lines.Length > room ? $"{Words.Count((ulong)(lines.Length - room), "line")} more below; " : "";
+        var footer = more + Footer + Rest;
+        if (footer.Length > terminal.Columns) footer = more + Footer;
         terminal.Out.Write(
             Home + string.Concat(lines.Take(room).Select(line => line + RestOfLine + "\n"))
-                + RestOfLine + "\n" + more + Footer + RestOfLine + RestOfScreen);
+                + RestOfLine + "\n" + footer + RestOfLine + RestOfScreen);
         terminal.Out.Flush();
     }
 }

@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>why MODEL</c>: for each slice who holds it, who is counted, why not, and what happens next.</summary>
+/// <summary><c>why MODEL</c>: for each part who has a copy, which copies count, and what happens next.</summary>
 internal static class WhyCommand
 {
     /// <param name="Model">Which model.</param>
@@ -14,7 +14,7 @@ internal static class WhyCommand
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
-        var command = new Command("why", "Explain the copies of a model, slice by slice") { model };
+        var command = new Command("why", "Explain the copies of a model, part by part") { model };
         commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(model)), RunAsync);
         return command;
     }
@@ -58,18 +58,19 @@ internal static class WhyCommand
 
     private static void WriteText(TextOutput text, WhyReply reply)
     {
-        text.Line($"{reply.Model.Name}@{reply.Model.Revision}: {reply.Model.TargetCopies} copies wanted of each of "
-            + Words.Count(reply.Model.Slices, "slice"));
-        if (reply.Origin.Length > 0) text.Line($"origin {reply.Model.Origin}: {reply.Origin}");
+        var model = reply.Model;
+        text.Line($"{model.Name}@{Words.Brief(model.Revision)}: {model.TargetCopies} copies wanted of "
+            + (model.Slices == 1 ? "it" : $"each of its {model.Slices} parts"));
+        if (reply.Origin.Length > 0) text.Line($"{$"origin {model.Origin}".TrimEnd()}: {reply.Origin}");
         if (reply.NotWatched.Length > 0) text.Line(reply.NotWatched);
         foreach (var (first, last) in Alike(reply.Slices))
         {
             text.Line();
-            text.Line($"{Words.SliceRange(first.Slice, last)}: {first.Durable} counted ({first.Verified} verified, "
-                + $"{Claimed(first)} claimed; {first.Online} online), {Words.Count(first.Claims, "claim")}, "
-                + $"{first.Need} needed");
-            foreach (var copy in first.Copies) text.Line($"  {Words.Brief(copy.NodeId)}   {Verdict(copy)}");
-            text.Line($"  next: {first.Next}");
+            var parts = first.Slice == 0 && last + 1 == reply.Model.Slices
+                ? "All of it" : Words.SliceRange(first.Slice, last);
+            text.Line($"{parts}: {Copies(first)}");
+            foreach (var copy in first.Copies) text.Hanging($"  {Words.Brief(copy.NodeId)}   ", Verdict(copy));
+            text.Hanging("  next: ", first.Next);
         }
     }
 
@@ -96,12 +97,18 @@ internal static class WhyCommand
 
     private static uint Claimed(WhySlice slice) => slice.Durable - Math.Min(slice.Durable, slice.Verified);
 
+    /// <summary>"2 copies, 1 of them checked, 2 online; 1 on the way, 1 more wanted".</summary>
+    private static string Copies(WhySlice slice)
+    {
+        var copies = slice.Durable == 1 ? "1 copy" : $"{slice.Durable} copies";
+        var known = slice.Durable == 0 ? "" : $", {slice.Verified} checked, {slice.Online} online";
+        return copies + known + (slice.Claims > 0 ? $"; {slice.Claims} on the way" : "")
+            + (slice.Need > 0 ? $"; {slice.Need} more wanted" : "");
+    }
+
     private static string Verdict(WhyCopy copy)
     {
-        var kind = copy.Claim ? "claim"
-            : !copy.Counted ? "not counted"
-            : copy.Verified ? "counted, verified"
-            : "counted, claimed";
+        var kind = copy.Claim ? "fetches it" : copy.Counted ? "counts" : "does not count";
         return copy.Reason.Length == 0 ? kind : $"{kind}: {copy.Reason}";
     }
 }

@@ -13,7 +13,7 @@ internal static class WithdrawCommand
     {
         var model = CommonOptions.Model();
         var command = new Command(
-            "withdraw", "Take a model out of the catalogue: no more copies are made, and none is deleted") { model };
+            "withdraw", "Take a model out of the catalogue; no more copies are made, and none is deleted") { model };
         commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(model)), RunAsync);
         return command;
     }

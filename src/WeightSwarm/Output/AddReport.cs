@@ -1,5 +1,4 @@
 using System.Text.Json;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -28,12 +27,11 @@ internal static class AddReport
 
     private static void WriteAll(TextOutput text, IReadOnlyList<AddResult> results)
     {
-        text.IsFolded = true;
         foreach (var result in results) Write(text, result);
         foreach (var needed in results.SelectMany(result => result.Needed).Where(NeededText.IsMissing)
             .Where(needed => !results.Any(result => IsSame(result.Model.Name, needed.Model)))
             .DistinctBy(needed => needed.Model))
-            text.Sentence($"To run, it also needs {NeededText.Name(needed)}: {NeededText.Remedy(needed)}");
+            text.Line($"To run, it also needs {NeededText.Name(needed)}: {NeededText.Remedy(needed)}");
     }
 
     private static void Write(Utf8JsonWriter json, AddResult result)
@@ -52,10 +50,10 @@ internal static class AddReport
     private static void Write(TextOutput text, AddResult result)
     {
         var model = result.Model;
-        text.Sentence($"{Headline(result)} {model.Name}@{Words.Brief(model.Revision)}");
+        text.Line($"{Headline(result)} {model.Name}@{Words.Brief(model.Revision)}");
         text.Fact("ID", model.InfoHashV2);
-        text.Fact("Size", $"{SizeText.Format(model.Bytes)} in {Words.Count(model.Files, "file")}, "
-            + Words.Count(model.Slices, "slice"));
+        text.Fact("Size", $"{Everyday.Size(model.Bytes)} in {Words.Count(model.Files, "file")}, "
+            + Words.Count(model.Slices, "part"));
         text.Facts(result.Facts);
         text.Fact("Holders", $"{Words.Count(result.Holders, "node")} online with all of it"
             + (result.Preserved && !result.Held ? "" : ", this one included"));

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using WeightSwarm.Node.Adopting;
-using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -21,7 +20,6 @@ internal static class AdoptReport
 
     private static void Write(TextOutput text, SearchResult search, ImmutableArray<AdoptRow> rows)
     {
-        text.IsFolded = true;
         var weights = rows.Where(row => row.Model.HasWeights).ToImmutableArray();
         if (!weights.IsEmpty)
         {
@@ -29,32 +27,32 @@ internal static class AdoptReport
             text.Line();
         }
         var others = rows.Except(weights).Select(row => row.Title).Distinct().ToList();
-        if (others.Count > 0) text.Sentence($"Without weights, and so left out: {string.Join(", ", others)}");
+        if (others.Count > 0) text.Line($"Without weights, and so left out: {string.Join(", ", others)}");
         var places = string.Join(", ", search.Stores.Select(searched => searched.Store.Path));
-        if (rows.IsEmpty) text.Sentence($"No models found; looked in {places}");
+        if (rows.IsEmpty) text.Line($"No models found; looked in {places}");
         foreach (var (store, problem) in search.Stores.Where(searched => searched.Problem.Length > 0))
-            text.Sentence($"{store.Path} cannot be read ({problem}): try again with sudo");
+            text.Line($"{store.Path} cannot be read ({problem}): try again with sudo");
         foreach (var row in weights.Where(row => row.Reason.Length > 0 && !row.IsShared))
-            text.Sentence($"{row.Title} {row.Reason}");
+            text.Line($"{row.Title} {row.Reason}");
         foreach (var row in weights.Where(row => row.CanBeShared && (row.HasNoName || row.HasNoLicence)))
-            text.Sentence(row.HasNoName
+            text.Line(row.HasNoName
                 ? $"Nothing says which model {row.Title} is: 'weightswarm add PATH --name ORG/MODEL' adds it"
                 : $"Nothing says the licence of {row.Title}: 'weightswarm adopt {row.Title} --licence SPDX' shares it");
         foreach (var unreadable in rows.Select(row => row.Standing.Unreadable).Where(why => why.Length > 0).Distinct())
-            text.Sentence(unreadable);
+            text.Line(unreadable);
         if (rows.Any(row => row.CanBeShared && row.IsLacking && !row.HasNoName))
-            text.Sentence("'weightswarm adopt MODEL' shares one where it lies; nothing is copied or changed");
+            text.Line("'weightswarm adopt MODEL' shares one where it lies; nothing is copied or changed");
     }
 
     private static Table TableOf(ImmutableArray<AdoptRow> rows, Func<AdoptRow, string, string> titleOf)
     {
-        var table = new Table("MODEL", "WHERE", ">SIZE", "NETWORK") { IsFolded = true };
+        var table = new Table("MODEL", "?WHERE", ">SIZE", "NETWORK");
         foreach (var row in rows)
         {
             var isAlone = row.Model.Revision.Length == 0 || rows.Count(other => other.Title == row.Title) == 1;
             table.Add(
                 titleOf(row, isAlone ? row.Title : $"{row.Title}@{Words.Brief(row.Model.Revision)}"),
-                row.Model.Store.Tool, SizeText.Format((ulong)row.Model.Bytes), row.StandingText);
+                row.Model.Store.Tool, Everyday.Size((ulong)row.Model.Bytes), row.StandingText);
         }
         return table;
     }

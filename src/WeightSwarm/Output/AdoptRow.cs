@@ -32,7 +32,7 @@ internal sealed record AdoptRow(FoundModel Model, StandingInfo Standing)
         : Model.Problem.Length > 0 ? $"cannot be shared: {Model.Problem}"
         : !Model.HasWeights ? "has no weights here"
         : Standing.IsTooSmall
-            ? $"is less than one slice of the catalogued {Standing.Model}: 'weightswarm restore {Standing.Model} "
+            ? $"is less than one part of the catalogued {Standing.Model}: 'weightswarm restore {Standing.Model} "
                 + "DIR' brings the rest"
         : "";
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Google.Protobuf.Collections;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -30,8 +29,8 @@ internal static class DeclineReport
         text.Line();
         text.Line("This node holds some of that already, which stays, counts and is served:");
         foreach (var held in made.Held)
-            text.Line($"  {held.Model}@{Words.Brief(held.Revision)}: {Words.Count(held.Slices, "slice")}, "
-                + SizeText.Format(held.Bytes) + (held.InPlace ? ", your own files in their place" : ""));
+            text.Line($"  {held.Model}@{Words.Brief(held.Revision)}: {Words.Count(held.Slices, "part")}, "
+                + Everyday.Size(held.Bytes) + (held.InPlace ? ", your own files in their place" : ""));
         if (made.Held.Any(held => !held.InPlace))
             text.Line("To hand a donated folder over, when others have proved their copies: weightswarm donate 0 PATH");
     }
@@ -43,7 +42,7 @@ internal static class DeclineReport
             text.Line("Nothing is declined.");
             return;
         }
-        var table = new Table(">N", "DECLINES", ">MODELS", ">HELD", "REASON");
+        var table = new Table(">RULE", "DECLINES", ">?MODELS", ">?HELD", "REASON");
         foreach (var rule in reply.Rules)
             table.Add(
                 Cell.Of(rule.Number), rule.Words, Cell.Of((ulong)rule.Models.Count), Cell.Of((ulong)rule.Held.Count),

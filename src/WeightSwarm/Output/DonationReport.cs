@@ -1,5 +1,4 @@
 using System.Text.Json;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -21,7 +20,6 @@ internal static class DonationReport
             WriteText(text, reply.Donations);
             ReleaseReport.WriteText(text, reply.Releases, reply.Trash, session.Terminal.Clock.GetUtcNow());
             foreach (var warning in reply.Warnings) text.Fact("Warning", warning);
-            text.IsFolded = true;
             text.Notes(reply.Notes);
         });
 
@@ -46,16 +44,17 @@ internal static class DonationReport
     {
         if (donations.Count == 0)
         {
-            text.Line("nothing is donated yet: weightswarm donate SIZE [PATH]");
+            text.Line("No disk space is given yet: `weightswarm donate SIZE`");
             return;
         }
-        var table = new Table("PATH", ">QUOTA", ">USED", ">SLICES", ">TRASH", ">RESERVE", ">VOLUME FREE", "STATE");
+        var table = new Table(
+            "FOLDER", ">GIVEN", ">USED", "?>PARTS", "?>TRASH", "?>STAYS FREE", "?>DISK FREE", "STATE");
         foreach (var donation in donations)
         {
             table.Add(
-                donation.Path, SizeText.Format(donation.QuotaBytes), SizeText.Format(donation.UsedBytes),
-                Cell.Of(donation.SlicesHeld), SizeText.Format(donation.TrashBytes),
-                SizeText.Format(donation.ReserveBytes), SizeText.Format(donation.VolumeFreeBytes),
+                donation.Path, Everyday.Size(donation.QuotaBytes), Everyday.Size(donation.UsedBytes),
+                Cell.Of(donation.SlicesHeld), Everyday.Size(donation.TrashBytes),
+                Everyday.Size(donation.ReserveBytes), Everyday.Size(donation.VolumeFreeBytes),
                 donation.Reason.Length == 0 ? donation.State : $"{donation.State}: {donation.Reason}");
         }
         text.Table(table);

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -54,7 +53,7 @@ internal static class FactsOutput
     }
 
     private static string Dtype(DtypeInfo dtype) =>
-        $"{dtype.Dtype} {Grouped(dtype.Parameters)}{(dtype.Bytes == 0 ? "" : $" ({SizeText.Format(dtype.Bytes)})")}";
+        $"{dtype.Dtype} {Grouped(dtype.Parameters)}{(dtype.Bytes == 0 ? "" : $" ({Everyday.Size(dtype.Bytes)})")}";
 
     private static string Missing(ModelFactsInfo facts)
     {

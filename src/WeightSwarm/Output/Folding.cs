@@ -1,28 +1,35 @@
 using System.Buffers;
+using System.Globalization;
+using System.Text;
 using System.Text.RegularExpressions;
+using Spectre.Console;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Folds text so that it fits a terminal of 80 columns.</summary>
+/// <summary>Folds text so that it fits a terminal.</summary>
 internal static partial class Folding
 {
-    /// <summary>Columns of the narrowest terminal that people use.</summary>
-    public const int Width = 80;
-
     // Behind these a long name, path or address may go on in the next line.
     private static readonly SearchValues<char> Joints = SearchValues.Create("/-_.,;:&?=@");
 
     /// <summary>
-    /// The lines of a text, at most so many columns each. What stands in quotes, such as a command, stays together
-    /// where it can; a word that is too long is parted behind a slash or dash, and one without any stays whole.
+    /// Columns that a text takes on a terminal: letters of Chinese, Japanese and Korean and emoji take two, accents
+    /// that are put on a letter none.
+    /// </summary>
+    public static int WidthOf(string text) => Ascii.IsValid(text) ? text.Length : text.GetCellWidth();
+
+    /// <summary>
+    /// The lines of a text, at most so many columns each. A command stays together where it can, and a number with its
+    /// unit; a word that is too long is parted, behind a slash or dash where it has one.
     /// </summary>
     public static IReadOnlyList<string> Lines(string text, int columns)
     {
+        if (WidthOf(text) <= columns) return [text];
         var lines = new List<string>();
         var line = "";
         foreach (var word in Quoted().Matches(text).SelectMany(match => Parts(match.Value, columns)))
         {
-            if (line.Length > 0 && line.Length + 1 + word.Length > columns)
+            if (line.Length > 0 && WidthOf(line) + 1 + WidthOf(word) > columns)
             {
                 lines.Add(line);
                 line = "";
@@ -33,20 +40,37 @@ internal static partial class Folding
         return lines;
     }
 
-    private static IEnumerable<string> Parts(string text, int columns) => text.Length <= columns
+    private static IEnumerable<string> Parts(string text, int columns) => WidthOf(text) <= columns
         ? [text]
         : text.Split(' ', StringSplitOptions.RemoveEmptyEntries).SelectMany(word => Parted(word, columns));
 
     private static IEnumerable<string> Parted(string word, int columns)
     {
-        while (word.Length > columns && word.AsSpan(0, columns).LastIndexOfAny(Joints) is var joint and > 0)
+        while (WidthOf(word) > columns)
         {
-            yield return word[..(joint + 1)];
-            word = word[(joint + 1)..];
+            var end = Fitting(word, columns);
+            if (word.AsSpan(0, end).LastIndexOfAny(Joints) is var joint and > 0) end = joint + 1;
+            yield return word[..end];
+            word = word[end..];
         }
         yield return word;
     }
 
-    [GeneratedRegex(@"(?<!\S)'[^']+'\S*|(?<!\S)`[^`]+`\S*|\S+")]
+    /// <summary>Where the last letter ends that fits into so many columns; the first letter always does.</summary>
+    private static int Fitting(string word, int columns)
+    {
+        var end = StringInfo.GetNextTextElementLength(word);
+        while (end < word.Length)
+        {
+            var next = end + StringInfo.GetNextTextElementLength(word.AsSpan(end));
+            if (WidthOf(word[..next]) > columns) break;
+            end = next;
+        }
+        return end;
+    }
+
+    // A command also ends a sentence without quotes, behind a colon.
+    [GeneratedRegex(@"(?<!\S)'[^']+'\S*|(?<!\S)`[^`]+`\S*|(?<=: )weightswarm [^,;]+$|"
+        + @"(?<!\S)[\d.]+ [kMGTPE]?i?B\b\S*|\S+")]
     private static partial Regex Quoted();
 }

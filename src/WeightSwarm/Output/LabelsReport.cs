@@ -29,12 +29,12 @@ internal static class LabelsReport
         text.Fact("Country", With(reply.Country, reply.OthersInCountry));
         text.Line(reply.Domains switch
         {
-            "subnet" => "Of nodes with the same operator, site or subnet this network counts one copy of a slice.",
-            "node" => "This network's rule is 'node': labels are told, and every node counts by itself.",
+            "subnet" => "Copies on nodes with the same operator, at one site or in one home network count as one.",
+            "node" => "In this network every node counts by itself; labels are only told.",
             _ => "Labels are told once this node is in a network.",
         });
         if (reply.Domains == "subnet")
-            text.Line("It seeks to have at most half of the copies in one AS, and two thirds in one country.");
+            text.Line("At most half of the copies are to be with one internet provider, two thirds in one country.");
     }
 
     private static string With(string label, uint others) => label.Length == 0 ? "-"

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -8,7 +7,8 @@ namespace WeightSwarm.Cli.Output;
 internal static class LimitsReport
 {
     public static void Print(Session session, LimitsReply reply) => session.Print(
-        "limits", json => WriteFields(json, reply), text => WriteText(text, reply));
+        "limits", json => WriteFields(json, reply),
+        text => WriteText(text, reply, session.Terminal.Clock));
 
     /// <summary>What holds now, as an object, 0 for unlimited; nothing when a daemon did not say.</summary>
     public static void WriteInForce(Utf8JsonWriter json, string name, LimitsInForce? limits)
@@ -23,14 +23,14 @@ internal static class LimitsReport
         json.WriteEndObject();
     }
 
-    /// <summary>"2.0 MB/s up, unlimited down", and for how long.</summary>
-    public static string Text(LimitsInForce limits)
+    /// <summary>"2 MB/s up, unlimited down", and for how long.</summary>
+    public static string Text(LimitsInForce limits, TimeProvider clock)
     {
         if (limits.Up == 0 && limits.Down == 0 && limits.NextChangeMs == 0) return "none";
         var why = limits.When.Length == 0 ? "" : $" ({limits.When})";
-        var until = limits.NextChangeMs == 0 ? ""
-            : $"; next change {Words.IsoTime(limits.NextChangeMs)}";
-        return $"{Rate(limits.Up)} up, {Rate(limits.Down)} down{why}{until}";
+        var until = limits.NextChangeMs == 0 ? "" : $"; until {Everyday.Time(limits.NextChangeMs, clock)}";
+        var rates = limits.Up == 0 && limits.Down == 0 ? "none" : $"{Rate(limits.Up)} up, {Rate(limits.Down)} down";
+        return rates + why + until;
     }
 
     private static void WriteFields(Utf8JsonWriter json, LimitsReply reply)
@@ -45,11 +45,11 @@ internal static class LimitsReport
         WriteInForce(json, "in_force", reply.InForce ?? new LimitsInForce());
     }
 
-    private static void WriteText(TextOutput text, LimitsReply reply)
+    private static void WriteText(TextOutput text, LimitsReply reply, TimeProvider clock)
     {
         if (reply.Rules.Count > 0)
         {
-            var table = new Table("WHEN", ">UP", ">DOWN", "FROM");
+            var table = new Table("WHEN", ">UP", ">DOWN", "?FROM");
             foreach (var rule in reply.Rules)
             {
                 table.Add(
@@ -59,7 +59,7 @@ internal static class LimitsReport
             text.Table(table);
             text.Line();
         }
-        text.Line($"In force: {Text(reply.InForce ?? new LimitsInForce())}");
+        text.Line($"In force: {Text(reply.InForce ?? new LimitsInForce(), clock)}");
         if (reply.Rules.Any(rule => rule.When.Count > 0))
             text.Line($"Times are those of this machine ({reply.InForce?.TimeZone}).");
     }
@@ -67,7 +67,7 @@ internal static class LimitsReport
     /// <summary>Who set a rule: `limits clear` lifts those of commands alone.</summary>
     private static string From(LimitRuleInfo rule) => rule.IsConfigured ? "configuration" : "command";
 
-    private static string Rate(ulong rate) => rate == 0 ? "unlimited" : $"{SizeText.Format(rate)}/s";
+    private static string Rate(ulong rate) => rate == 0 ? "unlimited" : $"{Everyday.Size(rate)}/s";
 
     /// <summary>0 is unlimited, null leaves it to the next rule.</summary>
     private static void WriteRate(Utf8JsonWriter json, string name, bool said, ulong rate)

@@ -22,8 +22,8 @@ internal static class LossText
 
     /// <summary>What the chances rest on.</summary>
     public static string Basis(LifetimeInfo lifetime) => lifetime.Days == 0
-        ? $"chance of loss: {lifetime.Words}"
-        : $"chance of loss: {lifetime.Words}, independently of others; see docs/durability.md";
+        ? $"Chance of loss: {lifetime.Words}"
+        : $"Chance of loss: {lifetime.Words}, independently of others; see docs/durability.md";
 
     /// <summary>The same for programs; nothing when a daemon did not say.</summary>
     public static void WriteLifetime(Utf8JsonWriter json, LifetimeInfo? lifetime)

@@ -30,6 +30,14 @@ internal static class ModelFields
         MissingText.Write(writer, model.Missing);
     }
 
+    /// <summary>The fields of one of its files.</summary>
+    public static void WriteFile(Utf8JsonWriter writer, V1.FileInfo file)
+    {
+        writer.WriteString("path", file.Path);
+        writer.WriteNumber("bytes", file.Bytes);
+        writer.WriteOptional("sha256", file.Sha256);
+    }
+
     /// <summary>The model in an object of its own.</summary>
     public static void WriteObject(Utf8JsonWriter writer, ModelInfo model)
     {

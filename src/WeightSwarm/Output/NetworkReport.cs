@@ -1,5 +1,4 @@
 using System.Text.Json;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -38,12 +37,14 @@ internal static class NetworkReport
         }
         if (!network.CharterKnown)
         {
-            text.Fact("Network", $"{network.NetworkId}; its charter is not here yet");
+            text.Fact("Network", $"{network.NetworkId}; its rules are not here yet");
             return;
         }
         text.Fact("Network", $"{network.Name} ({network.NetworkId}){Role(network)}");
-        text.Fact("Policy", $"copies wanted: {network.Copies}, one per {network.Domains}; "
-            + $"slices of {SizeText.Format(network.SliceBytes)}; pace {network.Pace}");
+        text.Fact("Rules", $"{network.Copies} copies of each model, "
+            + (network.Domains == "subnet" ? "one in each home or with each provider" : "one on each node")
+            + $"; parts of {Everyday.Size(network.SliceBytes)}"
+            + (network.Pace == "drill" ? "; all waits are cut short, to try it out" : ""));
         text.Fact("Models", network.Private
             ? "private: kept off the public DHT, peer exchange and local discovery"
             : "public: anybody can find and fetch them over BitTorrent");

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -22,16 +21,15 @@ internal static class PreviewReport
     /// <summary>The same for people.</summary>
     public static void Write(TextOutput text, PreviewReply preview)
     {
-        text.IsFolded = true;
         foreach (var model in preview.Models)
         {
-            text.Sentence(Headline(model));
+            text.Line(Headline(model));
             if (model.Problem is not null) continue;
             text.Fact(model.Path.Contains("://", StringComparison.Ordinal) ? "Page" : "Folder", model.Path);
             text.Fact("Licence", Words.OrDash(model.Licence));
-            text.Fact("Size", $"{SizeText.Format(model.Bytes)} in {Words.Count(model.Files, "file")}");
+            text.Fact("Size", $"{Everyday.Size(model.Bytes)} in {Words.Count(model.Files, "file")}");
             foreach (var file in model.Largest.Take(MaxFiles))
-                text.Hanging($"  {SizeText.Format(file.Bytes),10}  ", file.Path);
+                text.Hanging($"  {Everyday.Size(file.Bytes),10}  ", file.Path);
             if (model.Files > MaxFiles) text.Line($"  and {model.Files - MaxFiles} smaller");
             foreach (var needed in model.Needed)
                 text.Fact("Needs", $"{NeededText.Name(needed)}: {NeededText.State(needed)}");

@@ -1,6 +1,5 @@
 using Spectre.Console;
 using Spectre.Console.Rendering;
-using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -22,10 +21,19 @@ internal static class ProgressDisplay
             Interactive = InteractionSupport.Yes,
             Out = new AnsiConsoleOutput(terminal.Error),
         });
-        return console.Progress().AutoClear(true).Columns(
-            new TaskDescriptionColumn { Alignment = Justify.Left }, new ProgressBarColumn(), new PercentageColumn(),
-            new BytesColumn(), new RateColumn(), new RemainingTimeColumn())
+        console.Profile.Width = terminal.Columns;
+        return console.Progress().AutoClear(true).Columns(ColumnsOf(terminal.Columns))
             .StartAsync(context => work(Reporter(context.AddTask("starting", maxValue: 1))));
+    }
+
+    /// <summary>What fits on one line: more would leave its traces behind.</summary>
+    private static ProgressColumn[] ColumnsOf(int width)
+    {
+        var (what, bar, share) = (
+            new TaskDescriptionColumn { Alignment = Justify.Left }, new ProgressBarColumn(), new PercentageColumn());
+        return width >= 110 ? [what, bar, share, new BytesColumn(), new RateColumn(), new RemainingTimeColumn()]
+            : width >= 80 ? [what, share, new BytesColumn(), new RateColumn(), new RemainingTimeColumn()]
+            : [what, share];
     }
 
     private static Report Reporter(ProgressTask task) => (phase, done, total) =>
@@ -38,12 +46,12 @@ internal static class ProgressDisplay
     private sealed class BytesColumn : ProgressColumn
     {
         public override IRenderable Render(RenderOptions options, ProgressTask task, TimeSpan deltaTime) =>
-            new Text($"{SizeText.Format((ulong)task.Value)} of {SizeText.Format((ulong)task.MaxValue)}");
+            new Text($"{Everyday.Size((ulong)task.Value)} of {Everyday.Size((ulong)task.MaxValue)}");
     }
 
     private sealed class RateColumn : ProgressColumn
     {
         public override IRenderable Render(RenderOptions options, ProgressTask task, TimeSpan deltaTime) =>
-            new Text(task.Speed is { } speed && double.IsFinite(speed) ? $"{SizeText.Format((ulong)speed)}/s" : "-");
+            new Text(task.Speed is { } speed && double.IsFinite(speed) ? $"{Everyday.Size((ulong)speed)}/s" : "-");
     }
 }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -37,19 +36,18 @@ internal static class ProofReport
     /// <summary>The chain from the commit to the bytes, and what a reader can do with it.</summary>
     public static void Write(TextOutput text, ModelInfo model, ProofInfo proof)
     {
-        text.Sentence($"The files of {model.Name} are those of this commit. Checked offline, now.");
+        text.Line($"The files of {model.Name} are those of this commit. Checked offline, now.");
         text.Line();
-        text.IsFolded = true;
         text.Fact("Commit", proof.Commit);
         if (proof.Title.Length > 0) text.Fact("Title", proof.Title);
         text.Fact("Committed", By(proof.Committer, proof.CommittedMs));
         if (proof.Author != proof.Committer) text.Fact("Written", By(proof.Author, proof.AuthoredMs));
         text.Fact("Signature", proof.Signed ? "there is one; git can check it with the signer's key" : "none");
-        text.Fact("Binds", $"{Words.Count(proof.Files, "file")}, {SizeText.Format(proof.Bytes)}: "
+        text.Fact("Binds", $"{Words.Count(proof.Files, "file")}, {Everyday.Size(proof.Bytes)}: "
             + $"{proof.FilesBySha256} by SHA-256, {proof.Files - proof.FilesBySha256} by git's own hash");
         text.Fact("Compared", Compared(proof));
         text.Line();
-        text.Sentence(
+        text.Line(
             "Only the commit's id says whose model it is: compare it with one that you have from elsewhere, such as a "
             + "paper, a model card that names it, or an archived page of the model's history.");
     }
@@ -63,14 +61,14 @@ internal static class ProofReport
         : $"{files} are files of the commit {proof.Commit}: checked offline.";
 
     private static string By(string name, ulong unixMs) => (unixMs == 0 ? "at no known time" : DateTimeOffset
-        .FromUnixTimeMilliseconds((long)unixMs).ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture))
+        .FromUnixTimeMilliseconds((long)unixMs).ToString("d MMMM yyyy", CultureInfo.InvariantCulture))
         + $", by {(name.Length == 0 ? "nobody who is named" : name)}";
 
     private static string Compared(ProofInfo proof)
     {
         var small = proof.Files - proof.FilesBySha256;
         var now = proof.FilesCompared == 0 ? "no bytes now"
-            : $"now, the bytes of {Words.Count(proof.FilesCompared, "file")}, {SizeText.Format(proof.BytesCompared)}";
+            : $"now, the bytes of {Words.Count(proof.FilesCompared, "file")}, {Everyday.Size(proof.BytesCompared)}";
         if (proof.FilesCompared < small) now += $"; not here whole: {small - proof.FilesCompared}";
         return proof.FilesBySha256 == 0 ? now
             : $"{now}; those with a SHA-256 are compared by every 'restore', and by 'restore --verify'";

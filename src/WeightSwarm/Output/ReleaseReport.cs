@@ -1,5 +1,4 @@
 using System.Text.Json;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -22,10 +21,10 @@ internal static class ReleaseReport
         if (releases.Count > 0) text.Table(TableOf(releases));
         if (trash.Count == 0) return;
         text.Line();
-        var table = new Table("TRASH OF", ">SLICES", ">SIZE", "WHY", "COPIES ELSEWHERE", "DELETED");
+        var table = new Table("TRASH OF", ">?PARTS", ">SIZE", "?WHY", "COPIES ELSEWHERE", "DELETED");
         foreach (var item in trash)
             table.Add(
-                NameOf(item.Model, item.Revision), Cell.Of(item.Slices), SizeText.Format(item.Bytes), item.Reason,
+                NameOf(item.Model, item.Revision), Cell.Of(item.Slices), Everyday.Size(item.Bytes), item.Reason,
                 item.Unproven > 0 ? $"{item.FewestCopies} known, not proven" : $"{item.FewestCopies} proven",
                 In(item.EmptiedMs, now));
         text.Table(table);
@@ -46,16 +45,16 @@ internal static class ReleaseReport
 
     public static void WriteDrain(TextOutput text, DrainReply reply, DateTimeOffset now)
     {
-        text.Line(!reply.Draining ? "not draining"
-            : reply.SlicesLeft == 0 ? "drained: no donation holds a slice any more"
-            : $"draining: {Words.Count(reply.SlicesLeft, "slice")}, {SizeText.Format(reply.BytesLeft)} "
-                + "left to hand over");
+        text.Line(!reply.Draining ? "Not draining."
+            : reply.SlicesLeft == 0 ? "Drained: this node keeps nothing for others any more."
+            : $"Draining: {Words.Count(reply.SlicesLeft, "part")}, {Everyday.Size(reply.BytesLeft)}, "
+                + "left to hand over.");
         if (reply.SlicesBack > 0)
-            text.Line($"{Words.Count(reply.SlicesBack, "slice")} came back from the trash, and count as copies again");
+            text.Line($"{Words.Count(reply.SlicesBack, "part")} came back from the trash, to count as copies again.");
         if (reply.DeadlineMs > 0)
-            text.Line($"deadline {In(reply.DeadlineMs, now)}: then they go without waiting for copies elsewhere");
+            text.Line($"Deadline {In(reply.DeadlineMs, now)}: then it goes without waiting for copies elsewhere.");
         if (reply is { Draining: true, SlicesInPlace: > 0 })
-            text.Line($"{Words.Count(reply.SlicesInPlace, "slice")} of your own files are served in place as before");
+            text.Line($"{Words.Count(reply.SlicesInPlace, "part")} of your own files are shared in place as before.");
         text.Line();
         DonationReport.WriteText(text, reply.Donations);
         WriteText(text, reply.Releases, reply.Trash, now);
@@ -63,11 +62,11 @@ internal static class ReleaseReport
 
     private static Table TableOf(IEnumerable<ReleaseInfo> releases)
     {
-        var table = new Table("GIVING UP", "SLICES", ">SIZE", "WHY", "ELSEWHERE", "PHASE", "NOW");
+        var table = new Table("GIVING UP", "?PARTS", ">SIZE", "?WHY", "ELSEWHERE", "?PHASE", "NOW");
         foreach (var release in releases)
             table.Add(
                 NameOf(release.Model, release.Revision), Words.SliceRange(release.FirstSlice, release.LastSlice),
-                SizeText.Format(release.Bytes), release.Reason, $"{release.Copies} of {release.Needed}",
+                Everyday.Size(release.Bytes), release.Reason, $"{release.Copies} of {release.Needed}",
                 release.Phase, release.WaitsFor);
         return table;
     }

@@ -38,7 +38,8 @@ internal static class VerifyReport
         text.Table(table);
         text.Line();
         text.Line($"{result.Model.Name}@{result.Model.Revision} in {result.Folder}: "
-            + string.Join(", ", _states.Select(state => $"{Count(result, state)} {state}")));
+            + string.Join(", ", _states.Where(state => Count(result, state) > 0)
+                .Select(state => $"{Words.Count((ulong)Count(result, state), "file")} {state}")));
         if (ProofReport.Sentence("The intact ones", result.Proof) is { Length: > 0 } proof) text.Line(proof);
     }
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using WeightSwarm.Node.Runtime;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -70,7 +69,7 @@ internal static class WhatIfText
     private static void WriteOne(TextOutput text, WhatIfReply reply)
     {
         var table = new Table(
-            "NAME", "REVISION", ">NOW", ">THEN", ">REPAIRED", ">WANTED", "RISK", ">TO COPY", ">NOT PLACED");
+            "NAME", "?REVISION", ">NOW", ">THEN", ">REPAIRED", ">?WANTED", "RISK", ">?TO COPY", ">?NOT PLACED");
         foreach (var model in reply.Models)
             table.Add(
                 model.Name, Words.Brief(model.Revision), Cell.Of(model.CopiesNow), Cell.Of(model.Median.Copies),
@@ -82,7 +81,7 @@ internal static class WhatIfText
     private static void WriteDraws(TextOutput text, WhatIfReply reply)
     {
         var table = new Table(
-            "NAME", "REVISION", ">NOW", ">MEDIAN", ">REPAIRED", "RISK", ">WORST", ">REPAIRED", ">WANTED", "RISK");
+            "NAME", "?REVISION", ">NOW", ">MEDIAN", ">?REPAIRED", "RISK", ">WORST", ">?REPAIRED", ">?WANTED", "RISK");
         foreach (var model in reply.Models)
             table.Add(
                 model.Name, Words.Brief(model.Revision), Cell.Of(model.CopiesNow), Cell.Of(model.Median.Copies),
@@ -96,9 +95,9 @@ internal static class WhatIfText
 
     private static string Total(WhatIfTotals totals) =>
         $"{totals.Thin} thin, {totals.Endangered} endangered, {totals.Critical} critical, {totals.Lost} lost; "
-        + (totals.BytesToCopy == 0 ? "nothing to copy" : $"{SizeText.Format(totals.BytesToCopy)} to copy")
-        + (totals.BytesUnplaced > 0 ? $"; {SizeText.Format(totals.BytesUnplaced)} wanted that nobody can take or give"
+        + (totals.BytesToCopy == 0 ? "nothing to copy" : $"{Everyday.Size(totals.BytesToCopy)} to copy")
+        + (totals.BytesUnplaced > 0 ? $"; {Everyday.Size(totals.BytesUnplaced)} wanted that nobody can take or give"
             : totals.BytesToCopy > 0 ? ", for which there is room" : "");
 
-    private static string Size(ulong bytes) => bytes == 0 ? "-" : SizeText.Format(bytes);
+    private static string Size(ulong bytes) => bytes == 0 ? "-" : Everyday.Size(bytes);
 }

@@ -43,7 +43,7 @@ internal static class Words
         return Count((ulong)Math.Max(0, span.TotalSeconds), "second");
     }
 
-    /// <summary>"slice 3" or "slices 3-7".</summary>
+    /// <summary>"part 3" or "parts 3-7", numbered from 0 as in JSON.</summary>
     public static string SliceRange(uint first, uint last) =>
-        first == last ? $"slice {first}" : $"slices {first}-{last}";
+        first == last ? $"part {first}" : $"parts {first}-{last}";
 }

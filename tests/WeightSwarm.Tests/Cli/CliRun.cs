@@ -13,6 +13,9 @@ internal sealed class CliRun
 {
     public bool IsTerminal { get; init; }
 
+    /// <summary>Columns of the terminal.</summary>
+    public int Width { get; init; } = 80;
+
     /// <summary>What is typed; null: input is no terminal.</summary>
     public string? Answers { get; init; }
 
@@ -26,7 +29,7 @@ internal sealed class CliRun
 
     public async Task<CliResult> RunAsync(string[] args, CancellationToken cancellation = default)
     {
-        using var recording = new RecordingTerminal(IsTerminal, Answers);
+        using var recording = new RecordingTerminal(IsTerminal, Answers, Width);
         foreach (var (name, value) in Variables) recording.Variables[name] = value;
         var code = await new CommandLine(recording.Terminal, Machine, (options, _, token) => Daemon(options, token))
             .RunAsync(args, cancellation);

@@ -77,7 +77,7 @@ public class CommandLineTests
     {
         var result = await CliRun.Of("--help");
         Assert.Equal(0, result.Code);
-        Assert.Contains("restore <MODEL> <DIR>", result.Out, StringComparison.Ordinal);
+        Assert.Contains("restore, get", result.Out, StringComparison.Ordinal);
         Assert.Empty(result.Error);
     }
 

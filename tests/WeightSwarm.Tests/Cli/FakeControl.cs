@@ -57,6 +57,9 @@ internal sealed class FakeControl : Control.ControlBase
     public override Task<ShowReply> Show(ShowRequest request, ServerCallContext context) =>
         One<ShowReply>(request, context);
 
+    public override Task<LocateReply> Locate(LocateRequest request, ServerCallContext context) =>
+        One<LocateReply>(request, context);
+
     public override Task<HealthReply> Health(HealthRequest request, ServerCallContext context) =>
         One<HealthReply>(request, context);
 
@@ -110,11 +113,38 @@ internal sealed class FakeControl : Control.ControlBase
     public override Task<SettingsReply> ReloadSettings(ReloadSettingsRequest request, ServerCallContext context) =>
         One<SettingsReply>(request, context);
 
+    public override Task<OpenWebReply> OpenWeb(OpenWebRequest request, ServerCallContext context) =>
+        One<OpenWebReply>(request, context);
+
     public override Task<LabelsReply> ShowLabels(ShowLabelsRequest request, ServerCallContext context) =>
         One<LabelsReply>(request, context);
 
     public override Task<LabelsReply> SetLabels(SetLabelsRequest request, ServerCallContext context) =>
         One<LabelsReply>(request, context);
+
+    public override Task<ProposalsReply> Proposals(ProposalsRequest request, ServerCallContext context) =>
+        One<ProposalsReply>(request, context);
+
+    public override Task<WithdrawReply> Withdraw(WithdrawRequest request, ServerCallContext context) =>
+        One<WithdrawReply>(request, context);
+
+    public override Task<CuratorsReply> ListCurators(ListCuratorsRequest request, ServerCallContext context) =>
+        One<CuratorsReply>(request, context);
+
+    public override Task<JobsReply> Jobs(JobsRequest request, ServerCallContext context) =>
+        One<JobsReply>(request, context);
+
+    public override Task<ReceiversReply> ShowReceivers(ShowReceiversRequest request, ServerCallContext context) =>
+        One<ReceiversReply>(request, context);
+
+    public override Task<ReceiversReply> AddReceiver(AddReceiverRequest request, ServerCallContext context) =>
+        One<ReceiversReply>(request, context);
+
+    public override Task<ReceiversReply> RemoveReceiver(RemoveReceiverRequest request, ServerCallContext context) =>
+        One<ReceiversReply>(request, context);
+
+    public override Task<ReceiversReply> TestReceivers(TestReceiversRequest request, ServerCallContext context) =>
+        One<ReceiversReply>(request, context);
 
     private void Note(IMessage request)
     {

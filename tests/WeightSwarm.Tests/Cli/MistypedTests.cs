@@ -43,7 +43,7 @@ public sealed class MistypedTests
     public async Task Help_ShowsAnAliasBesideItsVerb_Once()
     {
         var help = (await CliRun.Of("--help")).Out;
-        foreach (var line in new[] { "list, ls ", "info, show ", "get, restore ", "rm, unshare " })
+        foreach (var line in new[] { "ls, list ", "show, info ", "restore, get ", "unshare, rm " })
             Assert.Single(help.Split('\n'), at => at.Contains(line, StringComparison.Ordinal));
     }
 

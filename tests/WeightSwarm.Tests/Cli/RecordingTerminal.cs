@@ -10,12 +10,14 @@ internal sealed class RecordingTerminal : IDisposable
 
     /// <param name="isTerminal">Whether output goes to people.</param>
     /// <param name="answers">What they type; null: input is no terminal.</param>
-    public RecordingTerminal(bool isTerminal = false, string? answers = null) => Terminal = new Terminal
+    /// <param name="width">Columns of the terminal.</param>
+    public RecordingTerminal(bool isTerminal = false, string? answers = null, int width = 80) => Terminal = new Terminal
     {
         In = new StringReader(answers ?? ""),
         InIsTerminal = answers is not null,
         Out = _out,
         Error = _error,
+        Width = () => width,
         OutIsTerminal = isTerminal,
         ErrorIsTerminal = isTerminal,
         Environment = name => Variables.GetValueOrDefault(name),

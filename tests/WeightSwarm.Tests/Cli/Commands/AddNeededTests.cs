@@ -46,7 +46,7 @@ public class AddNeededTests
         Assert.Equal(0, result.Code);
         Assert.Contains(
             "org/gated-adapter needs org/gated (base model) to run, which cannot be added: accept its terms",
-            result.Error, StringComparison.Ordinal);
+            result.Error.Replace("\n  ", " ", StringComparison.Ordinal), StringComparison.Ordinal);
         Assert.Equal(["org/gated-adapter", "org/gated", "org/gated-adapter"], requests);
     }
 
@@ -59,12 +59,9 @@ public class AddNeededTests
             Needed = { Need("meta-llama/Llama-3.1-8B", "base-model"), Need("org/kept", "vae", "safe") },
         };
         var result = await FakeDaemon.Run(new AddEvent { Result = added }, "add", "org/model");
-        Assert.EndsWith("""
-
-            To run, it also needs meta-llama/Llama-3.1-8B (base model): nobody keeps it.
-              Add it: 'weightswarm add meta-llama/Llama-3.1-8B'
-
-            """, result.Out, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "\nTo run, it also needs meta-llama/Llama-3.1-8B (base model): nobody keeps it. Add it: "
+                + "'weightswarm add meta-llama/Llama-3.1-8B'\n", result.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("org/kept", result.Out, StringComparison.Ordinal);
     }
 

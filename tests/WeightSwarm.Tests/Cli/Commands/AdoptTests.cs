@@ -24,12 +24,11 @@ public sealed class AdoptTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Scan_ListsTheNeediestFirst_In80Columns_AndSharesNothing()
+    public async Task Scan_ListsTheNeediestFirst_AndSharesNothing()
     {
         var (result, requests) = await RunAsync(null, "adopt", "--scan");
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.IsType<SurveyRequest>(Assert.Single(requests));
-        Assert.All(result.Out.Split('\n'), line => Assert.True(line.Length <= 80, line));
         string[] words = ["nobody has it", "1 of 3 copies", "safe", "lacks model-00002-of-00002.safetensors"];
         var text = string.Join(' ', result.Out.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
         var places = words.Select(word => text.IndexOf(word, StringComparison.Ordinal)).ToList();

@@ -57,7 +57,7 @@ public class DeclineTests
             It covers 2 catalogued models: org/model@r1, org/other@r2
 
             This node holds some of that already, which stays, counts and is served:
-              org/model@r1: 2 slices, 2.0 GB
+              org/model@r1: 2 parts, 2 GB
             To hand a donated folder over, when others have proved their copies: weightswarm donate 0 PATH
 
             """, result.Out);
@@ -68,9 +68,9 @@ public class DeclineTests
     {
         Assert.Equal("Nothing is declined.\n", (await FakeDaemon.Run(new DeclinedReply(), "declined")).Out);
         Assert.Equal("""
-            N   DECLINES                                     MODELS   HELD   REASON
-            2   licence CC-BY-NC-* and larger than 10.0 GB        2      1   no room
-            3   name acme/*                                       0      0   -
+            RULE   DECLINES                                     MODELS   HELD   REASON
+               2   licence CC-BY-NC-* and larger than 10.0 GB        2      1   no room
+               3   name acme/*                                       0      0   -
 
             """, (await FakeDaemon.Run(Reply(), "declined")).Out);
     }

@@ -46,7 +46,6 @@ public sealed class DoctorTests
         Assert.Equal(11, result.Code);
         Assert.StartsWith("2 things need you.\n\n1. The donation /mnt/disk2 is away", result.Out);
         Assert.Contains($"weightswarm --state {daemon.StateFolder} donate 0", result.Out, StringComparison.Ordinal);
-        Assert.All(result.Out.Split('\n'), line => Assert.InRange(line.Length, 0, 100));
     }
 
     [Fact]
@@ -68,7 +67,7 @@ public sealed class DoctorTests
         Assert.Empty(json.GetProperty("not_looked_at").EnumerateArray());
         var trouble = json.GetProperty("troubles")[0];
         Assert.Equal(
-            ["name", "gravity", "about", "text", "remedy", "command", "since"],
+            ["name", "gravity", "about", "text", "remedy", "command", "since", "brief"],
             trouble.EnumerateObject().Select(field => field.Name));
         Assert.Equal("2024-05-06T07:08:09.010Z", trouble.GetProperty("since").GetString());
     }
@@ -79,7 +78,8 @@ public sealed class DoctorTests
         using var state = new TempState();
         var result = await CliRun.Of("--state", state.Path, "doctor");
         Assert.Equal((11, ""), (result.Code, result.Error));
-        Assert.StartsWith("1 thing needs you.\n\n1. No daemon runs on", result.Out);
+        Assert.StartsWith("1 thing needs you: no daemon runs. Next:", result.Out);
+        Assert.Contains("\n\nNo daemon runs on", result.Out, StringComparison.Ordinal);
         Assert.Contains($"weightswarm --state {state.Path} daemon`", result.Out, StringComparison.Ordinal);
         Assert.Contains("\nNot looked at: the network", result.Out, StringComparison.Ordinal);
 

@@ -16,7 +16,7 @@ public sealed class DrainQuestionTests
         var (result, actions) = await RunAsync(_still, answer, "drain");
         Assert.Equal(code, result.Code);
         Assert.Equal(asked, actions);
-        Assert.Contains("3.0 MB", result.Error, StringComparison.Ordinal);
+        Assert.Contains("3 MB", result.Error, StringComparison.Ordinal);
         Assert.Contains("Your own files stay", result.Error, StringComparison.Ordinal);
         Assert.Contains("weightswarm drain cancel\nBegin? [y/N] ", result.Error, StringComparison.Ordinal);
     }
@@ -37,12 +37,12 @@ public sealed class DrainQuestionTests
     {
         var (result, actions) = await RunAsync(new DrainReply { Draining = true, SlicesLeft = 2 }, "y\n", "drain");
         Assert.Equal([DrainAction.Show], actions);
-        Assert.StartsWith("draining: 2 slices", result.Out, StringComparison.Ordinal);
+        Assert.StartsWith("Draining: 2 parts", result.Out, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Cancel_SaysWhatCameBack() => Assert.StartsWith(
-        "not draining\n2 slices came back from the trash",
+        "Not draining.\n2 parts came back from the trash",
         (await FakeDaemon.Run(new DrainReply { SlicesBack = 2 }, "drain", "cancel")).Out, StringComparison.Ordinal);
 
     private static async Task<(CliResult Result, IEnumerable<DrainAction> Actions)> RunAsync(

@@ -45,7 +45,10 @@ public class HealthTests
                 }
               ],
               "wanted_by_nobody": null,
-              "loss_within_a_year": null
+              "loss_within_a_year": null,
+              "spare_node": false,
+              "next_copy": null,
+              "origin": null
             }
           ],
           "summary": {
@@ -65,11 +68,10 @@ public class HealthTests
     {
         var result = await FakeDaemon.Run(_reply, "health");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.Contains("""
-            org/model@r1: cannot run without org/base (base model, tokenizer): nobody
-              keeps it. Add it: 'weightswarm add org/base'
-
-            """, result.Out, StringComparison.Ordinal);
+        Assert.StartsWith("The model is safe.\n", result.Out);
+        Assert.Contains(
+            "org/model: cannot run without org/base (base model, tokenizer): nobody keeps it. Add it: "
+            + "'weightswarm add org/base'\n", result.Out, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -84,6 +86,47 @@ public class HealthTests
         var health = Of(new NeededInfo { Model = "org/base", Parts = { "vae" }, State = state });
         var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
         Assert.DoesNotContain("org/base", result.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Health_NeverSaysSafe_OfWhatItsOwnEstimateGivesUp()
+    {
+        var health = Samples.Health("org/model", "safe", 3);
+        health.LossWithinAYear = 0.75;
+        var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
+        Assert.Equal((0, ""), (result.Code, result.Error));
+        Assert.StartsWith("The model is not safe.\n", result.Out);
+        Assert.DoesNotContain(" safe ", result.Out.Replace("not safe", "", StringComparison.Ordinal));
+        Assert.Contains(
+            "\norg/model: 3 of 3 copies, no spare node: invite one with `weightswarm invite`\n", result.Out,
+            StringComparison.Ordinal);
+        var json = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health", "--json");
+        Assert.Contains("\"risk\": \"safe\"", json.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task NextCopy_IsAnnounced_WithItsEndOrWhatItWaitsFor()
+    {
+        var now = (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var health = Samples.Health("org/model", "critical", 1);
+        health.NextCopy = new NextCopyInfo { Bytes = 16_000_000_000, BytesDone = 4_000_000_000, ExpectedMs = now };
+        Assert.Contains(
+            "org/model: 1 of 3 copies, the next is on its way, 4 GB of 16 GB, and there at about ",
+            (await FakeDaemon.Run(new HealthReply { Models = { health } }, "health")).Out,
+            StringComparison.Ordinal);
+        health.NextCopy = new NextCopyInfo { BeginsMs = now, WaitsFor = "the other nodes have just started" };
+        Assert.Matches(
+            "org/model: 1 of 3 copies, the next one begins by [0-9:]+, as the other nodes have just started",
+            (await FakeDaemon.Run(new HealthReply { Models = { health } }, "health")).Out);
+    }
+
+    [Fact]
+    public async Task Models_WithTheSameLack_ShareALine()
+    {
+        var models = Enumerable.Range(1, 5).Select(n => Samples.Health($"org/m{n}", "thin", 2));
+        var text = (await FakeDaemon.Run(new HealthReply { Models = { models } }, "health")).Out;
+        Assert.StartsWith("5 of 5 models are not safe.\n", text);
+        Assert.Contains("org/m1, org/m2 and 3 more: 2 of 3 copies, no spare node", text, StringComparison.Ordinal);
     }
 
     private static ModelHealth Of(NeededInfo needed)

@@ -40,6 +40,16 @@ public class JsonTests
             Audits = new AuditInfo { CopiesPassed = 7, CopiesFailed = 2, NodesFailed = 1, LeavesAsked = 30 },
             Reads = { Samples.Read() },
             Warnings = { "the clock is wrong" },
+            ModelsOnlyHere = 1,
+            ModelsLastCopies = 2,
+            Traffic = new TrafficInfo { Up = 5, Down = 6 },
+            Fetches =
+            {
+                new FetchInfo
+                {
+                    Name = "org/model", Revision = "r1", Bytes = 8, BytesDone = 7, ExpectedMs = Samples.SomeTimeMs,
+                },
+            },
         },
         ["status"], $$"""
         {
@@ -116,7 +126,23 @@ public class JsonTests
           "warnings": [
             "the clock is wrong"
           ],
-          "troubles": []
+          "troubles": [],
+          "models_only_here": 1,
+          "models_last_copies": 2,
+          "traffic": {
+            "up_bytes_per_second": 5,
+            "down_bytes_per_second": 6
+          },
+          "fetches": [
+            {
+              "name": "org/model",
+              "revision": "r1",
+              "bytes": 8,
+              "bytes_done": 7,
+              "expected_at": "2024-05-06T07:08:09.010Z",
+              "waits_for": null
+            }
+          ]
         }
         """);
 

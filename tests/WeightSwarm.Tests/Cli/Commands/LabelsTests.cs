@@ -5,12 +5,12 @@ namespace WeightSwarm.Tests.Cli.Commands;
 public class LabelsTests
 {
     private const string Counted =
-        "Of nodes with the same operator, site or subnet this network counts one copy of a slice.\n"
-        + "It seeks to have at most half of the copies in one AS, and two thirds in one country.";
+        "Copies on nodes with the same operator, at one site or in one home network count as one.\n"
+        + "At most half of the copies are to be with one internet provider, two thirds in one country.";
 
     [Theory]
     [InlineData("subnet", Counted)]
-    [InlineData("node", "This network's rule is 'node': labels are told, and every node counts by itself.")]
+    [InlineData("node", "In this network every node counts by itself; labels are only told.")]
     [InlineData("", "Labels are told once this node is in a network.")]
     public async Task Labels_AsText_SayWhoSharesThemAndWhatTheyAreWorth(string domains, string worth)
     {

@@ -5,6 +5,10 @@ namespace WeightSwarm.Tests.Cli.Commands;
 /// <summary>A proof is read by people who know neither git nor hashes.</summary>
 public sealed class ProofTextTests
 {
+    private const string Others = "those with a SHA-256 are compared by every 'restore', and by 'restore --verify'";
+    private const string Elsewhere = "one that you have from elsewhere, such as a paper, a model card that names it, "
+        + "or an archived page of the model's history";
+
     private static readonly string _commit = new('a', 40);
 
     [Fact]
@@ -17,16 +21,13 @@ public sealed class ProofTextTests
 
             Commit:      {_commit}
             Title:       Upload
-            Committed:   2024-05-06 07:08 UTC, by Hub <hub@example.org>
+            Committed:   6 May 2024, by Hub <hub@example.org>
             Written:     at no known time, by nobody who is named
             Signature:   none
-            Binds:       5 files, 3.0 GB: 2 by SHA-256, 3 by git's own hash
-            Compared:    now, the bytes of 2 files, 90 B; not here whole: 1; those with a
-                         SHA-256 are compared by every 'restore', and by 'restore --verify'
+            Binds:       5 files, 3 GB: 2 by SHA-256, 3 by git's own hash
+            Compared:    now, the bytes of 2 files, 90 B; not here whole: 1; {Others}
 
-            Only the commit's id says whose model it is: compare it with one that you have
-              from elsewhere, such as a paper, a model card that names it, or an archived
-              page of the model's history.
+            Only the commit's id says whose model it is: compare it with {Elsewhere}.
 
             """,
             (await FakeDaemon.Run(reply, "show", "org/model", "--proof")).Out);

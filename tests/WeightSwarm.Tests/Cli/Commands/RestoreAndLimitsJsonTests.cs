@@ -124,7 +124,7 @@ public class RestoreAndLimitsJsonTests
             "\"last_drill\": {\n        \"at\": \"2024-05-06T07:08:09.010Z\",\n        \"seconds\": 12.345,", json.Out,
             StringComparison.Ordinal);
         var text = await FakeDaemon.Run(reply, "health");
-        Assert.Matches(@"\na/a@r1: last trial restore \d+ days ago: ok in 12\.3 s\n", text.Out);
+        Assert.Matches(@"\na/a: last trial restore \d+ days ago: ok in 12\.3 s\n", text.Out);
     }
 
     [Fact]
@@ -133,9 +133,9 @@ public class RestoreAndLimitsJsonTests
         var reply = new StatusReply { NodeId = Samples.NodeA, Ports = new Ports(), Limits = _inForce };
         var json = await FakeDaemon.Run(reply, "status", "--json");
         Assert.Contains("\"limits\": {\n    \"up_bytes_per_second\": 500000,", json.Out, StringComparison.Ordinal);
-        var text = await FakeDaemon.Run(reply, "status");
+        var text = await FakeDaemon.Run(reply, "status", "--wide");
         Assert.Contains(
-            "Limits:      500.0 kB/s up, unlimited down (sat); next change 2024-05-06T07:08:09.010Z\n", text.Out,
+            "Limits:      500 kB/s up, unlimited down (sat); until 6 May 2024\n", text.Out,
             StringComparison.Ordinal);
     }
 

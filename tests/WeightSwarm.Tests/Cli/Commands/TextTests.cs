@@ -11,8 +11,8 @@ public class TextTests
         var result = await FakeDaemon.Run(new ListReply { Models = { Samples.Model() } }, "ls");
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.Equal("""
-            NAME        REVISION     SIZE   HELD            STATE
-            org/model   r1         3.0 GB   2/3, in place   active
+            NAME        REVISION   SIZE   HERE                        STATE
+            org/model   r1         3 GB   2 of 3 parts, your folder   active
 
             """, result.Out);
     }
@@ -29,7 +29,8 @@ public class TextTests
         Assert.Contains("active, incomplete\n", ls.Out, StringComparison.Ordinal);
         Assert.Contains(line, ls.Out, StringComparison.Ordinal);
         var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
-        Assert.Contains("safe, incomplete\n", result.Out, StringComparison.Ordinal);
+        Assert.StartsWith("The model is safe. It lacks files.\n", result.Out);
+        Assert.Contains("   safe, incomplete   ", result.Out, StringComparison.Ordinal);
         Assert.Contains(line, result.Out, StringComparison.Ordinal);
     }
 
@@ -54,18 +55,18 @@ public class TextTests
         var result = await FakeDaemon.Run(reply, "drain", "show");
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.Equal("""
-            draining: 12 slices, 1.1 GB left to hand over
-            deadline in 1 day: then they go without waiting for copies elsewhere
-            3 slices of your own files are served in place as before
+            Draining: 12 parts, 1.1 GB, left to hand over.
+            Deadline in 1 day: then it goes without waiting for copies elsewhere.
+            3 parts of your own files are shared in place as before.
 
-            PATH              QUOTA     USED   SLICES      TRASH   RESERVE   VOLUME FREE   STATE
-            /srv/weights   500.0 GB   1.2 GB       12   134.0 MB    5.0 GB      700.0 GB   present
+            FOLDER          GIVEN     USED   PARTS    TRASH   STAYS FREE   DISK FREE   STATE
+            /srv/weights   500 GB   1.2 GB      12   134 MB         5 GB      700 GB   present
 
-            GIVING UP      SLICES           SIZE   WHY     ELSEWHERE   PHASE     NOW
-            org/model@r1   slices 2-5   256.0 MB   drain   1 of 2      waiting   waits for copies elsewhere: 1 of 2 seen
+            GIVING UP      PARTS         SIZE   WHY     ELSEWHERE   PHASE     NOW
+            org/model@r1   parts 2-5   256 MB   drain   1 of 2      waiting   waits for copies elsewhere: 1 of 2 seen
 
-            TRASH OF       SLICES       SIZE   WHY     COPIES ELSEWHERE      DELETED
-            org/model@r1        2   134.0 MB   drain   1 known, not proven   in 6 days
+            TRASH OF       PARTS     SIZE   WHY     COPIES ELSEWHERE      DELETED
+            org/model@r1       2   134 MB   drain   1 known, not proven   in 6 days
 
             """, result.Out);
     }
@@ -77,16 +78,16 @@ public class TextTests
         health.WantedByNobody = "of 2 other nodes 2 decline it (2 by licence MIT)";
         var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
         Assert.Contains(
-            "\na/a@r1: wanted by nobody: of 2 other nodes 2 decline it (2 by licence MIT)\n", result.Out,
+            "\na/a: 2 of 3 copies, and nobody takes another: of 2 other nodes 2 decline it (2", result.Out,
             StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Drain_Over_SaysSo()
     {
-        Assert.StartsWith("not draining\n", (await FakeDaemon.Run(new DrainReply(), "drain", "cancel")).Out,
+        Assert.StartsWith("Not draining.\n", (await FakeDaemon.Run(new DrainReply(), "drain", "cancel")).Out,
             StringComparison.Ordinal);
-        Assert.StartsWith("drained: no donation holds a slice any more\n",
+        Assert.StartsWith("Drained: this node keeps nothing for others any more.\n",
             (await FakeDaemon.Run(new DrainReply { Draining = true }, "drain", "show")).Out, StringComparison.Ordinal);
     }
 
@@ -97,8 +98,7 @@ public class TextTests
         Assert.Contains("""
             Weights:     LlamaForCausalLM, 8,030,261,248 parameters
             Dtypes:      BF16 8,030,261,248 (16.1 GB)
-            Shards:      3 of 4 present; incomplete; missing:
-                         model-00002-of-00004.safetensors
+            Shards:      3 of 4 present; incomplete; missing: model-00002-of-00004.safetensors
             Hazards:     contains-pickle
             Broken:      1 weight file, preserved as added
 
@@ -129,18 +129,23 @@ public class TextTests
     }
 
     [Fact]
-    public async Task Health_EndsWithWhatItsCountsRestOn()
+    public async Task Health_IsShort_AndWide_SaysWhatItsCountsRestOn()
     {
-        var reply = new HealthReply { Models = { Samples.Health("a/a", "thin", 2) }, Basis = "what holders sign" };
+        var reply = new HealthReply { Models = { Samples.Health("a/a", "thin", 2), Samples.Health("b/b", "safe", 3) } };
         var result = await FakeDaemon.Run(reply, "health");
         Assert.Equal("""
-            NAME   REVISION     SIZE   WANTED   COUNTED   VERIFIED   CLAIMED   ONLINE   FETCHING   RISK
-            a/a    r1         3.0 GB        3         2          1         1        2          1   thin
+            1 of 2 models is not safe.
 
-            0 safe, 1 thin, 0 endangered, 0 critical, 0 lost; copies are the fewest over a model's slices
-            what holders sign
+            MODEL   COPIES   RISK   SIZE
+            a/a     2 of 3   thin   3 GB
+            b/b     3 of 3   safe   3 GB
+
+            a/a: 2 of 3 copies, no spare node: invite one with `weightswarm invite`
 
             """, result.Out);
+        var wide = await FakeDaemon.Run(reply, "health", "--wide");
+        Assert.Contains("NOT YET CHECKED", wide.Out, StringComparison.Ordinal);
+        Assert.Contains("A copy counts while its holder says", wide.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -153,19 +158,19 @@ public class TextTests
         };
         var result = await FakeDaemon.Run(reply, "why", "m");
         Assert.Equal("""
-            org/model@r1: 5 copies wanted of each of 3 slices
+            org/model@r1: 5 copies wanted of each of its 3 parts
 
-            slices 0-1: 2 counted (1 verified, 1 claimed; 0 online), 0 claims, 0 needed
-              aaaaaaaaaaaa   counted, verified: present; audited lately
-              bbbbbbbbbbbb   counted, claimed: present
+            parts 0-1: 2 copies, 1 checked, 0 online
+              aaaaaaaaaaaa   counts: present; checked lately
+              bbbbbbbbbbbb   counts: present
               next: nothing
 
-            slice 2: 1 counted (0 verified, 1 claimed; 0 online), 0 claims, 0 needed
-              aaaaaaaaaaaa   not counted: same subnet
+            part 2: 1 copy, 0 checked, 0 online
+              aaaaaaaaaaaa   does not count: same subnet
               next: nothing
 
-            slice 4: 1 counted (0 verified, 1 claimed; 0 online), 0 claims, 0 needed
-              aaaaaaaaaaaa   not counted: same subnet
+            part 4: 1 copy, 0 checked, 0 online
+              aaaaaaaaaaaa   does not count: same subnet
               next: nothing
 
             """, result.Out);
@@ -188,8 +193,8 @@ public class TextTests
         };
         var result = await FakeDaemon.Run(new PlanReply { Lines = { line } }, "plan");
         Assert.Equal("""
-            ACTION   MODEL          SLICES         SIZE   URGENCY   DUE           REASON
-            take     org/model@r1   slices 2-5   4.0 GB   U1        in 1 minute   two copies are missing
+            MODEL       PARTS   SIZE   HURRY   WHAT   WHEN          WHY
+            org/model   2-5     4 GB   great   take   in 1 minute   two copies are missing
 
             """, result.Out);
     }
@@ -201,7 +206,7 @@ public class TextTests
     {
         var reach = new ReachInfo { DhtNodes = 300, Announced = torrents, AnnounceS = seconds };
         var reply = new StatusReply { NodeId = Samples.NodeA, Ports = new Ports(), Reach = reach };
-        var result = await FakeDaemon.Run(reply, "status");
+        var result = await FakeDaemon.Run(reply, "status", "--wide");
         Assert.Contains(text, result.Out, StringComparison.Ordinal);
     }
 
@@ -209,9 +214,8 @@ public class TextTests
     public async Task Status_OfANodeWithoutNetwork_SaysWhatToDo()
     {
         var result = await FakeDaemon.Run(new StatusReply { NodeId = Samples.NodeA, Ports = new Ports() }, "status");
-        Assert.Contains("weightswarm network create NAME, or weightswarm network join INVITE", result.Out,
-            StringComparison.Ordinal);
-        Assert.Contains("weightswarm donate SIZE [PATH]", result.Out, StringComparison.Ordinal);
+        Assert.Contains("Network:     none yet\n", result.Out, StringComparison.Ordinal);
+        Assert.Contains("`weightswarm donate SIZE`", result.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -306,7 +310,7 @@ public class TextTests
         {
             new WhyCopy
             {
-                NodeId = Samples.NodeA, Counted = true, Verified = true, Reason = "present; audited lately",
+                NodeId = Samples.NodeA, Counted = true, Verified = true, Reason = "present; checked lately",
             },
             new WhyCopy { NodeId = Samples.NodeB, Counted = true, Reason = "present" },
         },

@@ -52,7 +52,7 @@ public class VerifyTests
     {
         var result = await FakeDaemon.Run(Found(), "verify", "org/model");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.Equal("org/model@r1: 2 slices, 2.0 GB read, all of it right\n", result.Out);
+        Assert.Equal("org/model@r1: 2 parts, 2 GB read, all of it right\n", result.Out);
     }
 
     [Fact]
@@ -61,9 +61,9 @@ public class VerifyTests
         var result = await FakeDaemon.Run(Found(Bad()), "verify");
         Assert.Equal((6, ""), (result.Code, result.Error));
         Assert.Equal("""
-            org/model@r1: 2 slices, 2.0 GB read, 1 bad piece in /srv/weights/models/m/n
-              wrong       slice 1: /srv/weights/models/m/n/a b has other bytes (piece 1500, at byte 5)
-              withdrawn from the network; the bad pieces are fetched again, and then offered anew
+            org/model@r1: 2 parts, 2 GB read, 1 bad piece in /srv/weights/models/m/n
+              wrong       part 1: /srv/weights/models/m/n/a b has other bytes (piece 1500, at byte 5)
+              others are not given this part; what is bad is fetched again, and then it is offered anew
 
             """, result.Out);
         var bad = Bad();
@@ -81,8 +81,8 @@ public class VerifyTests
         var result = await FakeDaemon.Run(found, "verify");
         Assert.Equal((6, ""), (result.Code, result.Error));
         Assert.Equal("""
-            org/model@r1: 1 slice had been withdrawn before, being read and mended
-            org/model@r1: 2 slices, 2.0 GB read, all of it right
+            org/model@r1: 1 part in doubt from before, being read and mended
+            org/model@r1: 2 parts, 2 GB read, all of it right
 
             """, result.Out);
     }
@@ -92,7 +92,7 @@ public class VerifyTests
     {
         var result = await FakeDaemon.Run(new VerifyEvent { Result = new VerifyResult() }, "verify");
         Assert.Equal(0, result.Code);
-        Assert.Equal("nothing is held yet, so there is nothing to read\n", result.Out);
+        Assert.Equal("Nothing is kept here yet, so there is nothing to read.\n", result.Out);
     }
 
     [Theory]
@@ -114,15 +114,15 @@ public class VerifyTests
         newer.ReadMs = (ulong)(DateTimeOffset.UtcNow - TimeSpan.FromDays(3.5)).ToUnixTimeMilliseconds();
         var reply = new StatusReply { NodeId = Samples.NodeA, Ports = new Ports(), Reads = { newer, Samples.Read() } };
         Assert.Matches(
-            @"\nLast read:   org/model@r1: \d+ days ago; 1 slice withdrawn, being read and mended\n" +
-            @"Last read:   org/newer@r1: 3 days ago\n", (await FakeDaemon.Run(reply, "status")).Out);
+            @"\nLast read:   org/model@r1: \d+ days ago; 1 part in doubt, being read and mended\n" +
+            @"Last read:   org/newer@r1: 3 days ago\n", (await FakeDaemon.Run(reply, "status", "--wide")).Out);
     }
 
     [Fact]
     public async Task Show_TellsTheLastReading_OfWhatIsHeld()
     {
         var reply = new ShowReply { Model = Samples.Model(), Read = Samples.Read() };
-        Assert.Matches(@"\nLast read:   \d+ days ago; 1 slice", (await FakeDaemon.Run(reply, "show", "m")).Out);
+        Assert.Matches(@"\nLast read:   \d+ days ago; 1 part", (await FakeDaemon.Run(reply, "show", "m")).Out);
         reply.Read = null;
         Assert.DoesNotContain("Last read", (await FakeDaemon.Run(reply, "show", "m")).Out, StringComparison.Ordinal);
         Assert.Contains(

@@ -42,8 +42,8 @@ public class WhatIfTests
         NAME        REVISION   NOW   MEDIAN   REPAIRED   RISK   WORST   REPAIRED   WANTED   RISK
         org/model   r1           3        2          3   thin       0          0        3   lost
 
-        median: 1 thin, 0 endangered, 0 critical, 0 lost; 2.0 GB to copy, for which there is room
-        worst:  0 thin, 0 endangered, 0 critical, 1 lost; nothing to copy; 6.0 GB wanted that nobody can take or give
+        median: 1 thin, 0 endangered, 0 critical, 0 lost; 2 GB to copy, for which there is room
+        worst:  0 thin, 0 endangered, 0 critical, 1 lost; nothing to copy; 6 GB wanted that nobody can take or give
         100 draws with seed 1; each model's median and worst are of its own draws
 
         """, (await FakeDaemon.Run(Reply(100), "plan", "--what-if", "lose 30%")).Out);
@@ -53,9 +53,9 @@ public class WhatIfTests
         If 30 % of the nodes are gone for good at once (3 of 10):
 
         NAME        REVISION   NOW   THEN   REPAIRED   WANTED   RISK   TO COPY   NOT PLACED
-        org/model   r1           3      2          3        3   thin    2.0 GB            -
+        org/model   r1           3      2          3        3   thin      2 GB            -
 
-        1 thin, 0 endangered, 0 critical, 0 lost; 2.0 GB to copy, for which there is room
+        1 thin, 0 endangered, 0 critical, 0 lost; 2 GB to copy, for which there is room
 
         """, (await FakeDaemon.Run(Reply(1), "plan", "--what-if", "leave abcdefgh")).Out);
 

@@ -31,12 +31,14 @@ public class LossTextTests
             Lifetime = new LifetimeInfo { Days = 180, Words = "a node stays 180 days" },
         };
         var text = await FakeDaemon.Run(reply, "health");
-        Assert.Matches(@"RISK   LOST IN A YEAR\n.*safe   1 in 40,000\n.*lost   lost now\n", text.Out);
+        Assert.Matches(@"RISK   LOST IN A YEAR .*\n.*safe   1 in 40,000 .*\n.*lost   lost now .*\n", text.Out);
+        Assert.DoesNotContain("180 days", text.Out, StringComparison.Ordinal);
+        var wide = await FakeDaemon.Run(reply, "health", "--wide");
         Assert.Contains(
-            "\nchance of loss: a node stays 180 days, independently of others; see docs/durability.md\n", text.Out,
-            StringComparison.Ordinal);
+            "\nChance of loss: a node stays 180 days, independently of others; see docs/durability.md\n",
+            wide.Out, StringComparison.Ordinal);
         var json = await FakeDaemon.Run(reply, "health", "--json");
-        Assert.Contains("\"loss_within_a_year\": 2.5E-05\n", json.Out, StringComparison.Ordinal);
+        Assert.Contains("\"loss_within_a_year\": 2.5E-05,\n", json.Out, StringComparison.Ordinal);
         Assert.Contains("\"lifetime\": {\n    \"days\": 180,\n    \"measured\": false,", json.Out,
             StringComparison.Ordinal);
     }
@@ -49,8 +51,8 @@ public class LossTextTests
             Models = { Samples.Health("a/a", "safe", 3) },
             Lifetime = new LifetimeInfo { Words = "not estimated: drill" },
         };
-        var text = await FakeDaemon.Run(reply, "health");
+        var text = await FakeDaemon.Run(reply, "health", "--wide");
         Assert.DoesNotContain("LOST IN A YEAR", text.Out, StringComparison.Ordinal);
-        Assert.Contains("\nchance of loss: not estimated: drill\n", text.Out, StringComparison.Ordinal);
+        Assert.Contains("\nChance of loss: not estimated: drill\n", text.Out, StringComparison.Ordinal);
     }
 }

@@ -32,7 +32,7 @@ public class WordsTests
         table.Add("longer", "1000 B", "");
         Assert.Equal(
             ["NAME       SIZE   REASON", "a           1 B   x", "longer   1000 B   "],
-            table.Lines().Select(line => string.Concat(line.Select(cell => cell.Text))));
+            new TableLayout(table, int.MaxValue).Lines().Select(line => string.Concat(line.Select(cell => cell.Text))));
     }
 
     [Fact]

@@ -1,0 +1,139 @@
+using System.CommandLine;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Exporting;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Adopting;
+using WeightSwarm.Node.Exporting;
+using WeightSwarm.Node.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary>
+/// <c>export MODEL --to TOOL</c>: another program finds the model in its own folder, without a second copy.
+/// </summary>
+internal static class ExportCommand
+{
+    private static readonly Dictionary<string, Target> _targets = new()
+    {
+        // The hub's clients believe a hub that says there is no such model, and look no further.
+        ["hf-cache"] = new(UsualStores.HuggingFace, FileSelection.ForHubCache, name =>
+            $"Load it as {name}; where the hub has it no more, with HF_HUB_OFFLINE=1"),
+        ["ollama"] = new(UsualStores.Ollama, FileSelection.ForOllama, name => $"'ollama run {name}' runs it"),
+        ["lmstudio"] = new(UsualStores.LmStudio, FileSelection.ForLmStudio, name => $"It is listed as {name}"),
+    };
+
+    /// <summary>A program that takes models.</summary>
+    /// <param name="Tool">As people call it.</param>
+    /// <param name="Layout">What it gets of a model; the texts are globs.</param>
+    /// <param name="Use">How a model of some name is loaded there.</param>
+    private sealed record Target(
+        string Tool, Func<LocateReply, string[], StoreLayout> Layout, Func<string, string> Use);
+
+    /// <param name="Model">Which model.</param>
+    /// <param name="To">The program.</param>
+    /// <param name="Folder">Its folder, absolute; null: where it looks.</param>
+    /// <param name="Files">Globs; empty: what the program needs.</param>
+    /// <param name="Copy">Copy what cannot be linked.</param>
+    internal sealed record Options(string Model, string To, string? Folder, string[] Files, bool Copy);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var model = CommonOptions.Model();
+        var folder = new Argument<string?>("DIR")
+        {
+            Description = "The program's folder of models; without it: where the program looks",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var to = new Option<string>("--to")
+        {
+            Description = "Which: hf-cache is for transformers, vLLM, llama.cpp and all that load from the hub",
+            HelpName = "TOOL",
+            Required = true,
+        };
+        to.AcceptOnlyFromAmong([.. _targets.Keys]);
+        var files = CommonOptions.Files();
+        var copy = new Option<bool>("--copy")
+        {
+            Description = "Copy the files, each checked, where they cannot be linked, as on another file system",
+        };
+        var command = new Command("export", "Have another program find a model in its own folder, without a copy")
+        {
+            model, folder, to, files, copy,
+        };
+        commandLine.Bind(command, parsed => new Options(
+            parsed.GetRequiredValue(model), parsed.GetRequiredValue(to),
+            parsed.GetValue(folder) is { Length: > 0 } path ? Path.GetFullPath(path) : null,
+            parsed.GetValue(files) ?? [], parsed.GetValue(copy)), RunAsync);
+        return command;
+    }
+
+    private static async Task<ExitCode> RunAsync(Options options, Session session)
+    {
+        var target = _targets[options.To];
+        var folder = options.Folder ?? FolderOf(target.Tool, session);
+        using var daemon = await session.ConnectAsync();
+        var model = await daemon.Client.LocateAsync(new LocateRequest { Model = options.Model }, daemon.Unary());
+        var layout = target.Layout(model, options.Files);
+        var made = new MadeThings(folder, session.Terminal.Environment);
+        session.AfterInterrupt = "the same command goes on where it stopped";
+        var outcome = await WriteAsync(
+            new StoreWriter(folder, FileOwner.Of(daemon.SocketPath), options.Copy, made), layout, made, session);
+        Print(session, options.To, folder, model, layout, outcome, target.Use);
+        return ExitCode.Ok;
+    }
+
+    private static string FolderOf(string tool, Session session)
+    {
+        var environment = session.Terminal.Environment;
+        return UsualStores.InUse(tool, environment, TypistHome.Of(environment, Session.IsRoot))
+            ?? throw new CliException(
+                ExitCode.Usage, "no-home", $"HOME is not set, so it is not known where {tool} looks: name the folder");
+    }
+
+    private static async Task<StoreWriter.Outcome> WriteAsync(
+        StoreWriter writer, StoreLayout layout, MadeThings made, Session session)
+    {
+        try
+        {
+            return await ProgressDisplay.ShowAsync(
+                session.Terminal, report => writer.WriteAsync(layout, report, session.Cancellation));
+        }
+        finally
+        {
+            made.RemoveEmpty();
+            made.Give();
+        }
+    }
+
+    private static void Print(
+        Session session, string to, string folder, LocateReply model, StoreLayout layout,
+        StoreWriter.Outcome outcome, Func<string, string> use)
+    {
+        var bytes = layout.Files.Aggregate(0UL, (sum, file) => sum + file.Source.Bytes);
+        // Of a hub's cache: another revision is the main one there, or in the catalogue.
+        var revision = to == "hf-cache" && (!model.Newest || outcome.Others.Count > 0) ? model.Commit : "";
+        session.Print("export",
+            json =>
+            {
+                ModelFields.WriteObject(json, model.Model);
+                json.WriteString("to", to);
+                json.WriteString("folder", folder);
+                json.WriteString("name", layout.Name);
+                json.WriteOptional("revision", revision);
+                json.WriteNumber("files", layout.Files.Length);
+                json.WriteNumber("bytes", bytes);
+                json.WriteNumber("linked", outcome.Linked);
+                json.WriteNumber("copied", outcome.Copied);
+                json.WriteNumber("kept", outcome.Kept);
+            },
+            text =>
+            {
+                var how = outcome.Copied > 0 ? $"{outcome.Copied} copied and checked"
+                    : outcome.Linked > 0 ? "no second copy was made" : "all there before";
+                text.Line($"{model.Model.Name} is in {folder}: {Words.Count((ulong)layout.Files.Length, "file")}, "
+                    + $"{Everyday.Size(bytes)}, {how}");
+                text.Line(use(revision.Length == 0 ? layout.Name : $"{layout.Name}, revision {revision}"));
+            });
+    }
+}

@@ -1,0 +1,73 @@
+using System.CommandLine;
+using System.Text.Json;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary>
+/// <c>find WHAT</c>: where something survives of which people know a name, a commit, a hash or a file.
+/// </summary>
+internal static class FindCommand
+{
+    // Other nodes may have to be asked for lists of files.
+    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(45);
+
+    /// <param name="What">As it was typed.</param>
+    internal sealed record Options(string What);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var what = new Argument<string>("WHAT")
+        {
+            Description = "An old or new name, a commit, a SHA-256, a magnet link, the address of a page that is gone, "
+                + "the name of a file, or a file that you have",
+        };
+        var command = new Command("find", "Find where a lost model, revision or file survives, and how to get it")
+        {
+            what,
+        };
+        commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(what)), RunAsync);
+        return command;
+    }
+
+    public static async Task<ExitCode> RunAsync(Options options, Session session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var request = await RequestAsync(options.What, session);
+        var reply = await daemon.Client.FindAsync(request, daemon.Unary(_patience));
+        session.Print("find",
+            json => WriteJson(json, reply), text => FindReport.Write(text, reply));
+        return ExitCode.Ok;
+    }
+
+    private static async Task<FindRequest> RequestAsync(string what, Session session)
+    {
+        // ORG/MODEL may be a folder here, too, and is then still a name.
+        if (Directory.Exists(what) && (what.StartsWith('.') || Path.IsPathRooted(what)))
+            throw new CliException(
+                ExitCode.Usage, "usage",
+                $"'{what}' is a folder: 'weightswarm adopt {what}' says what the network has of it");
+        if (!File.Exists(what)) return new FindRequest { Text = what };
+        var sha256 = await ProgressDisplay.ShowAsync(
+            session.Terminal, report => FileHash.OfAsync(what, report, session.Cancellation));
+        return new FindRequest { Sha256 = sha256 };
+    }
+
+    private static void WriteJson(Utf8JsonWriter json, FindReply reply)
+    {
+        json.WriteString("by", reply.By);
+        json.WriteNumber("unread", reply.Unread);
+        json.WriteObjects("found", reply.Found, (item, found) =>
+        {
+            ModelFields.WriteObject(item, found.Model);
+            if (found.Watched)
+            {
+                item.WriteNumber("copies", found.Copies);
+                item.WriteNumber("online", found.Online);
+            }
+            item.WriteObjects("files", found.Files, ModelFields.WriteFile);
+        });
+    }
+}

@@ -1,0 +1,72 @@
+using System.CommandLine;
+using WeightSwarm.Cli.Service;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>open</c>: the daemon's pages in a browser, where who comes by this link may change things.</summary>
+internal static class OpenCommand
+{
+    // The browser may stay in the foreground for as long as it runs, and its own messages help nobody here.
+    private const string Launch =
+        "command -v xdg-open >/dev/null || exit 1; xdg-open \"$1\" >/dev/null 2>&1 </dev/null &";
+
+    internal sealed record Options(bool OnlyPrints);
+
+    public static Command Create(CommandLine commandLine, Machine machine)
+    {
+        var print = new Option<bool>("--print") { Description = "Only print the link, and start no browser" };
+        var command = new Command("open", "Open this daemon's pages in a browser, with buttons that work") { print };
+        commandLine.Bind(
+            command, parsed => new Options(parsed.GetValue(print)), (options, s) => RunAsync(options, s, machine));
+        return command;
+    }
+
+    public static async Task<ExitCode> RunAsync(Options options, Session session, Machine machine)
+    {
+        using var daemon = await session.ConnectAsync();
+        var reply = await daemon.Client.OpenWebAsync(new OpenWebRequest(), daemon.Unary());
+        session.Print("open", json => json.WriteString("address", reply.Address), text => text.Line(reply.Address));
+        if (options.OnlyPrints || session.Json) return ExitCode.Ok;
+        if (Forward(session.Terminal.Environment, reply.Port) is { } forward)
+            session.Hint($"You are here over ssh. On your own computer run `{forward}`, and open the link there.");
+        else if (!machine.IsRoot && PageFor(reply.Address, session.Terminal.Environment) is { } page
+            && (await machine.Run("sh", ["-c", Launch, "sh", page], session.Cancellation)).Code == 0)
+            session.Hint("Your browser opens it.");
+        else session.Hint("Open this link in a browser on this machine.");
+        session.Hint("It lets you in once, within ten minutes; whoever has it may command this node.");
+        return ExitCode.Ok;
+    }
+
+    /// <summary>
+    /// A file that only this user can read, and that leads to the address: what a program is started with every user
+    /// of the machine can see.
+    /// </summary>
+    /// <returns>Its path; null where there is no desktop.</returns>
+    private static string? PageFor(string address, Func<string, string?> environment)
+    {
+        if (string.IsNullOrEmpty(environment("DISPLAY")) && string.IsNullOrEmpty(environment("WAYLAND_DISPLAY")))
+            return null;
+        if (environment("XDG_RUNTIME_DIR") is not { Length: > 0 } folder || !Directory.Exists(folder)) return null;
+        var path = Path.Combine(folder, "weightswarm-open.html");
+        File.Delete(path);
+        using var file = new StreamWriter(path, new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+        });
+        file.WriteLine($"""<!doctype html><meta http-equiv="refresh" content="0; url={address}">""");
+        file.WriteLine($"""<title>WeightSwarm</title><a href="{address}">Open WeightSwarm</a>""");
+        return path;
+    }
+
+    /// <summary>What brings the port to the computer at the other end of ssh; null where there is none.</summary>
+    private static string? Forward(Func<string, string?> environment, uint port)
+    {
+        // CLIENT PORT SERVER PORT, see sshd(8).
+        if (environment("SSH_CONNECTION")?.Split(' ') is not [_, _, var server, _]) return null;
+        var user = environment("USER") is { Length: > 0 } name ? $"{name}@" : "";
+        return $"ssh -N -L {port}:127.0.0.1:{port} {user}{server}";
+    }
+}

@@ -1,0 +1,24 @@
+using System.Globalization;
+using Spectre.Console;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>A piece of text with its style.</summary>
+internal readonly record struct Cell(string Text, Style? Style = null)
+{
+    public static implicit operator Cell(string text) => new(text);
+
+    /// <summary>A number, as it is written everywhere.</summary>
+    public static Cell Of(ulong number) => new(number.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>A risk in its colour; what lacks files is never green.</summary>
+    public static Cell Risk(string risk, MissingFiles? missing = null) => new(
+        MissingText.Beside(risk, missing), risk switch
+        {
+            "safe" when missing is null => new Style(Color.Green),
+            "safe" => new Style(Color.Yellow),
+            "thin" => new Style(Color.Yellow),
+            _ => new Style(Color.Red),
+        });
+}

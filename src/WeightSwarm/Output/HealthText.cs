@@ -1,0 +1,155 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>What <c>health</c> tells people: which models are safe, and what the others lack.</summary>
+internal sealed class HealthText
+{
+    // With more than that nobody would call a model safe, however many copies are wanted.
+    private const double MaxLossOfSafe = 0.05;
+    private const int MaxOriginsTold = 5;
+
+    private readonly HealthReply _reply;
+    private readonly TimeProvider _clock;
+    private readonly ModelNames _names;
+
+    /// <param name="reply">Of the daemon.</param>
+    /// <param name="clock">Says what day it is, and where.</param>
+    public HealthText(HealthReply reply, TimeProvider clock)
+    {
+        (_reply, _clock) = (reply, clock);
+        _names = new ModelNames(reply.Models.Select(model => (model.Name, model.Revision)));
+    }
+
+    /// <summary>The answer, a row for each model, and what those that are not safe lack.</summary>
+    public void Write(TextOutput text)
+    {
+        var now = _clock.GetUtcNow();
+        text.Line(Answer());
+        WriteOrigins(text, now);
+        if (_reply.Models.Count > 0)
+        {
+            text.Line();
+            text.Table(TableOf(text.IsWide));
+        }
+        var remarks = _reply.Models.SelectMany(model => RemarksOn(model).Select(remark => (model, remark)))
+            .GroupBy(pair => pair.remark, pair => NameOf(pair.model)).ToList();
+        if (remarks.Count > 0) text.Line();
+        foreach (var remark in remarks) text.Sentence($"{Some([.. remark])}: {remark.Key}");
+        foreach (var model in _reply.Models) MissingText.Line(text, model.Name, model.Revision, model.Missing);
+        foreach (var model in _reply.Models.Where(model => model.LastDrill is not null))
+            text.Sentence($"{NameOf(model)}: last trial restore {Words.Ago(model.LastDrill.AtMs, now)}: "
+                + DrillReport.Text(model.LastDrill));
+        if (_reply.WatchedByOthers > 0)
+            text.Sentence($"Other nodes watch {Words.Count(_reply.WatchedByOthers, "more model")}.");
+        if (text.IsWide) WriteBasis(text);
+    }
+
+    /// <summary>Models whose origin has changed, the latest news first.</summary>
+    private void WriteOrigins(TextOutput text, DateTimeOffset now)
+    {
+        var changed = _reply.Models.Where(OriginText.HasChanged).OrderByDescending(m => m.Origin.SinceMs).ToList();
+        var told = text.IsWide ? changed.Count : MaxOriginsTold;
+        if (changed.Count > 0) text.Line();
+        foreach (var model in changed.Take(told)) text.Sentence($"{NameOf(model)} {OriginText.Change(model, now)}");
+        if (changed.Count > told)
+            text.Sentence($"The origin of {changed.Count - told} more has changed: `weightswarm health --wide`");
+    }
+
+    private string Answer()
+    {
+        var (all, unsafeOnes) = (_reply.Models.Count, _reply.Models.Count(model => RiskOf(model) != "safe"));
+        var cut = _reply.Models.Count(model => model.Missing is not null);
+        var lacks = cut == 0 ? "" : all == 1 ? " It lacks files." : $" {cut} {(cut == 1 ? "lacks" : "lack")} files.";
+        var answer = (all, unsafeOnes) switch
+        {
+            (0, _) => "No model is here yet: `weightswarm add ORG/MODEL`",
+            (1, 0) => "The model is safe.",
+            (_, 0) => $"All {all} models are safe.",
+            (1, _) => "The model is not safe.",
+            _ => $"{unsafeOnes} of {all} models {(unsafeOnes == 1 ? "is" : "are")} not safe.",
+        };
+        return answer + lacks;
+    }
+
+    /// <summary>The risk in one word; but nothing is called safe that will be lost before long.</summary>
+    private static string RiskOf(ModelHealth model) =>
+        model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxLossOfSafe }
+            ? "not safe" : model.Risk;
+
+    private Table TableOf(bool isWide)
+    {
+        var isEstimated = _reply.Models.Any(model => model.HasLossWithinAYear);
+        string[] estimate = isEstimated ? ["?LOST IN A YEAR"] : [];
+        string[] more = isWide
+            ? [">SIZE", ">CHECKED", ">NOT YET CHECKED", ">ONLINE", ">ON THE WAY", "REVISION"] : ["?>SIZE"];
+        string[] origin = _reply.Models.Any(model => model.Origin is not null) ? ["?ORIGIN"] : [];
+        var table = new Table(["MODEL", "COPIES", "RISK", .. origin, .. estimate, .. more]);
+        foreach (var model in _reply.Models.OrderByDescending(OriginText.HasChanged))
+        {
+            Cell[] state = origin.Length > 0 ? [OriginText.Brief(model)] : [];
+            Cell[] chance = isEstimated ? [LossText.Of(model)] : [];
+            Cell[] rest = isWide
+                ?
+                [
+                    Everyday.Size(model.Bytes), Cell.Of(model.Verified),
+                    Cell.Of(model.Counted - Math.Min(model.Counted, model.Verified)), Cell.Of(model.Online),
+                    Cell.Of(model.Fetching), Words.Brief(model.Revision),
+                ]
+                : [Everyday.Size(model.Bytes)];
+            table.Add(
+            [
+                NameOf(model), $"{model.Counted} of {model.TargetCopies}", Cell.Risk(RiskOf(model), model.Missing),
+                .. state, .. chance, .. rest,
+            ]);
+        }
+        return table;
+    }
+
+    /// <summary>What a model lacks, and what is to be done; nothing for one that is safe and runs.</summary>
+    private IEnumerable<string> RemarksOn(ModelHealth model)
+    {
+        if (RiskOf(model) != "safe") yield return Lacks(model);
+        foreach (var needed in model.Needed.Where(NeededText.IsMissing))
+            yield return $"cannot run without {NeededText.Name(needed)}: {NeededText.Remedy(needed)}";
+    }
+
+    private string Lacks(ModelHealth model)
+    {
+        const string Invite = "invite one with `weightswarm invite`";
+        var copies = $"{model.Counted} of {model.TargetCopies} copies";
+        if (model.Counted == 0) return "some part of it is lost. Whoever has it can `weightswarm add` it again";
+        if (model.NextCopy is { } next) return $"{copies}, {Next(next, isBegun: model.Fetching > 0)}";
+        if (model.WantedByNobody.Length > 0)
+            return $"{copies}, and nobody takes another: {model.WantedByNobody}. "
+                + $"More nodes help: {Invite}";
+        if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
+        return model.Counted < model.TargetCopies ? $"{copies}; `weightswarm why {model.Name}` says what is next"
+            : $"{copies}, which is few for a year; more can be wanted with `weightswarm add --copies`";
+    }
+
+    private string Next(NextCopyInfo next, bool isBegun)
+    {
+        if (next.BeginsMs > 0)
+            return $"the next one begins by {Everyday.Time(next.BeginsMs, _clock)}, as {next.WaitsFor}";
+        if (next.BytesDone == 0) return isBegun ? "the next is on its way" : "the next is about to be made";
+        return $"the next is on its way, {Everyday.Size(next.BytesDone)} of {Everyday.Size(next.Bytes)}"
+            + (next.ExpectedMs == 0 ? "" : $", and there at about {Everyday.Time(next.ExpectedMs, _clock)}");
+    }
+
+    private string NameOf(ModelHealth model) => _names.Of(model.Name, model.Revision);
+
+    private static string Some(IReadOnlyList<string> names) => names.Count <= 3 ? string.Join(", ", names)
+        : $"{string.Join(", ", names.Take(2))} and {names.Count - 2} more";
+
+    private void WriteBasis(TextOutput text)
+    {
+        text.Line();
+        text.Sentence(
+            "A copy counts while its holder says that it holds it, and has proved so when it was asked; copies in one "
+            + "home or with one provider count as one. A model has as many copies as that part of it which has the "
+            + "fewest. Checked copies are this node's own, and those that were proved lately. The place that a "
+            + "model came from is never a copy: these are the copies that there would be if it vanished today.");
+        if (_reply.Lifetime is { } lifetime) text.Sentence(LossText.Basis(lifetime));
+    }
+}

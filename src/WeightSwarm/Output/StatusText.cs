@@ -1,0 +1,102 @@
+using WeightSwarm.Node.Control;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>What <c>status</c> tells somebody who gives disk space, and looks once a week.</summary>
+internal static class StatusText
+{
+    private const int MaxFetches = 3;
+
+    // Less is what nodes say to each other.
+    private const ulong LeastBytesPerSecond = 10_000;
+
+    /// <param name="text">Where it goes.</param>
+    /// <param name="reply">What the daemon says.</param>
+    /// <param name="troubles">Its troubles, for whoever has asked.</param>
+    /// <param name="clock">Says what day it is, and where.</param>
+    public static void Write(
+        TextOutput text, StatusReply reply, IReadOnlyCollection<TroubleInfo> troubles, TimeProvider clock)
+    {
+        TroubleReport.WriteAnswer(text, troubles);
+        TroubleReport.WriteNeeds(text, troubles, now: null);
+        text.Line();
+        text.Hanging("", Kept(reply));
+        text.Line();
+        text.Fact("Your disk", Disk(reply));
+        text.Fact("Now", Now(reply));
+        foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Fact("On its way", Fetch(fetch, clock));
+        if (reply.Fetches.Count > MaxFetches)
+            text.Fact("On its way", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm plan` lists them");
+        text.Fact("Network", Network(reply));
+        var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 })
+            .Select(t => t.Brief).Distinct().ToList();
+        if (notes.Count > 0) text.Fact("Note", $"{string.Join("; ", notes)}: `weightswarm doctor` says more");
+    }
+
+    private static string Kept(StatusReply reply)
+    {
+        if (reply.ModelsHeld == 0)
+            return "You keep no model yet."
+                + (reply.Donations.Count == 0 ? "" : " This node takes copies by itself when some are missing.");
+        var kept = $"You keep {Words.Count(reply.ModelsHeld, "model")} alive, {Everyday.Size(reply.BytesHeld)}.";
+        return $"{kept} {LastCopyWords.Of(reply)}".TrimEnd();
+    }
+
+    private static string Disk(StatusReply reply)
+    {
+        if (reply.Donations.Count == 0)
+            return reply.ModelsHeld == 0 ? "none given yet: `weightswarm donate SIZE`"
+                : "none given; your own folders are shared where they lie";
+        var given = Sum(donation => donation.QuotaBytes);
+        var used = Sum(donation => donation.UsedBytes);
+        var lacking = reply.Donations.Count(donation => donation.State != "present");
+        if (lacking == reply.Donations.Count) return $"{Everyday.Size(given)} given, which take nothing new now";
+        // An empty donation has a few files of its own.
+        return $"{Everyday.Size(given)} given, {(used < 1_000_000 ? "nothing" : Everyday.Size(used))} used, "
+            + $"{Everyday.Size(Sum(Free))} free"
+            + (reply.Donations.Count == 1 ? "" : $", in {reply.Donations.Count} folders");
+
+        ulong Sum(Func<DonationInfo, ulong> bytes) =>
+            reply.Donations.Aggregate(0UL, (sum, donation) => sum + bytes(donation));
+    }
+
+    /// <summary>What may still be put there: what is given, and what the disk has beside its reserve.</summary>
+    private static ulong Free(DonationInfo donation) => donation.State != "present" ? 0 : Math.Min(
+        donation.QuotaBytes - Math.Min(donation.QuotaBytes, donation.UsedBytes),
+        donation.VolumeFreeBytes - Math.Min(donation.VolumeFreeBytes, donation.ReserveBytes));
+
+    private static string Now(StatusReply reply)
+    {
+        if (reply.Paused.Count > 0)
+            return string.Join("; ", reply.Paused.Select(reason => $"paused {reason.Text}: {reason.Remedy}"));
+        var (up, down) = (reply.Traffic?.Up ?? 0, reply.Traffic?.Down ?? 0);
+        return (up >= LeastBytesPerSecond, down >= LeastBytesPerSecond) switch
+        {
+            (true, true) => $"sending {Everyday.Size(up)}/s, receiving {Everyday.Size(down)}/s",
+            (true, false) => $"sending {Everyday.Size(up)}/s",
+            (false, true) => $"receiving {Everyday.Size(down)}/s",
+            _ => "nothing is being copied",
+        };
+    }
+
+    private static string Fetch(FetchInfo fetch, TimeProvider clock)
+    {
+        var share = fetch.Bytes == 0 ? ""
+            : $", {Everyday.Size(fetch.BytesDone)} of {Everyday.Size(fetch.Bytes)}";
+        var end = fetch.WaitsFor.Length > 0 ? $", waits: {fetch.WaitsFor}"
+            : fetch.ExpectedMs > 0 ? $", here at about {Everyday.Time(fetch.ExpectedMs, clock)}" : "";
+        return fetch.Name + share + end;
+    }
+
+    private static string Network(StatusReply reply) => reply.Network switch
+    {
+        null => "none yet",
+        { CharterKnown: false } => "joining; its rules are not here yet",
+        { Name: var name } when reply.NodesKnown == 0 => $"{name}, and nobody else is there yet",
+        var network => $"{network.Name}, {Words.Count(reply.NodesKnown, "other node")}, "
+            + (reply.Troubles.Any(trouble => trouble.Name == "nobody-online") ? "out of reach"
+                : reply.NodesOnline < reply.NodesKnown ? $"{reply.NodesOnline} online"
+                : reply.NodesKnown == 1 ? "online" : "all online"),
+    };
+}

@@ -1,0 +1,121 @@
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>
+/// A table as lines that fit a terminal. Where all columns do not fit side by side, those that can go do so; texts are
+/// folded, never cut; and where that leaves too little room for each, every row becomes a small block.
+/// </summary>
+internal sealed class TableLayout
+{
+    private const string Gap = "   ", Indent = "  ";
+
+    // A column of text keeps the first width while others can go, and the second before rows become blocks.
+    private const int Comfortable = 24, Narrowest = 16;
+
+    private readonly int _width;
+    private readonly int[] _shown;
+    private readonly int[] _wished;
+    private readonly int[]? _widths;
+    private readonly Table _table;
+
+    /// <param name="table">What is shown.</param>
+    /// <param name="width">Columns of the terminal; <see cref="int.MaxValue"/>: no limit.</param>
+    public TableLayout(Table table, int width)
+    {
+        (_table, _width) = (table, width);
+        _wished = [.. Enumerable.Range(0, table.Columns.Count).Select(i => Widest(i, int.MaxValue))];
+        _shown = [.. Enumerable.Range(0, table.Columns.Count)];
+        while (Widths(Comfortable) is null
+            && Array.FindLastIndex(_shown, i => table.Columns[i].CanGo) is >= 0 and var at)
+            _shown = [.. _shown[..at], .. _shown[(at + 1)..]];
+        _widths = Widths(Narrowest);
+        if (_widths is null || _widths[0] >= _wished[0]) return;
+        // A longer name stands above its row, so that the others need not keep room for it.
+        _wished[0] = Widest(0, _widths[0]);
+        _widths = Widths(Narrowest);
+    }
+
+    /// <summary>Headings of the columns that the terminal has no room for.</summary>
+    public IEnumerable<string> LeftOut =>
+        _table.Columns.Where((_, i) => !_shown.Contains(i)).Select(column => column.Heading);
+
+    /// <summary>The lines, headings first; the last column is not padded.</summary>
+    public IEnumerable<IReadOnlyList<Cell>> Lines() => _widths is null
+        ? _table.Rows.SelectMany(Block)
+        : _table.Rows.SelectMany(row => Folded(row, _widths))
+            .Prepend(Line([.. _shown.Select(i => _table.Columns[i].Heading)], _widths));
+
+    /// <summary>The widest cell of a column among those that are not wider than the limit.</summary>
+    private int Widest(int column, int limit) => _table.Rows.Select(row => Folding.WidthOf(row[column].Text))
+        .Where(width => width <= limit).Append(_table.Columns[column].Heading.Length).Max();
+
+    /// <summary>Widths of the shown columns, texts as wide as fits; null: narrower than the least.</summary>
+    private int[]? Widths(int least) => Widths(least, isNameWhole: true) ?? Widths(least, isNameWhole: false);
+
+    private int[]? Widths(int least, bool isNameWhole)
+    {
+        for (var limit = Math.Min(_width, _wished.Max()); ; limit--)
+        {
+            int[] widths = [.. _shown.Select(i => isNameWhole && i == 0 ? _wished[0] : WidthWithin(i, limit))];
+            if (widths.Sum() + (widths.Length - 1) * Gap.Length <= _width) return widths;
+            if (limit <= least) return null;
+        }
+    }
+
+    private int WidthWithin(int column, int limit) => _table.Columns[column].IsRight
+        ? _wished[column]
+        : Math.Min(_wished[column], Math.Max(limit, _table.Columns[column].Heading.Length));
+
+    /// <summary>A row in one or more lines, each cell no wider than its column.</summary>
+    private IEnumerable<IReadOnlyList<Cell>> Folded(Cell[] row, int[] widths)
+    {
+        Cell[] cells = [.. _shown.Select(i => row[i])];
+        if (Folding.WidthOf(cells[0].Text) > widths[0])
+        {
+            foreach (var part in Folding.Lines(cells[0].Text, _width)) yield return [cells[0] with { Text = part }];
+            cells[0] = "";
+        }
+        var texts = cells.Select((cell, i) => Folding.Lines(cell.Text, widths[i])).ToArray();
+        for (var line = 0; line < texts.Max(text => text.Count); line++)
+        {
+            var at = line;
+            yield return Line(
+                [.. cells.Select((cell, i) => cell with { Text = texts[i].ElementAtOrDefault(at) ?? "" })], widths);
+        }
+    }
+
+    private Cell[] Line(Cell[] cells, int[] widths) => [.. cells.SelectMany((cell, i) =>
+        Padded(cell, widths[i], _table.Columns[_shown[i]].IsRight, isLast: i == cells.Length - 1))];
+
+    private static IEnumerable<Cell> Padded(Cell cell, int width, bool isRight, bool isLast)
+    {
+        var padding = new string(' ', Math.Max(0, width - Folding.WidthOf(cell.Text)));
+        if (isRight) yield return padding;
+        yield return cell;
+        if (isLast) yield break;
+        if (!isRight) yield return padding;
+        yield return Gap;
+    }
+
+    /// <summary>The name of a row, and below it what else there is to say, each value behind its heading.</summary>
+    private IEnumerable<IReadOnlyList<Cell>> Block(Cell[] row)
+    {
+        var (column, first) = (_table.Columns[_shown[0]], row[_shown[0]]);
+        var name = column.IsRight ? $"{column.Label} {first.Text}" : first.Text;
+        var lines = Folding.Lines(name, _width).Select(part => new List<Cell> { first with { Text = part } }).ToList();
+        var names = lines.Count;
+        foreach (var i in _shown[1..].Where(i => row[i].Text is not ("" or "-")))
+        {
+            Cell[] value = [$"{_table.Columns[i].Label}: ", row[i]];
+            if (lines.Count > names && WidthOf(lines[^1]) + Gap.Length + WidthOf(value) <= _width)
+                lines[^1].AddRange([Gap, .. value]);
+            else if (Indent.Length + WidthOf(value) <= _width)
+                lines.Add([Indent, .. value]);
+            else
+                lines.AddRange(Folding.Lines(value[0].Text + value[1].Text, _width - 2 * Indent.Length)
+                    .Select((part, at) => new List<Cell> { at == 0 ? Indent : Indent + Indent, part }));
+        }
+        return lines;
+    }
+
+    private static int WidthOf(IEnumerable<Cell> cells) => cells.Sum(cell => Folding.WidthOf(cell.Text));
+}

@@ -1,0 +1,173 @@
+using System.Collections.Immutable;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Adopting;
+using WeightSwarm.Node.Linux;
+using WeightSwarm.Tests.Core.Formats;
+using WeightSwarm.Tests.Node.Adding;
+using WeightSwarm.Tests.Support;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Tests.Cli.Commands;
+
+/// <summary>What <c>export</c> makes in the folders of other programs is what <c>adopt</c> reads there.</summary>
+public sealed class ExportTests : IDisposable
+{
+    private const string Name = "org/Tiny-GGUF", Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
+    private const string Store = ".lmstudio/models", Weights = "q4/Tiny-Q4_K_M.gguf", Card = "README.md";
+
+    private readonly TempFolder _folder = new();
+    private readonly LocateReply _model = new()
+    {
+        Model = new ModelInfo { Name = Name, Revision = Commit },
+        Commit = Commit,
+        Newest = true,
+        Architecture = "llama",
+    };
+
+    public ExportTests()
+    {
+        Hold(Weights, GgufWriter.Small(3, false), isLarge: true);
+        Hold(Card, "---\nlicense: mit\n---\n"u8.ToArray(), isLarge: false);
+        _model.Files.Add(new LocatedFileInfo { Path = "notes/empty", Sha256 = ToolStores.Hash([]), Blob = "e69de29b" });
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task HubCache_HasTheCommit_AndDeletingItLeavesTheNodesFile()
+    {
+        var result = await ExportAsync("hf-cache");
+        Assert.Equal((0, ""), (result.Code, result.Error));
+        Assert.Contains("no second copy was made", result.Out, StringComparison.Ordinal);
+        var found = Assert.Single(Found("Hugging Face"));
+        Assert.Equal((Name, Commit, "MIT"), (found.Name, found.Revision, found.Licence));
+        Assert.Equal([Card, "notes/empty", Weights], found.Files.Select(file => file.Path).Order());
+        Assert.Equal(_model.Files[0].Sha256, found.Files.Single(file => file.Path == Weights).Sha256);
+        var repository = _folder.Path(Store + "/models--org--Tiny-GGUF");
+        Assert.Equal(Commit, File.ReadAllText(Path.Combine(repository, "refs/main")));
+        var link = new System.IO.FileInfo(Path.Combine(repository, "snapshots", Commit, Weights)).LinkTarget;
+        Assert.Equal($"../../../blobs/{_model.Files[0].Sha256}", link);
+        Assert.Equal(2, FileFacts.Of(_folder.Path(Weights))!.Links);
+
+        Directory.Delete(repository, recursive: true);
+        Assert.Equal(1, FileFacts.Of(_folder.Path(Weights))!.Links);
+        Assert.Equal(GgufWriter.Small(3, false), File.ReadAllBytes(_folder.Path(Weights)));
+    }
+
+    [Theory]
+    [InlineData("hf-cache", "Hugging Face")]
+    [InlineData("ollama", "Ollama")]
+    [InlineData("lmstudio", "LM Studio")]
+    public async Task ASecondTime_FindsItDone(string to, string tool)
+    {
+        Assert.Equal(0, (await ExportAsync(to)).Code);
+        var found = Assert.Single(Found(tool));
+        Assert.Equal((Name, ""), (found.Name, found.Problem));
+        var before = Entries();
+        var again = await ExportAsync(to);
+        Assert.Equal((0, ""), (again.Code, again.Error));
+        Assert.Contains("all there before", again.Out, StringComparison.Ordinal);
+        Assert.Equal(before, Entries());
+        Assert.Equal(2, FileFacts.Of(_folder.Path(Weights))!.Links);
+    }
+
+    [Fact]
+    public async Task Ollama_GetsOneFile_UnderTheNameThatItWouldFetchItBy()
+    {
+        var result = await ExportAsync("ollama");
+        Assert.Contains($"ollama run hf.co/{Name}:Q4_K_M", result.Out, StringComparison.Ordinal);
+        Assert.Equal("Tiny-Q4_K_M.gguf", Assert.Single(Assert.Single(Found("Ollama")).Files).Path);
+
+        Hold("Tiny-Q8_0.gguf", GgufWriter.Small(3, true), isLarge: true);
+        result = await ExportAsync("ollama");
+        Assert.Equal(2, result.Code);
+        Assert.Contains("--files", result.Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await ExportAsync("ollama", "--files", "*Q8_0.gguf")).Code);
+        Assert.Equal(2, Found("Ollama").Length);
+    }
+
+    [Fact]
+    public async Task AnotherFileInTheWay_Stays()
+    {
+        _folder.Write(Store + "/org/Tiny-GGUF/Tiny-Q4_K_M.gguf", [1]);
+        var result = await ExportAsync("lmstudio");
+        Assert.Equal(5, result.Code);
+        Assert.Contains("Tiny-Q4_K_M.gguf' is there", result.Error, StringComparison.Ordinal);
+        Assert.Equal([1], File.ReadAllBytes(_folder.Path(Store + "/org/Tiny-GGUF/Tiny-Q4_K_M.gguf")));
+    }
+
+    [Fact]
+    public async Task AnotherMainRevision_Stays_AndTheTextNamesThisOne()
+    {
+        _folder.Write(Store + "/models--org--Tiny-GGUF/refs/main", "0123"u8.ToArray());
+        var result = await ExportAsync("hf-cache");
+        Assert.Contains($"revision {Commit}", result.Out, StringComparison.Ordinal);
+        Assert.Equal("0123", File.ReadAllText(_folder.Path(Store + "/models--org--Tiny-GGUF/refs/main")));
+    }
+
+    [Fact]
+    public async Task WhatIsNotHere_IsNamed_AndNothingIsMade()
+    {
+        _model.Files[0].Place = "";
+        var result = await ExportAsync("hf-cache");
+        Assert.Equal(7, result.Code);
+        Assert.Contains(Weights, result.Error, StringComparison.Ordinal);
+        Assert.Contains("weightswarm restore", result.Error, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(_folder.Path(Store)));
+        Assert.Equal(0, (await ExportAsync("hf-cache", "--files", Card)).Code);
+    }
+
+    /// <summary>/proc is another file system, from which nothing can be linked.</summary>
+    [Fact]
+    public async Task OnAnotherFileSystem_ACopyIsOffered_AndChecked()
+    {
+        const string Elsewhere = "/proc/self/status";
+        _model.Files.Clear();
+        _model.Files.Add(new LocatedFileInfo { Path = "a.gguf", Bytes = 1, Sha256 = "00", Place = Elsewhere });
+        var result = await ExportAsync("lmstudio");
+        Assert.Equal(5, result.Code);
+        Assert.Contains("--copy", result.Error, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(_folder.Path(Store)));
+        result = await ExportAsync("lmstudio", "--copy");
+        Assert.Equal(6, result.Code);
+        Assert.Contains("SHA-256", result.Error, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(_folder.Path(Store)));
+    }
+
+    [Theory]
+    [InlineData("hf-cache")]
+    [InlineData("ollama")]
+    [InlineData("lmstudio")]
+    public async Task NoLine_IsLongerThanTheTerminalIsWide(string to)
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        daemon.Answer(_model);
+        var run = new CliRun { IsTerminal = true, Width = 40, Variables = { ["NO_COLOR"] = "1" } };
+        var result = await daemon.RunAsync(run, ["export", Name, "--to", to, _folder.Path(Store)]);
+        Assert.Equal(0, result.Code);
+        Assert.All(result.Out.Split('\n'), line => Assert.InRange(Folding.WidthOf(line), 0, 40));
+    }
+
+    private void Hold(string path, byte[] content, bool isLarge)
+    {
+        _folder.Write(path, content);
+        var hash = ToolStores.Hash(content);
+        _model.Files.Add(new LocatedFileInfo
+        {
+            Path = path,
+            Bytes = (ulong)content.Length,
+            Sha256 = hash,
+            Place = _folder.Path(path),
+            Blob = isLarge ? hash : hash[..40],
+        });
+    }
+
+    private Task<CliResult> ExportAsync(string to, params string[] more) =>
+        FakeDaemon.Run(_model, ["export", Name, "--to", to, _folder.Path(Store), .. more]);
+
+    private ImmutableArray<FoundModel> Found(string tool) =>
+        MachineSearch.Run([new ModelStore(tool, _folder.Path(Store))]).Models;
+
+    private string[] Entries() =>
+        [.. Directory.EnumerateFileSystemEntries(_folder.Path(Store), "*", SearchOption.AllDirectories).Order()];
+}

@@ -1,0 +1,165 @@
+using System.Reflection;
+using WeightSwarm.Node.Control;
+using WeightSwarm.Node.Troubles;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Tests.Cli.Commands;
+
+/// <summary>What somebody reads who gave disk space, and looks once a week.</summary>
+public sealed class StatusTests
+{
+    public static TheoryData<string> Kinds => [.. _kinds.Select(kind => kind.Name)];
+
+    private static readonly TroubleKind[] _kinds = [.. typeof(TroubleKinds)
+        .GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (TroubleKind)field.GetValue(null)!)];
+
+    [Fact]
+    public async Task Status_BeginsWithTheAnswer_AndSaysWhatTheNodeIsGoodFor()
+    {
+        var result = await FakeDaemon.Run(Well(), "status");
+        Assert.Equal((0, ""), (result.Code, result.Error));
+        Assert.Equal("""
+            All well.
+
+            You keep 12 models alive, 340 GB. Yours is one of the last two copies of 2 of them.
+
+            Your disk:   500 GB given, 1.2 GB used, 499 GB free
+            Now:         sending 1.2 MB/s
+            Network:     try, 14 other nodes, 12 online
+
+            """, result.Out);
+    }
+
+    [Theory]
+    [InlineData(0, 0, 0, "You keep no model yet.")]
+    [InlineData(1, 1, 1, "You keep 1 model alive, 340 GB. Yours is the last copy.")]
+    [InlineData(1, 0, 1, "Yours is one of the last two copies.")]
+    [InlineData(9, 2, 2, "Yours is the last copy of 2 of them.")]
+    [InlineData(9, 2, 5, "Yours is the last copy of 2 of them, and one of the last two of 3 more.")]
+    [InlineData(9, 0, 0, "You keep 9 models alive, 340 GB.\n")]
+    public async Task Status_SaysWhatTheCopiesHereMean(uint models, uint only, uint last, string words)
+    {
+        var reply = Well();
+        (reply.ModelsHeld, reply.ModelsOnlyHere, reply.ModelsLastCopies) = (models, only, last);
+        Assert.Contains(words, await ReadAsync(reply), StringComparison.Ordinal);
+    }
+
+    /// <summary>Of each kind of trouble, when it is alone: the first line names it, and what is to be done.</summary>
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Trouble_ThatIsAlone_IsNamedInTheFirstLine_WithItsRemedy(string name)
+    {
+        var kind = _kinds.Single(kind => kind.Name == name);
+        Assert.InRange(kind.Brief.Length, 1, 42);
+        var trouble = TroubleReplies.Of(new Trouble(kind, "", "What is so", kind.Remedy));
+        var reply = Well();
+        reply.Troubles.Add(trouble);
+        var lines = await ReadAsync(reply);
+        if (kind.Gravity == Gravity.Note)
+        {
+            Assert.StartsWith("All well.\n", lines, StringComparison.Ordinal);
+            return;
+        }
+        var next = trouble.Command.Length > 0 ? $"`{trouble.Command}`" : kind.Remedy;
+        Assert.StartsWith($"1 thing needs you: {kind.Brief}. Next: {next}", lines);
+    }
+
+    [Fact]
+    public async Task Troubles_ThatOneStepMends_AreOneThing()
+    {
+        const string remedy = "Invite somebody: `weightswarm invite`";
+        var reply = Well();
+        reply.Troubles.Add(TroubleReplies.Of(new Trouble(TroubleKinds.ModelAtRisk, "", "One copy", remedy)));
+        reply.Troubles.Add(TroubleReplies.Of(new Trouble(TroubleKinds.NoSpareNode, "", "Alone", remedy)));
+        var one = await ReadAsync(reply);
+        Assert.StartsWith("1 thing needs you: a model is down to its last copy", one);
+        Assert.Contains($"\n\nOne copy. Alone.\n{remedy}.\n\nYou keep", one, StringComparison.Ordinal);
+        reply.Troubles.Add(TroubleReplies.Of(new Trouble(TroubleKinds.DonationAway, "/d", "/d is away", "Mount it")));
+        var two = await ReadAsync(reply);
+        Assert.StartsWith(
+            "2 things need you.\n\n1. A model is down to its last copy\n   One copy. Alone.\n", two);
+        Assert.Contains(
+            "\n2. A donated disk is away\n   /d is away.\n   Mount it.\n", two, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Fetches_AreShownWithTheirEnd_OrWhatTheyWaitFor()
+    {
+        var reply = Well();
+        reply.Fetches.Add(new FetchInfo { Name = "a/b", Bytes = 16_000_000_000, BytesDone = 12_000_000_000 });
+        reply.Fetches.Add(new FetchInfo { Name = "c/d", WaitsFor = "the hub asks for a token" });
+        var text = await ReadAsync(reply);
+        Assert.Contains("On its way:  a/b, 12 GB of 16 GB\n", text, StringComparison.Ordinal);
+        Assert.Contains("On its way:  c/d, waits: the hub asks for a token\n", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Pause_AndNotes_AreTold_ThoughAllIsWell()
+    {
+        var reply = Well();
+        reply.Paused.Add(new PauseReasonInfo { Name = "owner", Text = "until 18:30", Remedy = "`weightswarm resume`" });
+        reply.Troubles.Add(TroubleReplies.Of(new Trouble(TroubleKinds.PortsClosed, "", "Closed", "")));
+        var text = await ReadAsync(reply);
+        Assert.StartsWith("All well.\n", text);
+        Assert.Contains("Now:         paused until 18:30: `weightswarm resume`\n", text, StringComparison.Ordinal);
+        Assert.Contains("no other node gets in: `weightswarm doctor` says more\n", text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(80)]
+    [InlineData(40)]
+    public async Task Screen_FitsTheTerminal(int width)
+    {
+        var reply = Well();
+        reply.Troubles.Add(TroubleReplies.Of(new Trouble(
+            TroubleKinds.DonationAway, "/mnt/disk2", "The donation /mnt/disk2 is away",
+            "Mount its volume, such as with `sudo mount -a`")));
+        reply.Fetches.Add(new FetchInfo { Name = "organisation/model-of-a-long-name", Bytes = 9, BytesDone = 3 });
+        await using var daemon = await FakeDaemon.StartAsync();
+        daemon.Answer(reply);
+        var terminal = new CliRun { IsTerminal = true, Width = width, Variables = { ["NO_COLOR"] = "1" } };
+        var text = (await daemon.RunAsync(terminal, ["status"])).Out;
+        Assert.StartsWith("1 thing needs you: a donated disk", text);
+        Assert.All(text.Split('\n'), line => Assert.InRange(line.Length, 0, width));
+    }
+
+    /// <summary>Nothing that was true of the node is lost.</summary>
+    [Theory]
+    [InlineData("--wide")]
+    [InlineData("-v")]
+    public async Task Wide_AddsTheMachine(string option)
+    {
+        var reply = Well();
+        reply.Reach = new ReachInfo { DhtNodes = 300 };
+        reply.Audits = new AuditInfo { CopiesPassed = 7 };
+        var text = (await FakeDaemon.Run(reply, "status", option)).Out;
+        Assert.StartsWith("All well.\n", text);
+        Assert.All(
+            [Samples.NodeA, "300 nodes", "7 passed lately", "/srv/weights", "version 0.1.0"],
+            fact => Assert.Contains(fact, text, StringComparison.Ordinal));
+    }
+
+    private static StatusReply Well() => new()
+    {
+        NodeId = Samples.NodeA,
+        Version = "0.1.0",
+        Ports = new Ports(),
+        Network = Samples.Network(),
+        Donations = { Samples.Donation() },
+        NodesKnown = 14,
+        NodesOnline = 12,
+        ModelsHeld = 12,
+        BytesHeld = 340_000_000_000,
+        ModelsLastCopies = 2,
+        Traffic = new TrafficInfo { Up = 1_200_000, Down = 500 },
+    };
+
+    /// <summary>What it prints; the tests' daemon has to be named in commands, and others not.</summary>
+    private static async Task<string> ReadAsync(StatusReply reply)
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        daemon.Answer(reply);
+        var text = (await daemon.RunAsync("status")).Out;
+        return text.Replace($" --state {daemon.StateFolder}", "", StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,106 @@
+using WeightSwarm.Cli.Output;
+
+namespace WeightSwarm.Tests.Cli.Output;
+
+public sealed class TableTests
+{
+    [Fact]
+    public void WhatIsNoTerminal_HasAllColumns_AndOneLineToARow() => Assert.Equal(
+        """
+        NAME                                  SIZE   LICENCE      STATE
+        meta-llama/Llama-3.1-8B-Instruct     16 GB   llama3.1     kept here: all of it, checked today
+        org/m                              1.21 GB   apache-2.0   -
+
+        """, Print(int.MaxValue));
+
+    [Fact]
+    public void ANarrowTerminal_LosesAColumnThatCanGo_AndFoldsText() => Assert.Equal(
+        """
+        NAME                                  SIZE   STATE
+        meta-llama/Llama-3.1-8B-Instruct     16 GB   kept here: all of it,
+                                                     checked today
+        org/m                              1.21 GB   -
+        (--wide shows LICENCE as well)
+
+        """, Print(70));
+
+    [Fact]
+    public void ALongName_StandsAboveItsRow() => Assert.Equal(
+        """
+        NAME       SIZE   STATE
+        meta-llama/Llama-3.1-8B-Instruct
+                  16 GB   kept here: all of it, checked
+                          today
+        org/m   1.21 GB   -
+        (--wide shows LICENCE as well)
+
+        """, Print(48));
+
+    [Fact]
+    public void AVeryNarrowTerminal_ShowsABlockToARow() => Assert.Equal(
+        """
+        meta-llama/Llama-3.1-8B-
+        Instruct
+          Size: 16 GB
+          State: kept here: all of
+            it, checked today
+        org/m
+          Size: 1.21 GB
+        (--wide shows LICENCE as
+          well)
+
+        """, Print(28));
+
+    [Fact]
+    public void Wide_ShowsAllColumns_HoweverNarrowTheTerminal() =>
+        Assert.Equal(Print(int.MaxValue), Print(30, isWide: true));
+
+    [Theory]
+    [InlineData("模型")]
+    [InlineData("e\u0301e\u0301e\u0301e\u0301")]
+    [InlineData("🦙🦙")]
+    public void Columns_StandBelowEachOther_WhateverTheScript(string name)
+    {
+        var table = new Table("NAME", "STATE");
+        table.Add(name, "x");
+        table.Add("four", "x");
+        using var text = new StringWriter { NewLine = "\n" };
+        new TextOutput(text, colour: false, 40).Table(table);
+        Assert.Equal($"NAME   STATE\n{name}   x\nfour   x\n", text.ToString());
+    }
+
+    [Fact]
+    public void AtEveryWidth_NoLineIsLonger_AndEveryNameIsWhole()
+    {
+        string[] names =
+        [
+            "someone/" + string.Concat(Enumerable.Repeat("Long-Name-", 9)) + "1",
+            "someone/" + string.Concat(Enumerable.Repeat("Long-Name-", 9)) + "2",
+            "組織/" + string.Concat(Enumerable.Repeat("模型", 20)),
+            new string('x', 96),
+        ];
+        for (var width = 20; width <= 160; width++)
+        {
+            var table = new Table("NAME", "REVISION", ">SIZE", "?FROM", "STATE");
+            foreach (var name in names)
+                table.Add(name, "5fa94bdc1dc1", "1.5 GB", name, "held by others, not by this one");
+            using var text = new StringWriter { NewLine = "\n" };
+            new TextOutput(text, colour: false, width).Table(table);
+            Assert.All(text.ToString().Split('\n'), line => Assert.InRange(Folding.WidthOf(line), 0, width));
+            var letters = string.Concat(text.ToString().Where(c => !char.IsWhiteSpace(c)));
+            Assert.All(names, name => Assert.Contains(name, letters, StringComparison.Ordinal));
+        }
+    }
+
+    private static string Print(int width, bool isWide = false)
+    {
+        var table = new Table("NAME", ">SIZE", "?LICENCE", "STATE");
+        table.Add("meta-llama/Llama-3.1-8B-Instruct", "16 GB", "llama3.1", "kept here: all of it, checked today");
+        table.Add("org/m", "1.21 GB", "apache-2.0", "-");
+        using var text = new StringWriter { NewLine = "\n" };
+        var output = new TextOutput(text, colour: false, width) { IsWide = isWide };
+        output.Table(table);
+        output.End();
+        return text.ToString();
+    }
+}
