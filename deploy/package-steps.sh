@@ -14,25 +14,26 @@ read_version() {
     version+=+$(date --utc --date="@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)
 }
 
-# The program with the parts of .NET that it uses, in $program.
-publish_with_dotnet() {
+# A copy of the program in $program, to which a package may add.
+stage_program() {
   read_version
-  program=$out/with-dotnet
-  publish "$program" --self-contained
-  # For debuggers and tracers alone; the first needs a library that distributions no longer have.
-  rm -f "$program"/{libcoreclrtraceptprovider,libmscordaccore,libmscordbi}.so "$program/createdump"
+  publish
+  program=$out/staged
+  rm -rf "$program"
+  cp --recursive "$published" "$program"
 }
 
-# write_docs FOLDER: whose work this is, and under which terms.
+# write_docs FOLDER: whose work this is, under which terms, and the rules for Prometheus.
 write_docs() {
   local dotnet
   dotnet=$(dirname "$(realpath "$(command -v dotnet)")")
   install -D --mode=0644 "$root/LICENSE" "$1/copyright"
+  install --mode=0644 "$root/deploy/alerts.yml" "$1/"
   install -D --mode=0644 "$dotnet/ThirdPartyNotices.txt" "$1/dotnet-notices.txt"
 }
 
 make_deb() {
-  publish_with_dotnet
+  stage_program
   local tree=$out/deb share=$out/deb/usr/share architecture shell file
   architecture=$(dpkg --print-architecture)
   rm -rf "$tree"
@@ -72,7 +73,7 @@ libraries() {
 }
 
 make_tar() {
-  publish_with_dotnet
+  stage_program
   local name library
   name=weightswarm-$version-$(uname -m)
   # Other distributions have another version of libtorrent, or none.
@@ -81,8 +82,8 @@ make_tar() {
   write_docs "$program"
   cat "/usr/share/doc/$(dpkg-query --search "$(realpath "$library")" | cut -d : -f 1)/copyright" \
     >"$program/libtorrent-copyright.txt"
-  tar --create --gzip --file "$out/$name.tar.gz" --directory "$out" --transform "s,^with-dotnet,$name," --sort=name \
-    --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime="@${SOURCE_DATE_EPOCH:-0}" with-dotnet
+  tar --create --gzip --file "$out/$name.tar.gz" --directory "$out" --transform "s,^staged,$name," --sort=name \
+    --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime="@${SOURCE_DATE_EPOCH:-0}" staged
   say "Built $out/$name.tar.gz: unpack it, and install it with 'sudo ./$name/weightswarm service install'"
 }
 

@@ -112,7 +112,7 @@ add_model() {
   # --force: whatever folder is given is preserved; the notes say which of its weight files are broken.
   cli 1 add "$folder" --name $model --licence LicenseRef-try --force >"$temporary/added.json"
   added=$(now_ms)
-  jq --raw-output '(.model | "\(.name) \(.info_hash_v2[0:12]): \(.files) files, \(.slices) slices"), .notes[]' \
+  jq --raw-output '(.model | "\(.name) \(.info_hash_v2[0:12]): \(.files) files"), .notes[]' \
     "$temporary/added.json"
 }
 
@@ -136,7 +136,7 @@ watch_health() {
     if [ "$now" != "$seen" ]; then
       seen=$now
       # shellcheck disable=SC2086
-      printf '%8s   counted %s   verified %s   online %s   fetching %s   %s\n' "$(since "$start")" $now
+      printf '%8s   copies %s   checked %s   online %s   on the way %s   %s\n' "$(since "$start")" $now
     else
       sleep 0.3
     fi
@@ -230,7 +230,7 @@ print_summary() {
   for node in "${!pids[@]}"; do peaks[node]=$(peak_memory "$node"); done
   title "Summary"
   printf '%-30s %s\n' "model" "$(human_bytes "$bytes")" "time to $copies copies" "$time_to_copies" \
-    "time to $copies verified copies" "$time_to_audits" "time to repair after the kill" "$time_to_repair" \
+    "time to $copies checked copies" "$time_to_audits" "time to repair after the kill" "$time_to_repair" \
     "time to restore" "$time_to_restore" "all" "$(since "$started")"
   for node in "${!peaks[@]}"; do
     note=
