@@ -17,8 +17,7 @@ public sealed class AddWhileTakenTests
         var folders = Enumerable.Range(0, 2)
             .Select(n => ModelFolder.Make(swarm.At($"model{n}"), seed: 1, shards: 2, ModelFolder.MiB)).ToList();
         await swarm.AddAsync(0, folders[0], Model);
-        await swarm.UntilAsync(
-            async () => (await swarm[1].RunAsync("show", Model)).ExitCode == 0, "the model to be known");
+        await swarm.HasCopiesAsync(swarm[1], Model, 1);
         // Whoever has the manifest is silent, so that what is prepared takes until it goes on.
         await swarm[0].SignalAsync("STOP");
         await swarm.DonateAsync(1, "100MB");

@@ -86,6 +86,7 @@ public sealed class AdoptTests
         Assert.Equal("shared", (await StandingAsync(swarm, 1)).GetProperty("standing").GetString());
 
         // Now only both together have all of it.
+        await swarm.HasCopiesAsync(swarm[2], "org/m", 1);
         File.Delete(original);
         await swarm.UntilAsync(
             async () => (await Swarm.HealthAsync(swarm[2], "org/m")).GetProperty("slices_below_target").GetInt32() > 0

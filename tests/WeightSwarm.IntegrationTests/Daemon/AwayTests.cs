@@ -73,7 +73,7 @@ public sealed class AwayTests
         await swarm[0].SignalAsync("STOP");
         await swarm[1].StartAgainAsync();
         Assert.Equal(id, swarm[1].Id);
-        Assert.Contains("the store is older than", swarm[1].Log, StringComparison.Ordinal);
+        await swarm[1].LogsAsync("the store is older than");
         await swarm.UntilAsync(
             async () => await Swarm.SlicesHeldAsync(swarm[1]) == Slices - ShardMiB, "what is there to be read", Model);
         await swarm[0].SignalAsync("CONT");

@@ -34,7 +34,7 @@ public sealed class ConfigurationTests : IDisposable
         Assert.Equal(2, refused.ExitCode);
         Assert.Contains($"{file}:2: a text needs quotes", refused.Error, StringComparison.Ordinal);
         Assert.Equal((6_000_000, "file"), await UploadAsync());
-        Assert.Contains("what held before holds on", daemon.Log, StringComparison.Ordinal);
+        await daemon.LogsAsync("what held before holds on");
         Assert.Contains("configuration-refused", await TroublesAsync());
 
         await File.WriteAllTextAsync(file, "[limits]\nupload = \"7 MB/s\"\n");

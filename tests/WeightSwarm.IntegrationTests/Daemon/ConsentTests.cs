@@ -30,12 +30,12 @@ public sealed class ConsentTests
         await NobodyWantsAsync(swarm, 1, "org/wide", "3 decline it (3 by licence MIT: we cannot)");
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
         var why = (await swarm[1].AskAsync("why", "org/wide")).GetProperty("slices")[0].GetProperty("next").GetString();
-        Assert.Contains("wanted by nobody: of 3 other nodes 3 decline it", why, StringComparison.Ordinal);
+        Assert.Contains("nobody takes a copy: of 3 other nodes 3 decline it", why, StringComparison.Ordinal);
         // The plan is made at intervals, and may be of before the model was known.
         await swarm.UntilAsync(
             async () => Items(await swarm[1].AskAsync("plan"), "lines").Any(line =>
                 line.GetProperty("reason").GetString()!.StartsWith(
-                    "declined by its owner: licence MIT: we cannot; wanted by nobody: ", StringComparison.Ordinal)),
+                    "declined by its owner: licence MIT: we cannot; nobody takes a copy: ", StringComparison.Ordinal)),
             "node 1 to plan without the model that it declines", "org/wide");
 
         // One relents, and then the copies are made; its rules are gone after a restart too.

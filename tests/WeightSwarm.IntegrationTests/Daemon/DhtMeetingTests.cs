@@ -24,6 +24,10 @@ public sealed class DhtMeetingTests
         var model = ModelFolder.Make(work.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
         await founder.AskAsync("add", model, "--name", Model, "--licence", "MIT");
 
+        // Else it may be the founder who finds the joiner.
+        await Eventually.True(
+            async () => await ReachAsync(founder, "dht_found") > 0, TimeSpan.FromSeconds(60),
+            () => $"the founder does not find itself in the DHT\n{founder.LogTail}");
         var id = created.GetProperty("network").GetProperty("network_id").GetString()!;
         var dead = new IPEndPoint(IPAddress.Parse(PrivateInternet.V4(50)), 6890);
         Assert.True(NetworkId.TryParse(id, out var network), id);

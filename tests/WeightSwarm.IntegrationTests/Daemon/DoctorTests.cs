@@ -29,6 +29,9 @@ public sealed class DoctorTests
         volume.Mount();
 
         await swarm[0].KillAsync();
+        await swarm.UntilAsync(
+            async () => (await swarm[1].AskAsync("peers")).GetProperty("peers").EnumerateArray()
+                .Any(peer => peer.GetProperty("liveness").GetString() != "online"), "the only other node to be missed");
         await SeesAsync(swarm, swarm[1], "no-spare-node");
         await swarm[1].KillAsync();
         await SeesAsync(swarm, swarm[1], "daemon-down");

@@ -42,10 +42,12 @@ public sealed class DoorTests(DoorTests.Fixture fixture) : IClassFixture<DoorTes
     {
         Assert.Equal((HttpStatusCode.OK, "ok\n"), await GetAsync("healthz", "127.0.0.1"));
         Assert.Equal(HttpStatusCode.OK, (await GetAsync("healthz", "localhost")).Status);
+        Assert.Equal((HttpStatusCode.OK, "ready\n"), await GetAsync("readyz", "127.0.0.1"));
         var (status, page) = await GetAsync("metrics", "127.0.0.1");
         Assert.Equal(HttpStatusCode.OK, status);
         Assert.Contains("\nweightswarm_slices_held 0\n", page, StringComparison.Ordinal);
-        foreach (var path in new[] { "healthz", "metrics" })
+        Assert.Contains("<h1", (await GetAsync("", "127.0.0.1")).Body, StringComparison.Ordinal);
+        foreach (var path in new[] { "", "healthz", "readyz", "metrics" })
             Assert.Equal(HttpStatusCode.MisdirectedRequest, (await GetAsync(path, "attacker.example")).Status);
         Assert.Equal(HttpStatusCode.NotFound, (await GetAsync("weightswarm.v1.Control/Status", "127.0.0.1")).Status);
     }

@@ -6,7 +6,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 /// A donated copy is damaged behind the daemon's back: found, withdrawn first, the bytes put aside, and only what is
 /// bad fetched again; whoever restores meanwhile gets the right bytes.
 /// </summary>
-public sealed class HealTests
+public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassFixture<OwnerDonorAndReaderOfLargeSlices>
 {
     private const string Model = "org/model";
     private const string Shard = "model-00002-of-00003.bin";
@@ -18,6 +18,7 @@ public sealed class HealTests
     // The period of pace drill, its sixth, and some.
     private static readonly TimeSpan ScrubPatience = TimeSpan.FromMinutes(7);
 
+    /// <summary>The five share a donation. Two of them spoil it as a disk would, and three would drain it.</summary>
     [Theory]
     [InlineData("flip", "wrong", 1, 1)]
     [InlineData("hole", "hole", 2, 0)]
@@ -26,21 +27,27 @@ public sealed class HealTests
     [InlineData("replace", "wrong", 6, 6)]
     public async Task DamagedCopy_IsWithdrawnFirst_AndMendedPieceByPiece(string how, string fault, int bad, int kept)
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2, slice: "8MiB");
-        var folder = await AddAsync(swarm);
+        var (swarm, model) = (shared.Swarm, $"org/{how}");
+        string At(string name) => swarm.At(how, name);
+        // What the tests before have left, which is whole.
+        var (others, keptOfOthers) = (await Swarm.SlicesHeldAsync(swarm[1]), KeptIn(swarm.DonationOf(1)));
+        var folder = await AddAsync(swarm, At("model"), model, seed: how[0]);
+        Assert.Equal(others + Slices, await Swarm.SlicesHeldAsync(swarm[1]));
         var received = await swarm[1].ReceivedAsync();
-        var file = FileOf(swarm, 1, Shard);
+        var file = FileOf(swarm, 1, Path.Combine(folder, Shard));
 
-        await DamageAsync(how, file, swarm.At("elsewhere"));
-        await swarm[2].AskAsync("restore", Model, swarm.At("before"));
-        ModelFolder.AssertSame(folder, swarm.At("before"));
-        AssertFound(await swarm[1].RunAsync("verify", Model), swarm[1], fault, bad);
+        await DamageAsync(how, file, At("elsewhere"));
+        await swarm[2].AskAsync("restore", model, At("before"));
+        ModelFolder.AssertSame(folder, At("before"));
+        AssertFound(await swarm[1].RunAsync("verify", model), swarm[1], fault, bad, model);
         await swarm.UntilAsync(
-            async () => swarm[1].Log.Contains("held again", StringComparison.Ordinal)
-                && await Swarm.SlicesHeldAsync(swarm[1]) == Slices, "every slice to be held again", Model);
+            async () => LinesOf(swarm[1], model).Any(line => line.Contains("held again", StringComparison.Ordinal))
+                && await Swarm.SlicesHeldAsync(swarm[1]) == others + Slices, "every slice to be held again", model);
 
-        AssertOrder(swarm[1]);
-        Assert.True(kept == KeptIn(swarm.DonationOf(1)), $"{KeptIn(swarm.DonationOf(1))} kept:\n{swarm[1].Log}");
+        AssertOrder(swarm[1], model);
+        Assert.True(
+            kept == KeptIn(swarm.DonationOf(1)) - keptOfOthers,
+            $"{KeptIn(swarm.DonationOf(1))} kept, {keptOfOthers} before:\n{swarm[1].Log}");
         Assert.Equal(ModelFolder.HashOf(Path.Combine(folder, Shard)), ModelFolder.HashOf(file));
         Assert.InRange(
             await swarm[1].ReceivedAsync() - received, bad * ModelFolder.MiB, bad * ModelFolder.MiB + Slack);
@@ -48,12 +55,15 @@ public sealed class HealTests
 
         // The other source dies only when the third node has heard of every slice that the mended one holds.
         await swarm.UntilAsync(
-            async () => (await HeldSlices.OfAsync(swarm[2], Model, swarm[1])).Count == Slices,
-            "the third node to hear what is held again", Model);
+            async () => (await HeldSlices.OfAsync(swarm[2], model, swarm[1])).Count == Slices,
+            "the third node to hear what is held again", model);
         await swarm[0].KillAsync();
-        await swarm[2].AskAsync("restore", Model, swarm.At("after"));
-        ModelFolder.AssertSame(folder, swarm.At("after"));
+        await swarm[2].AskAsync("restore", model, At("after"));
+        ModelFolder.AssertSame(folder, At("after"));
         Assert.Equal(0, (await swarm[1].RunAsync("verify")).ExitCode);
+
+        await swarm[0].StartAgainAsync();
+        foreach (var node in swarm.Nodes) await swarm.SeesAsync(node, 2);
     }
 
     /// <summary>Bits that flip while nobody looks: the daemon finds them by itself.</summary>
@@ -63,7 +73,7 @@ public sealed class HealTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "8MiB");
         var folder = await AddAsync(swarm);
-        var file = FileOf(swarm, 1, Shard);
+        var file = FileOf(swarm, 1, Path.Combine(folder, Shard));
         Damage.Flip(file, 12345);
         await swarm.UntilAsync(
             () => Task.FromResult(swarm[1].Log.Contains("held again", StringComparison.Ordinal)),
@@ -78,7 +88,7 @@ public sealed class HealTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "8MiB");
         var folder = await AddAsync(swarm);
-        var file = FileOf(swarm, 1, Shard);
+        var file = FileOf(swarm, 1, Path.Combine(folder, Shard));
         await swarm[0].SignalAsync("STOP");
         Damage.Flip(file, 12345);
         Assert.Equal(6, (await swarm[1].RunAsync("verify")).ExitCode);
@@ -98,7 +108,8 @@ public sealed class HealTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2, slice: "8MiB");
         var folder = await AddAsync(swarm);
-        var files = Enumerable.Range(1, 3).Select(n => FileOf(swarm, 1, $"model-{n:00000}-of-00003.bin")).ToList();
+        var files = Enumerable.Range(1, 3)
+            .Select(n => FileOf(swarm, 1, Path.Combine(folder, $"model-{n:00000}-of-00003.bin"))).ToList();
         foreach (var file in files) Damage.Flip(file, 4 * ModelFolder.MiB);
         Assert.Equal(6, (await swarm[1].RunAsync("verify")).ExitCode);
         Assert.Equal("draining", (await DonationAsync(swarm[1])).GetProperty("state").GetString());
@@ -142,17 +153,28 @@ public sealed class HealTests
 
     private static async Task<string> AddAsync(Swarm swarm)
     {
-        var folder = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 3, ShardMiB * ModelFolder.MiB);
+        await swarm.DonateAsync(1, "100MB");
+        return await AddAsync(swarm, swarm.At("model"), Model, seed: 1);
+    }
+
+    private static async Task<string> AddAsync(Swarm swarm, string folder, string model, int seed)
+    {
+        ModelFolder.Make(folder, seed, shards: 3, ShardMiB * ModelFolder.MiB);
         // A time in whole seconds: DateTime has no nanoseconds, and could not put others back.
         File.SetLastWriteTimeUtc(Path.Combine(folder, Shard), DateTime.UnixEpoch.AddDays(20_000));
-        await swarm.DonateAsync(1, "100MB");
-        await swarm.AddAsync(0, folder, Model);
-        await swarm.HasCopiesAsync(swarm[0], Model, 2);
+        await swarm.AddAsync(0, folder, model);
+        await swarm.HasCopiesAsync(swarm[0], model, 2);
         return folder;
     }
 
-    private static string FileOf(Swarm swarm, int node, string name) =>
-        Directory.EnumerateFiles(swarm.DonationOf(node), name, SearchOption.AllDirectories).Single();
+    /// <summary>A node's copy of a file: those of other models may have the same name.</summary>
+    private static string FileOf(Swarm swarm, int node, string original)
+    {
+        var hash = ModelFolder.HashOf(original);
+        return Directory.EnumerateFiles(
+            swarm.DonationOf(node), Path.GetFileName(original), SearchOption.AllDirectories)
+            .Single(path => ModelFolder.HashOf(path) == hash);
+    }
 
     private static async Task DamageAsync(string how, string file, string elsewhere)
     {
@@ -172,10 +194,11 @@ public sealed class HealTests
     }
 
     /// <summary>By `verify`; or by the daemon itself, if it came by before.</summary>
-    private static void AssertFound(RunResult verified, DaemonProcess node, string fault, int bad)
+    private static void AssertFound(RunResult verified, DaemonProcess node, string fault, int bad, string model)
     {
         Assert.True(
-            verified.ExitCode == 6 || node.Log.Contains("is withdrawn", StringComparison.Ordinal), verified.ToString());
+            verified.ExitCode == 6 || LinesOf(node, model).Any(
+                line => line.Contains("is withdrawn", StringComparison.Ordinal)), verified.ToString());
         var found = verified.Json.GetProperty("models")[0].GetProperty("bad").EnumerateArray().ToList();
         Assert.InRange(found.Count, 0, bad);
         foreach (var piece in found)
@@ -192,12 +215,11 @@ public sealed class HealTests
     /// Withdrawn, then fetched, then held: for each slice that was touched, in this order. A slice that was doubted
     /// with its file, and is right, is not fetched.
     /// </summary>
-    private static void AssertOrder(DaemonProcess node)
+    private static void AssertOrder(DaemonProcess node, string model = Model)
     {
         // An audit may be the first to find that the slice cannot be read; it says so, and changes nothing.
-        var lines = node.Log.Split('\n').Where(line => line.Contains($"{Model}: slice ", StringComparison.Ordinal))
-            .Where(line => !line.Contains("cannot be proved", StringComparison.Ordinal))
-            .GroupBy(line => line[line.IndexOf($"{Model}: slice ", StringComparison.Ordinal)..].Split(' ')[2])
+        var lines = LinesOf(node, model).Where(line => !line.Contains("cannot be proved", StringComparison.Ordinal))
+            .GroupBy(line => line[line.IndexOf($"{model}: slice ", StringComparison.Ordinal)..].Split(' ')[2])
             .ToList();
         Assert.NotEmpty(lines);
         foreach (var slice in lines)
@@ -209,6 +231,10 @@ public sealed class HealTests
         }
         Assert.Contains(lines.SelectMany(l => l), line => line.Contains("fetched again", StringComparison.Ordinal));
     }
+
+    /// <summary>What a node has logged of a model's slices.</summary>
+    private static IEnumerable<string> LinesOf(DaemonProcess node, string model) =>
+        node.Log.Split('\n').Where(line => line.Contains($"{model}: slice ", StringComparison.Ordinal));
 
     private static int KeptIn(string donation)
     {

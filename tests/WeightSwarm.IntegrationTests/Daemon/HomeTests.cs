@@ -24,16 +24,15 @@ public sealed class HomeTests
         Assert.True(NetworkId.TryParse(id, out var network), id);
         var invite = new Invite(network, [new IPEndPoint(IPAddress.Parse(Home.Outside), 6890)]).ToString();
         DaemonProcess[] nodes = [first, second];
-        foreach (var node in nodes)
+        foreach (var (seed, node) in nodes.Index())
         {
             await node.AskAsync("network", "join", invite);
             await Eventually.True(
                 async () => (await outside.RunAsync("network", "curator", "add", node.Id)).ExitCode == 0, _patience,
                 () => $"the founder does not know it\n{node.LogTail}");
-            var model = ModelFolder.Make(work.At($"model{node.Id}"), seed: node.Id[0], shards: 1, ModelFolder.MiB);
-            await Eventually.True(
-                async () => (await node.RunAsync("add", model, "--name", $"org/{node.Id}", "--licence", "MIT"))
-                    .ExitCode == 0, _patience, () => $"it cannot add\n{node.LogTail}");
+            var model = ModelFolder.Make(work.At($"model{node.Id}"), seed, shards: 1, ModelFolder.MiB);
+            await node.CuratesAsync();
+            await node.AskAsync("add", model, "--name", $"org/{node.Id}", "--licence", "MIT");
         }
 
         var before = await ReachAllAsync(outside, nodes, work, "before", []);

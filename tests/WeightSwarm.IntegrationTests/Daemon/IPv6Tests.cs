@@ -41,9 +41,8 @@ public sealed class IPv6Tests
                 await GossipPortAsync(holder, PrivateInternet.V6(1)) == 6890,
             _patience, () => $"it does not say that it can be dialled over IPv6 alone\n{holder.LogTail}");
         await founder.AskAsync("network", "curator", "add", holder.Id);
-        await Eventually.True(
-            async () => (await holder.RunAsync("add", model, "--name", Model, "--licence", "MIT")).ExitCode == 0,
-            _patience, () => $"it cannot add\n{holder.LogTail}");
+        await holder.CuratesAsync();
+        await holder.AskAsync("add", model, "--name", Model, "--licence", "MIT");
         await Eventually.True(
             async () => (await reader.RunAsync("show", Model)).ExitCode == 0, _patience,
             () => $"the model is not known\n{reader.LogTail}");

@@ -4,7 +4,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>An owner's files, served where they lie, while the owner does as owners do.</summary>
-public sealed class InPlaceChangeTests
+public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixture<OwnerDonorAndReader>
 {
     private const string Model = "org/model";
     private const string Second = "model-00002-of-00003.bin";
@@ -14,49 +14,56 @@ public sealed class InPlaceChangeTests
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
 
     [Theory]
-    [InlineData("touch")]
-    [InlineData("truncate")]
-    [InlineData("append")]
-    [InlineData("delete")]
-    [InlineData("replace")]
-    public async Task ChangedFile_IsWithdrawn_AndServedAgainWhenItIsBack(string how)
+    [InlineData("touch", 1)]
+    [InlineData("truncate", 2)]
+    [InlineData("append", 3)]
+    [InlineData("delete", 4)]
+    [InlineData("replace", 5)]
+    public async Task ChangedFile_IsWithdrawn_AndServedAgainWhenItIsBack(string how, int seed)
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2);
-        var folder = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 3, ShardMiB * ModelFolder.MiB);
-        ModelFolder.Make(swarm.At("original"), seed: 1, shards: 3, ShardMiB * ModelFolder.MiB);
+        var (swarm, model) = (shared.Swarm, $"org/{how}");
+        string At(string name) => swarm.At(how, name);
+        var (folder, original) = (Make(At("model"), seed), Make(At("original"), seed));
         var file = Path.Combine(folder, Second);
         // A time in whole seconds: DateTime has no nanoseconds, and could not put others back.
         var stamp = DateTime.UnixEpoch.AddDays(20_000);
         File.SetLastWriteTimeUtc(file, stamp);
-        await swarm.DonateAsync(1, "50MB");
-        await swarm.AddAsync(0, folder, Model);
-        await swarm.HasCopiesAsync(swarm[0], Model, 2);
-        Assert.Equal(Slices, await Swarm.SlicesHeldAsync(swarm[0]));
+        // What the tests before have left, which is whole.
+        var others = await Swarm.SlicesHeldAsync(swarm[0]);
+        Assert.Equal(others, await Swarm.SlicesHeldAsync(swarm[1]));
+        await swarm.AddAsync(0, folder, model);
+        await swarm.HasCopiesAsync(swarm[0], model, 2);
+        Assert.Equal(others + Slices, await Swarm.SlicesHeldAsync(swarm[0]));
 
-        var aside = swarm.At("aside");
+        var aside = At("aside");
         Change(how, file, aside);
         File.Delete(Path.Combine(folder, "notes", "empty"));
         var left = ModelFolder.Fingerprint(folder);
-        await HoldsAsync(swarm, Slices - ShardMiB);
+        await HoldsAsync(swarm, others + Slices - ShardMiB, model);
         Assert.Contains(Second, await WarningsAsync(swarm), StringComparison.Ordinal);
+        Assert.Contains("folder-changed", await swarm.TroublesAsync(0));
 
         // The other copy carries on, and nobody is given what the owner made of the file.
-        Assert.Equal(Slices, await Swarm.SlicesHeldAsync(swarm[1]));
-        await swarm[2].AskAsync("restore", Model, swarm.At("restored"));
-        ModelFolder.AssertSame(swarm.At("original"), swarm.At("restored"));
+        Assert.Equal(others + Slices, await Swarm.SlicesHeldAsync(swarm[1]));
+        await swarm[2].AskAsync("restore", model, At("restored"));
+        ModelFolder.AssertSame(original, At("restored"));
         Assert.Equal(left, ModelFolder.Fingerprint(folder));
 
         File.Create(Path.Combine(folder, "notes", "empty")).Dispose();
-        await PutBackAsync(how, file, aside, stamp, swarm);
-        await HoldsAsync(swarm, Slices);
-        ModelFolder.AssertSame(swarm.At("original"), folder);
+        PutBack(how, file, aside, stamp, original);
+        // The empty file is a new one; that alone costs no slice.
+        if (how is "append" or "truncate") await swarm.AddAsync(0, folder, model);
+        await HoldsAsync(swarm, others + Slices, model);
+        await swarm.UntilAsync(
+            async () => !(await swarm.TroublesAsync(0)).Contains("folder-changed"), "the warning to end", model);
+        ModelFolder.AssertSame(original, folder);
     }
 
     [Fact]
     public async Task ChangedFile_WhileTheDaemonIsAway_IsNotServedAfterIt()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1);
-        var folder = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 3, ShardMiB * ModelFolder.MiB);
+        var folder = Make(swarm.At("model"), seed: 1);
         await swarm.AddAsync(0, folder, Model);
         await swarm[0].KillAsync();
         var file = Path.Combine(folder, Second);
@@ -71,6 +78,9 @@ public sealed class InPlaceChangeTests
         Directory.Move(swarm.At("moved"), folder);
         await HoldsAsync(swarm, Slices);
     }
+
+    private static string Make(string folder, int seed) =>
+        ModelFolder.Make(folder, seed, shards: 3, ShardMiB * ModelFolder.MiB);
 
     private static void Change(string how, string file, string aside)
     {
@@ -87,15 +97,13 @@ public sealed class InPlaceChangeTests
         }
     }
 
-    /// <summary>As it was, if that can be; else the bytes, and the owner says so with `add`.</summary>
-    private static async Task PutBackAsync(string how, string file, string aside, DateTime stamp, Swarm swarm)
+    /// <summary>As it was, if that can be; else the bytes, and the owner has to say so with `add`.</summary>
+    private static void PutBack(string how, string file, string aside, DateTime stamp, string original)
     {
         if (how == "touch") File.SetLastWriteTimeUtc(file, stamp);
         else if (how is "delete" or "replace") File.Move(aside, file, overwrite: true);
         if (how == "append") Cut(file, ShardMiB * ModelFolder.MiB);
-        if (how == "truncate") File.Copy(Path.Combine(swarm.At("original"), Second), file, overwrite: true);
-        // The empty file is a new one; that alone costs no slice.
-        if (how is "append" or "truncate") await swarm.AddAsync(0, Path.GetDirectoryName(file)!, Model);
+        if (how == "truncate") File.Copy(Path.Combine(original, Second), file, overwrite: true);
     }
 
     private static void Cut(string file, long bytes)
@@ -104,9 +112,8 @@ public sealed class InPlaceChangeTests
         stream.SetLength(bytes);
     }
 
-    private static Task HoldsAsync(Swarm swarm, int slices, TimeSpan? patience = null) => swarm.UntilAsync(
-        async () => await Swarm.SlicesHeldAsync(swarm[0]) == slices, $"{slices} slices in place", Model,
-        patience ?? Soon);
+    private static Task HoldsAsync(Swarm swarm, int slices, string model = Model) => swarm.UntilAsync(
+        async () => await Swarm.SlicesHeldAsync(swarm[0]) == slices, $"{slices} slices in place", model, Soon);
 
     private static async Task<string> WarningsAsync(Swarm swarm)
     {

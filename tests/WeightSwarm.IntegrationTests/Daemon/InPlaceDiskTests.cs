@@ -32,7 +32,7 @@ public sealed class InPlaceDiskTests
         await disk.PlugInAsync();
         await swarm[0].StartAgainAsync();
         await HoldsAsync(swarm, Slices);
-        Assert.Contains("are the same: served on", swarm[0].Log, StringComparison.Ordinal);
+        await swarm[0].LogsAsync("are the same: served on");
 
         // Of the same size and time, and with other bytes.
         await swarm[0].KillAsync();

@@ -20,7 +20,7 @@ public sealed class JoinTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2);
         var first = await swarm.AddAsync(0, Make(swarm, "a"), Model, "--revision", Commit);
-        await KnownAsync(swarm, 1);
+        await swarm.HasCopiesAsync(swarm[1], Model, 1);
         var folder = Make(swarm, "b");
 
         var before = await BytesReadAsync(swarm[1]);
@@ -51,7 +51,7 @@ public sealed class JoinTests
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
         await swarm.AddAsync(0, Make(swarm, "a"), Model);
-        await KnownAsync(swarm, 1);
+        await swarm.HasCopiesAsync(swarm[1], Model, 1);
 
         var changed = Make(swarm, "changed");
         var shard = Path.Combine(changed, "model-00002-of-00003.bin");
@@ -98,9 +98,6 @@ public sealed class JoinTests
         file.Position--;
         file.WriteByte((byte)~value);
     }
-
-    private static Task KnownAsync(Swarm swarm, int node) => swarm.UntilAsync(
-        async () => (await swarm[node].RunAsync("show", Model)).ExitCode == 0, $"node {node} to know {Model}");
 
     /// <summary>
     /// Bytes that the process has read with read(2) and its like, from the page cache or the disk; but not what it read

@@ -36,10 +36,7 @@ public sealed class KeptNodeTests
         await swarm[0].AskAsync("network", "join", invite);
         await swarm.SeesAsync(swarm[0], 1);
         await swarm[0].AskAsync("network", "curator", "add", swarm[1].Id);
-        await swarm.UntilAsync(
-            async () => (await swarm[1].AskAsync("network", "curator", "list")).GetProperty("curators")
-                .EnumerateArray().Any(curator => curator.GetProperty("self").GetBoolean()),
-            "the new curator to know it");
+        await swarm[1].CuratesAsync();
     }
 
     [Fact]

@@ -89,20 +89,6 @@ public sealed class OriginTests
         Assert.Equal(asked, origin.Log.Count);
     }
 
-    [Theory]
-    [InlineData("ftp://example.org/model/")]
-    [InlineData("https://user:secret@example.org/model/")]
-    [InlineData("http://192.168.1.1/model/")]
-    [InlineData("https://example.org/model/?x=1")]
-    public async Task Add_WithABadOrigin_IsRefused(string url)
-    {
-        await using var swarm = await Swarm.StartAsync(nodes: 1);
-        var folder = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
-        var result = await swarm[0].RunAsync("add", folder, "--name", Model, "--licence", "MIT", "--origin", url);
-        Assert.True(result.ExitCode == 2, result.ToString());
-        Assert.Contains("bad-origin", result.Error, StringComparison.Ordinal);
-    }
-
     private static string FolderOf(Swarm swarm) => swarm.At("model");
 
     /// <summary>An origin with the same files as the folder that is to be added.</summary>

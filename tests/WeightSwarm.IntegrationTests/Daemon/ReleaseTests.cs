@@ -117,7 +117,7 @@ public sealed class ReleaseTests
         // Its owner changes his mind: what lies in the trash comes back, and nothing of it is fetched.
         await swarm[1].AskAsync("drain", "cancel");
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
-        Assert.Contains("is taken back from the trash", swarm[1].Log, StringComparison.Ordinal);
+        await swarm[1].LogsAsync("is taken back from the trash");
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
@@ -13,12 +14,37 @@ public sealed class RestorePartTests
         await using var swarm = await Swarm.StartAsync(nodes: 2);
         var folder = ModelFolder.Make(swarm.At("model"), seed: 2, shards: 3, 2 * ModelFolder.MiB);
         await swarm.AddAsync(0, folder, Model);
-        await swarm.UntilAsync(async () => (await swarm[1].RunAsync("show", Model)).ExitCode == 0, "the entry");
+        await swarm.HasCopiesAsync(swarm[1], Model, 1);
 
+        await FindsAFileAsync(swarm, folder);
         await RestoresAPartAsync(swarm);
         await RestoresTheRestAsync(swarm, folder);
         await VerifiesAsync(swarm);
         await DrillsAsync(swarm);
+    }
+
+    /// <summary>The node that is asked holds nothing of the model, and has no list of its files yet.</summary>
+    private static async Task FindsAFileAsync(Swarm swarm, string folder)
+    {
+        const string Shard = "model-00002-of-00003.bin";
+        var here = Path.Combine(folder, Shard);
+        var sha256 = Convert.ToHexStringLower(SHA256.HashData(await File.ReadAllBytesAsync(here)));
+        foreach (var what in new[] { here, sha256, $"sha256:{sha256}", Shard })
+        {
+            var answer = await swarm[1].AskAsync("find", what);
+            Assert.Equal("file", answer.GetProperty("by").GetString());
+            var found = Assert.Single(answer.GetProperty("found").EnumerateArray());
+            Assert.Equal(Model, found.GetProperty("model").GetProperty("name").GetString());
+            Assert.Equal(1, found.GetProperty("copies").GetInt32());
+            var file = Assert.Single(found.GetProperty("files").EnumerateArray());
+            Assert.Equal(Shard, file.GetProperty("path").GetString());
+            Assert.Equal(sha256, file.GetProperty("sha256").GetString());
+        }
+        var text = await CommandLineUnderTest.RunAsync(["--state", swarm[1].State, "find", Shard]);
+        Assert.Contains($"1 copy, 1 online now\n  has {Shard}, 2.1 MB\n  weightswarm restore {Model}@", text.Output);
+        Assert.EndsWith($" DIR --files {Shard}\n", text.Output);
+        (await swarm[1].RunAsync("find", "other.bin")).Failed(3, "not-found", "'other.bin'", "weightswarm add");
+        (await swarm[1].RunAsync("find", folder)).Failed(2, "usage", "weightswarm adopt");
     }
 
     private static async Task RestoresAPartAsync(Swarm swarm)

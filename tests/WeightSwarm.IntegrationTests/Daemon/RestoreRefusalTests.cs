@@ -59,7 +59,7 @@ public sealed class RestoreRefusalTests
         var summary = health.Json.GetProperty("summary");
         Assert.Equal(0, summary.GetProperty("safe").GetInt32() + summary.GetProperty("thin").GetInt32());
         var result = await swarm[1].RunAsync("restore", Model, swarm.At("restored"));
-        result.Failed(7, "incomplete", Model, "no present holder", "weightswarm why", "run the same command again");
+        result.Failed(7, "incomplete", Model, "is online", "weightswarm why", "run the same command again");
 
         // The same command goes on when the holder is back.
         await swarm[0].StartAgainAsync();

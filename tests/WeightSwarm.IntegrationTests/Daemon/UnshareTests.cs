@@ -1,4 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.Node.Linux;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
@@ -16,6 +17,7 @@ public sealed class UnshareTests
         await swarm.AddAsync(0, folder, Model);
         await swarm.DonateAsync(1, "50MB");
         await swarm.HasCopiesAsync(swarm[2], Model, 2);
+        await ExportsAsync(swarm, folder);
 
         var donated = await swarm[1].AskAsync("unshare", Model);
         Assert.True(donated.GetProperty("slices_left").GetInt32() > 0);
@@ -36,7 +38,37 @@ public sealed class UnshareTests
 
         await swarm[2].AskAsync("restore", Model, swarm.At("restored"));
         ModelFolder.AssertSame(folder, swarm.At("restored"));
+        ModelFolder.AssertSame(folder, Snapshot(swarm, "of-1"));
         await swarm[0].AskAsync("add", folder, "--name", Model);
         Assert.True(await Swarm.SlicesHeldAsync(swarm[0]) > 0);
     }
+
+    /// <summary>
+    /// What another program deletes of its own stays here, and what it has of a donation stays there when that is given
+    /// up.
+    /// </summary>
+    private static async Task ExportsAsync(Swarm swarm, string folder)
+    {
+        for (var node = 0; node < 2; node++)
+        {
+            var cache = $"of-{node}";
+            var made = await swarm[node].AskAsync("export", Model, "--to", "hf-cache", swarm.At(cache));
+            Assert.Equal(0, made.GetProperty("copied").GetInt32());
+            Assert.Equal(made.GetProperty("files").GetInt32(), made.GetProperty("linked").GetInt32());
+            ModelFolder.AssertSame(folder, Snapshot(swarm, cache));
+            Assert.All(BlobsOf(swarm.At(cache)), blob => Assert.Equal(2, blob.Links));
+        }
+        Directory.Delete(swarm.At("of-0"), recursive: true);
+        (await swarm[0].RunAsync("restore", Model, folder, "--verify")).Succeeded();
+        (await swarm[2].RunAsync("export", Model, "--to", "hf-cache", swarm.At("of-2")))
+            .Failed(7, "not-here", "weightswarm restore");
+        Assert.False(Directory.Exists(swarm.At("of-2")));
+    }
+
+    private static string Snapshot(Swarm swarm, string cache) =>
+        Assert.Single(Directory.GetDirectories(swarm.At(cache, "models--org--model", "snapshots")));
+
+    private static IEnumerable<FileFacts> BlobsOf(string cache) =>
+        Directory.EnumerateFiles(Path.Combine(cache, "models--org--model", "blobs"))
+            .Select(blob => FileFacts.Of(blob)!).Where(blob => blob.Bytes > 0);
 }

@@ -22,8 +22,8 @@ public sealed class VerifiedTests
         Assert.Equal((1, 1, 0), await CopiesAsync(swarm[0]));
         Assert.Equal((1, 0, 1), await CopiesAsync(swarm[1]));
         Assert.Equal((true, "own"), await OfAsync(swarm[0], swarm[0], "own"));
-        Assert.Equal((false, "no node of another failure domain that may audit it"),
-            await OfAsync(swarm[1], swarm[0], "no node of another failure domain that may audit it"));
+        Assert.Equal((false, "nobody in another home can check it yet"),
+            await OfAsync(swarm[1], swarm[0], "nobody in another home can check it yet"));
         Assert.Equal(await SlicesAsync(swarm[0]), await SlicesVerifiedAsync(swarm[0], swarm[0]));
         Assert.Equal(0, await SlicesVerifiedAsync(swarm[1], swarm[0]));
     }
@@ -37,12 +37,12 @@ public sealed class VerifiedTests
         await AddAsync(swarm);
         // The third holds nothing, and knows of the others' audits and its own.
         foreach (var node in swarm.Nodes) await HasAsync(swarm, node, 2, 2);
-        Assert.Equal((true, "audited lately"), await OfAsync(swarm[2], swarm[1], "audited lately"));
+        Assert.Equal((true, "checked lately"), await OfAsync(swarm[2], swarm[1], "checked lately"));
 
         foreach (var file in Directory.EnumerateFiles(swarm.DonationOf(1), "*.bin", SearchOption.AllDirectories))
             Damage.Spoil(file);
         await HasAsync(swarm, swarm[0], 1, 1);
-        Assert.Equal((false, "failed an audit"), await OfAsync(swarm[0], swarm[1], "failed an audit"));
+        Assert.Equal((false, "failed a check"), await OfAsync(swarm[0], swarm[1], "failed a check"));
 
         Assert.Equal(6, (await swarm[1].RunAsync("verify", Model)).ExitCode);
         await HasAsync(swarm, swarm[0], 2, 2);

@@ -14,7 +14,7 @@ public sealed class WhatIfTests
         for (var n = 1; n < 4; n++) await swarm.DonateAsync(n, "100MB");
         var folder = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
         await swarm.AddAsync(0, folder, Model);
-        await swarm.HasCopiesAsync(swarm[0], Model, 2);
+        await swarm.HasCopiesAsync(swarm[3], Model, 2);
 
         var leave = await swarm[3].AskAsync("plan", "--what-if", $"leave {swarm[0].Id}");
         var model = leave.GetProperty("models")[0];

@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Membership;
 using WeightSwarm.Core.Releases;
 using WeightSwarm.Core.Rules;
-using WeightSwarm.IntegrationTests.Daemon.Support;
 using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Twins;
@@ -12,7 +11,6 @@ namespace WeightSwarm.IntegrationTests.Twins;
 /// the pace: no machine's speed is in it, but a machine that is busy may miss a turn, and then waits for the next.
 /// Counts that follow from who was drawn for what are shown, and not compared.
 /// </summary>
-[Collection(Alone.Name)]
 public sealed class PlannerTwinTests(ITestOutputHelper output)
 {
     private const ulong Seeds = 10;

@@ -98,7 +98,7 @@ internal sealed class RealStage : IPlannerStage
     public async Task FloodAsync(int victim)
     {
         _hostile = new HostilePeer(
-            new IPEndPoint(Wan.AddressOf(victim), GossipPort), (await InviteAsync()).Network, Garbage.ForgedRecords,
+            new IPEndPoint(_wan.AddressOf(victim), GossipPort), (await InviteAsync()).Network, Garbage.ForgedRecords,
             seed: 1, TwinSetting.FloodBytesPerSecond, Eventually.Every);
         _attack = _hostile.RunAsync(_end.Token);
     }
@@ -158,12 +158,12 @@ internal sealed class RealStage : IPlannerStage
     {
         var daemon = await DaemonProcess.StartAsync(_work.At($"n{node}"), new DaemonStart
         {
-            Listen = Wan.AddressOf(node).ToString(),
+            Listen = _wan.AddressOf(node).ToString(),
             GossipPort = GossipPort,
             TorrentPort = GossipPort + 1,
             HttpPort = GossipPort + 2,
-            Through = Wan.Through(node),
-            DhtNodes = [$"{Wan.AddressOf(_stranger)}:9"],
+            Through = _wan.Through(node),
+            DhtNodes = [$"{_wan.AddressOf(_stranger)}:9"],
         });
         var channel = ControlChannel.Open(Path.Combine(daemon.State, "control.sock"));
         lock (_machines) _machines.Add(node, new Machine(daemon, channel, new Control.ControlClient(channel)));
@@ -233,7 +233,7 @@ internal sealed class RealStage : IPlannerStage
         var numbers = _machines.ToDictionary(m => m.Value.Daemon.Id, m => m.Key);
         var why = await _machines[node].Control.WhyAsync(new WhyRequest { Model = Model });
         return why.Slices.SelectMany(slice => slice.Copies
-            .Where(copy => !copy.Counted && copy.Reason.StartsWith("failed an audit", StringComparison.Ordinal))
+            .Where(copy => !copy.Counted && copy.Reason.StartsWith("failed a check", StringComparison.Ordinal))
             .Select(copy => (numbers[copy.NodeId], (int)slice.Slice))).ToHashSet();
     }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using WeightSwarm.IntegrationTests.Daemon.Support;
 using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Twins;
@@ -8,7 +7,6 @@ namespace WeightSwarm.IntegrationTests.Twins;
 /// The same play given by real daemons and by their simulated twins. What comes out must be the same; how long each
 /// step took is printed side by side.
 /// </summary>
-[Collection(Alone.Name)]
 public sealed class TwinTests(ITestOutputHelper output)
 {
     private const int Nodes = 6;

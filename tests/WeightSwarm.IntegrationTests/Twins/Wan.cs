@@ -14,30 +14,30 @@ internal sealed class Wan : IAsyncDisposable
 {
     private const int MaxMachines = 14;
 
+    private static int _made;
+
+    // Up to 8 of one process have names and addresses of their own.
+    private readonly int _number = Environment.ProcessId * 8 + Interlocked.Increment(ref _made) % 8;
     private readonly int _machines;
     private readonly OtherProgram _carrier;
     private int _told;
 
-    private Wan(int machines, OtherProgram carrier) => (_machines, _carrier) = (machines, carrier);
+    private Wan(int machines)
+    {
+        _machines = machines;
+        var script = Path.Combine(AppContext.BaseDirectory, "Twins", "wan.py");
+        var devices = Enumerable.Range(0, machines + 1).Select(m => $"{Device(m)}={AddressOf(m)}");
+        _carrier = OtherProgram.Start("/usr/bin/python3", [script, .. devices]);
+    }
 
     /// <summary>Makes so many machines besides ours, 13 at most.</summary>
     public static async Task<Wan> MakeAsync(int machines)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(machines, MaxMachines);
-        var all = Enumerable.Range(0, machines + 1).ToList();
-        var script = Path.Combine(AppContext.BaseDirectory, "Twins", "wan.py");
-        var carrier = OtherProgram.Start(
-            "/usr/bin/python3", [script, .. all.Select(m => $"{Device(m)}={AddressOf(m)}")]);
-        var wan = new Wan(machines, carrier);
+        var wan = new Wan(machines);
         try
         {
-            await carrier.LineAsync("ready");
-            foreach (var machine in all.SkipLast(1)) await PlugInAsync(machine);
-            // Where there is no device any more, nothing takes another way out.
-            await IpAsync("route", "add", "blackhole", Network, "metric", "1000");
-            await IpAsync("addr", "add", AddressOf(machines).ToString(), "dev", Device(machines));
-            await IpAsync("link", "set", Device(machines), "up");
-            await IpAsync("route", "add", Network, "dev", Device(machines));
+            await wan.ConnectAsync();
             return wan;
         }
         catch
@@ -48,10 +48,10 @@ internal sealed class Wan : IAsyncDisposable
     }
 
     /// <summary>A machine's address; ours is that of the last.</summary>
-    public static IPAddress AddressOf(int machine) => Address(machine + 1);
+    public IPAddress AddressOf(int machine) => Address(machine + 1);
 
     /// <summary>What to put before a command for it to run on a machine.</summary>
-    public static string[] Through(int machine) => ["ip", "netns", "exec", Name(machine)];
+    public string[] Through(int machine) => ["ip", "netns", "exec", Name(machine)];
 
     /// <summary>Packets between two machines take so long each way, and up to so much longer.</summary>
     public Task LinkAsync(int a, int b, int ms, int jitterMs) => TellAsync($"link {a} {b} {ms} {jitterMs}");
@@ -82,7 +82,18 @@ internal sealed class Wan : IAsyncDisposable
         return await _carrier.LineAsync($"{++_told} ");
     }
 
-    private static async Task PlugInAsync(int machine)
+    private async Task ConnectAsync()
+    {
+        await _carrier.LineAsync("ready");
+        for (var machine = 0; machine < _machines; machine++) await PlugInAsync(machine);
+        // Where there is no device any more, nothing takes another way out.
+        await IpAsync("route", "add", "blackhole", Network, "metric", "1000");
+        await IpAsync("addr", "add", AddressOf(_machines).ToString(), "dev", Device(_machines));
+        await IpAsync("link", "set", Device(_machines), "up");
+        await IpAsync("route", "add", Network, "dev", Device(_machines));
+    }
+
+    private async Task PlugInAsync(int machine)
     {
         var name = Name(machine);
         await IpAsync("netns", "add", name);
@@ -93,17 +104,17 @@ internal sealed class Wan : IAsyncDisposable
         await IpAsync("-n", name, "route", "add", "default", "dev", "wan");
     }
 
-    private static string Network => $"{Address(0)}/28";
+    private string Network => $"{Address(0)}/28";
 
     // A device's name has at most 15 bytes.
-    private static string Device(int machine) => Text($"wsn{Environment.ProcessId:x}-{machine}");
+    private string Device(int machine) => Text($"wsn{_number:x}-{machine}");
 
-    private static string Name(int machine) => Text($"wsm-{Environment.ProcessId:x}-{machine}");
+    private string Name(int machine) => Text($"wsm-{_number:x}-{machine}");
 
     /// <summary>One of sixteen addresses; 198.18.0.0/15 is set apart for tests (RFC 2544).</summary>
-    private static IPAddress Address(int host)
+    private IPAddress Address(int host)
     {
-        var number = (Environment.ProcessId % 0x2000 * 16) + host;
+        var number = (_number % 0x2000 * 16) + host;
         return new IPAddress([198, (byte)(18 + (number >> 16)), (byte)(number >> 8), (byte)number]);
     }
 

@@ -9,7 +9,8 @@ public class TidyTests
     private const int LongestFile = 500;
 
     // Written by tools, or quoted from elsewhere: not ours to lay out.
-    private static readonly string[] _notOurs = ["packages.lock.json", "WeightSwarm.sln", "LICENSE"];
+    private static readonly string[] _notOurs =
+        ["packages.lock.json", "package-lock.json", "WeightSwarm.sln", "LICENSE"];
     private static readonly string[] _binary = [".png", ".torrent", ".gguf", ".safetensors", ".bin", ".gz"];
 
     // Without the slashes around them, so that this file does not name what it looks for.

@@ -26,7 +26,7 @@ public sealed class FaultyDiskTests
         Assert.Equal(6, (await faulty.RunAsync("verify", Model)).ExitCode);
         AssertInOrder(faulty.Log, "is withdrawn", "is drained");
         Assert.Equal("draining", await StateAsync(faulty));
-        Assert.True(await WarnsAsync(faulty, "cannot be read"), faulty.Log);
+        await swarm.UntilAsync(() => WarnsAsync(faulty, "cannot be read"), "the owner to be told", Model);
         Assert.True(await HeldAsync(faulty) < Slices, faulty.Log);
         await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
         ModelFolder.AssertSame(folder, swarm.At("restored"));
@@ -70,7 +70,7 @@ public sealed class FaultyDiskTests
         faulty.Faults.Write = WriteFault.Disk;
         await AddAsync(swarm, Model, seed: 1);
         await swarm.UntilAsync(async () => await StateAsync(faulty) == "draining", "the donation to be drained", Model);
-        Assert.True(await WarnsAsync(faulty, "Input/output error"), faulty.Log);
+        await swarm.UntilAsync(() => WarnsAsync(faulty, "Input/output error"), "the owner to be told", Model);
         await swarm.UntilAsync(() => HasAsync(swarm, Model, counted: 1, fetching: 0), "its claims to end", Model);
         Assert.Equal(0, await HeldAsync(faulty));
         var refused = faulty.Faults.WritesRefused;
@@ -134,7 +134,7 @@ public sealed class FaultyDiskTests
         await swarm.UntilAsync(async () => await StateAsync(faulty) == "draining", "the donation to be drained", Model);
         await swarm.UntilAsync(() => HasAsync(swarm, Model, counted: 1, fetching: 0), "its claims to end", Model);
         Assert.Equal(0, await HeldAsync(faulty));
-        Assert.True(await WarnsAsync(faulty, "its disk is broken"), faulty.Log);
+        await swarm.UntilAsync(() => WarnsAsync(faulty, "its disk is broken"), "the owner to be told", Model);
     }
 
     /// <summary>A bug in what runs beside the loop does not die silently there.</summary>

@@ -28,6 +28,9 @@ internal sealed record DaemonStart
     /// <summary>Its configuration file; empty: none.</summary>
     public string Config { get; init; } = "";
 
+    /// <summary>More options of <c>daemon</c>.</summary>
+    public string[] Options { get; init; } = [];
+
     /// <summary>A program that starts it, and its arguments; empty: none.</summary>
     public string[] Through { get; init; } = [];
 }
@@ -100,6 +103,16 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     /// <summary>Runs a verb that must succeed; answers its JSON.</summary>
     public async Task<JsonElement> AskAsync(params string[] verb) => (await RunAsync(verb)).Succeeded().Json;
 
+    /// <summary>Returns when it has logged the words: a line is read some time after what it tells of.</summary>
+    public Task LogsAsync(string words) => Eventually.True(
+        () => Log.Contains(words, StringComparison.Ordinal), _patience, () => $"no '{words}' in\n{LogTail}");
+
+    /// <summary>Returns when it has heard that it is a curator: until then, what it adds is only proposed.</summary>
+    public Task CuratesAsync() => Eventually.True(
+        async () => await RunAsync("network", "curator", "list") is { ExitCode: 0 } listed
+            && listed.Json.GetProperty("curators").EnumerateArray().Any(one => one.GetProperty("self").GetBoolean()),
+        _patience, () => $"{Id} is no curator\n{LogTail}");
+
     /// <summary>Payload over BitTorrent since its start, bytes.</summary>
     public Task<long> ReceivedAsync() => CounterAsync("torrent_received_bytes_total");
 
@@ -149,7 +162,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         "--gossip-port", Text(start.GossipPort),
         "--torrent-port", Text(start.TorrentPort), "--http-port", Text(start.HttpPort),
         .. start.DhtNodes.SelectMany(node => new[] { "--dht-node", node }),
-        .. start.Config.Length > 0 ? new[] { "--config", start.Config } : [],
+        .. start.Config.Length > 0 ? new[] { "--config", start.Config } : [], .. start.Options,
     ];
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

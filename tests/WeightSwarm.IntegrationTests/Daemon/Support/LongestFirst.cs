@@ -6,15 +6,18 @@ using Xunit.Abstractions;
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
 /// <summary>The tests of one class run one after the other. Classes that take minutes begin first, so that no single
-/// one is left at the end while the processors rest.</summary>
+/// one is left at the end while the processors rest; those that mostly wait stand between the busy ones.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly Type[] _long =
     [
-        typeof(Hubs.AddFromHubTests), typeof(ReleaseTests), typeof(CrashTests), typeof(AwayTests), typeof(HealTests),
-        typeof(Faults.FaultyDiskTests), typeof(IPv6Tests), typeof(InPlaceChangeTests), typeof(OriginTests),
-        typeof(RestartTests), typeof(CurationTests), typeof(SliceTests), typeof(JoinTests), typeof(LinkAloneTests),
-        typeof(BadLinkTests), typeof(DhtMeetingTests),
+        typeof(ReleaseTests), typeof(HealTests), typeof(Origins.OriginFaultTests), typeof(LinkAloneTests),
+        typeof(Faults.FaultyDiskTests), typeof(Donations.IdenticalFilesTests), typeof(Hubs.HubMisbehaviourTests),
+        typeof(DoctorTests), typeof(Notices.NotifyTests), typeof(IPv6Tests), typeof(RestartTests),
+        typeof(Donations.HangingVolumeTests), typeof(Torrents.BandwidthTests), typeof(Web.PagesTests),
+        typeof(OriginTests), typeof(CurationTests), typeof(AwayTests), typeof(CrashTests), typeof(BadLinkTests),
+        typeof(FullVolumeTests), typeof(Hubs.OriginWatchTests), typeof(InPlaceChangeTests),
+        typeof(JoinTests), typeof(CloneTests), typeof(Hubs.AddFromHubTests), typeof(SliceTests),
     ];
 
     /// <inheritdoc/>

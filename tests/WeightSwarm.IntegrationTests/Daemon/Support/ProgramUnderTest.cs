@@ -2,11 +2,12 @@ using System.Diagnostics;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>The program as it was built beside the tests.</summary>
+/// <summary>The program that daemons of tests run.</summary>
 internal static class ProgramUnderTest
 {
-    /// <summary>Absolute path of the executable.</summary>
-    public static string Path { get; } = System.IO.Path.Combine(AppContext.BaseDirectory, "weightswarm");
+    /// <summary>Absolute: the native one that tests/run names, else the one that was built beside the tests.</summary>
+    public static string Path { get; } = Environment.GetEnvironmentVariable("PROGRAM_UNDER_TEST")
+        ?? System.IO.Path.Combine(AppContext.BaseDirectory, "weightswarm");
 
     /// <summary>A start of any program whose output is read and whose environment says nothing about us.</summary>
     public static ProcessStartInfo Start(string program, IEnumerable<string> arguments)

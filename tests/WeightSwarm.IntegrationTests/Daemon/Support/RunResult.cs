@@ -40,8 +40,14 @@ internal sealed record RunResult(string Command, int ExitCode, string Output, st
     }
 
     /// <summary>Runs a program to its end; one that does not end is killed, and the test fails.</summary>
-    public static async Task<RunResult> OfAsync(string program, IEnumerable<string> arguments, string? folder = null)
+    /// <param name="program">Its path or name.</param>
+    /// <param name="arguments">One by one.</param>
+    /// <param name="folder">It runs there; null: where the tests do.</param>
+    /// <param name="within">How long it may take; null: two minutes.</param>
+    public static async Task<RunResult> OfAsync(
+        string program, IEnumerable<string> arguments, string? folder = null, TimeSpan? within = null)
     {
+        var deadline = within ?? _deadline;
         var start = ProgramUnderTest.Start(program, arguments);
         if (folder is not null) start.WorkingDirectory = folder;
         var command = $"{Path.GetFileName(program)} {string.Join(' ', start.ArgumentList)}";
@@ -49,7 +55,7 @@ internal sealed record RunResult(string Command, int ExitCode, string Output, st
         process.StandardInput.Close();
         var output = process.StandardOutput.ReadToEndAsync();
         var error = process.StandardError.ReadToEndAsync();
-        using var late = new CancellationTokenSource(_deadline);
+        using var late = new CancellationTokenSource(deadline);
         try
         {
             await process.WaitForExitAsync(late.Token);
@@ -57,7 +63,7 @@ internal sealed record RunResult(string Command, int ExitCode, string Output, st
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            Assert.Fail($"'{command}' has not ended after {_deadline.TotalSeconds:0} s: {await output} {await error}");
+            Assert.Fail($"'{command}' has not ended after {deadline.TotalSeconds:0} s: {await output} {await error}");
         }
         return new RunResult(command, process.ExitCode, await output, await error);
     }

@@ -25,12 +25,12 @@ internal sealed class Swarm : IAsyncDisposable
     /// <summary>Starts daemons; the first founds the network, the others join it and see each other on
     /// return.</summary>
     public static async Task<Swarm> StartAsync(
-        int nodes, int copies = 3, string slice = "1MiB", string domains = "node")
+        int nodes, int copies = 3, string slice = "1MiB", string domains = "node", DaemonStart? start = null)
     {
         var swarm = new Swarm();
         try
         {
-            await swarm.AddNodesAsync(nodes);
+            await swarm.AddNodesAsync(nodes, start);
             await swarm[0].AskAsync(
                 "network", "create", "test", "--copies", Text(copies), "--pace", "drill", "--domains", domains,
                 "--slice", slice);
@@ -45,11 +45,11 @@ internal sealed class Swarm : IAsyncDisposable
     }
 
     /// <summary>More daemons, without a network.</summary>
-    public async Task AddNodesAsync(int count)
+    public async Task AddNodesAsync(int count, DaemonStart? start = null)
     {
         var first = _nodes.Count;
         _nodes.AddRange(await Task.WhenAll(
-            Enumerable.Range(first, count).Select(n => DaemonProcess.StartAsync(At($"n{n}")))));
+            Enumerable.Range(first, count).Select(n => DaemonProcess.StartAsync(At($"n{n}"), start))));
     }
 
     /// <summary>Nodes join the network of the first; all know the first on return, and it knows them.</summary>
@@ -80,12 +80,8 @@ internal sealed class Swarm : IAsyncDisposable
         this[node].AskAsync(["add", folder, "--name", name, "--licence", "MIT", .. more]);
 
     /// <summary>`health` of one model as a node sees it.</summary>
-    public static async Task<JsonElement> HealthAsync(DaemonProcess node, string model)
-    {
-        var result = await node.RunAsync("health", model);
-        Assert.True(result.ExitCode is 0 or 10, result.ToString());
-        return result.Json.GetProperty("models")[0];
-    }
+    public static async Task<JsonElement> HealthAsync(DaemonProcess node, string model) =>
+        HealthOf(await node.RunAsync("health", model));
 
     /// <summary>Returns when every slice has so many counted copies whose holders are online.</summary>
     public async Task HasCopiesAsync(DaemonProcess node, string model, int copies)
@@ -93,8 +89,10 @@ internal sealed class Swarm : IAsyncDisposable
         await UntilAsync(
             async () =>
             {
-                if ((await node.RunAsync("show", model)).ExitCode == 3) return false;
-                var found = (await HealthAsync(node, model)).GetProperty("copies");
+                var health = await node.RunAsync("health", model);
+                // Not heard of yet.
+                if (health.ExitCode == 3) return false;
+                var found = HealthOf(health).GetProperty("copies");
                 return found.GetProperty("counted").GetInt32() >= copies
                     && found.GetProperty("online").GetInt32() >= copies;
             },
@@ -104,6 +102,13 @@ internal sealed class Swarm : IAsyncDisposable
     /// <summary>How many slices a node holds, by its own word.</summary>
     public static async Task<int> SlicesHeldAsync(DaemonProcess node) =>
         (await node.AskAsync("status")).GetProperty("slices_held").GetInt32();
+
+    /// <summary>The names of what is wrong with a node, by its own word.</summary>
+    public async Task<IReadOnlyList<string>> TroublesAsync(int node) =>
+    [
+        .. (await this[node].AskAsync("status")).GetProperty("troubles").EnumerateArray()
+            .Select(trouble => trouble.GetProperty("name").GetString()!),
+    ];
 
     /// <summary>Waits; a failure prints what every node thinks and logged.</summary>
     public async Task UntilAsync(
@@ -124,6 +129,12 @@ internal sealed class Swarm : IAsyncDisposable
     {
         foreach (var node in _nodes) await node.DisposeAsync();
         _folder.Dispose();
+    }
+
+    private static JsonElement HealthOf(RunResult result)
+    {
+        Assert.True(result.ExitCode is 0 or 10, result.ToString());
+        return result.Json.GetProperty("models")[0];
     }
 
     private async Task<string> ReportAsync(string? model)

@@ -1,0 +1,21 @@
+using WeightSwarm.IntegrationTests.Daemon.Support;
+
+namespace WeightSwarm.IntegrationTests.Daemon;
+
+/// <summary>Addresses that no model may name as its origin.</summary>
+public sealed class OriginRefusalTests(LoneDonor donor) : IClassFixture<LoneDonor>
+{
+    [Theory]
+    [InlineData("ftp://example.org/model/")]
+    [InlineData("https://user:secret@example.org/model/")]
+    [InlineData("http://192.168.1.1/model/")]
+    [InlineData("https://example.org/model/?x=1")]
+    public async Task Add_WithABadOrigin_IsRefused(string url)
+    {
+        var folder = ModelFolder.Make(donor.Swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
+        var result = await donor.Swarm[0].RunAsync(
+            "add", folder, "--name", "org/model", "--licence", "MIT", "--origin", url);
+        Assert.True(result.ExitCode == 2, result.ToString());
+        Assert.Contains("bad-origin", result.Error, StringComparison.Ordinal);
+    }
+}

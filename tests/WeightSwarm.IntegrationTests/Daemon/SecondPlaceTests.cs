@@ -1,0 +1,63 @@
+using WeightSwarm.IntegrationTests.Daemon.Support;
+
+namespace WeightSwarm.IntegrationTests.Daemon;
+
+/// <summary>A model's folder is away while its node has room elsewhere, and then it comes back.</summary>
+public sealed class SecondPlaceTests
+{
+    private const string Model = "org/model";
+
+    [Fact]
+    public async Task Folder_ThatComesBack_IsServed_InPlaceOfHalfACopy()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        var folder = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 2, 3 * ModelFolder.MiB);
+        await swarm.AddAsync(0, folder, Model);
+        var slices = await Swarm.SlicesHeldAsync(swarm[0]);
+        await swarm.DonateAsync(1, "50MB");
+        await swarm.HasCopiesAsync(swarm[0], Model, 2);
+        Directory.Move(folder, swarm.At("away"));
+        await HoldsAsync(held => held == 0, "the folder to be missed");
+        await swarm.DonateAsync(0, "3MB");
+        await HoldsAsync(held => held > 0, "another copy to be begun");
+        await swarm[1].KillAsync();
+
+        Directory.Move(swarm.At("away"), folder);
+
+        await HoldsAsync(held => held == slices, "the last whole copy to be served");
+        await swarm[0].AskAsync("restore", Model, swarm.At("restored"));
+        ModelFolder.AssertSame(folder, swarm.At("restored"));
+
+        // Half the copy does not keep its donation from ending.
+        await swarm.DonateAsync(0, "0");
+        await swarm[0].LogsAsync($"(served from {folder})");
+        Assert.Empty((await swarm[0].AskAsync("donations")).GetProperty("donations").EnumerateArray());
+        Assert.Equal(slices, await Swarm.SlicesHeldAsync(swarm[0]));
+
+        Task HoldsAsync(Func<int, bool> enough, string what) =>
+            swarm.UntilAsync(async () => enough(await Swarm.SlicesHeldAsync(swarm[0])), what, Model);
+    }
+
+    [Fact]
+    public async Task Volume_ThatIsAway_KeepsItsModel_FromOtherDonations_UntilItIsBack()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
+        ModelFolder.Write(swarm.At("model"), "a.bin", 12 * ModelFolder.MiB, seed: 2);
+        await swarm.AddAsync(0, swarm.At("model"), Model);
+        await swarm.DonateAsync(1, "5MiB");
+        await swarm.UntilAsync(async () => await Swarm.SlicesHeldAsync(swarm[1]) == 2, "a full donation", Model);
+        Directory.Move(swarm.DonationOf(1), swarm.At("away"));
+        await swarm[1].LogsAsync("is away");
+
+        await swarm[1].AskAsync("donate", "50MB", swarm.At("other"));
+
+        await swarm.UntilAsync(
+            async () => (await swarm[1].RunAsync("why", Model)).Output
+                .Contains("no room where the model lies already", StringComparison.Ordinal), "the rest to wait", Model);
+        Directory.Move(swarm.At("away"), swarm.DonationOf(1));
+        await swarm[1].LogsAsync("is back");
+        await swarm.DonateAsync(1, "50MB");
+        await swarm.HasCopiesAsync(swarm[0], Model, 2);
+        Assert.Empty(Directory.EnumerateFileSystemEntries(swarm.At("other", "models")));
+    }
+}

@@ -1,0 +1,41 @@
+using System.Text.RegularExpressions;
+using WeightSwarm.Node.Web;
+
+namespace WeightSwarm.Tests.Repository;
+
+/// <summary>The page of the metrics, the rules for alerts and the program know the same names.</summary>
+public class MetricsPageTests
+{
+    private const string Page = "docs/metrics.md", Rules = "deploy/alerts.yml";
+
+    /// <summary>Of the first released version: rules and dashboards of users are made of them.</summary>
+    private static readonly string[] _released =
+    [
+        "weightswarm_build_info", "weightswarm_disk_pledged_bytes", "weightswarm_disk_used_bytes", "weightswarm_peers",
+        "weightswarm_slices_held", "weightswarm_slices_fetching", "weightswarm_torrent_received_bytes_total",
+        "weightswarm_torrent_sent_bytes_total", "weightswarm_proof_read_bytes_total", "weightswarm_models",
+    ];
+
+    [Fact]
+    public void Table_OfThePage_HasARowForEachMetric()
+    {
+        var expected = MetricTable.All.Select(metric => $"| `{metric.Name}`{Labels(metric)} | {metric.Unit} | "
+            + $"{metric.Meaning} |");
+        var actual = RepositoryFiles.Lines(Page)
+            .Where(line => line.StartsWith("| `weightswarm_", StringComparison.Ordinal));
+        Assert.True(expected.SequenceEqual(actual), $"the table of {Page} must be\n{string.Join('\n', expected)}");
+    }
+
+    [Fact]
+    public void Names_OfTheReleasedVersion_AreKept() =>
+        Assert.Empty(_released.Except(MetricTable.All.Select(metric => metric.Name)));
+
+    [Fact]
+    public void Rules_NameMetrics_ThatThereAre() => RepositoryFiles.AssertNone(
+        "a rule names a metric that the daemon does not have, and never fires",
+        Regex.Matches(RepositoryFiles.Text(Rules), @"\bweightswarm_\w+").Select(match => match.Value)
+            .Except(MetricTable.All.Select(metric => metric.Name)));
+
+    private static string Labels(Metric metric) =>
+        metric.Label.Length == 0 ? "" : $" ({string.Join(", ", metric.Label.Split(", ").Select(l => $"`{l}`"))})";
+}
