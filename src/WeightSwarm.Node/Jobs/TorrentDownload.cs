@@ -101,16 +101,21 @@ public sealed class TorrentDownload(
     /// <summary>On loopback nothing leaves the machine, whatever addresses a tracker names.</summary>
     private TorrentEngineOptions OwnOptions() => EngineHost.OptionsFor(options, port: 0) with
     {
+        // With more, libtorrent 2.0 may hash a piece before it is written. If the file's hashes come from another peer
+        // just then, as they may after a magnet link, it calls a sound hybrid inconsistent and stops.
+        DiskThreads = 1,
         Settings = options.StaysOnLoopback ? [$"outgoing_interfaces={options.BindAddress}"] : [],
     };
 
-    /// <summary>The first fault of the disk, as the system would tell it.</summary>
+    /// <summary>What stops the torrent first; a fault of the disk as the system would tell it.</summary>
     private static async Task<IOException> FailureAsync(ITorrentEngine engine)
     {
         await foreach (var happened in engine.ReadEventsAsync(CancellationToken.None))
             if (happened is TorrentFileError error)
                 return new IOException(
-                    $"'{error.File}' cannot be written: {error.Message}", error.NoSpace ? DiskFaults.NoSpace : 0);
+                    error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"
+                        : $"the torrent has stopped: {error.Message}. Add it again, or look for another one",
+                    error.NoSpace ? DiskFaults.NoSpace : 0);
         return new IOException("the torrent engine has ended");
     }
 }

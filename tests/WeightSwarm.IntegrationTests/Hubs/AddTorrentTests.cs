@@ -43,6 +43,28 @@ public sealed class AddTorrentTests(LoneDonor donor) : IClassFixture<LoneDonor>
         ModelFolder.AssertSame(folder, At("restored"));
     }
 
+    /// <summary>A link has no piece layers: a file's hashes come from one peer, its pieces from another.</summary>
+    [Fact]
+    public async Task HybridMagnet_OfManyFilesAndSeveralSeeders_IsFetched()
+    {
+        var swarm = donor.Swarm;
+        var (seeds, torrent) = (swarm.At("many", "seeds"), swarm.At("many", "model.torrent"));
+        var folder = Path.Combine(seeds, "model");
+        for (var file = 0; file < 300; file++) ModelFolder.Write(folder, $"{file}.bin", 64 << 10, seed: file);
+        var magnet = await MakeAsync(torrent, folder, "hybrid");
+        await using var first = await StockClient.ServeAsync(torrent, seeds);
+        await using var second = await StockClient.ServeAsync(torrent, seeds);
+        await using var third = await StockClient.ServeAsync(torrent, seeds);
+        // Only peers that were found by the version 2 hash are asked for piece layers.
+        await using var tracker = new Tracker(first.Port, second.Port, third.Port);
+
+        await swarm[0].AskAsync("add", $"{magnet}&tr={tracker.Url}", "--name", "org/many", "--licence", "MIT");
+
+        await swarm.HasCopiesAsync(swarm[0], "org/many", 1);
+        await swarm[0].AskAsync("restore", "org/many", swarm.At("many", "restored"));
+        ModelFolder.AssertSame(folder, swarm.At("many", "restored"));
+    }
+
     [Fact]
     public async Task Job_WaitsForPeers_AndGoesOnAfterANewStart()
     {

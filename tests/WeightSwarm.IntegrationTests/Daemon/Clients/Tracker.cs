@@ -5,8 +5,8 @@ using System.Text;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Clients;
 
-/// <summary>The smallest HTTP tracker (BEP 3, compact as in BEP 23): whoever asks hears of one
-/// peer.</summary>
+/// <summary>The smallest HTTP tracker (BEP 3, compact as in BEP 23): whoever asks hears of the same
+/// peers.</summary>
 internal sealed class Tracker : IAsyncDisposable
 {
     private readonly TcpListener _listener;
@@ -14,21 +14,21 @@ internal sealed class Tracker : IAsyncDisposable
     private readonly Task _serving;
     private readonly byte[] _answer;
 
-    /// <summary>Of a peer on loopback.</summary>
-    public Tracker(int peerPort)
-        : this(IPAddress.Loopback, new IPEndPoint(IPAddress.Loopback, peerPort))
+    /// <summary>Of peers on loopback.</summary>
+    public Tracker(params int[] peerPorts)
+        : this(IPAddress.Loopback, [.. peerPorts.Select(port => new IPEndPoint(IPAddress.Loopback, port))])
     {
     }
 
-    /// <summary>Of a peer with an IPv4 address.</summary>
-    public Tracker(IPAddress listen, IPEndPoint peer)
+    /// <summary>Of peers with IPv4 addresses.</summary>
+    public Tracker(IPAddress listen, params IPEndPoint[] peers)
     {
         _listener = new TcpListener(listen, 0);
         _listener.Start();
         Url = string.Create(
             CultureInfo.InvariantCulture, $"http://{_listener.LocalEndpoint}/announce");
-        byte[] compact = [.. peer.Address.GetAddressBytes(), (byte)(peer.Port >> 8), (byte)peer.Port];
-        byte[] body = [.. Encoding.ASCII.GetBytes("d8:intervali1e5:peers6:"), .. compact, (byte)'e'];
+        byte[] compact = [.. peers.SelectMany(Compact)];
+        byte[] body = [.. Encoding.ASCII.GetBytes($"d8:intervali1e5:peers{compact.Length}:"), .. compact, (byte)'e'];
         var head = string.Create(
             CultureInfo.InvariantCulture,
                 $"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n");
@@ -49,6 +49,9 @@ internal sealed class Tracker : IAsyncDisposable
         _listener.Dispose();
         _stop.Dispose();
     }
+
+    private static byte[] Compact(IPEndPoint peer) =>
+        [.. peer.Address.GetAddressBytes(), (byte)(peer.Port >> 8), (byte)peer.Port];
 
     private async Task ServeAsync()
     {

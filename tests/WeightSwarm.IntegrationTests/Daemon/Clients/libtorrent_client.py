@@ -23,6 +23,9 @@ def make_session(listen, dht, port=0):
         "allow_multiple_connections_per_ip": True,
         # Between two ends of one machine uTP stalls.
         "enable_outgoing_utp": False, "enable_incoming_utp": False,
+        # With more, libtorrent 2.0 may hash a piece before it is written. If the file's hashes come from another peer
+        # just then, as they may after a magnet link, it calls a sound hybrid inconsistent and stops.
+        "aio_threads": 1, "hashing_threads": 0,
     })
 
 
@@ -36,8 +39,16 @@ def make_params(source, folder):
     return params
 
 
+def is_whole(torrent):
+    """Ends the program where libtorrent has stopped the torrent."""
+    status = torrent.status()
+    if status.errc.value():
+        sys.exit(f"stopped after {status.total_done} bytes: {status.errc.message()}")
+    return status.is_seeding
+
+
 def fetch(torrent, peer):
-    while not torrent.status().is_seeding:
+    while not is_whole(torrent):
         torrent.connect_peer(peer)
         time.sleep(0.2)
     hashes = torrent.torrent_file().info_hashes()
@@ -45,7 +56,7 @@ def fetch(torrent, peer):
 
 
 def seed(torrent, peer):
-    while not torrent.status().is_seeding:
+    while not is_whole(torrent):
         time.sleep(0.1)
     print("seeding", flush=True)
     while not select.select([sys.stdin], [], [], 0.3)[0]:
@@ -53,7 +64,7 @@ def seed(torrent, peer):
 
 
 def alone(torrent):
-    while not torrent.status().is_seeding:
+    while not is_whole(torrent):
         time.sleep(0.1)
 
 
@@ -71,7 +82,7 @@ def make(target, folder, version, *trackers):
 
 
 def serve(session, torrent):
-    while not torrent.status().is_seeding:
+    while not is_whole(torrent):
         time.sleep(0.1)
     print("seeding", session.listen_port(), flush=True)
     sys.stdin.read()
