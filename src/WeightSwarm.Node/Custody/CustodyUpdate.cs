@@ -24,6 +24,8 @@ internal sealed class CustodyUpdate(
         {
             await twins.UpdateAsync(custody, stopping);
             holdings.PublishProgress(custody);
+            // A doubt that mending has waited for may end without a fetch of its own.
+            if (!custody.Mending.IsEmpty) await torrents.PrioritiseAsync(custody, stopping);
             if (custody.Wanted.Count > 0) await torrents.ConnectAsync(custody, stopping);
             await origins.UpdateAsync(custody, stopping);
             await torrents.LiftBansAsync(custody, stopping);

@@ -176,10 +176,10 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
     public bool WasMendedSince(SliceFinding finding) => _repairOf.GetValueOrDefault(finding.Slice) > finding.Repairs;
 
     /// <summary>One byte per piece for the engine: fetch what is wanted, serve what is held, ask for nothing
-    /// else.</summary>
+    /// else. Mending waits until no slice is in doubt.</summary>
     public byte[] Priorities() =>
     [
-        .. LocalPieces.Of(Entry, Held.Slices.Concat(Fetching.Slices).Concat(Securing.Slices))
+        .. LocalPieces.Of(Entry, Held.Slices.Concat(Fetching.Slices.Where(IsAskedFor)).Concat(Securing.Slices))
             .Select(wanted => wanted ? (byte)1 : (byte)0),
     ];
 
@@ -188,4 +188,7 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
 
     /// <summary>Every piece that was verified and lies in the files now, of whole slices or not.</summary>
     public bool[] PiecesHere() => Pieces.With(Trash);
+
+    // The engine takes the model anew for each doubted slice that was read, and drops the pieces that are on their way.
+    private bool IsAskedFor(int slice) => Doubted.IsEmpty || !Mending.Contains(slice);
 }

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Custody;
 
 /// <summary>
 /// From a bad piece on the disk to a slice that is held again: withdrawn and told; the engine lets go of the bad
-/// pieces, and of them alone; their bytes are put aside; once the whole slice was read, only they are fetched again.
+/// pieces, and of them alone; their bytes are put aside; once all that is in doubt was read, only they are fetched.
 /// An owner's files are withdrawn, and never written to.
 /// </summary>
 internal sealed partial class SliceRepair(

@@ -49,8 +49,8 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
             kept == KeptIn(swarm.DonationOf(1)) - keptOfOthers,
             $"{KeptIn(swarm.DonationOf(1))} kept, {keptOfOthers} before:\n{swarm[1].Log}");
         Assert.Equal(ModelFolder.HashOf(Path.Combine(folder, Shard)), ModelFolder.HashOf(file));
-        Assert.InRange(
-            await swarm[1].ReceivedAsync() - received, bad * ModelFolder.MiB, bad * ModelFolder.MiB + Slack);
+        var beyond = await swarm[1].ReceivedAsync() - received - bad * ModelFolder.MiB;
+        Assert.True(beyond is >= 0 and <= Slack, $"{beyond} bytes beyond the bad pieces were fetched:\n{swarm[1].Log}");
         Assert.Equal("present", (await DonationAsync(swarm[1])).GetProperty("state").GetString());
 
         // The other source dies only when the third node has heard of every slice that the mended one holds.

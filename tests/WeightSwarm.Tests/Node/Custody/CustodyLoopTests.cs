@@ -44,6 +44,27 @@ public sealed class CustodyLoopTests : IAsyncDisposable
         Assert.DoesNotContain("core: lost 1", _rig.Steps);
     }
 
+    /// <summary>Pieces that are on their way would be dropped when the engine lets go of the next bad ones.</summary>
+    [Theory]
+    [InlineData(PieceFault.Wrong)]
+    [InlineData(PieceFault.Unreadable)]
+    public async Task TwoSlicesInDoubt_NothingIsFetched_UntilBothWereRead(PieceFault ofSecond)
+    {
+        await _rig.HoldAsync(0, 1);
+        await _rig.SeedAsync();
+        foreach (var name in new[] { "a", "b" })
+            await using (var file = File.OpenWrite(_rig.FileOf(name))) file.WriteByte(0x5a);
+        var second = new BadPiece(5, ofSecond, "b", "b is not right");
+        await _rig.Queue.FoundAsync(new SliceFinding(_rig.Key, 1, [second], IsWhole: false));
+
+        await Find(slice: 0, new BadPiece(0, PieceFault.Wrong, "a", "a has other bytes"));
+        Assert.DoesNotContain((byte)1, _rig.Get<CustodyTable>().Models[_rig.Key.Model].Priorities());
+        await Find(slice: 1, second);
+
+        await _rig.TickUntilAsync("core: verified 0");
+        Assert.Equal(ScrubbedModel.Files[0].Content, await File.ReadAllBytesAsync(_rig.FileOf("a")));
+    }
+
     [Fact]
     public async Task OnlySourceSentAWrongPiece_IsAskedAgain()
     {
