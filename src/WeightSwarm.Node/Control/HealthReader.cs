@@ -50,6 +50,7 @@ internal sealed class HealthReader(
             Basis = Basis,
             Lifetime = isEstimated ? Of(lifetime) : new LifetimeInfo { Words = NoEstimate },
             WatchedByOthers = view.WatchesAll ? 0 : (uint)view.Models.Count(m => !m.IsWatched && IsAsked(m)),
+            CutOff = !core.Peers.Any() && view.Nodes.Keys.Any(node => node != view.Self),
         };
         var models = view.Models.ToDictionary(m => m.Entry.ModelId);
         var verified = core.AuditFreshness?.Fewest(view.Watched.Where(IsAsked));

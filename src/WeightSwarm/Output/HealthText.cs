@@ -25,6 +25,10 @@ internal sealed class HealthText
     public void Write(TextOutput text)
     {
         var now = _clock.GetUtcNow();
+        if (_reply.CutOff)
+            text.Sentence(
+                "This node reaches no other, and cannot tell what is safe now: `weightswarm doctor`. "
+                + "What follows is what it heard last.");
         text.Line(Answer());
         WriteOrigins(text, now);
         if (_reply.Models.Count > 0)
@@ -64,8 +68,8 @@ internal sealed class HealthText
         var answer = (all, unsafeOnes) switch
         {
             (0, _) => "No model is here yet: `weightswarm add ORG/MODEL`",
-            (1, 0) => "The model is safe.",
-            (_, 0) => $"All {all} models are safe.",
+            (1, 0) => $"The model {(_reply.CutOff ? "was" : "is")} safe.",
+            (_, 0) => $"All {all} models {(_reply.CutOff ? "were" : "are")} safe.",
             (1, _) => "The model is not safe.",
             _ => $"{unsafeOnes} of {all} models {(unsafeOnes == 1 ? "is" : "are")} not safe.",
         };

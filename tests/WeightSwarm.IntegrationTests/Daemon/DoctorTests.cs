@@ -28,7 +28,10 @@ public sealed class DoctorTests
         await SeesAsync(swarm, swarm[1], "donation-away");
         volume.Mount();
 
+        async Task<bool> IsCutOffAsync() => (await swarm[1].RunAsync("health")).Json.TryGetProperty("cut_off", out _);
+        await swarm.UntilAsync(async () => !await IsCutOffAsync(), "health to be up to date");
         await swarm[0].KillAsync();
+        await swarm.UntilAsync(IsCutOffAsync, "health to say that it reaches nobody");
         await swarm.UntilAsync(
             async () => (await swarm[1].AskAsync("peers")).GetProperty("peers").EnumerateArray()
                 .Any(peer => peer.GetProperty("liveness").GetString() != "online"), "the only other node to be missed");

@@ -105,6 +105,16 @@ public class HealthTests
     }
 
     [Fact]
+    public async Task NodeThatIsCutOff_SaysSoFirst_AndWhatWasSafe()
+    {
+        var reply = new HealthReply { Models = { Samples.Health("org/model", "safe", 3) }, CutOff = true };
+        var result = await FakeDaemon.Run(reply, "health");
+        Assert.Equal((0, ""), (result.Code, result.Error));
+        Assert.StartsWith("This node reaches no other, and cannot tell what is safe now", result.Out);
+        Assert.Contains("\nThe model was safe.\n", result.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task NextCopy_IsAnnounced_WithItsEndOrWhatItWaitsFor()
     {
         var now = (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
