@@ -23,7 +23,7 @@ public sealed class ClaimProofTests
             async () => await CountAsync(swarm, "claims_shown") >= 3, "progress that is shown", Model);
         // Whoever asks goes on to wait: it has claimed nothing itself.
         Assert.Equal(1, await CountingAsync(swarm, "slices_fetching"));
-        Assert.InRange(await CountAsync(swarm, "claims_asked") - await CountAsync(swarm, "claims_shown"), 0, 1);
+        Assert.InRange(await UnansweredAsync(swarm), 0, 1);
         Assert.All(
             swarm.Nodes, node => Assert.DoesNotContain("shows something else", node.Log, StringComparison.Ordinal));
     }
@@ -33,6 +33,18 @@ public sealed class ClaimProofTests
         var sum = 0;
         foreach (var node in swarm.Nodes)
             sum += (await node.AskAsync("status")).GetProperty("audits").GetProperty(name).GetInt32();
+        return sum;
+    }
+
+    /// <summary>Both counts of a node are of one moment: they go on rising.</summary>
+    private static async Task<int> UnansweredAsync(Swarm swarm)
+    {
+        var sum = 0;
+        foreach (var node in swarm.Nodes)
+        {
+            var audits = (await node.AskAsync("status")).GetProperty("audits");
+            sum += audits.GetProperty("claims_asked").GetInt32() - audits.GetProperty("claims_shown").GetInt32();
+        }
         return sum;
     }
 

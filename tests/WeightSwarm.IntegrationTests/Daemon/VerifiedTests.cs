@@ -35,6 +35,9 @@ public sealed class VerifiedTests
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2, slice: "8MiB");
         await swarm.DonateAsync(1, "100MB");
         await AddAsync(swarm);
+        await swarm.HasCopiesAsync(swarm[1], Model, 2);
+        // A first scrub may come at any moment, and mend what the audit is to find. After a reading it waits minutes.
+        await swarm[1].AskAsync("verify", Model);
         // The third holds nothing, and knows of the others' audits and its own.
         foreach (var node in swarm.Nodes) await HasAsync(swarm, node, 2, 2);
         Assert.Equal((true, "checked lately"), await OfAsync(swarm[2], swarm[1], "checked lately"));
