@@ -1,11 +1,12 @@
 using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Node.Custody;
 
 /// <summary>The parts of custody. Each uses only parts that stand above it.</summary>
 internal static class CustodyServices
 {
-    /// <summary>All but the loop itself.</summary>
+    /// <summary>Registers them; hosted services start in this order.</summary>
     public static IServiceCollection AddCustody(this IServiceCollection services) => services
         .AddSingleton<FetchQueue>()
         .AddSingleton<CustodyTable>()
@@ -38,5 +39,10 @@ internal static class CustodyServices
         .AddSingleton<ModelUnsharing>()
         .AddSingleton<DonationReturns>()
         .AddSingleton<FileMerger>()
-        .AddSingleton<CustodyUpdate>();
+        .AddSingleton<CustodyUpdate>()
+        .AddHosted<CustodyLoop>()
+        .AddHosted<CustodyResumer>()
+        .AddHosted<AnnounceLoop>()
+        .AddHosted<InPlaceWatch>()
+        .AddHosted<CustodyRebuilder>();
 }

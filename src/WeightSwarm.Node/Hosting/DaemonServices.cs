@@ -1,6 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using WeightSwarm.Node.Adding;
 using WeightSwarm.Node.Adopting;
 using WeightSwarm.Node.Audits;
@@ -143,11 +141,6 @@ internal static class DaemonServices
         .AddSingleton<DiskWatch>()
         .AddSingleton<IHeldModels, HeldModels>()
         .AddCustody()
-        .AddHosted<CustodyLoop>()
-        .AddHosted<CustodyResumer>()
-        .AddHosted<AnnounceLoop>()
-        .AddHosted<InPlaceWatch>()
-        .AddHosted<CustodyRebuilder>()
         .AddHosted<ProofKeeper>();
 
     // A daemon that stays on this machine asks no server by itself, unless its owner says that origins are here.
@@ -264,11 +257,4 @@ internal static class DaemonServices
         .AddHosted<ConfiguredDonations>()
         .AddHosted<StoreUpkeep>()
         .AddHosted<Readiness>();
-
-    private static IServiceCollection AddHosted<
-        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
-        this IServiceCollection services)
-        where T : class, IHostedService => services
-        .AddSingleton<T>()
-        .AddHostedService(s => s.GetRequiredService<T>());
 }
