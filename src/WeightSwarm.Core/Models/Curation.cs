@@ -6,9 +6,8 @@ namespace WeightSwarm.Core.Models;
 /// <summary>An entry with what its record says beside it.</summary>
 /// <param name="Author">The curator or the founder.</param>
 /// <param name="Entry">The entry.</param>
-/// <param name="Seq">The record's number.</param>
-/// <param name="IssuedMs">When, Unix milliseconds by the author's clock.</param>
-public sealed record CuratedEntry(NodeId Author, Entry Entry, ulong Seq, long IssuedMs);
+/// <param name="Dates">When it was added and last changed, by the author's clock.</param>
+public sealed record CuratedEntry(NodeId Author, Entry Entry, EntryDates Dates);
 
 /// <summary>What one curator has added.</summary>
 /// <param name="Entries">Active entries within the budget.</param>
@@ -40,7 +39,7 @@ public sealed class Curation
         {
             var budget = charter?.Of(author.Key)?.BudgetBytes ?? 0;
             var (count, bytes, over) = (0, 0L, 0);
-            foreach (var entry in author.OrderBy(e => e.Seq).ThenBy(e => e.Entry.ModelId))
+            foreach (var entry in author.OrderBy(e => e.Dates.AddedSeq).ThenBy(e => e.Entry.ModelId))
             {
                 var fits = budget == 0 || entry.Entry.Bytes <= budget - bytes;
                 if (fits) (count, bytes) = (count + 1, bytes + entry.Entry.Bytes);

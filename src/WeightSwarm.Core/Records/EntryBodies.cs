@@ -61,6 +61,23 @@ internal static class EntryBodies
         return body;
     }
 
+    /// <summary>
+    /// The dates of an entry record. Values beyond the envelope's are clamped rather than rejected, because older
+    /// daemons accept any value and all nodes must keep the same records.
+    /// </summary>
+    public static EntryDates ReadDates(Record record) => record.Parsed(V1.Entry.Parser).Dates is { } dates
+        ? new EntryDates(
+            (long)Math.Min(dates.AddedMs, (ulong)record.IssuedMs), Math.Min(dates.AddedSeq, record.Seq),
+            (long)Math.Min(dates.ChangedMs, (ulong)record.IssuedMs))
+        : new EntryDates(record.IssuedMs, record.Seq, record.IssuedMs);
+
+    public static V1.EntryDates WriteDates(EntryDates dates) => new()
+    {
+        AddedMs = (ulong)dates.AddedMs,
+        AddedSeq = dates.AddedSeq,
+        ChangedMs = (ulong)dates.ChangedMs,
+    };
+
     /// <summary>Whether the body is one of an entry about that subject.</summary>
     public static bool IsSound(V1.Entry body, ReadOnlySpan<byte> subject) =>
         body.Model.Length is > 0 and <= RecordBodies.LongestText &&

@@ -91,6 +91,31 @@ public static class RecordBodies
     /// <summary>The body of an entry.</summary>
     public static V1.Entry Entry(Entry entry) => EntryBodies.Entry(entry);
 
+    /// <summary>The body of an entry that keeps the dates of an earlier one.</summary>
+    public static V1.Entry Entry(Entry entry, EntryDates dates)
+    {
+        var body = EntryBodies.Entry(entry);
+        body.Dates = EntryBodies.WriteDates(dates);
+        return body;
+    }
+
+    /// <summary>The dates of a well-formed entry record.</summary>
+    public static EntryDates EntryDates(Record record) => EntryBodies.ReadDates(record);
+
+    /// <summary>Parses an entry body that is stored outside a record; null if it is malformed.</summary>
+    public static Entry? ParseEntry(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            var body = V1.Entry.Parser.ParseFrom(bytes);
+            return EntryBodies.IsSound(body, body.InfoHashV2.Span) ? EntryBodies.Entry(body) : null;
+        }
+        catch (Exception e) when (ProtobufFault.IsMalformed(e))
+        {
+            return null;
+        }
+    }
+
     /// <summary>The proposal of a well-formed proposal record, not refused.</summary>
     public static Proposal Proposal(Record record)
     {

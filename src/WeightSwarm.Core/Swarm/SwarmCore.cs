@@ -238,6 +238,19 @@ public sealed class SwarmCore
     public IEnumerable<Record> Records => _parts.Records.Records;
     /// <summary>The live record whose id begins with these eight bytes (big-endian), or null.</summary>
     public Record? RecordOf(ulong shortId) => _parts.Records.FindShort(shortId);
+    /// <summary>The live record in a register, or null.</summary>
+    public Record? FindRecord(RecordKey key) => _parts.Records.Find(key);
+    /// <summary>The signed charter, or null until it is known.</summary>
+    public Record? CharterRecord => FindRecord(RecordKey.Of(new NodeId(Network.Hash), RecordKind.Charter, []));
+    /// <summary>Every author's entry for a model, withdrawals included.</summary>
+    public IReadOnlyList<CuratedEntry> GetEntries(Hash256 model) => [.. _parts.Views.GetEntries(model)];
+    /// <summary>The signed entry that catalogues or withdraws a model; null if there is none.</summary>
+    public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
+        ? FindRecord(RecordKey.Of(entry.Author, RecordKind.Entry, model.ToArray())) : null;
+    /// <summary>The withdrawal of a model; null if the model is catalogued or was never withdrawn.</summary>
+    public Withdrawal? FindWithdrawal(Hash256 model) =>
+        _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn
+            ? new Withdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash) : null;
     /// <summary>Every live proposal whose model is not catalogued, the oldest first.</summary>
     public IReadOnlyList<Proposal> Proposals => ProposalList.Of(Records, View);
     /// <summary>What each curator has added and may add.</summary>

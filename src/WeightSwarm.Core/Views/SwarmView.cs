@@ -41,6 +41,15 @@ public sealed record SwarmView
     /// nothing.</summary>
     public ImmutableSortedDictionary<CopyKey, long> FailedAudits { get; init; } =
         ImmutableSortedDictionary<CopyKey, long>.Empty;
+
+    /// <summary>The catalogued model with this id, or null. Takes logarithmic time.</summary>
+    public ModelView? Find(Hash256 model) =>
+        Models.AsSpan().BinarySearch(new ById(model)) is >= 0 and var index ? Models[index] : null;
+
+    private readonly struct ById(Hash256 model) : IComparable<ModelView>
+    {
+        public int CompareTo(ModelView? other) => model.CompareTo(other!.Entry.ModelId);
+    }
 }
 
 /// <summary>One node as the viewer sees it.</summary>
@@ -99,9 +108,9 @@ public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, Immu
 {
     /// <summary>Live intents to give a slice up, ordered by slice, then node id; own included.</summary>
     public ImmutableArray<SliceIntent> Intents { get; init; } = [];
-    /// <summary>When a curator last wrote its entry, Unix milliseconds; 0 when that is not known.</summary>
+    /// <summary>When a curator last changed its entry, Unix milliseconds; 0 when that is not known.</summary>
     public long ChangedMs { get; init; }
-    /// <summary>When it was catalogued, as far as its records still tell, Unix milliseconds; 0: long ago.</summary>
+    /// <summary>When it was first catalogued, Unix milliseconds; 0: long ago.</summary>
     public long AddedMs { get; init; }
     /// <summary>Whether its entry is the founder's own, and not a curator's.</summary>
     public bool IsFounders { get; init; } = true;

@@ -53,7 +53,7 @@ public sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 break;
             case RecordKind.Entry:
                 Parts(record).Entries[record.Author] = new CuratedEntry(
-                    record.Author, RecordBodies.Entry(record), record.Seq, record.IssuedMs);
+                    record.Author, RecordBodies.Entry(record), RecordBodies.EntryDates(record));
                 MindBudgets();
                 break;
             case RecordKind.Holding:
@@ -163,6 +163,19 @@ public sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     public Curation Curation => _curation ??=
         Curation.Of(_charter, _models.Values.SelectMany(m => m.Entries.Values));
 
+    /// <summary>Every author's entry for a model, withdrawals included, ordered by author.</summary>
+    internal IReadOnlyCollection<CuratedEntry> GetEntries(Hash256 model) =>
+        _models.TryGetValue(model, out var parts) ? parts.Entries.Values : [];
+
+    /// <summary>The entry that catalogues a model, or else the one that withdraws it; null if neither exists.</summary>
+    internal CuratedEntry? FindDecidingEntry(Hash256 model)
+    {
+        if (!_models.TryGetValue(model, out var parts)) return null;
+        var entries = parts.Entries;
+        if (EntryChoice.Of(entries.Values, _founder, Curation) is { } choice) return entries[choice.Author];
+        return entries.GetValueOrDefault(_founder) ?? entries.Values.FirstOrDefault(e => !e.Entry.Active);
+    }
+
     /// <summary>One entry more or less may decide about others of its curator.</summary>
     private void MindBudgets()
     {
@@ -242,7 +255,7 @@ public sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             Intents = [.. parts.Intents.Values.Where(i => i.Slice < entry.Slices)],
             ChangedMs = choice.ChangedMs,
             AddedMs = choice.AddedMs,
-            IsFounders = choice.IsFounders,
+            IsFounders = choice.Author == _founder,
             Origin = OriginOf(entry.ModelId, parts, holders),
         };
         return Seen(parts.View, parts);

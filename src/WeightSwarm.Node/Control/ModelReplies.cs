@@ -13,7 +13,7 @@ internal static class ModelReplies
     public static ModelInfo Of(SwarmCore core, Core.Models.Entry entry)
     {
         var held = core.Held.GetValueOrDefault(entry.ModelId) ?? SliceSet.Empty;
-        var view = core.View?.Models.FirstOrDefault(m => m.Entry.ModelId == entry.ModelId);
+        var view = core.View?.Find(entry.ModelId);
         return new ModelInfo
         {
             Name = entry.Model,
@@ -34,7 +34,7 @@ internal static class ModelReplies
             SlicesHeld = (uint)held.Count,
             BytesHeld = (ulong)held.Slices.Sum(entry.SliceBytes),
             InPlace = view?.Holders.Any(h => h.Node == core.Self && h.InPlace) ?? false,
-            AddedMs = (ulong)AddedMs(core, entry),
+            AddedMs = (ulong)(view?.AddedMs ?? core.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0),
             Missing = FactsReplies.MissingOf(entry),
         };
     }
@@ -64,12 +64,4 @@ internal static class ModelReplies
             AbsentS = (ulong)((node?.AbsentMs(now) ?? 0) / 1000),
         };
     });
-
-    private static long AddedMs(SwarmCore core, Core.Models.Entry entry)
-    {
-        var subject = Hash256.Of(entry.ModelId.ToArray());
-        var record = core.Records
-            .FirstOrDefault(r => r.Kind == Core.Records.RecordKind.Entry && r.Key.Subject == subject);
-        return record?.IssuedMs ?? 0;
-    }
 }

@@ -1,7 +1,10 @@
+using Google.Protobuf;
 using WeightSwarm.Core;
 using WeightSwarm.Core.Identity;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
 
@@ -10,11 +13,43 @@ namespace WeightSwarm.Node.Curation;
 /// <summary>Where entries are written: with a key, within its budget, for the network to keep.</summary>
 public sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clock clock)
 {
-    /// <summary>Signs an entry and publishes it; on disk when it returns.</summary>
-    public Task WriteAsync(CatalogueKey key, Entry entry, CancellationToken cancellation) =>
-        inbox.PublishAsync(key.Author.Make(
-            RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.Entry(entry), RecordSet.CatalogueTtlMs, clock.Now),
-            cancellation);
+    /// <summary>
+    /// Signs an entry and publishes it; durable on return. A model that is already catalogued keeps its date and its
+    /// position in the curator's budget.
+    /// </summary>
+    public async Task WriteAsync(CatalogueKey key, Entry entry, CancellationToken cancellation)
+    {
+        var dates = await inbox.AskAsync(core => GetDatesToKeep(core, key.Author.Id, entry.ModelId), cancellation);
+        await WriteAsync(key, entry, dates, cancellation);
+    }
+
+    /// <summary>Signs an entry with given dates (null: those of now) and publishes it; durable on return.</summary>
+    public Task WriteAsync(CatalogueKey key, Entry entry, EntryDates? dates, CancellationToken cancellation) =>
+        PublishAsync(
+            key, RecordKind.Entry, entry.ModelId.ToArray(),
+            dates is { } kept ? RecordBodies.Entry(entry, kept) : RecordBodies.Entry(entry), cancellation);
+
+    /// <summary>Signs a changed charter and publishes it; durable on return.</summary>
+    /// <param name="founder">The founder's key.</param>
+    /// <param name="change">Computes the new charter from the current one. It must not block.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    public async Task ChangeCharterAsync(
+        CatalogueKey founder, Func<Charter, Charter> change, CancellationToken cancellation)
+    {
+        var charter = await inbox.AskAsync(core => core?.Charter ?? throw NetworkService.NoNetwork(), cancellation);
+        await PublishAsync(founder, RecordKind.Charter, [], RecordBodies.Charter(change(charter)), cancellation);
+    }
+
+    private Task PublishAsync(
+        CatalogueKey key, RecordKind kind, byte[] subject, IMessage body, CancellationToken cancellation) =>
+        inbox.PublishAsync(key.Author.Make(kind, subject, body, RecordSet.CatalogueTtlMs, clock.Now), cancellation);
+
+    private EntryDates? GetDatesToKeep(SwarmCore? core, NodeId author, Hash256 model)
+    {
+        if (core?.View?.Find(model) is not { } view) return null;
+        var own = core.GetEntries(model).FirstOrDefault(e => e.Author == author && e.Entry.Active);
+        return new EntryDates(view.AddedMs, own?.Dates.AddedSeq ?? ulong.MaxValue, clock.Now.UnixMs);
+    }
 
     /// <summary>
     /// Takes a model out of the catalogue: no more copies are made of it, and none is deleted. Answers the entry, and
