@@ -16,7 +16,7 @@ public sealed class NodeStore : IDisposable
     private static readonly HashSet<string> OwnersTables =
     [
         "membership", "invite_peer", "donation", "donation_deadline", "drain", "label", "limit_rule", "decline_rule",
-        "local_model", "receiver",
+        "local_model", "local_entry", "receiver",
     ];
 
     private readonly Database _database;
@@ -31,6 +31,7 @@ public sealed class NodeStore : IDisposable
         Records = new RecordStore(database);
         Donations = new DonationStore(database);
         Models = new LocalModelStore(database, time);
+        Entries = new LocalEntryStore(database);
         Ingest = new IngestStore(database, time);
         Peers = new PeerStore(database);
         Reputation = new ReputationStore(database);
@@ -107,6 +108,8 @@ public sealed class NodeStore : IDisposable
     public DonationStore Donations { get; }
     /// <summary>Which model files lie where, and what of them is verified.</summary>
     public LocalModelStore Models { get; }
+    /// <summary>The entries of the models on this node.</summary>
+    public LocalEntryStore Entries { get; }
     /// <summary>What an unfinished <c>add</c> has hashed.</summary>
     public IngestStore Ingest { get; }
     /// <summary>Whom to dial after a start.</summary>

@@ -294,3 +294,8 @@ CREATE TABLE copy_count (
     copies INTEGER NOT NULL,
     PRIMARY KEY (model, since_ms)
 ) STRICT, WITHOUT ROWID;
+
+CREATE TABLE local_entry (
+    model BLOB PRIMARY KEY,
+    entry BLOB NOT NULL
+) STRICT;
