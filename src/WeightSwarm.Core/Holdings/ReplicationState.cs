@@ -105,6 +105,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     /// <summary>The slices of a model that rest in the trash.</summary>
     public void TrashHeld(Hash256 model, SliceSet slices)
     {
+        if (slices.IsEmpty && !_held.ContainsKey(model)) return;
         var held = HeldOf(model);
         held.Dirty |= !held.Trash.Equals(slices);
         held.Trash = SliceSet.Of(slices.Slices.Except(held.Slices.Slices));
@@ -141,6 +142,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     /// </summary>
     public void SlicesAway(Hash256 model, SliceSet slices, Pace pace, Instant now)
     {
+        if (slices.IsEmpty && !_held.ContainsKey(model)) return;
         var held = HeldOf(model);
         var away = SliceSet.Of(slices.Slices.Intersect(held.Slices.Slices));
         if (held.Away.Equals(away)) return;
@@ -155,10 +157,19 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     /// <summary>Withdraws before anything else: the holding without the slice is published at once.</summary>
     public void SliceLost(Hash256 model, int slice, Pace pace, Instant now)
     {
+        // Even an empty holding would reveal the id of a model that this node never offered.
+        if (!_held.ContainsKey(model)) return;
         var held = HeldOf(model);
         held.Slices = held.Slices.Without(slice);
         held.Away = held.Away.Without(slice);
         PublishHolding(model, held, pace, now);
+    }
+
+    /// <summary>Retracts the holding of a model with one record; does nothing if it was never reported.</summary>
+    public void DropModel(Hash256 model, Pace pace, Instant now)
+    {
+        if (!_held.Remove(model)) return;
+        PublishHolding(model, HeldOf(model), pace, now);
     }
 
     public void Progress(CoreInput.SliceProgress now)

@@ -102,6 +102,9 @@ public abstract record CoreInput
     /// <summary>A held slice can no longer be vouched for.</summary>
     public sealed record SliceLost(Hash256 Model, int Slice) : CoreInput;
 
+    /// <summary>This node no longer offers any slice of a model, held or in the trash.</summary>
+    public sealed record ModelDropped(Hash256 Model) : CoreInput;
+
     /// <summary>How far a fetch has come: in percent, and which parts of the slice are verified on the disk.</summary>
     public sealed record SliceProgress(Hash256 Model, int Slice, int Percent, PartMap Parts) : CoreInput;
 

@@ -67,6 +67,8 @@ internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, S
         var candidates = demand.From
             .SelectMany(held => held.Value.Slices.Select(slice => (Model: held.Key, Slice: slice)))
             .Where(key => replication.Releasable(key.Model).Contains(key.Slice))
+            // This deadline is not the owner's order, so a withdrawal must not let it delete a model.
+            .Where(key => demand.Reason != ReleaseReason.LowSpace || reader.ModelOf(key.Model) is not null)
             .Select(key => (Key: key, Copies: reader.Of(key.Model, key.Slice) is { } facts
                 ? ReleaseRule.Seen(facts) - facts.Target : int.MinValue))
             .OrderByDescending(c => before.TryGetValue(c.Key, out var wish) && wish.Reason == demand.Reason)
