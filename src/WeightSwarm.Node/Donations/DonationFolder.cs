@@ -10,6 +10,15 @@ public static class DonationFolder
     public static string OfModel(string donation, Hash256 model) =>
         Path.Combine(Models(donation), model.ToString());
 
+    /// <summary>The folder of a model's recovery metadata, next to the folder of its files.</summary>
+    /// <param name="saveFolder">See <see cref="OfModel"/>.</param>
+    /// <param name="torrentName">The name of the folder of its files, which the result never collides with.</param>
+    public static string GetMetadataFolder(string saveFolder, string torrentName) => Path.Combine(
+        saveFolder, MetadataNames.First(name => !name.Equals(torrentName, StringComparison.OrdinalIgnoreCase)));
+
+    /// <summary>The names that <see cref="GetMetadataFolder"/> chooses from.</summary>
+    internal static IReadOnlyList<string> MetadataNames { get; } = ["recovery", "recovery-metadata"];
+
     /// <summary>The folder of all models.</summary>
     public static string Models(string donation) => Path.Combine(donation, "models");
 
