@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Core.Rules;
 using WeightSwarm.Node.Adding;
 using WeightSwarm.Node.Adopting;
 using WeightSwarm.Node.Audits;
@@ -163,7 +164,10 @@ internal static class DaemonServices
     private static ScrubPace PaceOf(IServiceProvider services)
     {
         var (inbox, gate) = (services.GetRequiredService<SwarmInbox>(), services.GetRequiredService<WorkGate>());
-        return cancellation => inbox.AskAsync(core => gate.IsPaused ? null : core?.Charter?.Policy.Pace, cancellation);
+        var table = services.GetRequiredService<CustodyTable>();
+        return cancellation => inbox.AskAsync(
+            core => gate.IsPaused ? null : core?.Charter?.Policy.Pace ?? (table.Models.IsEmpty ? null : Pace.Real),
+            cancellation);
     }
 
     public static IServiceCollection AddWeb(this IServiceCollection services, DaemonOptions options)
