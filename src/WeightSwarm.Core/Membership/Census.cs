@@ -51,6 +51,22 @@ public sealed class Census(NodeId self)
         foreach (var node in _members.Keys.OrderBy(FirstMs).ThenBy(n => n).ToList()) _caps.Join(node, _members[node]);
     }
 
+    /// <summary>
+    /// Registers the members that joined under the rule "node", after a change to "subnet". Their age was not tracked,
+    /// so none of them is put on probation.
+    /// </summary>
+    public void AdmitExisting(IEnumerable<KeyValuePair<NodeId, V1.Node>> nodes)
+    {
+        if (!IsOpen || _beganMs is not { } began) return;
+        foreach (var (node, body) in nodes)
+        {
+            if (node == self || _members.ContainsKey(node)) continue;
+            Knew(node, began);
+            _members[node] = [.. body.Endpoints.Select(endpoint => new IPAddress(endpoint.Ip.Span))];
+            _caps.Join(node, _members[node]);
+        }
+    }
+
     /// <summary>A member's record came, the first or another.</summary>
     public void Came(NodeId node, IReadOnlyList<IPAddress> addresses, Instant now)
     {
