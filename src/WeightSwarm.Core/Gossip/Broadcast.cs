@@ -47,6 +47,7 @@ internal sealed class Broadcast(
         foreach (var session in sessions.All)
         {
             if (!session.Active || session.Id == from) continue;
+            if (!session.KeepsCatalogue && LeasedIndex.HasLapsed(record, records.GetLeaseCutoffMs(now))) continue;
             if (bucket != Bucket.None && !buckets!.Wants(session.Peer, bucket)) continue;
             // Own records go to every neighbour: one that would starve this node of a voice does not suffice. Such a
             // link is eager again until it is pruned, for whoever hears it there first prunes the link that comes

@@ -116,6 +116,7 @@ internal sealed class GossipState
                 GossipPort = (uint)(isIPv6 ? IPv6GossipPort : GossipPort),
                 ObservedIp = Google.Protobuf.ByteString.CopyFrom(input.Remote.Address.GetAddressBytes()),
                 Version = Version,
+                KeepsCatalogue = true,
             },
         });
     }
@@ -187,6 +188,19 @@ internal sealed class GossipState
     /// <summary>The rules changed: what was refused under the old ones, or before any were known, is asked for
     /// again.</summary>
     public void CharterChanged(Instant now) => _antiEntropy.CompareWithAll(now);
+
+    /// <summary>The clock was corrected: records rejected for their date, here or by peers, are sent again.</summary>
+    public void OnClockCorrected(Instant now)
+    {
+        // Not only neighbours: a wrong clock costs the overlay links.
+        foreach (var session in _sessions.All)
+            if (session.Greeted)
+                session.Comparison.RepeatSoon(_records.Pace, now);
+    }
+
+    /// <summary>Whether a reconciliation with a connected peer had completed by a monotonic time.</summary>
+    public bool HasReconciledBy(long monotonicMs) =>
+        Array.Exists(_sessions.All, s => s.Comparison.FirstCompletedMs <= monotonicMs);
 
     /// <summary>This node hears of other buckets than before: sets are compared anew.</summary>
     public void ScopeChanged(Instant now)
@@ -270,6 +284,7 @@ internal sealed class GossipState
             return null;
         }
         if (!Settle(session)) return null;
+        session.KeepsCatalogue = hello.KeepsCatalogue;
         _sessions.Greet(session);
         if (session.Outbound) Addresses.Greeted(session, now);
         session.Pulse = _parts.Liveness.PulseOf(session.Peer);

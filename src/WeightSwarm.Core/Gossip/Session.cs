@@ -33,6 +33,8 @@ internal sealed class Session(
 
     /// <summary>The peer has said hello.</summary>
     public bool Greeted { get; set => field = links.Note(field, value); }
+    /// <summary>Whether the peer keeps charters and entries after their lease; false for version 0.1.</summary>
+    public bool KeepsCatalogue { get; set; }
     /// <summary>The peer's pulse once it has greeted: what everybody goes by who asks whether it lives.</summary>
     public Pulse? Pulse { get; set; }
 

@@ -62,6 +62,15 @@ public sealed class ClockWatch
         return Math.Abs(aheadMs) > pace.ClockSkewMs ? aheadMs : 0;
     }
 
+    /// <summary>Whether the median of the peers heard since the clock was last set agrees with it; null if no peer has
+    /// been heard.</summary>
+    public bool? IsConfirmed(Instant now, Pace pace)
+    {
+        if (_middle is not var (low, high)) return null;
+        var own = now.UnixMs - now.MonotonicMs;
+        return Math.Min(Math.Abs(low - own), Math.Abs(high - own)) <= pace.ClockSkewMs;
+    }
+
     /// <summary>Why the clock is suspect, in words; null while it is not.</summary>
     public string? WhySuspect(Instant now, Pace pace)
     {

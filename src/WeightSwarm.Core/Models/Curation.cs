@@ -7,7 +7,11 @@ namespace WeightSwarm.Core.Models;
 /// <param name="Author">The curator or the founder.</param>
 /// <param name="Entry">The entry.</param>
 /// <param name="Dates">When it was added and last changed, by the author's clock.</param>
-public sealed record CuratedEntry(NodeId Author, Entry Entry, EntryDates Dates);
+public sealed record CuratedEntry(NodeId Author, Entry Entry, EntryDates Dates)
+{
+    /// <summary>Whether this is a curator's withdrawal that the founder took over. It overrides nobody.</summary>
+    public bool IsInherited { get; init; }
+}
 
 /// <summary>What one curator has added.</summary>
 /// <param name="Entries">Active entries within the budget.</param>

@@ -16,7 +16,7 @@ internal sealed record EntryChoice(Entry Entry, NodeId Author, long ChangedMs, l
     /// </summary>
     public static EntryChoice? Of(IReadOnlyCollection<CuratedEntry> entries, NodeId founder, Curation curation)
     {
-        var own = entries.FirstOrDefault(e => e.Author == founder);
+        var own = entries.FirstOrDefault(e => e.Author == founder && !e.IsInherited);
         if (own is { Entry.Active: false }) return null;
         var active = entries.Where(e => e.Entry.Active && curation.Counts(e)).ToImmutableArray();
         if (active.IsEmpty) return null;

@@ -12,7 +12,7 @@ internal sealed class Publisher(
     RecordAuthor author, RecordSet records, ViewUpdater views, GossipState gossip, ClockWatch clocks, Outbox outbox,
     CoreTime time)
 {
-    private bool TrustsClock => clocks.WhySuspect(time.Now, records.Pace) is null;
+    private bool TrustsClock => records.IsClockConfirmed || clocks.WhySuspect(time.Now, records.Pace) is null;
 
     /// <summary>Publishes a new record; it takes the place of the one of the same kind and subject.</summary>
     /// <param name="kind">What it says.</param>
@@ -30,7 +30,7 @@ internal sealed class Publisher(
     /// <summary>Publishes a record that is made already.</summary>
     public void Publish(Record record)
     {
-        if (records.Offer(record, time.Now) is not (Acceptance.Accepted or Acceptance.Equivocation)) return;
+        if (records.OfferLocal(record, time.Now) is not (Acceptance.Accepted or Acceptance.Equivocation)) return;
         outbox.Add(new CoreOutput.Persist(record));
         views.Accepted(record, time.Now);
         gossip.Spread(record, time.Now);

@@ -43,6 +43,10 @@ public sealed record ReconcileStep(
     long ItemsRead,
     string? Reason)
 {
+    /// <summary>Whether no range is left to split, so that the peer will send only records.</summary>
+    internal bool IsLast => Outcome == ReconcileOutcome.Done ||
+        Reply is { Answer: true } answer && answer.Ranges.All(range => range.Fingerprint.IsEmpty);
+
     internal static ReconcileStep Nothing(ReconcileOutcome outcome) => new(outcome, null, [], [], 0, null);
 
     internal static ReconcileStep Malformed(string reason) => new(ReconcileOutcome.Malformed, null, [], [], 0, reason);

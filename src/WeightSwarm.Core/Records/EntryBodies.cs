@@ -71,6 +71,14 @@ internal static class EntryBodies
             (long)Math.Min(dates.ChangedMs, (ulong)record.IssuedMs))
         : new EntryDates(record.IssuedMs, record.Seq, record.IssuedMs);
 
+    /// <summary>The body of an entry record with its dates written out, ready for a new envelope.</summary>
+    public static ByteString WithDates(Record record)
+    {
+        var body = V1.Entry.Parser.ParseFrom(record.Body);
+        body.Dates = WriteDates(ReadDates(record));
+        return body.ToByteString();
+    }
+
     public static V1.EntryDates WriteDates(EntryDates dates) => new()
     {
         AddedMs = (ulong)dates.AddedMs,

@@ -45,6 +45,12 @@ public sealed class Record
     internal ReadOnlySpan<byte> Signature => _parts.Signature.In(_bytes);
     internal uint TtlS { get; }
 
+    /// <summary>Whether it is a charter or an entry. These outlive their lease, which only 0.1 daemons obey.</summary>
+    public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry;
+
+    /// <summary>Whether its time or sequence number is later than a time in Unix milliseconds.</summary>
+    public bool IsDatedAfter(long unixMs) => IssuedMs > unixMs || Seq > (ulong)unixMs;
+
     private IMessage? _parsed;
     private object? _derived;
 

@@ -3,14 +3,20 @@ using WeightSwarm.Core.Identity;
 
 namespace WeightSwarm.Core.Records;
 
-/// <summary>Gives out sequence numbers: each larger than every one before, over restarts too.</summary>
+/// <summary>Gives out sequence numbers: increasing, also across restarts, unless rewound.</summary>
 public interface ISequence
 {
+    /// <summary>The largest number that may have been used.</summary>
+    ulong Last { get; }
+
     /// <summary>The next number, at least <paramref name="unixMs"/>; kept on disk before it is answered.</summary>
     ulong Next(long unixMs);
 
     /// <summary>Makes sure that the next number is larger than <paramref name="seq"/>.</summary>
     void JumpAbove(ulong seq);
+
+    /// <summary>Durably lowers <see cref="Last"/> after a wrong clock pushed it beyond what peers accept.</summary>
+    void RewindTo(ulong seq);
 }
 
 /// <summary>Makes the records of one key for one network.</summary>
@@ -44,6 +50,29 @@ public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence se
         return EnvelopeCodec.Write(
             signer, network, record.Kind, record.Subject, ByteString.CopyFrom(record.Body), seq, now.UnixMs,
             record.TtlMs);
+    }
+
+    /// <summary>Signs a charter or entry that replaces <paramref name="current"/> even if the clock is behind
+    /// it.</summary>
+    public Record MakePermanent(
+        RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, Record? current, Instant now) =>
+        EnvelopeCodec.Write(
+            signer, network, kind, subject, body, Math.Max(sequence.Next(now.UnixMs), (current?.Seq ?? 0) + 1),
+            Math.Max(now.UnixMs, current?.IssuedMs ?? 0), RecordSet.CatalogueTtlMs);
+
+    /// <summary>Signs a charter or entry again with a new lease, keeping its dates and unknown fields.</summary>
+    /// <param name="record">A record of this key.</param>
+    /// <param name="unixMs">The start of the lease, from a clock that peers confirm.</param>
+    /// <param name="clockSkewMs">The allowed clock skew.</param>
+    public Record Renew(Record record, long unixMs, long clockSkewMs)
+    {
+        // The number grows by one a day, while a real change takes the clock in milliseconds. A key holder restored
+        // from a backup therefore cannot undo later changes by renewing, even if its peers have missed them too.
+        var days = Math.Max(1, unixMs / 86_400_000 - record.IssuedDay);
+        var seq = record.Seq > (ulong)(unixMs + clockSkewMs) ? sequence.Next(unixMs) : record.Seq + (ulong)days;
+        var body = record.Kind == RecordKind.Entry ? EntryBodies.WithDates(record) : ByteString.CopyFrom(record.Body);
+        return EnvelopeCodec.Write(
+            signer, network, record.Kind, record.Subject, body, seq, unixMs, RecordSet.CatalogueTtlMs);
     }
 
     /// <summary>A record of this key, newer than any that was made here, came back from the network: number above

@@ -99,6 +99,20 @@ public static class RecordBodies
         return body;
     }
 
+    /// <summary>The body with which the founder keeps a curator's withdrawal, without adding force to it.</summary>
+    public static V1.Entry InheritedWithdrawal(Entry entry, EntryDates dates)
+    {
+        var body = Entry(entry with { Active = false }, dates);
+        body.Inherited = true;
+        return body;
+    }
+
+    /// <summary>The entry of a well-formed entry record, with its author and dates.</summary>
+    public static CuratedEntry CuratedEntry(Record record) => new(record.Author, Entry(record), EntryDates(record))
+    {
+        IsInherited = record.Parsed(V1.Entry.Parser) is { Inherited: true, State: not V1.EntryState.Active },
+    };
+
     /// <summary>The dates of a well-formed entry record.</summary>
     public static EntryDates EntryDates(Record record) => EntryBodies.ReadDates(record);
 

@@ -15,6 +15,12 @@ internal sealed class RecordIndexes(RecordTable table)
     /// <summary>What is compared with everybody.</summary>
     public RecordIndex Main { get; private set; } = new();
 
+    /// <summary>All records, as an old daemon keeps them.</summary>
+    public LeasedIndex LeasedAll { get; } = new(table, static _ => true);
+
+    /// <summary>The records of no bucket, as an old daemon keeps them.</summary>
+    public LeasedIndex LeasedGlobal { get; } = new(table, static r => Bucket.Of(r, Bucket.MaxBits) == Bucket.None);
+
     /// <summary>From now on the node keeps some buckets only.</summary>
     /// <param name="bits">There are 2^bits buckets.</param>
     public void Part(int bits)
@@ -49,12 +55,16 @@ internal sealed class RecordIndexes(RecordTable table)
     {
         if (!_isParted) Main.Add(new IndexItem(record.IssuedDay, record.Id));
         _scopes?.Add(record);
+        LeasedAll.Add(record);
+        LeasedGlobal.Add(record);
     }
 
     public void Remove(Record record)
     {
         if (!_isParted) Main.Remove(new IndexItem(record.IssuedDay, record.Id));
         _scopes?.Remove(record);
+        LeasedAll.Remove(record);
+        LeasedGlobal.Remove(record);
     }
 
     private ScopedIndexes ScopesFor(int bits)

@@ -22,7 +22,7 @@ internal sealed class RecordLeases(RecordTable table)
 
     /// <summary>When a record that comes into the set now will end.</summary>
     public long EndMs(Record record, long clockSkewMs, Instant now) =>
-        Math.Max(OwnEndMs(record, clockSkewMs, now), RenewedUntilMs(record));
+        record.IsPermanent ? long.MaxValue : Math.Max(OwnEndMs(record, clockSkewMs, now), RenewedUntilMs(record));
 
     /// <summary>Whether a renewal keeps a record alive now.</summary>
     public bool IsRenewed(Record record, Instant now) => RenewedUntilMs(record) > now.MonotonicMs;

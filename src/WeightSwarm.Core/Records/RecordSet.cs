@@ -10,10 +10,11 @@ namespace WeightSwarm.Core.Records;
 /// of one register, named by author, kind and subject; of two values the one with the higher number stays. Whatever
 /// else the node knows follows from this set. A record leaves it when its lease is over. An old copy that comes back is
 /// refused for its number before then, and for its time after, so the set need not remember what it has dropped.
+/// Charters and entries are permanent: they stay until they are replaced or their author loses the right to them.
 /// </summary>
 public sealed class RecordSet
 {
-    /// <summary>Charters and entries live so long at most.</summary>
+    /// <summary>The longest lease of a charter or entry. Daemons of version 0.1 drop the record after it.</summary>
     public const long CatalogueTtlMs = 400L * 86_400_000;
     private const long LeaseTtlMs = 72L * 3_600_000;
     /// <summary>Proposals, and what curators say to them, live so long at most.</summary>
@@ -52,6 +53,9 @@ public sealed class RecordSet
     /// <summary>How far (ms) the own clock is ahead of those of most peers; 0 while they agree. A lease is over only
     /// where both say so: else a node whose clock was set ahead forgets all others.</summary>
     public long AheadMs { get; set; }
+    /// <summary>Whether peers confirm the local clock. A stored record numbered in the future was then signed under a
+    /// wrong clock, and any valid record may replace it.</summary>
+    public bool IsClockConfirmed { get; set; }
     /// <summary>The records that are compared with everybody's: all of them or, while the node keeps some buckets only,
     /// those of no bucket.</summary>
     public RecordIndex Index => _indexes.Main;
@@ -100,11 +104,21 @@ public sealed class RecordSet
     /// <summary>The record of an envelope, not judged yet; null when it is none within the limits.</summary>
     public Record? Read(ReadOnlyMemory<byte> bytes) => _known?.Find(bytes) ?? EnvelopeCodec.Read(bytes, Network);
 
-    /// <summary>Drops the records of an author that bear a time to come, and answers them.</summary>
+    /// <summary>All records of an author, ordered by register.</summary>
+    public IReadOnlyList<Record> ListByAuthor(NodeId author)
+    {
+        List<Record> found = [];
+        foreach (var record in _table.All)
+            if (record.Author == author)
+                found.Add(record);
+        return Sorted([.. found]);
+    }
+
+    /// <summary>Removes and returns an author's future-dated records, except permanent ones.</summary>
     public IReadOnlyList<Record> TakeOutFuture(NodeId author, Instant now)
     {
         var horizon = now.UnixMs + ClockSkewMs;
-        var future = Records.Where(r => r.Author == author && r.IssuedMs > horizon).ToList();
+        var future = ListByAuthor(author).Where(r => !r.IsPermanent && r.IsDatedAfter(horizon)).ToList();
         foreach (var record in future) Remove(record.Key);
         foreach (var record in future.Where(r => r.Kind == RecordKind.Renewal))
             _leases.Update(null, record, ClockSkewMs, now);
@@ -112,10 +126,18 @@ public sealed class RecordSet
     }
 
     /// <summary>Offers a record.</summary>
-    public Acceptance Offer(Record record, Instant now)
+    public Acceptance Offer(Record record, Instant now) => Offer(record, mayBeFuture: false, now);
+
+    /// <summary>
+    /// Offers a record that this node stored or signed. A permanent one is accepted whatever its date, so that a wrong
+    /// clock never hides the catalogue.
+    /// </summary>
+    public Acceptance OfferLocal(Record record, Instant now) => Offer(record, record.IsPermanent, now);
+
+    private Acceptance Offer(Record record, bool mayBeFuture, Instant now)
     {
         var isGood = ReferenceEquals(_known?.Find(record.Bytes), record);
-        var verdict = Judge(record, isGood, now);
+        var verdict = Judge(record, isGood, mayBeFuture, now);
         if (verdict is not (Acceptance.Accepted or Acceptance.Equivocation)) return verdict;
         if (verdict == Acceptance.Equivocation)
         {
@@ -184,24 +206,29 @@ public sealed class RecordSet
         _indexes.Join();
     }
 
+    /// <summary>Leases that ended at or before this time (Unix milliseconds) are over.</summary>
+    internal long GetLeaseCutoffMs(Instant now) => Earlier(now).UnixMs - ClockSkewMs;
+
     private bool IsOneProposalTooMany(Record record) =>
         record.Kind == RecordKind.Proposal
         && _proposals.TryGetValue(record.Author, out var known)
         && known.Values.Count(r => r.Key != record.Key && r.Seq > record.Seq) >= Proposal.MaxOfOne;
 
-    private Acceptance Judge(Record record, bool isGood, Instant now)
+    private Acceptance Judge(Record record, bool isGood, bool mayBeFuture, Instant now)
     {
         var stored = Find(record.Key);
+        var horizon = now.UnixMs + ClockSkewMs;
         if (stored is not null)
         {
             if (stored.Id == record.Id) return Acceptance.Duplicate;
-            if (record.Seq < stored.Seq) return Acceptance.Stale;
+            var isMisdated = IsClockConfirmed && stored.Seq > (ulong)horizon;
+            if (record.Seq < stored.Seq && !isMisdated) return Acceptance.Stale;
         }
         if (_kept?.Has(record) == false) return Acceptance.NotSubscribed;
-        var horizon = now.UnixMs + ClockSkewMs;
-        if (record.IssuedMs > horizon || record.Seq > (ulong)horizon) return Acceptance.Future;
+        if (!mayBeFuture && record.IsDatedAfter(horizon)) return Acceptance.Future;
         if (record.TtlMs > LongestTtlMs(record.Kind)) return Acceptance.TooLongLived;
-        if (record.IssuedMs + record.TtlMs + ClockSkewMs <= Earlier(now).UnixMs && !_leases.IsRenewed(record, now))
+        if (!record.IsPermanent && record.IssuedMs + record.TtlMs <= GetLeaseCutoffMs(now) &&
+            !_leases.IsRenewed(record, now))
             return Acceptance.Expired;
         if (!isGood && !RecordBodies.IsWellFormed(record)) return Acceptance.Malformed;
         if (!MayAuthor(record)) return Acceptance.NotAuthorised;

@@ -15,8 +15,7 @@ public sealed record Charter(string Name, ImmutableArray<Curator> Curators, Poli
     /// judgement on its work, and taking the key out of the charter is.
     /// </summary>
     public bool IsCurator(NodeId key, string model, long unixMs) => Of(key) is { } curator &&
-        (curator.ExpiresMs == 0 || curator.ExpiresMs > unixMs) &&
-        model.StartsWith(curator.Scope, StringComparison.Ordinal);
+        !curator.HasEndedBy(unixMs) && model.StartsWith(curator.Scope, StringComparison.Ordinal);
 
     /// <summary>The curator of that id, or null.</summary>
     public Curator? Of(NodeId key) => Curators.FirstOrDefault(c => c.Key == key);
@@ -31,4 +30,7 @@ public sealed record Curator(ImmutableArray<byte> PublicKey, long ExpiresMs, str
 {
     /// <summary>The key's id.</summary>
     public NodeId Key { get; } = NodeId.Of(PublicKey.AsSpan());
+
+    /// <summary>Whether the term is over at a time in Unix milliseconds.</summary>
+    public bool HasEndedBy(long unixMs) => ExpiresMs != 0 && ExpiresMs <= unixMs;
 }

@@ -11,9 +11,9 @@ namespace WeightSwarm.Core.Swarm;
 /// </summary>
 internal sealed class CloneWatch(NodeId self, RecordSet records, CoreTime time)
 {
-    private readonly long _startedUnixMs = time.Now.UnixMs;
+    // Unknown records of this key dated up to this Unix time may be from an earlier run or an earlier clock.
+    private long _ownUntilMs = time.Now.UnixMs;
     private long? _seenMs;
-    private long _disownedMs;
 
     /// <summary>Two records of this node have one number: whichever of them won, one is not its own.</summary>
     public bool MayBeCloned => _seenMs is null && records.Equivocators.Contains(self);
@@ -45,9 +45,12 @@ internal sealed class CloneWatch(NodeId self, RecordSet records, CoreTime time)
     /// </summary>
     public void Came(Record own, Instant now)
     {
-        if (own.IssuedMs > Math.Max(_startedUnixMs, _disownedMs)) _seenMs = now.MonotonicMs;
+        if (own.IssuedMs > _ownUntilMs) _seenMs = now.MonotonicMs;
     }
 
-    /// <summary>An own record with a wrong time, taken out when the clock was set, may come back later.</summary>
-    public void Disown(Record record) => _disownedMs = Math.Max(_disownedMs, record.IssuedMs);
+    /// <summary>This node may have signed records dated up to a Unix time, which may come back from peers.</summary>
+    public void AllowUntil(long unixMs) => _ownUntilMs = Math.Max(_ownUntilMs, unixMs);
+
+    /// <summary>Peers confirm the clock, so none of them holds a record dated much later than now.</summary>
+    public void OnClockConfirmed(Instant now) => _ownUntilMs = Math.Min(_ownUntilMs, now.UnixMs + 2 * Pace.ClockSkewMs);
 }

@@ -24,6 +24,7 @@ internal sealed class OwnNode(
     private Hash256 _publishedId;
     private long _publishedMs = long.MinValue;
     private bool _refutes;
+    private long _latestStartMs = long.MaxValue;
 
     /// <summary>When (monotonic) it last spoke; <see cref="long.MaxValue"/> when it is to speak again anyway.</summary>
     public long PublishedMs => _published is null ? long.MaxValue : _publishedMs;
@@ -32,6 +33,9 @@ internal sealed class OwnNode(
 
     public void RoomChanged(CoreInput.RoomChanged room) =>
         (_freeBytes, _donatedBytes, _body) = (room.FreeBytes, room.DonatedBytes, null);
+
+    /// <summary>Keeps a start time that was read from a wrong clock from staying in the future.</summary>
+    public void OnClockSet(Instant now) => (_latestStartMs, _body) = (now.UnixMs, null);
 
     /// <summary>It subscribes to other buckets than before.</summary>
     public void BucketsChanged() => _body = null;
@@ -96,7 +100,7 @@ internal sealed class OwnNode(
             Country = self.Country,
             Draining = self.Draining,
             Version = self.Version,
-            StartedMs = (ulong)self.StartedMs,
+            StartedMs = (ulong)Math.Min(self.StartedMs, _latestStartMs),
             KeepsPrivate = _isPrivate,
         };
         if (subscriptions.IsParted) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));

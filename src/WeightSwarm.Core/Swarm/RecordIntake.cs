@@ -7,8 +7,11 @@ using WeightSwarm.Core.Records;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>What a record that the set has accepted means for each part of this node.</summary>
-internal sealed class RecordIntake(SwarmParts parts)
+internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
 {
+    // Stored entries of curators, on a node whose charter a 0.1 daemon dropped when its lease ended.
+    private readonly List<Record> _awaitingCharter = [];
+
     /// <summary>A peer brought a new record.</summary>
     /// <returns>Whether this node must publish all of its own records again: it found that the network knows newer ones
     /// of it than it does itself.</returns>
@@ -17,7 +20,12 @@ internal sealed class RecordIntake(SwarmParts parts)
         var record = news.Record;
         parts.Outbox.Add(new CoreOutput.Persist(record));
         Absorb(record, news.Source, now);
-        if (record.Kind == RecordKind.Charter) parts.Gossip.CharterChanged(now);
+        if (record.Kind == RecordKind.Charter)
+        {
+            foreach (var entry in _awaitingCharter) Restore(entry, now);
+            _awaitingCharter.Clear();
+            parts.Gossip.CharterChanged(now);
+        }
         if (record.Author != parts.Self) return false;
         // It is ours and we did not make it: number above it, and speak again; but to a clone that would be the
         // beginning of an endless quarrel.
@@ -36,15 +44,33 @@ internal sealed class RecordIntake(SwarmParts parts)
         foreach (var record in records.OrderBy(r => r.Kind != RecordKind.Charter)
             .ThenBy(r => r.Kind != RecordKind.Renewal)
             .ThenBy(r => parts.Views.Members.Census.FirstMs(r.Author)))
-            if (parts.Records.Offer(record, now) is Acceptance.Accepted or Acceptance.Equivocation)
+            Restore(record, now);
+    }
+
+    private void Restore(Record record, Instant now)
+    {
+        clock.OnRestored(record);
+        switch (parts.Records.OfferLocal(record, now))
+        {
+            case Acceptance.Accepted or Acceptance.Equivocation:
                 Absorb(record, null, now);
+                break;
+            case Acceptance.NotAuthorised when parts.Records.Charter is null:
+                _awaitingCharter.Add(record);
+                break;
+            // Nothing else deletes what expired during downtime, and a future-dated statement would come true one day.
+            case Acceptance.Expired:
+            case Acceptance.Future when record.Author == parts.Self:
+                parts.Outbox.Add(new CoreOutput.Forget(record));
+                break;
+        }
     }
 
     private void Absorb(Record record, IPAddress? source, Instant now)
     {
         parts.Updater.Accepted(record, now);
         var issuedMs = now.MonotonicMs - Math.Max(0, now.UnixMs - parts.Records.AheadMs - record.IssuedMs);
-        if (record.Kind is not (RecordKind.Charter or RecordKind.Entry)) parts.Liveness.Heard(record.Author, issuedMs);
+        if (!record.IsPermanent) parts.Liveness.Heard(record.Author, issuedMs);
         if (record.Kind == RecordKind.Node) parts.Gossip.Addresses.Learn(record, source, now);
         if (record.Kind == RecordKind.Renewal) TakeRenewal(record, source, now);
         if (record.Kind == RecordKind.Observation) Observe(record, issuedMs, now);

@@ -22,6 +22,7 @@ namespace WeightSwarm.Core.Swarm;
 public sealed class SwarmCore
 {
     private readonly SwarmParts _parts;
+    private readonly ClockRecovery _clock;
     private readonly RecordIntake _intake;
     private readonly PlanRound _plan;
     private readonly AuditRound _audits;
@@ -31,7 +32,8 @@ public sealed class SwarmCore
     public SwarmCore(CoreParts parts, Instant now)
     {
         _parts = new SwarmParts(parts, now);
-        _intake = new RecordIntake(_parts);
+        _clock = new ClockRecovery(_parts, parts.Sequence);
+        _intake = new RecordIntake(_parts, _clock);
         _plan = new PlanRound(_parts);
         _audits = new AuditRound(_parts);
         _wake = new WakeTimes(_parts, _plan, _audits);
@@ -41,12 +43,12 @@ public sealed class SwarmCore
     public IReadOnlyList<CoreOutput> Handle(CoreInput input, Instant now)
     {
         _parts.Time.Now = now;
-        if (_parts.Clocks.Read(now, _parts.Records.Pace)) ClockWasSet(now);
-        _parts.Records.AheadMs = Math.Max(0, -_parts.Clocks.PeersAheadMs(now, _parts.Records.Pace));
+        var wasSet = _clock.Update(now);
         _plan.Note(input);
         _parts.Buckets.Note(input, now);
         Dispatch(input, now);
         _wake.Handled(input, now);
+        if (_clock.Recover(now) || wasSet) _wake.RequestTick(now);
         return _parts.Outbox.Drain();
     }
 
@@ -137,7 +139,7 @@ public sealed class SwarmCore
     private void Take(NewRecord news, Instant now)
     {
         _wake.Took(news.Record);
-        if (_intake.Take(news, now)) PublishAgain();
+        if (_intake.Take(news, now)) _parts.PublishAgain();
     }
 
     private void Describe(SelfDescription self, Instant now)
@@ -158,32 +160,6 @@ public sealed class SwarmCore
             _parts.Views.Members.Census.Knew(node, now.MonotonicMs - Math.Max(0, now.UnixMs - since));
         _parts.Gossip.Addresses.Remember(run.Anchors, run.Reached, now);
         _parts.Gossip.Admission.Remember(run.Bans, run.Scores, now);
-    }
-
-    /// <summary>
-    /// The wall clock was set. What was said under the old one may have been refused for it, or be refused from now on:
-    /// it is said again. What bears a time to come, which nobody else believes, gives way to the same words with the
-    /// time of now, and at once: in between a peer could bring back older ones.
-    /// </summary>
-    private void ClockWasSet(Instant now)
-    {
-        _parts.Leases.PublishAgain();
-        foreach (var record in _parts.Records.TakeOutFuture(Self, now))
-        {
-            _parts.Clones.Disown(record);
-            _parts.Updater.End(record, now);
-            // What others have to answer is asked anew, by whoever wants the answer still.
-            if (record.Kind != RecordKind.ReleaseIntent) _parts.Publisher.PublishAgain(record);
-        }
-        PublishAgain();
-        _parts.Watch.PublishAgain();
-    }
-
-    private void PublishAgain()
-    {
-        _parts.Node.PublishAgain();
-        _parts.Replication.PublishAgain();
-        _parts.Audits.PublishAgain();
     }
 
     // What follows is for the driver and for people to read; nothing of it changes the core.
@@ -240,6 +216,8 @@ public sealed class SwarmCore
     public Record? RecordOf(ulong shortId) => _parts.Records.FindShort(shortId);
     /// <summary>The live record in a register, or null.</summary>
     public Record? FindRecord(RecordKey key) => _parts.Records.Find(key);
+    /// <summary>Every live record of an author.</summary>
+    public IReadOnlyList<Record> ListRecords(NodeId author) => _parts.Records.ListByAuthor(author);
     /// <summary>The signed charter, or null until it is known.</summary>
     public Record? CharterRecord => FindRecord(RecordKey.Of(new NodeId(Network.Hash), RecordKind.Charter, []));
     /// <summary>Every author's entry for a model, withdrawals included.</summary>
@@ -250,7 +228,7 @@ public sealed class SwarmCore
     /// <summary>The withdrawal of a model; null if the model is catalogued or was never withdrawn.</summary>
     public Withdrawal? FindWithdrawal(Hash256 model) =>
         _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn
-            ? new Withdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash) : null;
+            ? new Withdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash && !withdrawn.IsInherited) : null;
     /// <summary>Every live proposal whose model is not catalogued, the oldest first.</summary>
     public IReadOnlyList<Proposal> Proposals => ProposalList.Of(Records, View);
     /// <summary>What each curator has added and may add.</summary>
@@ -301,6 +279,14 @@ public sealed class SwarmCore
     /// <summary>How far (ms) the clocks of most peers are ahead of the own one, below 0 behind it; 0 while they differ
     /// by no more than clocks may, and just after the own one was set.</summary>
     public long PeersAheadMs => _parts.Clocks.PeersAheadMs(Now, _parts.Records.Pace);
+    /// <summary>How far (ms) the clock is behind the stored records while no peer confirms it; else 0.</summary>
+    public long ClockBehindStoreMs => _clock.GetBehindMs(Now);
+    /// <summary>
+    /// Whether this node may sign on its own initiative: peers confirm its clock, it has reconciled with one of them,
+    /// and the others have had two probe periods to deliver what it missed.
+    /// </summary>
+    public bool IsCaughtUp => _parts.Records.IsClockConfirmed && WhyClockSuspect is null &&
+        _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Pace.ProbeMs);
     /// <summary>Why this node takes on nothing, in words: another one speaks with its key. Null while none does. It
     /// stands for the lease of a record after the last sign.</summary>
     public string? WhyCloned => _parts.Clones.WhyCloned(Now);

@@ -59,6 +59,14 @@ internal sealed class SwarmParts
             Self, subscriptions, Records, Views, Updater, Gossip, Replication, Node, Trust, View);
     }
 
+    /// <summary>Makes the next tick publish the node record, the holdings and the audit report again.</summary>
+    public void PublishAgain()
+    {
+        Node.PublishAgain();
+        Replication.PublishAgain();
+        Audits.PublishAgain();
+    }
+
     public NodeId Self { get; }
     public CoreTime Time { get; }
     public Outbox Outbox { get; } = new();

@@ -67,6 +67,10 @@ internal sealed class WakeTimes(SwarmParts parts, PlanRound plan, AuditRound aud
         (_streamsSeen, _taken) = (parts.Gossip.SessionCount, Asks.Nothing);
     }
 
+    /// <summary>Asks for a tick as soon as possible.</summary>
+    public void RequestTick(Instant now) =>
+        (_asked, NextMs, _apartFromGossipMs) = (Asks.Tick, now.MonotonicMs, now.MonotonicMs);
+
     private Asks AskedBy(CoreInput input) =>
         parts.Trust.IsDeaf || plan.IsLivenessNew || _streamsSeen != parts.Gossip.SessionCount ||
         ComparesSoon(input) ? Asks.Tick

@@ -52,8 +52,7 @@ public sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 if (Members.Take(record, now)) _version++;
                 break;
             case RecordKind.Entry:
-                Parts(record).Entries[record.Author] = new CuratedEntry(
-                    record.Author, RecordBodies.Entry(record), RecordBodies.EntryDates(record));
+                Parts(record).Entries[record.Author] = RecordBodies.CuratedEntry(record);
                 MindBudgets();
                 break;
             case RecordKind.Holding:

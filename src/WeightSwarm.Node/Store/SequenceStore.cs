@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.Store;
 /// <summary>
 /// The sequence numbers of this node's own records: strictly growing, close to the wall clock, and never given twice,
 /// not even after a crash. A block is reserved on disk before its first number is handed out, and a restart begins
-/// above the reserved block. May be called from any thread.
+/// above the reserved block. Only <see cref="RewindTo"/> goes back. May be called from any thread.
 /// </summary>
 public sealed class SequenceStore : ISequence
 {
@@ -28,6 +28,9 @@ public sealed class SequenceStore : ISequence
         _reserved = Math.Max(known, mark.Read());
         _last = Math.Max(0, _reserved - 1);
     }
+
+    /// <inheritdoc/>
+    public ulong Last => (ulong)Volatile.Read(ref _last);
 
     /// <summary>max(last + 1, <paramref name="unixMs"/>), on disk before it is returned.</summary>
     /// <exception cref="StoreException">It could not be written; no number was handed out.</exception>
@@ -58,12 +61,23 @@ public sealed class SequenceStore : ISequence
         }
     }
 
+    /// <inheritdoc/>
+    public void RewindTo(ulong seq)
+    {
+        lock (_lock)
+        {
+            if (seq >= (ulong)_last) return;
+            Reserve((long)seq + 1);
+            _last = (long)seq;
+        }
+    }
+
     private void Reserve(long reserved)
     {
         _mark.Write(reserved);
         _database.Write(
             "INSERT INTO sequence (id, reserved) VALUES (1, $reserved) " +
-            "ON CONFLICT DO UPDATE SET reserved = max(reserved, excluded.reserved)",
+            "ON CONFLICT DO UPDATE SET reserved = excluded.reserved",
             ("$reserved", reserved));
         _reserved = reserved;
     }

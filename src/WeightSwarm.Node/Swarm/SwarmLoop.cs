@@ -141,6 +141,8 @@ public sealed class SwarmLoop(
         if (gone.Count > 0) store.Records.Delete(gone.Select(RegisterOf));
         if (kept.Count > 0) store.Records.Upsert(kept.Select(r => new StoredRecord(
             RegisterOf(r), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes)));
+        if (kept.FindLast(r => r.Kind == RecordKind.Charter) is { } charter)
+            store.Membership.SaveCharter(charter.Bytes);
         var peers = kept.Where(r => r.Kind == RecordKind.Node).SelectMany(KnownAt).ToList();
         if (peers.Count > 0) store.Peers.Upsert(peers);
         // A node whose record stays what it is only renews it: that is a sign of life as good.

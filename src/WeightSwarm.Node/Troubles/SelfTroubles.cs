@@ -22,6 +22,12 @@ internal sealed class SelfTroubles(SwarmInbox inbox) : ITroubleSource
                 $"The clock of this machine is {Span(ahead)} {(ahead < 0 ? "ahead of" : "behind")} those of its " +
                 "peers, which believe nothing that it says until it is right",
                 "Let it be set by the network: `sudo timedatectl set-ntp true`");
+        else if (core.ClockBehindStoreMs is not 0 and var behind)
+            yield return new Trouble(
+                TroubleKinds.ClockWrong, "",
+                $"The clock of this machine is {Span(behind)} behind the newest data that this node has stored",
+                "Turn on time synchronisation: `sudo timedatectl set-ntp true`. If the date is right, the clock was " +
+                "ahead earlier, and the node fixes that by itself when it reaches a peer");
         if (core.WhyCloned is not null)
             yield return new Trouble(
                 TroubleKinds.KeyShared, "", "Another node runs with this node's key, and until one of them is gone " +

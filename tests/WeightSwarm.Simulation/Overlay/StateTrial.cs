@@ -126,10 +126,12 @@ internal static class StateTrial
 
     private sealed class Counter : ISequence
     {
-        private ulong _last;
+        public ulong Last { get; private set; }
 
-        public ulong Next(long unixMs) => _last = Math.Max(_last + 1, (ulong)unixMs);
+        public ulong Next(long unixMs) => Last = Math.Max(Last + 1, (ulong)unixMs);
 
-        public void JumpAbove(ulong seq) => _last = Math.Max(_last, seq);
+        public void JumpAbove(ulong seq) => Last = Math.Max(Last, seq);
+
+        public void RewindTo(ulong seq) => Last = seq;
     }
 }

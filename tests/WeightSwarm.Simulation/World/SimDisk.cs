@@ -97,6 +97,14 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
         LastSeq = Math.Max(LastSeq, seq);
     }
 
+    ulong ISequence.Last => LastSeq;
+
+    public void RewindTo(ulong seq)
+    {
+        Given(LastSeq);
+        LastSeq = seq;
+    }
+
     public void Keep(Record record)
     {
         ref var kept = ref registers.At(ref _records, record.Key);

@@ -48,7 +48,7 @@ internal sealed class BucketComparisons(
             return new Complaint(Offence.Malformed, $"a reconciliation was refused: scope {message.Scope}");
         if (message.Answer)
             return message.Scope >= FirstBucketScope ? OnAnswer(session, message, now) : null;
-        if (IndexFor(message.Scope, now) is not { } index)
+        if (IndexFor(session, message.Scope, now) is not { } index)
         {
             // Who hears of all is told so, and is compared with scope by scope.
             var known = session.Comparison;
@@ -99,11 +99,13 @@ internal sealed class BucketComparisons(
 
     private static int BucketOf(V1.Reconcile message) => (int)(message.Scope - FirstBucketScope);
 
-    private RecordIndex? IndexFor(uint scope, Instant now)
+    private RecordIndex? IndexFor(Session session, uint scope, Instant now)
     {
         if (scope == AntiEntropy.AllScope || buckets is null) return null;
         if (scope >= FirstBucketScope && !buckets.Own.Has((int)(scope - FirstBucketScope))) return null;
         _askedMs = now.MonotonicMs;
+        if (scope == AntiEntropy.GlobalScope && !session.KeepsCatalogue)
+            return records.Indexes.LeasedGlobal.Get(records.GetLeaseCutoffMs(now));
         var bits = buckets.Own.Rules.Bits;
         return scope == AntiEntropy.GlobalScope ? records.Indexes.Global(bits)
             : scope - FirstBucketScope < 1u << bits ? records.Indexes.OfBucket((int)(scope - FirstBucketScope), bits)

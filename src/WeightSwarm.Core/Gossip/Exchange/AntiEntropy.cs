@@ -82,10 +82,10 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Comparis
         }
         comparison.LastMs = session.UsedMs = now.MonotonicMs;
         comparison.AgainSoon = false;
-        comparison.Reconciler ??= comparisons.Of(records.Index);
-        var step = comparison.Reconciler.Handle(message);
+        var step = GetReconciler(session, now).Handle(message);
         if (comparisons.Carry(session, message, step, now) is { } complaint) return complaint;
         if (step.Outcome == ReconcileOutcome.OutOfRounds) comparison.RepeatSoon(Pace, now);
+        if (step.IsLast) comparison.FirstCompletedMs ??= now.MonotonicMs;
         // It brought nothing: whoever waits need not.
         if (message.Answer && step is { Reply: null, ToWant.Count: 0 } && session.Id == _filler && !_fills)
             _filledMs = long.MinValue;
@@ -106,7 +106,14 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Comparis
         // Until it is known how much a new peer brings, the others wait.
         if (comparison.Reconciler is null) (_filler, _filledMs, _fills) = (session.Id, now.MonotonicMs, false);
         comparison.Begin(now);
-        comparison.Reconciler ??= comparisons.Of(records.Index);
-        comparisons.Begin(session, comparison.Reconciler, MainScope);
+        comparisons.Begin(session, GetReconciler(session, now), MainScope);
+    }
+
+    private Reconciler GetReconciler(Session session, Instant now)
+    {
+        // Fetched every time, because that also drops the records that have lapsed since.
+        var leased = records.IsParted ? records.Indexes.LeasedGlobal : records.Indexes.LeasedAll;
+        var index = session.KeepsCatalogue ? records.Index : leased.Get(records.GetLeaseCutoffMs(now));
+        return session.Comparison.Reconciler ??= comparisons.Of(index);
     }
 }

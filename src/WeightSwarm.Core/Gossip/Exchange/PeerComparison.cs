@@ -15,6 +15,9 @@ internal sealed class PeerComparison
     /// <summary>When there last was one.</summary>
     public long LastMs { get; set; } = long.MinValue;
 
+    /// <summary>When the first one completed; null before that.</summary>
+    public long? FirstCompletedMs { get; set; }
+
     /// <summary>The next one has its moment, neither sooner nor later.</summary>
     public bool AgainSoon { get; set; }
 

@@ -21,18 +21,12 @@ internal static class Curator
             core => (core!.Records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodies.Entry)
                 .Single(e => e.Model == model), core.Network), CancellationToken.None);
         using var key = NodeKey.Load(Directory.EnumerateFiles(founder.State, "founder-*.key").Single());
-        var record = new RecordAuthor(key, network, new Later()).Make(
-            RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.Entry(entry with { Active = active }), EntryTtlMs,
-            new Instant(0, TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds()));
+        // Numbered by the clock, which is above the numbers that the founder's node has used.
+        var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+        var record = EnvelopeCodec.Write(
+            key, network, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.Entry(entry with { Active = active }),
+            (ulong)nowMs, nowMs, EntryTtlMs);
         await inbox.PublishAsync(record, CancellationToken.None);
         Assert.True(await inbox.AskAsync(core => core!.Records.Any(r => r.Id == record.Id), CancellationToken.None));
-    }
-
-    /// <summary>Above the numbers that the founder's node has used: they follow the clock.</summary>
-    private sealed class Later : ISequence
-    {
-        public ulong Next(long unixMs) => (ulong)unixMs;
-
-        public void JumpAbove(ulong seq) => throw new NotSupportedException($"the number {seq} came back");
     }
 }

@@ -1,0 +1,95 @@
+using WeightSwarm.Core.Records;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>Undoes what a wrong wall clock did to this node's records and sequence numbers.</summary>
+internal sealed class ClockRecovery(SwarmParts parts, ISequence sequence)
+{
+    // Without peers, a clock that is behind looks the same as one that was ahead when the records were stored.
+    private const long ReportBehindForMs = 86_400_000;
+
+    private readonly long _startedMs = parts.Time.Now.MonotonicMs;
+    private long _newestStoredMs;
+    private bool _awaitsConfirmation;
+
+    /// <summary>
+    /// How far (ms) the clock is behind the stored records; 0 if it is not, once peers confirm it, and after a day.
+    /// </summary>
+    public long GetBehindMs(Instant now) =>
+        _newestStoredMs - now.UnixMs > parts.Records.ClockSkewMs && now.MonotonicMs - _startedMs < ReportBehindForMs
+            ? _newestStoredMs - now.UnixMs : 0;
+
+    /// <summary>Notes the date of a record from the store.</summary>
+    public void OnRestored(Record record)
+    {
+        if (record.Author == parts.Self) parts.Clones.AllowUntil(record.IssuedMs);
+        // Every start with the clock ahead leaves future-dated records of this node, so those prove nothing.
+        if (record.IsPermanent || record.Author != parts.Self)
+            _newestStoredMs = Math.Max(_newestStoredMs, record.IssuedMs);
+    }
+
+    /// <summary>Checks the clock before an input is handled.</summary>
+    /// <returns>Whether this node has records to publish again.</returns>
+    public bool Update(Instant now)
+    {
+        var records = parts.Records;
+        var wasSet = parts.Clocks.Read(now, records.Pace);
+        records.AheadMs = Math.Max(0, -parts.Clocks.PeersAheadMs(now, records.Pace));
+        if (!wasSet) return false;
+        _awaitsConfirmation = true;
+        parts.Clones.AllowUntil(now.UnixMs);
+        parts.Node.OnClockSet(now);
+        if (!Recover(now)) Republish(now);
+        return true;
+    }
+
+    /// <summary>Acts on what an input has shown about the peers' clocks.</summary>
+    /// <returns>Whether this node has records to publish again.</returns>
+    public bool Recover(Instant now)
+    {
+        var confirmed = parts.Clocks.IsConfirmed(now, parts.Records.Pace);
+        parts.Records.IsClockConfirmed = confirmed == true;
+        // A node without peers has only its own clock to go by.
+        var rewound = (confirmed ?? parts.Gossip.SessionCount == 0) && TryRewind(now);
+        var corrected = confirmed == true && (_awaitsConfirmation || rewound);
+        if (rewound || corrected) Republish(now);
+        if (corrected) parts.Gossip.OnClockCorrected(now);
+        if (confirmed == true)
+        {
+            (_awaitsConfirmation, _newestStoredMs) = (false, 0);
+            parts.Clones.OnClockConfirmed(now);
+        }
+        return rewound || corrected;
+    }
+
+    /// <summary>
+    /// Takes back sequence numbers that lie in the future. If the clock is in fact behind, peers ignore the lower
+    /// numbers, and the sequence follows the clock again once that is right.
+    /// </summary>
+    private bool TryRewind(Instant now)
+    {
+        var horizon = now.UnixMs + parts.Records.ClockSkewMs;
+        if (sequence.Last <= (ulong)horizon) return false;
+        var inUse = parts.Records.ListByAuthor(parts.Self).Select(r => r.Seq).Where(seq => seq <= (ulong)horizon);
+        sequence.RewindTo(inUse.Append((ulong)now.UnixMs).Max());
+        return true;
+    }
+
+    /// <summary>
+    /// Publishes this node's records again, since peers may have rejected them. Future-dated ones are replaced
+    /// immediately: a peer could bring back older ones in between.
+    /// </summary>
+    private void Republish(Instant now)
+    {
+        parts.Leases.PublishAgain();
+        foreach (var record in parts.Records.TakeOutFuture(parts.Self, now))
+        {
+            parts.Clones.AllowUntil(record.IssuedMs);
+            parts.Updater.End(record, now);
+            // A release that is still wanted announces a new intent by itself.
+            if (record.Kind != RecordKind.ReleaseIntent) parts.Publisher.PublishAgain(record);
+        }
+        parts.PublishAgain();
+        parts.Watch.PublishAgain();
+    }
+}
