@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Identity;
 using WeightSwarm.Core.Records;
 using WeightSwarm.Core.Rules;
 using WeightSwarm.Node.Gossip;
@@ -31,8 +32,12 @@ public sealed class CatalogueKeys(
         if (network.IsFounder) return Founder();
         var charter = await inbox.AskAsync(core => core?.Charter, cancellation);
         return charter is not null && charter.IsCurator(own.Id, model, clock.Now.UnixMs)
-            ? new CatalogueKey(new RecordAuthor(own, id, store.Sequence), charter.Of(own.Id)) : null;
+            ? AsCurator(id, charter.Of(own.Id)!) : null;
     }
+
+    /// <summary>This node's own key, as a curator of a network.</summary>
+    internal CatalogueKey AsCurator(NetworkId id, Curator curator) =>
+        new(new RecordAuthor(own, id, store.Sequence), curator);
 
     /// <summary>The founder's key.</summary>
     /// <exception cref="ControlException">This node does not have it.</exception>
@@ -41,7 +46,8 @@ public sealed class CatalogueKeys(
         if (network.Network is not { } id) throw NetworkService.NoNetwork();
         if (!network.IsFounder) throw new ControlException(
             ControlExit.Refused, "no-founder",
-            "only the network's founder names its curators, and this node does not hold the founder's key");
+            "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
+            "key. If that key is lost, found a successor: `weightswarm network create NAME --from-current`");
         var founder = NodeKey.Load(state.FounderKeyPath(id));
         return new CatalogueKey(new RecordAuthor(founder, id, store.Sequence), Curator: null) { Founder = founder };
     }

@@ -10,43 +10,80 @@ using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Node.Curation;
 
-/// <summary>Where entries are written: with a key, within its budget, for the network to keep.</summary>
-public sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clock clock)
+/// <summary>Signs and publishes charters and entries. Every write is durable on return.</summary>
+public sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clock clock) : IDisposable
 {
+    // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
+    private readonly SemaphoreSlim _writing = new(1, 1);
+    private long _renewedMs;
+
+    /// <inheritdoc/>
+    public void Dispose() => _writing.Dispose();
+
     /// <summary>
-    /// Signs an entry and publishes it; durable on return. A model that is already catalogued keeps its date and its
-    /// position in the curator's budget.
+    /// Writes an entry. A model that is already catalogued keeps its date and its position in the curator's budget.
     /// </summary>
-    public async Task WriteAsync(CatalogueKey key, Entry entry, CancellationToken cancellation)
-    {
-        var dates = await inbox.AskAsync(core => GetDatesToKeep(core, key.Author.Id, entry.ModelId), cancellation);
-        await WriteAsync(key, entry, dates, cancellation);
-    }
+    public Task WriteAsync(CatalogueKey key, Entry entry, CancellationToken cancellation) => WriteAsync(
+        key, entry.ModelId,
+        core => GetDatesToKeep(core, key.Author.Id, entry.ModelId) is { } dates
+            ? RecordBodies.Entry(entry, dates) : RecordBodies.Entry(entry),
+        cancellation);
 
-    /// <summary>Signs an entry with given dates (null: those of now) and publishes it; durable on return.</summary>
-    public Task WriteAsync(CatalogueKey key, Entry entry, EntryDates? dates, CancellationToken cancellation) =>
-        PublishAsync(
-            key, RecordKind.Entry, entry.ModelId.ToArray(),
-            dates is { } kept ? RecordBodies.Entry(entry, kept) : RecordBodies.Entry(entry), cancellation);
+    /// <summary>Writes the entry that <paramref name="compose"/> returns on the core's thread, unless that is
+    /// null.</summary>
+    internal Task WriteAsync(
+        CatalogueKey key, Hash256 model, Func<SwarmCore, V1.Entry?> compose, CancellationToken cancellation) =>
+        ReplaceAsync(key, RecordKind.Entry, model.ToArray(), compose, cancellation);
 
-    /// <summary>Signs a changed charter and publishes it; durable on return.</summary>
+    /// <summary>Writes a changed charter.</summary>
     /// <param name="founder">The founder's key.</param>
     /// <param name="change">Computes the new charter from the current one. It must not block.</param>
     /// <param name="cancellation">Cancels the wait.</param>
-    public async Task ChangeCharterAsync(
-        CatalogueKey founder, Func<Charter, Charter> change, CancellationToken cancellation)
+    public Task ChangeCharterAsync(
+        CatalogueKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
+        founder, RecordKind.Charter, [],
+        core => RecordBodies.Charter(change(core.Charter ?? throw NetworkService.NoNetwork())), cancellation);
+
+    /// <summary>Gives a charter or entry a new lease, unless it was replaced or the clock is suspect by now.</summary>
+    internal Task RenewAsync(CatalogueKey key, Record record, CancellationToken cancellation) => PublishAsync(
+        async () =>
+        {
+            var (isDue, nowMs, pace) = await inbox.AskNetworkAsync(
+                core => (core.IsCaughtUp && core.FindRecord(record.Key)?.Id == record.Id, core.Now.UnixMs,
+                    core.Charter?.Policy.Pace ?? Pace.Real), cancellation);
+            // Distinct times keep revisions in order where only the envelope's time is left to go by.
+            _renewedMs = Math.Clamp(_renewedMs + 1, nowMs, nowMs + pace.ClockSkewMs / 2);
+            return isDue ? key.Author.Renew(record, _renewedMs, pace.ClockSkewMs) : null;
+        },
+        cancellation);
+
+    private Task ReplaceAsync(
+        CatalogueKey key, RecordKind kind, byte[] subject, Func<SwarmCore, IMessage?> compose,
+        CancellationToken cancellation) => PublishAsync(
+        async () =>
+        {
+            var (body, current) = await inbox.AskNetworkAsync(
+                core => (compose(core), core.FindRecord(RecordKey.Of(key.Author.Id, kind, subject))), cancellation);
+            return body is null ? null : key.Author.MakePermanent(kind, subject, body, current, clock.Now);
+        },
+        cancellation);
+
+    private async Task PublishAsync(Func<Task<Record?>> sign, CancellationToken cancellation)
     {
-        var charter = await inbox.AskAsync(core => core?.Charter ?? throw NetworkService.NoNetwork(), cancellation);
-        await PublishAsync(founder, RecordKind.Charter, [], RecordBodies.Charter(change(charter)), cancellation);
+        await _writing.WaitAsync(cancellation);
+        try
+        {
+            if (await sign() is { } record) await inbox.PublishAsync(record, cancellation);
+        }
+        finally
+        {
+            _writing.Release();
+        }
     }
 
-    private Task PublishAsync(
-        CatalogueKey key, RecordKind kind, byte[] subject, IMessage body, CancellationToken cancellation) =>
-        inbox.PublishAsync(key.Author.Make(kind, subject, body, RecordSet.CatalogueTtlMs, clock.Now), cancellation);
-
-    private EntryDates? GetDatesToKeep(SwarmCore? core, NodeId author, Hash256 model)
+    private EntryDates? GetDatesToKeep(SwarmCore core, NodeId author, Hash256 model)
     {
-        if (core?.View?.Find(model) is not { } view) return null;
+        if (core.View?.Find(model) is not { } view) return null;
         var own = core.GetEntries(model).FirstOrDefault(e => e.Author == author && e.Entry.Active);
         return new EntryDates(view.AddedMs, own?.Dates.AddedSeq ?? ulong.MaxValue, clock.Now.UnixMs);
     }
@@ -70,13 +107,9 @@ public sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clock
     }
 
     /// <summary>Whose active entries there are for a model.</summary>
-    public Task<IReadOnlyList<NodeId>> AuthorsAsync(Entry entry, CancellationToken cancellation)
-    {
-        var subject = Hash256.Of(entry.ModelId.ToArray());
-        return inbox.AskAsync<IReadOnlyList<NodeId>>(core => core!.Records
-            .Where(r => r.Kind == RecordKind.Entry && r.Key.Subject == subject && RecordBodies.Entry(r).Active)
-            .Select(r => r.Author).ToList(), cancellation);
-    }
+    public Task<IReadOnlyList<NodeId>> AuthorsAsync(Entry entry, CancellationToken cancellation) =>
+        inbox.AskNetworkAsync<IReadOnlyList<NodeId>>(
+            core => [.. core.GetEntries(entry.ModelId).Where(e => e.Entry.Active).Select(e => e.Author)], cancellation);
 
     /// <summary>For what an entry would come to.</summary>
     /// <exception cref="ControlException">It is more than the curator was trusted with.</exception>

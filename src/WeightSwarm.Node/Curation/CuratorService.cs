@@ -1,10 +1,10 @@
-using WeightSwarm.Core;
+using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Records;
 using WeightSwarm.Core.Rules;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Store;
 
 namespace WeightSwarm.Node.Curation;
 
@@ -14,8 +14,7 @@ namespace WeightSwarm.Node.Curation;
 public readonly record struct Succession(int TakenOver, int Dropped);
 
 /// <summary>Who may add to the catalogue, by the founder's word. Every change is a new charter.</summary>
-public sealed class CuratorService(
-    CatalogueKeys keys, CatalogueService catalogue, NodeStore store, SwarmInbox inbox, Clock clock)
+public sealed class CuratorService(CatalogueKeys keys, CatalogueService catalogue, SwarmInbox inbox, Clock clock)
 {
     /// <summary>Names a curator, or changes what one may do.</summary>
     /// <param name="node">Its id, or the beginning of it.</param>
@@ -28,18 +27,21 @@ public sealed class CuratorService(
         string node, string scope, long budgetBytes, long termMs, CancellationToken cancellation)
     {
         using var founder = keys.Founder();
-        var (charter, key) = await inbox.AskAsync(
-            core => (CharterOf(core), core!.KeyOf(NodeLookup.Find(node, core.Nodes.Keys, "node", "peers"))),
-            cancellation);
-        var now = clock.Now;
-        var curator = new Curator(key, termMs == 0 ? 0 : now.UnixMs + termMs, scope, budgetBytes);
+        var key = await inbox.AskNetworkAsync(
+            core => core.KeyOf(NodeLookup.Find(node, core.Nodes.Keys, "node", "peers")), cancellation);
+        var curator = new Curator(key, termMs == 0 ? 0 : clock.Now.UnixMs + termMs, scope, budgetBytes);
+        await catalogue.ChangeCharterAsync(founder, charter => AddTo(charter, curator), cancellation);
+    }
+
+    private static Charter AddTo(Charter charter, Curator curator)
+    {
         var others = charter.Curators.Where(c => c.Key != curator.Key).ToList();
         if (others.Count >= RecordBodies.MaxCurators)
             throw new ControlException(
                 ControlExit.Refused, "too-many-curators",
                 $"the network has {others.Count} curators, and no more than {RecordBodies.MaxCurators} fit: "
                     + "remove one with `weightswarm network curator remove NODE`");
-        await PublishAsync(founder, charter with { Curators = [.. others, curator] }, now, cancellation);
+        return charter with { Curators = [.. others, curator] };
     }
 
     /// <summary>
@@ -54,41 +56,47 @@ public sealed class CuratorService(
     public async Task<Succession> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
     {
         using var founder = keys.Founder();
-        var (charter, curator, entries) = await inbox.AskAsync(core =>
+        var curator = await inbox.AskAsync(core => CuratorOf(CharterOf(core), node), cancellation);
+        return await RemoveAsync(founder, curator, sinceMs, cancellation);
+    }
+
+    /// <summary>Takes over a curator's entries and removes its key, unless its term changes meanwhile.</summary>
+    internal async Task<Succession> RemoveAsync(
+        CatalogueKey founder, Curator curator, long sinceMs, CancellationToken cancellation)
+    {
+        var (records, curation) = await inbox.AskNetworkAsync(
+            core => (core.ListRecords(curator.Key), core.Curation), cancellation);
+        var (takenOver, dropped) = (0, 0);
+        foreach (var old in records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodies.CuratedEntry)
+            .OrderBy(entry => entry.Dates.AddedMs))
         {
-            var known = CharterOf(core);
-            var found = CuratorOf(known, node);
-            return (known, found, core!.Records.Where(
-                r => r.Author == found.Key && r.Kind == RecordKind.Entry).ToList());
+            if (CuratorHandover.Decide(old, curation.Counts(old), sinceMs) is not { } kept)
+            {
+                dropped++;
+                continue;
+            }
+            await catalogue.WriteAsync(
+                founder, kept.ModelId, core => ComposeTakeover(core, founder.Author.Id, old with { Entry = kept }),
+                cancellation);
+            if (kept.Active) takenOver++;
+        }
+        await catalogue.ChangeCharterAsync(founder, charter => charter with
+        {
+            Curators = charter.Curators.RemoveAll(c => c.Key == curator.Key && c.ExpiresMs == curator.ExpiresMs),
         }, cancellation);
-        var now = clock.Now;
-        var kept = entries.Where(r => IsToStay(r, sinceMs)).ToList();
-        var active = entries.Count(r => RecordBodies.Entry(r).Active);
-        foreach (var record in kept) await TakeOverAsync(founder, record, cancellation);
-        await PublishAsync(
-            founder, charter with { Curators = charter.Curators.Remove(curator) }, now, cancellation);
-        return new Succession(kept.Count, active - kept.Count(r => RecordBodies.Entry(r).Active));
+        return new Succession(takenOver, dropped);
     }
 
-    /// <summary>What it had added by then, and what it withdrew after.</summary>
-    private static bool IsToStay(Record record, long sinceMs) =>
-        RecordBodies.Entry(record).Active == (sinceMs == 0 || record.IssuedMs < sinceMs);
-
-    private async Task TakeOverAsync(CatalogueKey founder, Record record, CancellationToken cancellation)
+    /// <summary>The founder's entry in place of a curator's; null if the founder has already decided.</summary>
+    private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, CuratedEntry kept)
     {
-        var key = RecordKey.Of(founder.Author.Id, RecordKind.Entry, record.Subject);
-        // What the founder has said of it stands, be it that it is withdrawn.
-        if (await inbox.AskAsync(core => core!.Records.Any(r => r.Key == key), cancellation)) return;
-        await catalogue.WriteAsync(founder, RecordBodies.Entry(record) with { Active = true }, cancellation);
-    }
-
-    private async Task PublishAsync(
-        CatalogueKey founder, Charter charter, Instant now, CancellationToken cancellation)
-    {
-        var record = founder.Author.Make(
-            RecordKind.Charter, [], RecordBodies.Charter(charter), RecordSet.CatalogueTtlMs, now);
-        store.Membership.SaveCharter(record.Bytes);
-        await inbox.PublishAsync(record, cancellation);
+        var entries = core.GetEntries(kept.Entry.ModelId);
+        if (entries.Any(e => e.Author == founder && !e.IsInherited)) return null;
+        // The founder's entry overrides those of the remaining curators, so it must not change what they catalogued.
+        var shared = entries.Any(e => e.Author != kept.Author && e.Entry.Active)
+            ? core.View?.Find(kept.Entry.ModelId) : null;
+        if (!kept.Entry.Active) return shared is null ? RecordBodies.InheritedWithdrawal(kept.Entry, kept.Dates) : null;
+        return RecordBodies.Entry(shared?.Entry ?? kept.Entry, kept.Dates);
     }
 
     private static Charter CharterOf(SwarmCore? core) => core?.Charter ?? throw NetworkService.NoNetwork();

@@ -130,6 +130,7 @@ internal static class DaemonServices
     public static IServiceCollection AddCuration(this IServiceCollection services) => services
         .AddSingleton<CatalogueKeys>()
         .AddSingleton<CatalogueService>()
+        .AddHosted<CatalogueMaintenance>()
         .AddSingleton<CuratorService>()
         .AddSingleton<ProposalService>()
         .AddSingleton<ConsentService>();
