@@ -96,6 +96,7 @@ public sealed class SwarmCore
             case CoreInput.SlicesAway away: replication.SlicesAway(away.Model, away.Slices, pace, now); break;
             case CoreInput.SliceVerified done: replication.SliceVerified(done.Model, done.Slice); break;
             case CoreInput.SliceLost lost: replication.SliceLost(lost.Model, lost.Slice, pace, now); break;
+            case CoreInput.ModelDropped dropped: replication.DropModel(dropped.Model, pace, now); break;
             case CoreInput.SliceProgress progress: replication.Progress(progress); break;
             case CoreInput.FetchFailed failed: replication.FetchFailed(failed.Model, failed.Slice, pace, now); break;
             case CoreInput.TrashHeld trash: replication.TrashHeld(trash.Model, trash.Slices); break;
