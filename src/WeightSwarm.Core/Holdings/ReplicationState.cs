@@ -168,7 +168,9 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     /// <summary>Retracts the holding of a model with one record; does nothing if it was never reported.</summary>
     public void DropModel(Hash256 model, Pace pace, Instant now)
     {
-        if (!_held.Remove(model)) return;
+        if (!_held.TryGetValue(model, out var held)
+            || held is { Slices.IsEmpty: true, Trash.IsEmpty: true, Dirty: false, InPlace: false }) return;
+        _held.Remove(model);
         PublishHolding(model, HeldOf(model), pace, now);
     }
 

@@ -24,6 +24,7 @@ internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, S
 {
     private SortedDictionary<(Hash256 Model, int Slice), ReleaseWish> _wishes = [];
     private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
+    private Policy? _policy;
 
     /// <summary>Whether something is wished for, or will be when it has been seen for long enough.</summary>
     public bool IsWaiting => _wishes.Count > 0 || _surplusSince.Count > 0;
@@ -77,7 +78,8 @@ internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, S
         foreach (var (key, _) in candidates)
         {
             if (wanted <= 0) return;
-            var bytes = reader.ModelOf(key.Model)?.Entry.SliceBytes(key.Slice) ?? 1;
+            var bytes = reader.ModelOf(key.Model)?.Entry is { } entry && key.Slice < entry.Slices
+                ? entry.SliceBytes(key.Slice) : 1;
             wanted -= Math.Min(bytes, wanted);
             var delay = before.TryGetValue(key, out var known) ? known.DelayMs : random.Below(pace.ReleaseStepMs);
             _wishes[key] = new ReleaseWish(demand.Reason, delay, demand.DeadlineUnixMs, Forbidden: null);
@@ -88,7 +90,9 @@ internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, S
         SwarmView view, SortedDictionary<(Hash256 Model, int Slice), ReleaseWish> before,
         ReleaseFactsReader reader, ReleaseCircumstances own, Instant now)
     {
-        var since = _surplusSince;
+        // A change of the rules restarts the wait, so that a mistake can be undone before anything is trimmed.
+        var since = _policy == view.Policy ? _surplusSince : [];
+        _policy = view.Policy;
         _surplusSince = [];
         foreach (var model in view.Models.Where(model => !model.Origin.HasChanged))
             foreach (var slice in replication.Releasable(model.Entry.ModelId).Slices)

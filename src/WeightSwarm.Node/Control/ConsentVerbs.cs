@@ -8,7 +8,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Control;
 
 /// <summary>decline, declined and accept: which models this node does not take.</summary>
-internal sealed class ConsentVerbs(SwarmInbox inbox, ConsentService consent)
+internal sealed class ConsentVerbs(SwarmInbox inbox, ConsentService consent, NodeStore store)
 {
     public Task<DeclinedReply> DeclineAsync(DeclineRequest request, CancellationToken cancellation) =>
         DeclinedAsync(
@@ -34,11 +34,17 @@ internal sealed class ConsentVerbs(SwarmInbox inbox, ConsentService consent)
 
     private Task<DeclinedReply> DeclinedAsync(int number, CancellationToken cancellation)
     {
-        var rules = consent.Rules;
+        var (rules, local) = (consent.Rules, store.Unshared.ListLocalRules());
         return inbox.AskAsync(core =>
         {
             var reply = new DeclinedReply { Number = (uint)number };
             reply.Rules.AddRange(rules.Select(kept => InfoOf(core, kept)));
+            reply.Rules.AddRange(local.Select(rule => new DeclineInfo
+            {
+                Number = (uint)rule.Number,
+                Words = $"model {rule.Model[..12]}",
+                Reason = UnshareVerbs.Reason,
+            }));
             return reply;
         }, cancellation);
     }

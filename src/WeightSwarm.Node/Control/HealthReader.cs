@@ -8,6 +8,8 @@ using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Durability;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Jobs;
+using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
 using WeightSwarm.V1;
@@ -33,10 +35,22 @@ internal sealed class HealthReader(
         var lifetime = LifetimeEstimate.Of(store.Lifetimes.Load(daemon.StartedMs, clock.Now.UnixMs));
         return inbox.AskNetworkAsync(core =>
         {
-            var only = request.Model.Length > 0 ? ModelLookup.Find(core, request.Model).Entry.ModelId : (Hash256?)null;
-            return core.View is { } view ? Read(core, view, only, lifetime, lastDrills)
+            var only = request.Model.Length > 0 ? FindCatalogued(core, request.Model) : (Hash256?)null;
+            var reply = core.View is { } view ? Read(core, view, only, lifetime, lastDrills)
                 : new HealthReply { Basis = Basis };
+            if (only is null) reply.ModelsUnlisted = (uint)ModelLookup.ListUnlisted(core, store).Count();
+            return reply;
         }, cancellation);
+    }
+
+    private Hash256 FindCatalogued(SwarmCore core, string name)
+    {
+        var entry = ModelLookup.FindEntry(core, store, name);
+        var state = Listing.Find(core, entry.ModelId).State;
+        return state == ListingState.Catalogued ? entry.ModelId : throw new ControlException(
+            ControlExit.NotFound, "no-such-model",
+            $"{entry.Model} is not in the catalogue ({ModelReplies.FormatState(state)}), so its copies are neither "
+                + $"tracked nor repaired; `weightswarm show {ShellText.Word(name)}` shows what this node has of it");
     }
 
     private HealthReply Read(

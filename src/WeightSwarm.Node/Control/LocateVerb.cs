@@ -6,24 +6,25 @@ using WeightSwarm.Node.Loading;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Scrub;
+using WeightSwarm.Node.Store;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Control;
 
 /// <summary>Where the files of a model lie, for <c>export</c> to give them to other programs.</summary>
-internal sealed class LocateVerb(SwarmInbox inbox, CustodyTable custody, ModelLibrary library, IHeldModels held)
+internal sealed class LocateVerb(
+    SwarmInbox inbox, NodeStore store, CustodyTable custody, ModelLibrary library, IHeldModels held)
 {
     public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
     {
-        var (view, reply) = await inbox.AskAsync(core =>
+        var (entry, reply) = await inbox.AskAsync(core =>
         {
-            var found = ModelLookup.Find(core, request.Model);
-            return (found, new LocateReply { Model = ModelReplies.Of(core!, found.Entry) });
+            var found = ModelLookup.FindEntry(core, store, request.Model);
+            return (found, new LocateReply { Model = ModelReplies.Describe(core, found, custody) });
         }, cancellation);
-        var entry = view.Entry;
-        var revisions = await library.RevisionsAsync(entry.Model, cancellation);
+        var revisions = CataloguedRevision.Of(entry.Model, await library.CatalogueAsync(cancellation));
         reply.Commit = CataloguedRevision.CommitOf(entry);
-        reply.Newest = revisions[0].Commit == reply.Commit;
+        reply.Newest = revisions.Count == 0 || revisions[0].Commit == reply.Commit;
         reply.Architecture = entry.Facts?.Architecture ?? "";
         var content = custody.ContentOf(entry.ModelId) ?? throw new ControlException(
             ControlExit.Incomplete, "not-here",

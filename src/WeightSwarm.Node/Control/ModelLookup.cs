@@ -5,6 +5,7 @@ using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Store;
 
 namespace WeightSwarm.Node.Control;
 
@@ -17,10 +18,33 @@ internal static class ModelLookup
     /// <summary>The one model that is meant; see <see cref="ModelSearch"/>.</summary>
     public static ModelView Find(SwarmCore? core, string name)
     {
-        var known = Known(core);
-        var entries = known.Select(m => m.Entry).ToList();
+        var entries = Known(core).Select(m => m.Entry).ToList();
+        return core!.View!.Find(GetSingle(name, ModelSearch.Find(name, entries), entries).ModelId)!;
+    }
+
+    /// <summary>Finds a model in the catalogue or among the local models, which need no network.</summary>
+    /// <param name="core">Null without a network.</param>
+    /// <param name="store">Has the entries of the local models.</param>
+    /// <param name="name">See <see cref="ModelSearch"/>.</param>
+    /// <param name="prefersCatalogue">Whether a catalogued match wins over unlisted ones.</param>
+    public static Entry FindEntry(SwarmCore? core, NodeStore store, string name, bool prefersCatalogue = true)
+    {
+        List<Entry> entries = [.. (core?.View?.Models ?? []).Select(m => m.Entry), .. ListUnlisted(core, store)];
         var found = ModelSearch.Find(name, entries);
-        if (found.Length == 1) return known.First(m => m.Entry.ModelId == found[0].ModelId);
+        // A missing network or charter explains more than "no such model".
+        if (found.IsEmpty && (core is not null || entries.Count == 0)) _ = Known(core);
+        var catalogued = found.RemoveAll(entry => core?.View?.Find(entry.ModelId) is null);
+        return GetSingle(name, prefersCatalogue && !catalogued.IsEmpty ? catalogued : found, entries);
+    }
+
+    /// <summary>Lists the local models that the catalogue does not list, by name.</summary>
+    public static IEnumerable<Entry> ListUnlisted(SwarmCore? core, NodeStore store) => store.Entries.Snapshot.Values
+        .Where(entry => core?.View?.Find(entry.ModelId) is null)
+        .OrderBy(entry => entry.Model, StringComparer.Ordinal).ThenBy(entry => entry.ModelId);
+
+    private static Entry GetSingle(string name, ImmutableArray<Entry> found, List<Entry> entries)
+    {
+        if (found.Length == 1) return found[0];
         if (found.IsEmpty)
             throw new ControlException(
                 ControlExit.NotFound, "no-such-model",

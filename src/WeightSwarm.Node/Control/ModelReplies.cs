@@ -3,6 +3,8 @@ using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Planning.Counting;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Views;
+using WeightSwarm.Node.Custody;
+using WeightSwarm.Node.Models;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Control;
@@ -10,10 +12,34 @@ namespace WeightSwarm.Node.Control;
 /// <summary>Models as the CLI gets them.</summary>
 internal static class ModelReplies
 {
-    public static ModelInfo Of(SwarmCore core, Core.Models.Entry entry)
+    /// <summary>Describes a model that may be unlisted; the core does not know what is held of those.</summary>
+    public static ModelInfo Describe(SwarmCore? core, Core.Models.Entry entry, CustodyTable table)
     {
-        var held = core.Held.GetValueOrDefault(entry.ModelId) ?? SliceSet.Empty;
-        var view = core.View?.Find(entry.ModelId);
+        var info = Of(core, entry);
+        if (core?.View?.Find(entry.ModelId) is not null) return info;
+        info.TargetCopies = 0;
+        if (!table.Models.TryGetValue(entry.ModelId, out var custody)) return info;
+        var held = custody.Held;
+        (info.SlicesHeld, info.BytesHeld) = ((uint)held.Count, (ulong)held.Slices.Sum(custody.Entry.SliceBytes));
+        info.InPlace = custody.InPlace;
+        return info;
+    }
+
+    /// <summary>The value of <see cref="ModelInfo.State"/>.</summary>
+    public static string FormatState(ListingState state) => state switch
+    {
+        ListingState.Catalogued => "active",
+        ListingState.Proposed => "proposed",
+        ListingState.Local => "local",
+        _ => "withdrawn",
+    };
+
+    public static ModelInfo Of(SwarmCore? core, Core.Models.Entry entry)
+    {
+        // For a moment after a change of the slice size, the core still has the old numbers.
+        var held = SliceSet.FromBitmap(core?.Held.GetValueOrDefault(entry.ModelId)?.ToBitmap(), entry.Slices);
+        var view = core?.View?.Find(entry.ModelId);
+        var listing = Listing.Find(core, entry.ModelId);
         return new ModelInfo
         {
             Name = entry.Model,
@@ -28,13 +54,14 @@ internal static class ModelReplies
             Licence = entry.Licence,
             Source = entry.Source,
             Origin = entry.Origin,
-            TargetCopies = (uint)(view?.Target(core.View!.Policy)
-                ?? (entry.Copies > 0 ? entry.Copies : core.Charter?.Policy.Copies ?? 0)),
-            State = entry.Active ? "active" : "withdrawn",
+            TargetCopies = (uint)(view?.Target(core!.View!.Policy)
+                ?? (entry.Copies > 0 ? entry.Copies : core?.Charter?.Policy.Copies ?? 0)),
+            State = FormatState(listing.State),
+            Seeded = listing.IsSeeded,
             SlicesHeld = (uint)held.Count,
             BytesHeld = (ulong)held.Slices.Sum(entry.SliceBytes),
-            InPlace = view?.Holders.Any(h => h.Node == core.Self && h.InPlace) ?? false,
-            AddedMs = (ulong)(view?.AddedMs ?? core.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0),
+            InPlace = view?.Holders.Any(h => h.Node == core!.Self && h.InPlace) ?? false,
+            AddedMs = (ulong)(view?.AddedMs ?? core?.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0),
             Missing = FactsReplies.MissingOf(entry),
         };
     }

@@ -1,15 +1,18 @@
 using Google.Protobuf;
 using Grpc.Core;
+using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Adding;
 using WeightSwarm.Node.Commits;
+using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Jobs;
 using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Scrub;
+using WeightSwarm.Node.Store;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Control;
@@ -17,7 +20,7 @@ namespace WeightSwarm.Node.Control;
 /// <summary>add, ls and show.</summary>
 internal sealed class ModelVerbs(
     SwarmInbox inbox, Clock clock, ModelAdder adder, ModelContents contents, IHeldModels held, ScrubProgress scrub,
-    ClientLinks links, HubJobs jobs, CommitProofs proofs)
+    ClientLinks links, HubJobs jobs, CommitProofs proofs, NodeStore store, CustodyTable table)
 {
     public Task AddAsync(
         AddRequest request, IServerStreamWriter<AddEvent> responseStream, CancellationToken cancellation)
@@ -51,22 +54,25 @@ internal sealed class ModelVerbs(
     }
 
     public Task<ListReply> ListAsync(ListRequest request, CancellationToken cancellation) =>
-        inbox.AskNetworkAsync(core =>
+        inbox.AskAsync(core =>
     {
+        var unlisted = ModelLookup.ListUnlisted(core, store).ToList();
+        if (core is null && unlisted.Count == 0) throw NetworkService.NoNetwork();
         var reply = new ListReply();
-        reply.Models.AddRange(ModelLookup.Models(core).Select(m => ModelReplies.Of(core, m.Entry))
+        reply.Models.AddRange((core?.View?.Models ?? []).Select(m => m.Entry).Concat(unlisted)
+            .Select(entry => ModelReplies.Describe(core, entry, table))
             .OrderBy(m => m.Name, StringComparer.Ordinal));
         return reply;
     }, cancellation);
 
     public async Task<ShowReply> ShowAsync(ShowRequest request, CancellationToken cancellation)
     {
-        var (view, reply) = await inbox.AskAsync(core => ShowFromCore(core, request.Model), cancellation);
-        var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, view.Entry.ModelId), cancellation);
-        var (content, problem) = await contents.GetAsync(view.Entry, holders, cancellation);
-        reply.Read = ReadReplies.Of(held, scrub, view.Entry.ModelId);
-        reply.ProofKept = view.Entry.ProofHash is not null;
-        reply.Facts = FactsReplies.Of(view.Entry, content?.Manifest.Files.Select(f => f.Path) ?? []);
+        var (entry, reply) = await inbox.AskAsync(core => ShowFromCore(core, request.Model), cancellation);
+        var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), cancellation);
+        var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
+        reply.Read = ReadReplies.Of(held, scrub, entry.ModelId);
+        reply.ProofKept = entry.ProofHash is not null;
+        reply.Facts = FactsReplies.Of(entry, content?.Manifest.Files.Select(f => f.Path) ?? []);
         if (content is null)
             return request.WithMetainfo || request.WithProof
                 ? throw new ControlException(ControlExit.Incomplete, "no-metainfo", problem)
@@ -78,21 +84,22 @@ internal sealed class ModelVerbs(
             ? content.Metainfo.ToVersion1Bytes(hints) : content.Metainfo.ToEngineBytes(hints));
         if (request.WithProof)
         {
-            var pathOf = HeldFiles.Of(held, view.Entry.ModelId);
+            var pathOf = HeldFiles.Of(held, entry.ModelId);
             var found = await proofs.LookAsync(content, holders, pathOf, isHashed: false, cancellation);
-            reply.Proof = ProofReplies.Of(view.Entry, found, request.WithObjects ? pathOf : null);
+            reply.Proof = ProofReplies.Of(entry, found, request.WithObjects ? pathOf : null);
         }
         return reply;
     }
 
-    private (ModelView View, ShowReply Reply) ShowFromCore(SwarmCore? core, string name)
+    private (Core.Models.Entry Entry, ShowReply Reply) ShowFromCore(SwarmCore? core, string name)
     {
-        var view = ModelLookup.Find(core, name);
-        var reply = new ShowReply { Model = ModelReplies.Of(core!, view.Entry) };
-        reply.Holders.AddRange(ModelReplies.Holders(core!, view, clock.Now));
-        AuditReplies.AddTo(reply, core!, view);
-        var related = view.Entry.Facts?.Related;
-        reply.Needed.AddRange(new NeededReplies(core!, jobs.Fetching, clock.Now, related).Of(related));
-        return (view, reply);
+        var entry = ModelLookup.FindEntry(core, store, name);
+        var reply = new ShowReply { Model = ModelReplies.Describe(core, entry, table) };
+        if (core?.View?.Find(entry.ModelId) is not { } view) return (entry, reply);
+        reply.Holders.AddRange(ModelReplies.Holders(core, view, clock.Now));
+        AuditReplies.AddTo(reply, core, view);
+        var related = entry.Facts?.Related;
+        reply.Needed.AddRange(new NeededReplies(core, jobs.Fetching, clock.Now, related).Of(related));
+        return (entry, reply);
     }
 }

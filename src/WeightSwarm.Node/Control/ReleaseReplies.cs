@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Messages;
 using WeightSwarm.Core.Releases;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Store;
 using WeightSwarm.V1;
 using Entry = WeightSwarm.Core.Models.Entry;
@@ -11,13 +12,30 @@ namespace WeightSwarm.Node.Control;
 internal static class ReleaseReplies
 {
     /// <summary>Consecutive slices that stand alike are one line.</summary>
-    public static IReadOnlyList<ReleaseInfo> Of(SwarmCore? core)
+    public static IReadOnlyList<ReleaseInfo> Of(SwarmCore? core) => Merge(
+        from report in core?.Releases ?? []
+        let entry = core!.View?.Find(report.Model)?.Entry
+        // After a withdrawal or a change of the slice size, the core keeps a release until its next plan.
+        where report.Slice < entry?.Slices
+        select Of(report, entry));
+
+    /// <summary>Lists the releases that wait for the owner because the catalogue does not list their model.</summary>
+    public static IReadOnlyList<ReleaseInfo> ListUnlisted(CustodyTable table) => Merge(
+        from custody in table.Models.Values.OrderBy(custody => custody.Entry.ModelId)
+        let blocked = custody.BlockedRelease
+        where blocked is not null
+        let remedy = "not in the catalogue, so no node copies it; to delete it: "
+            + $"`weightswarm unshare {custody.Entry.ModelId.ToString()[..12]} --now`"
+        from slice in blocked.Slices.Slices
+        select Of(
+            new ReleaseReport(custody.Entry.ModelId, slice, blocked.Reason, ReleasePhase.Waiting, 0, 0, 1, remedy),
+            custody.Entry));
+
+    private static List<ReleaseInfo> Merge(IEnumerable<ReleaseInfo> slices)
     {
         List<ReleaseInfo> lines = [];
-        foreach (var report in core?.Releases ?? [])
+        foreach (var line in slices)
         {
-            var entry = core!.View?.Models.FirstOrDefault(m => m.Entry.ModelId == report.Model)?.Entry;
-            var line = Of(report, entry);
             if (lines.Count > 0 && Continues(lines[^1], line))
             {
                 lines[^1].LastSlice = line.LastSlice;

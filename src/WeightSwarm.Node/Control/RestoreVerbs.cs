@@ -1,9 +1,11 @@
 using Grpc.Core;
 using WeightSwarm.Core.Names;
+using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Restoring;
 using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Store;
 using WeightSwarm.V1;
 using Entry = WeightSwarm.Core.Models.Entry;
 
@@ -11,7 +13,7 @@ namespace WeightSwarm.Node.Control;
 
 /// <summary>restore, restore --verify and restore --drill.</summary>
 internal sealed class RestoreVerbs(
-    SwarmInbox inbox, Clock clock, ModelRestorer restorer, RestoreDrill drill)
+    SwarmInbox inbox, Clock clock, ModelRestorer restorer, RestoreDrill drill, NodeStore store, CustodyTable table)
 {
     private const int MaxGlobs = 1024;
 
@@ -27,7 +29,7 @@ internal sealed class RestoreVerbs(
             : request.Verify ? await VerifyAsync(OrderOf(request, entry), Report, cancellation)
             : await RestoreAsync(OrderOf(request, entry), Report, cancellation);
         result.Milliseconds = (ulong)clock.Now.Since(started);
-        result.Model = await inbox.AskAsync(core => ModelReplies.Of(core!, entry), cancellation);
+        result.Model = await inbox.AskAsync(core => ModelReplies.Describe(core, entry, table), cancellation);
         await stream.FinishAsync(new RestoreEvent { Result = result });
     }
 
@@ -57,7 +59,7 @@ internal sealed class RestoreVerbs(
     private Task<Entry> EntryOfAsync(RestoreRequest request, CancellationToken cancellation) => inbox.AskAsync(
         core => request.Drill && request.Model.Length == 0
             ? drill.Draw([.. ModelLookup.Known(core).Select(m => m.Entry)], request.Folder)
-            : ModelLookup.Find(core, request.Model).Entry, cancellation);
+            : ModelLookup.FindEntry(core, store, request.Model), cancellation);
 
     private static RestoreOrder OrderOf(RestoreRequest request, Entry entry) => new(
         entry, Path.GetFullPath(request.Folder), [.. request.Files.Select(g => new FileGlob(g))]);
@@ -111,7 +113,7 @@ internal sealed class RestoreVerbs(
         };
     }
 
-    private static string Word(VerifyOutcome outcome) => outcome switch
+    internal static string Word(VerifyOutcome outcome) => outcome switch
     {
         VerifyOutcome.Intact => "intact",
         VerifyOutcome.Corrupt => "corrupt",

@@ -4,9 +4,11 @@ using WeightSwarm.Core;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Views;
+using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Scrub;
+using WeightSwarm.Node.Store;
 using WeightSwarm.Node.Troubles;
 using WeightSwarm.V1;
 
@@ -16,7 +18,7 @@ namespace WeightSwarm.Node.Control;
 internal sealed class StatusVerbs(
     SwarmInbox inbox, Clock clock, DaemonFacts daemon, TroubleList troubles, NetworkVerbs network,
     DonationVerbs donations, LimitVerbs limits, PauseVerbs pausing, IHeldModels held, ScrubProgress scrub,
-    Movement movement)
+    Movement movement, NodeStore store, CustodyTable table)
 {
     public async Task<StatusReply> StatusAsync(StatusRequest request, CancellationToken cancellation)
     {
@@ -30,6 +32,9 @@ internal sealed class StatusVerbs(
         reply.Reads.AddRange(ReadReplies.All(held, scrub));
         reply.Network = await network.InfoAsync(cancellation);
         await movement.AddToAsync(reply, cancellation);
+        reply.Unlisted.AddRange(await inbox.AskAsync(
+            core => ModelLookup.ListUnlisted(core, store).Select(e => ModelReplies.Describe(core, e, table)).ToList(),
+            cancellation));
         // Counting the copies takes a while: not on the core's thread.
         if (await inbox.AskAsync(core => Count(core, reply), cancellation) is (var view, var slices))
             LastCopyReplies.AddTo(reply, view, slices, clock.Now);
@@ -55,7 +60,7 @@ internal sealed class StatusVerbs(
         {
             reply.ModelsHeld++;
             reply.SlicesHeld += (uint)slices.Count;
-            reply.BytesHeld += (ulong)slices.Slices.Sum(entry.SliceBytes);
+            reply.BytesHeld += (ulong)slices.Slices.Where(slice => slice < entry.Slices).Sum(entry.SliceBytes);
         }
         reply.SlicesFetching = (uint)core.Fetching.Values.Sum(s => s.Count);
         AuditReplies.AddTo(reply, core, view);

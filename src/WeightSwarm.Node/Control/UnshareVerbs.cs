@@ -1,9 +1,13 @@
 using WeightSwarm.Core.Models;
+using WeightSwarm.Core.Proofs;
+using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Curation;
 using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Store;
 using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Models.Entry;
 
 namespace WeightSwarm.Node.Control;
 
@@ -11,26 +15,73 @@ namespace WeightSwarm.Node.Control;
 internal sealed class UnshareVerbs(
     SwarmInbox inbox, ConsentService consent, NodeStore store, StateFolder state, FetchQueue custody)
 {
+    /// <summary>The reason of the rules that <c>unshare</c> adds.</summary>
+    public const string Reason = "not shared any more";
+
     public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
     {
-        var entry = await inbox.AskAsync(core => ModelLookup.Find(core, request.Model).Entry, cancellation);
-        // First of all it must not come back: that may be refused, and then nothing has changed.
-        var rule = consent.Decline(new DeclineRule { Name = entry.Model, Reason = "not shared any more" });
-        var here = store.Models.List().Where(local => local.Key.Model == entry.ModelId).ToList();
-        var folders = here.Where(local => local.InPlace)
-            .Select(local => PlacedFiles.OwnersFolder(state, local.Key.Folder)).ToList();
+        await custody.ReconcileAsync().WaitAsync(cancellation);
+        var (entry, listing, view) = await inbox.AskAsync(core =>
+        {
+            var found = ModelLookup.FindEntry(core, store, request.Model, prefersCatalogue: false);
+            return (found, Listing.Find(core, found.ModelId), core?.View);
+        }, cancellation);
+        // Decided here and only here, so that a later withdrawal never turns a waiting unshare into a deletion.
+        var deletes = request.Now || listing.IsWithdrawn;
+        var reply = Describe(store.Entries.Get(entry.ModelId) ?? entry, listing, view, deletes);
+        if (request.Preview) return reply;
+        // The rule comes first, so that the planner does not fetch the model again.
+        reply.Rule = (uint)AddRule(entry, listing);
+        reply.RuleCoversName = reply.Rule < UnsharedStore.FirstLocalRule;
+        await custody.UnshareAsync(entry.ModelId, deletes);
+        if (deletes) reply.PendingFolders.AddRange(store.Models.ListFolders(entry.ModelId).Select(m => m.Key.Folder));
+        return reply;
+    }
+
+    /// <summary>Rules by name are published, so the name of an unlisted model gets none.</summary>
+    private int AddRule(Entry entry, Listing listing)
+    {
+        if (listing.State != ListingState.Catalogued || entry.Model.Length > DeclineRule.LongestName
+            || consent.TryDecline(new DeclineRule { Name = entry.Model, Reason = Reason }) is not { } rule)
+            return store.Unshared.AddWithLocalRule(entry.ModelId);
         store.Unshared.Add(entry.ModelId, rule);
-        await custody.UnshareAsync(entry.ModelId);
-        var left = here.Where(local => !local.InPlace).SelectMany(local => local.Verified.Slices).ToList();
+        return rule;
+    }
+
+    private UnshareReply Describe(Entry entry, Listing listing, SwarmView? view, bool deletes)
+    {
+        var here = store.Models.ListFolders(entry.ModelId);
+        var donated = here.Where(local => !local.InPlace).ToList();
         var reply = new UnshareReply
         {
             Name = entry.Model,
             Revision = entry.Revision,
-            SlicesLeft = (uint)left.Count,
-            BytesLeft = (ulong)left.Sum(entry.SliceBytes),
-            Rule = (uint)rule,
+            InfoHashV2 = entry.ModelId.ToString(),
+            State = ModelReplies.FormatState(listing.State),
+            Folders = { here.Where(m => m.InPlace).Select(m => PlacedFiles.OwnersFolder(state, m.Key.Folder)) },
+            InDonation = donated.Count > 0,
+            Deletes = deletes,
         };
-        reply.Folders.AddRange(folders);
+        var slices = donated.SelectMany(local => deletes ? ListSlicesOnDisk(local) : local.Verified.Slices).ToList();
+        var size = ((uint)slices.Count, (ulong)slices.Sum(entry.SliceBytes));
+        if (deletes) (reply.SlicesDeleted, reply.BytesDeleted) = size;
+        else (reply.SlicesLeft, reply.BytesLeft) = size;
+        if (deletes && slices.Count > 0 && listing.Shares(entry)
+            && view?.Find(entry.ModelId) is { IsWatched: true } model)
+        {
+            var copies = slices.Distinct().Select(slice => CountOtherCopies(view, model, slice)).ToList();
+            (reply.OtherCopies, reply.SlicesOnlyHere) = ((uint)copies.Min(), (uint)copies.Count(count => count == 0));
+        }
         return reply;
     }
+
+    private IEnumerable<int> ListSlicesOnDisk(LocalModel local) =>
+        local.Verified.Slices.Union(store.Trash.Of(local.Key).Slices).Union(store.Scrubs.Doubted(local.Key));
+
+    /// <summary>Counts the copies on other nodes that are online, staying, and have not failed an audit.</summary>
+    private static int CountOtherCopies(SwarmView view, ModelView model, int slice) => model.Holders.Count(holder =>
+        holder.Node != view.Self && holder.Verified.Contains(slice)
+        && !holder.Away.Contains(slice) && !holder.Releasing.Contains(slice)
+        && view.Nodes.GetValueOrDefault(holder.Node) is { AbsentSinceMs: null, Draining: false }
+        && !view.FailedAudits.ContainsKey(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
 }

@@ -1,14 +1,17 @@
 using Grpc.Core;
 using WeightSwarm.Core;
+using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Scrub;
+using WeightSwarm.Node.Store;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Control;
 
 /// <summary>verify.</summary>
-internal sealed class VerifyVerbs(SwarmInbox inbox, Clock clock, HeldVerifier verifier)
+internal sealed class VerifyVerbs(
+    SwarmInbox inbox, Clock clock, HeldVerifier verifier, NodeStore store, CustodyTable table, FetchQueue custody)
 {
     public async Task VerifyAsync(
         VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, CancellationToken cancellation)
@@ -16,7 +19,9 @@ internal sealed class VerifyVerbs(SwarmInbox inbox, Clock clock, HeldVerifier ve
         var started = clock.Now;
         var stream = new ProgressStream<VerifyEvent>(responseStream, clock.Time);
         var only = request.Model.Length == 0 ? (Hash256?)null
-            : await inbox.AskAsync(core => ModelLookup.Find(core, request.Model).Entry.ModelId, cancellation);
+            : await inbox.AskAsync(core => ModelLookup.FindEntry(core, store, request.Model).ModelId, cancellation);
+        // A model that is just being reloaded would be skipped.
+        await custody.ReconcileAsync().WaitAsync(cancellation);
         var models = await verifier.RunAsync(
             only, step => stream.Offer(new VerifyEvent { Progress = ProgressOf(step) }), cancellation);
         if (only is not null && models.Count == 0)
@@ -34,7 +39,7 @@ internal sealed class VerifyVerbs(SwarmInbox inbox, Clock clock, HeldVerifier ve
         var content = read.Model.Content;
         var result = new VerifiedModel
         {
-            Model = await inbox.AskAsync(core => ModelReplies.Of(core!, content.Entry), cancellation),
+            Model = await inbox.AskAsync(core => ModelReplies.Describe(core, content.Entry, table), cancellation),
             Folder = read.Model.Root,
             Slices = (uint)read.Model.Held.Count,
             SlicesDoubted = (uint)(read.Model.Doubted.Count + read.Model.Mending.Count),

@@ -24,18 +24,20 @@ public sealed class ConsentService(NodeStore store, NetworkService network, Cloc
     /// <summary>Adds a rule, unless there is the same already; answers its number.</summary>
     /// <exception cref="ControlException">It says nothing, or something that can never apply, or is one too
     /// many.</exception>
-    public int Decline(DeclineRule rule)
+    public int Decline(DeclineRule rule) => TryDecline(rule) ?? throw new ControlException(
+        ControlExit.Refused, "too-many-rules",
+        $"there are {Rules.Count} rules already; {DeclineRule.Most} are the most, with "
+            + $"{DeclineRule.MaxBytes} bytes for all: take some back with `weightswarm accept N`");
+
+    /// <summary>Adds a rule like <see cref="Decline"/>; returns null if the limit of rules is reached.</summary>
+    public int? TryDecline(DeclineRule rule)
     {
         Check(rule);
         lock (_one)
         {
             var rules = store.Declines.Load();
             if (rules.FirstOrDefault(kept => kept.Rule == rule) is { } same) return same.Number;
-            if (!DeclineBodies.Fit([.. rules.Select(kept => kept.Rule), rule]))
-                throw new ControlException(
-                    ControlExit.Refused, "too-many-rules",
-                    $"there are {rules.Count} rules already; {DeclineRule.Most} are the most, with "
-                        + $"{DeclineRule.MaxBytes} bytes for all: take some back with `weightswarm accept N`");
+            if (!DeclineBodies.Fit([.. rules.Select(kept => kept.Rule), rule])) return null;
             var number = store.Declines.Add(rule, clock.Now.UnixMs);
             network.DescribeAgain();
             return number;

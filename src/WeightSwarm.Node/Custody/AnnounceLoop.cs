@@ -54,7 +54,7 @@ internal sealed class AnnounceLoop(
         var holders = await inbox.AskAsync(HoldersOf, stopping);
         return
         [
-            .. table.Models.Where(m => !m.Value.IsPrivate).Select(
+            .. table.Models.Where(m => m.Value is { IsShared: true, IsPrivate: false }).Select(
                 m => new AnnouncedModel(m.Value.Key, m.Value.TwinKey, holders.GetValueOrDefault(m.Key))),
         ];
     }

@@ -24,10 +24,10 @@ namespace WeightSwarm.Node.Custody;
 /// it and comes back as work.
 /// </summary>
 internal sealed class CustodyLoop(
-    FetchQueue queue, EngineHost engine, Clock clock, SliceFetcher fetcher, TrashBin trash, LocalModels locals,
+    FetchQueue queue, EngineHost engine, Clock clock, SliceFetcher fetcher, TrashBin trash, HoldingBook holdings,
     FilesInPlace inPlace, DonationVolumes volumes, SliceRepair repair, ModelTorrents torrents, EngineEvents events,
-    ModelUnsharing unsharing, ModelArrivals arrivals, FileMerger merger, CustodyUpdate update, HostFailure failure)
-    : BackgroundLoop(failure)
+    ModelUnsharing unsharing, ModelArrivals arrivals, FileMerger merger, CustodyUpdate update,
+    CustodyReconciler reconciler, HostFailure failure) : BackgroundLoop(failure)
 {
     private static readonly TimeSpan RefreshEvery = TimeSpan.FromSeconds(1);
 
@@ -65,7 +65,7 @@ internal sealed class CustodyLoop(
 
     private Task DoAsync(FetchQueue.Work work, CancellationToken stopping) => work switch
     {
-        FetchQueue.StartFetch start => fetcher.TakeAsync(start.Model, start.Slice, stopping),
+        FetchQueue.StartFetch start => StartFetchAsync(start, stopping),
         FetchQueue.StopFetch stop => fetcher.GiveUpAsync(stop.Model, stop.Slice, stopping),
         FetchQueue.Prepared prepared => fetcher.PreparedAsync(prepared, stopping),
         FetchQueue.Looked looked => fetcher.LookedAsync(looked, stopping),
@@ -73,13 +73,15 @@ internal sealed class CustodyLoop(
         FetchQueue.Happened happened => events.HappenedAsync(happened.Event, stopping),
         FetchQueue.Secured secured => events.SecuredAsync(secured, stopping),
         FetchQueue.Compared compared => merger.ComparedAsync(compared, stopping),
-        FetchQueue.ToTrash gone => PutInTrash(gone),
+        FetchQueue.ToTrash gone => PutInTrashAsync(gone, stopping),
         FetchQueue.Found found => CompleteAsync(found.Done, repair.FoundAsync(found.Finding, stopping)),
         FetchQueue.Adopt adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
         FetchQueue.TakeIn whole => CompleteAsync(whole.Done, arrivals.TakeInAsync(whole, stopping)),
-        FetchQueue.Resume resume => CompleteAsync(resume.Done, ResumeAsync(resume, stopping)),
-        FetchQueue.Rebuild rebuild => locals.RebuildAsync(rebuild, stopping),
-        FetchQueue.Unshare unshare => CompleteAsync(unshare.Done, unsharing.EndAsync(unshare.Model, stopping)),
+        FetchQueue.Reconcile reconcile => CompleteAsync(reconcile.Done, update.ReconcileAsync(stopping)),
+        FetchQueue.ReplaceNetwork replace => reconciler.ReplaceNetworkAsync(replace, stopping),
+        FetchQueue.Rebuild rebuild => reconciler.RebuildAsync(rebuild, stopping),
+        FetchQueue.Unshare unshare =>
+            CompleteAsync(unshare.Done, unsharing.EndAsync(unshare.Model, unshare.Deletes, stopping)),
         FetchQueue.EndDrain end => EndDrain(end),
         FetchQueue.LookInPlace look => inPlace.LookAsync(look.Key, stopping),
         FetchQueue.Called called => torrents.ConnectAsync(called.Model, called.Address, stopping),
@@ -101,10 +103,18 @@ internal sealed class CustodyLoop(
         }
     }
 
-    private Task PutInTrash(FetchQueue.ToTrash gone)
+    // The core may act on a new entry before the next pass sees it, so both orders reconcile their model first.
+    private async Task StartFetchAsync(FetchQueue.StartFetch start, CancellationToken stopping)
     {
-        trash.Put(gone.Release);
-        return Task.CompletedTask;
+        await reconciler.RunAsync(start.Model, stopping);
+        if (queue.IsStale(start.Model, start.Order)) holdings.PublishFailed(start.Model, start.Slice);
+        else await fetcher.TakeAsync(start.Model, start.Slice, stopping);
+    }
+
+    private async Task PutInTrashAsync(FetchQueue.ToTrash gone, CancellationToken stopping)
+    {
+        await reconciler.RunAsync(gone.Release.Model, stopping);
+        if (!queue.IsStale(gone.Release.Model, gone.Order)) trash.Put(gone.Release);
     }
 
     private Task EndDrain(FetchQueue.EndDrain end)
@@ -112,9 +122,4 @@ internal sealed class CustodyLoop(
         end.Done.SetResult(update.EndDrain());
         return Task.CompletedTask;
     }
-
-    /// <summary>Takes up what an earlier run held, in place or in a donation.</summary>
-    private Task ResumeAsync(FetchQueue.Resume resume, CancellationToken stopping) => resume.Local.InPlace
-        ? inPlace.ResumeAsync(resume.Content, resume.Local, stopping)
-        : volumes.ResumeAsync(resume.Content, resume.Local, stopping);
 }

@@ -13,19 +13,25 @@ namespace WeightSwarm.Node.Custody;
 
 /// <summary>
 /// Finds what the disk has and the store does not know: after the database was lost, the models of donated folders and
-/// the links to folders that were added in place are still there. What the catalogue names is handed to custody to be
-/// verified; everything else is left alone.
+/// the links to folders that were added in place are still there, and so are the models of a disk that was taken over.
+/// Those with a known entry are handed to custody to be verified; everything else is left alone.
 /// </summary>
 public sealed partial class CustodyRebuilder(
     NodeStore store, DonationLedger ledger, StateFolder state, SwarmInbox inbox, ModelContents contents,
-        FetchQueue custody,
-    Clock clock, HostFailure failure, ILogger<CustodyRebuilder> log) : BackgroundLoop(failure)
+    FetchQueue custody, CustodyTable table, Clock clock, HostFailure failure, ILogger<CustodyRebuilder> log)
+    : BackgroundLoop(failure)
 {
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>A change in one of these triggers a search before its interval is over.</summary>
+    private sealed record Inputs(object Entries, int Donations, int Catalogued, Pace Pace);
+
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         while (true)
         {
+            var inputs = await ReadInputsAsync(stopping);
             try
             {
                 await RebuildAsync(stopping);
@@ -35,9 +41,19 @@ public sealed partial class CustodyRebuilder(
                 // A donation's volume may go at any time; what it has is looked for again when it is back.
                 LogNotReadable(e.Message);
             }
-            var pace = await inbox.AskAsync(core => core?.Charter?.Policy.Pace ?? Pace.Drill, stopping);
-            await Task.Delay(TimeSpan.FromMilliseconds(pace.PlanMs), clock.Time, stopping);
+            var dueMs = clock.Now.MonotonicMs + inputs.Pace.PlanMs;
+            do await Task.Delay(PollInterval, clock.Time, stopping);
+            while (clock.Now.MonotonicMs < dueMs && inputs == await ReadInputsAsync(stopping));
         }
+    }
+
+    private Task<Inputs> ReadInputsAsync(CancellationToken cancellation)
+    {
+        var (entries, donations) = (store.Entries.Snapshot, ledger.Look().Count(d => d.State == DonationState.Present));
+        return inbox.AskAsync(
+            core => new Inputs(
+                entries, donations, core?.View?.Models.Length ?? 0, core?.Charter?.Policy.Pace ?? Pace.Real),
+            cancellation);
     }
 
     private async Task RebuildAsync(CancellationToken cancellation)
@@ -56,17 +72,24 @@ public sealed partial class CustodyRebuilder(
 
     private async Task RebuildAsync(LocalModelKey key, Guid? donation, CancellationToken cancellation)
     {
-        var (entry, holders) = await inbox.AskAsync(
-            core => (
-                core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == key.Model)?.Entry,
-                SourcePeers.Holders(core, key.Model)), cancellation);
-        if (entry is null) return;
-        if (await contents.GetAsync(entry, holders, cancellation) is not ({ } content, _)) return;
+        if (table.Models.ContainsKey(key.Model) || await FindContentAsync(key.Model, cancellation) is not { } content)
+            return;
         ImmutableArray<FileInPlace> files =
             donation is null ? InPlaceFolder.StampsNow(content.Manifest, key.Folder) : [];
         // An owner's disk that is not there now is looked at again.
         if (donation is null && files.IsEmpty) return;
-        custody.Post(new FetchQueue.Rebuild(new LocalModel(key, donation, SliceSet.Empty, files), content));
+        custody.Post(new FetchQueue.Rebuild(new LocalModel(key, donation, SliceSet.Empty, files), content.Entry));
+    }
+
+    private async Task<ModelContent?> FindContentAsync(Hash256 model, CancellationToken cancellation)
+    {
+        var stored = store.Entries.Get(model);
+        if (stored is not null && ModelContents.Read(store.Content, stored).Content is { } content) return content;
+        // The folder of a deleted model remains if somebody put other files into it.
+        if (stored is null && store.Unshared.List().Contains(model)) return null;
+        var (listing, holders) = await inbox.AskAsync(
+            core => (Listing.Find(core, model), SourcePeers.Holders(core, model)), cancellation);
+        return listing.Entry is { } entry ? (await contents.GetAsync(entry, holders, cancellation)).Content : null;
     }
 
     private static IEnumerable<(Hash256 Model, string Folder)> Below(string folder)

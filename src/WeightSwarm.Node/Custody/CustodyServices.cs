@@ -1,4 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Node.Custody;
@@ -11,31 +13,37 @@ internal static class CustodyServices
         .AddSingleton<FetchQueue>()
         .AddSingleton<CustodyTable>()
         .AddSingleton<CustodyWarnings>()
+        .AddSingleton(provider => new Listings(provider.GetRequiredService<SwarmInbox>(), Listing.Find))
         // What is held, and where the bytes are.
         .AddSingleton<HoldingBook>()
         .AddSingleton<TwinTorrents>()
         .AddSingleton<ModelTorrents>()
         .AddSingleton<IdenticalFiles>()
         .AddSingleton<SharedDamage>()
+        .AddSingleton<SliceSecurer>()
+        .AddSingleton<StrayReader>()
+        .AddSingleton<LocalModels>()
         .AddSingleton<TrashBin>()
         // From "take this slice" to a slice that is on disk for good.
-        .AddSingleton<SliceSecurer>()
         .AddSingleton<LeftoverReader>()
         .AddSingleton<ModelOpener>()
         .AddSingleton<SliceFetcher>()
         // What is on this machine already, and what happens to it.
-        .AddSingleton<LocalModels>()
         .AddSingleton<FileRecogniser>()
         .AddSingleton<InPlaceFindings>()
         .AddSingleton<FilesInPlace>()
         .AddSingleton<ModelArrivals>()
-        .AddSingleton<StrayReader>()
         .AddSingleton<DonationVolumes>()
         .AddSingleton<DiskRefusals>()
         .AddSingleton<SliceRepair>()
         .AddSingleton<EngineEvents>()
         // What is looked at every second.
         .AddSingleton<OriginFeeds>()
+        .AddSingleton<EntryResolver>()
+        .AddSingleton<ModelLoader>()
+        .AddSingleton<CustodyReconciler>()
+        .AddSingleton<ModelDeletion>()
+        .AddSingleton<UnlistedReleases>()
         .AddSingleton<ModelUnsharing>()
         .AddSingleton<DonationReturns>()
         .AddSingleton<FileMerger>()

@@ -4,11 +4,12 @@ using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Core;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Node.Models;
+using WeightSwarm.Node.Store;
 
 namespace WeightSwarm.Node.Custody;
 
 /// <summary>
-/// The models in the engine, by id. Custody alone changes it; whoever proves or shows what is held reads it, from any
+/// The loaded models, by id. Custody alone changes it; whoever proves or shows what is held reads it, from any
 /// thread.
 /// </summary>
 public sealed class CustodyTable
@@ -20,6 +21,11 @@ public sealed class CustodyTable
     /// <summary>Whether this is still the model that work was begun for: it may have left, and come again.</summary>
     internal bool Has(ModelCustody custody) => Models.GetValueOrDefault(custody.Entry.ModelId) == custody;
 
+    /// <summary>Finds a model that may be served and whose slices are numbered as in that entry.</summary>
+    internal ModelCustody? FindShared(Entry entry) =>
+        Models.GetValueOrDefault(entry.ModelId) is { IsShared: true } custody
+        && LocalEntryStore.HaveSameSlices(custody.Entry, entry) ? custody : null;
+
     /// <summary>Read to prove to other nodes what is held, bytes: whole pieces, since this run began.</summary>
     public long BytesProved => Interlocked.Read(ref _bytesProved);
 
@@ -27,17 +33,17 @@ public sealed class CustodyTable
     public ModelContent? ContentOf(Hash256 model) => Models.TryGetValue(model, out var custody)
         ? custody.Content : null;
 
-    /// <summary>Whether a slice is held, and whether it lies in the trash, as custody knows it.</summary>
+    /// <summary>Whether a slice of a shared model is held, and whether it is in the trash.</summary>
     public (bool Held, bool Trash) StateOf(Hash256 model, int slice)
     {
-        var state = Models.TryGetValue(model, out var custody) && slice >= 0 && slice < custody.Entry.Slices
-            ? custody[slice] : SliceState.Missing;
+        var state = Models.TryGetValue(model, out var custody) && custody.IsShared
+            && slice >= 0 && slice < custody.Entry.Slices ? custody[slice] : SliceState.Missing;
         return (state == SliceState.Held, state == SliceState.Trash);
     }
 
-    /// <summary>Whether a piece is here and verified, be its slice held or not.</summary>
+    /// <summary>Whether a piece of a shared model is here and verified, be its slice held or not.</summary>
     public bool HasPiece(Hash256 model, int piece) =>
-        Models.TryGetValue(model, out var custody) && custody.Pieces.Has(piece);
+        Models.TryGetValue(model, out var custody) && custody.IsShared && custody.Pieces.Has(piece);
 
     /// <summary>The engine's name for a model; empty when it is not there.</summary>
     public string KeyOf(Hash256 model) => Models.TryGetValue(model, out var custody) ? custody.Key : "";

@@ -9,19 +9,24 @@ namespace WeightSwarm.Node.Custody;
 internal sealed class CustodyUpdate(
     SwarmInbox inbox, DonationLedger ledger, CustodyTable table, HoldingBook holdings, ModelTorrents torrents,
     TwinTorrents twins, DonationVolumes volumes, OriginFeeds origins, TrashBin trash, DonationReturns returns,
-    FileMerger merger)
+    FileMerger merger, CustodyReconciler reconciler, ModelDeletion deletion, StrayReader strays)
 {
     // Of the network, as it was when something was demanded last.
     private Pace? _pace;
+    private bool _isClockSuspect;
 
     /// <summary>One look at everything.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         await volumes.UpdateAsync(stopping);
+        await deletion.UpdateAsync(stopping);
+        await ReconcileAsync(stopping);
         await holdings.CountEndedAsync(stopping);
         await origins.PublishUsableAsync(stopping);
         foreach (var custody in table.Models.Values)
         {
+            strays.Update(custody);
+            if (!custody.IsShared) continue;
             await twins.UpdateAsync(custody, stopping);
             holdings.PublishProgress(custody);
             // A doubt that mending has waited for may end without a fetch of its own.
@@ -35,11 +40,18 @@ internal sealed class CustodyUpdate(
         holdings.PublishRoom();
     }
 
+    /// <summary>Applies changes of the catalogue and of the stored entries.</summary>
+    public Task ReconcileAsync(CancellationToken stopping)
+    {
+        returns.MarkHandovers();
+        return reconciler.RunAsync(stopping);
+    }
+
     /// <summary>The demands end first: the core would give up again what comes back. Answers how many slices
     /// did.</summary>
     public int EndDrain()
     {
-        if (_pace is not null) returns.PublishDemands(ledger.Look(), _pace);
+        if (_pace is not null) returns.PublishDemands(ledger.Look(), _pace, _isClockSuspect);
         return trash.TakeBackDrained();
     }
 
@@ -47,11 +59,14 @@ internal sealed class CustodyUpdate(
     /// end.</summary>
     private async Task ReleaseAsync(CancellationToken stopping)
     {
-        // Without a network nothing is given up: nobody else could have it.
-        if (await inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping) is not { } pace) return;
+        (var pace, _isClockSuspect) = await inbox.AskAsync(
+            core => (core is null ? Pace.Real : core.Charter?.Policy.Pace, core?.WhyClockSuspect is not null),
+            stopping);
+        // A node that is joining does not know yet which of its models the network lists.
+        if (pace is null) return;
         _pace = pace;
         var donations = ledger.Look();
-        returns.PublishDemands(donations, pace);
+        returns.PublishDemands(donations, pace, _isClockSuspect);
         await trash.UpdateAsync(donations, pace, stopping);
         await returns.EndAsync(donations, pace, stopping);
     }

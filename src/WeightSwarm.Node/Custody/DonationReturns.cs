@@ -6,6 +6,7 @@ using WeightSwarm.Core.Rules;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
 
@@ -17,12 +18,13 @@ namespace WeightSwarm.Node.Custody;
 /// Models that the catalogue dropped may lie there. Nobody takes copies of them any more, so waiting would never end;
 /// and that an entry is gone authorises no deletion. Their files stay, and are the owner's. So do those of a model that
 /// this node serves from another folder: the network does not know of them, and cannot take them over.
+/// A withdrawal does not end a return that was ordered before it: that waits for the owner.
 /// </para>
 /// </summary>
 internal sealed partial class DonationReturns(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, CustodyTable table,
     CustodyWarnings warnings, HoldingBook holdings, ModelTorrents torrents, LocalModels locals, TrashBin trash,
-    ModelUnsharing unsharing, ILogger<DonationReturns> log)
+    ModelUnsharing unsharing, UnlistedReleases unlisted, ILogger<DonationReturns> log)
 {
     private const int MaxNamed = 5;
 
@@ -32,9 +34,10 @@ internal sealed partial class DonationReturns(
     private ImmutableArray<ReleaseDemand> _demanded = [];
 
     /// <summary>Tells the core what has to be given up.</summary>
-    public void PublishDemands(ImmutableArray<DonationStatus> donations, Pace pace)
+    public void PublishDemands(ImmutableArray<DonationStatus> donations, Pace pace, bool isClockSuspect)
     {
-        var drain = store.Drain.Get();
+        // Without a network there is nobody to drain to.
+        var drain = store.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
         ImmutableArray<ReleaseDemand> demands = [.. donations
             .SelectMany(status => new[]
             {
@@ -44,8 +47,25 @@ internal sealed partial class DonationReturns(
                     ReleaseDemands.Of(status, table.SpareBytesIn(status.Donation.Id), drain, table.HeldIn), pace),
             })
             .OfType<ReleaseDemand>()];
+        unlisted.Update(demands, isClockSuspect ? null : clock.Now.UnixMs);
+        demands = [.. demands.Select(unlisted.KeepCatalogued).Where(demand => !demand.From.IsEmpty)];
         if (!demands.IsEmpty || !_demanded.IsEmpty) inbox.Post(new CoreInput.ReleaseDemanded(demands));
         _demanded = demands;
+    }
+
+    /// <summary>Updates <see cref="FolderMark.Handover"/>. Call it before listings are reconciled.</summary>
+    public void MarkHandovers()
+    {
+        var returning = store.Donations.List().Where(d => d.Returning).Select(d => (Guid?)d.Id).ToHashSet();
+        var marks = store.Models.Marks;
+        var marked = marks.List(FolderMark.Handover).ToHashSet();
+        foreach (var (_, custody) in table.Models)
+        {
+            var (key, isReturning) = (custody.LocalKey, returning.Contains(custody.Donation));
+            if (!isReturning && marked.Contains(key)) marks.Clear(key, FolderMark.Handover);
+            if (isReturning && custody.Listing == ListingState.Catalogued && !marked.Contains(key))
+                marks.Set(key, FolderMark.Handover);
+        }
     }
 
     /// <summary>Ends the donations that are given back and in which nothing lies any more.</summary>
@@ -63,8 +83,9 @@ internal sealed partial class DonationReturns(
     /// </summary>
     private async Task EndAsync(Donation donation, Pace pace, CancellationToken stopping)
     {
-        foreach (var custody in table.Models.Values.Where(c => c.Donation == donation.Id && trash.IsEmpty(c)))
-            await trash.RemoveFolderAsync(custody, stopping);
+        foreach (var custody in table.Models.Values.Where(c => c.Donation == donation.Id && c.IsShared))
+            if (trash.IsEmpty(custody))
+                await trash.RemoveFolderAsync(custody, stopping);
         var left = await LeaveBehindAsync(donation, pace, stopping);
         if (table.Models.Values.Any(c => c.Donation == donation.Id) || !ledger.Forget(donation.Id)) return;
         if (left.Count == 0) LogReturned(donation.Path);
@@ -78,7 +99,7 @@ internal sealed partial class DonationReturns(
     private async Task<List<string>> LeaveBehindAsync(Donation donation, Pace pace, CancellationToken stopping)
     {
         var here = locals.In(donation.Id);
-        if (here.Count == 0 || !await AreDroppedAsync(here, stopping) || here.Any(m => EndsByItself(donation, m)))
+        if (here.Count == 0 || !await AreDroppedAsync(here, stopping) || here.Any(m => MustWaitFor(donation, m)))
         {
             _onlyDropped.Remove(donation.Id);
             return [];
@@ -94,9 +115,11 @@ internal sealed partial class DonationReturns(
 
     private Task<bool> AreDroppedAsync(IReadOnlyList<LocalModel> here, CancellationToken stopping)
     {
-        var models = here.Where(m => ServedElsewhere(m) is null).Select(m => m.Key.Model).ToHashSet();
-        return inbox.AskAsync(
-            core => core?.View is { } view && !view.Models.Any(m => models.Contains(m.Entry.ModelId)), stopping);
+        // Incomplete slices cannot be handed over either.
+        var models = here.Where(m => ServedElsewhere(m) is null)
+            .Where(m => !m.Verified.IsEmpty || store.Models.Marks.GetPartial(m.Key).IsEmpty)
+            .Select(m => m.Key.Model).ToList();
+        return inbox.AskAsync(core => models.All(model => core?.View?.Find(model) is null), stopping);
     }
 
     /// <summary>The other folder of this node that has all that this one has; null where there is none.</summary>
@@ -104,28 +127,33 @@ internal sealed partial class DonationReturns(
         table.Models.TryGetValue(local.Key.Model, out var custody) && custody.LocalKey != local.Key
         && local.Verified.Slices.All(custody.Held.Contains) ? custody : null;
 
-    /// <summary>Whether it only has to be waited for: its trash, the owner's deadline, or work in progress.</summary>
-    private bool EndsByItself(Donation donation, LocalModel local) =>
-        table.Models.TryGetValue(local.Key.Model, out var custody) && custody.LocalKey == local.Key
-        && (custody.Held.IsEmpty && custody.Doubted.IsEmpty || donation.DeadlineMs is not null || custody.IsBusy);
+    /// <summary>Whether the return waits for a model: for its trash, a deadline, work or the owner.</summary>
+    private bool MustWaitFor(Donation donation, LocalModel local)
+    {
+        if (store.Models.Marks.Has(local.Key, FolderMark.Delete)) return true;
+        if (!table.Models.TryGetValue(local.Key.Model, out var custody) || custody.LocalKey != local.Key) return false;
+        if (custody.IsBusy || custody.SeeksStrays) return true;
+        if (custody.Held.IsEmpty && custody.Doubted.IsEmpty) return store.Trash.List().Any(t => t.Key == local.Key);
+        return donation.DeadlineMs is not null
+            || custody.Listing != ListingState.Local && store.Models.Marks.Has(local.Key, FolderMark.Handover);
+    }
 
     /// <summary>The network is told first; then the engine and the store let go. No file is touched.</summary>
     private async Task<string> LeaveBehindAsync(LocalModel local, CancellationToken stopping)
     {
         if (ServedElsewhere(local) is { } served)
         {
-            store.Models.Remove(local.Key);
+            locals.Forget(local.Key);
             return $"{served.Entry.Model} in {local.Key.Folder} (served from {served.LocalKey.Folder})";
         }
         var name = local.Key.Model.ToString();
-        holdings.PublishLost(local.Key.Model, local.Verified.Slices);
-        holdings.PublishTrash(local.Key.Model, SliceSet.Empty);
+        holdings.PublishDropped(local.Key.Model);
         if (table.Models.TryGetValue(local.Key.Model, out var custody) && custody.LocalKey == local.Key)
         {
             name = custody.Entry.Model;
             await torrents.LeaveAsync(custody, stopping);
         }
-        store.Models.Remove(local.Key);
+        locals.Forget(local.Key);
         return $"{name} in {local.Key.Folder} (no longer in the catalogue)";
     }
 
@@ -135,7 +163,8 @@ internal sealed partial class DonationReturns(
         var named = string.Join(", ", left.Take(MaxNamed)) + more;
         warnings.Set(new CustodyWarnings.LeftBehind(path),
             $"{path} is given back, with files that no other node can take over, so none of them is deleted: {named}",
-            "They are yours, to keep or to delete; what is catalogued anew, this node takes up again with " +
+            $"They may be the last copy: `weightswarm ls --from {ShellText.Word(path)}` lists them, and this node " +
+            "manages them again after " +
             $"`weightswarm donate SIZE {ShellText.Word(path)}`");
         LogLeft(path, named);
     }

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Custody;
 /// nothing is held.
 /// </summary>
 internal sealed partial class DonationVolumes(
-    NodeStore store, DonationLedger ledger, SwarmInbox inbox, ModelContents contents, CustodyTable table,
+    NodeStore store, DonationLedger ledger, SwarmInbox inbox, Listings listings, CustodyTable table,
     HoldingBook holdings, ModelTorrents torrents, LocalModels locals, SliceFetcher fetcher, StrayReader strays,
     ILogger<DonationVolumes> log)
 {
@@ -65,12 +65,12 @@ internal sealed partial class DonationVolumes(
     /// <exception cref="TorrentEngineException">The engine refuses it.</exception>
     public async Task ResumeAsync(ModelContent content, LocalModel local, CancellationToken stopping)
     {
-        if (table.Models.ContainsKey(local.Key.Model)) return;
+        if (table.Models.ContainsKey(local.Key.Model) || store.Models.Marks.Has(local.Key, FolderMark.Delete)) return;
         var donation = local.Donation!.Value;
         if (ledger.Look(donation) is not { State: not DonationState.Away })
         {
             _away.Add(donation);
-            holdings.PublishAway(local);
+            await PublishAwayAsync(local, stopping);
             return;
         }
         MakeCurrent(donation);
@@ -98,7 +98,13 @@ internal sealed partial class DonationVolumes(
             // What hangs for one model hangs for all.
             if (!await torrents.LeaveAsync(custody, patience, stopping)) patience = TimeSpan.Zero;
         }
-        foreach (var local in locals.In(donation.Id)) holdings.PublishAway(local);
+        foreach (var local in locals.In(donation.Id)) await PublishAwayAsync(local, stopping);
+    }
+
+    private async Task PublishAwayAsync(LocalModel local, CancellationToken stopping)
+    {
+        if (store.Entries.Get(local.Key.Model) is { } entry
+            && (await listings.FindAsync(local.Key.Model, stopping)).Shares(entry)) holdings.PublishAway(local);
     }
 
     private async Task CameBackAsync(Donation donation, CancellationToken stopping)
@@ -106,9 +112,8 @@ internal sealed partial class DonationVolumes(
         LogBack(donation.Path);
         foreach (var local in locals.In(donation.Id))
         {
-            var entry = await inbox.AskAsync(
-                core => core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == local.Key.Model)?.Entry, stopping);
-            if (entry is null || await contents.GetAsync(entry, [], stopping) is not ({ } content, _)) continue;
+            if (store.Entries.Get(local.Key.Model) is not { } entry
+                || ModelContents.Read(store.Content, entry).Content is not { } content) continue;
             try
             {
                 await ResumeAsync(content, local, stopping);
@@ -125,12 +130,14 @@ internal sealed partial class DonationVolumes(
     /// up since, or found bad; and what it calls given up may have been taken back, and be the last copy now. All of it
     /// is read before it is vouched for, and nothing of it is deleted.
     /// </summary>
-    private void MakeCurrent(Guid donation)
+    public void MakeCurrent(Guid donation)
     {
         if (!_current.Add(donation) || !ledger.RaiseGeneration(donation)) return;
         _ahead.Add(donation);
         foreach (var local in locals.In(donation))
         {
+            // Loaded before the first check of this donation, so fetched in this run.
+            if (table.Models.GetValueOrDefault(local.Key.Model)?.LocalKey == local.Key) continue;
             LogOldStore(local.Key.Folder);
             var trashed = store.Trash.List().Where(item => item.Key == local.Key).Select(item => item.Slice).ToList();
             foreach (var slice in local.Verified.Slices.Concat(trashed))

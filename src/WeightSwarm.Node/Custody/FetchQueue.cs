@@ -25,9 +25,13 @@ public sealed class FetchQueue
     private readonly SideWork _beside = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    // The last stale order of each model; the default id stands for all models. Used on the loop's thread only.
+    private readonly Dictionary<Hash256, long> _staleOrders = [];
+    private long _orders;
+
     internal abstract record Work;
 
-    internal sealed record StartFetch(Hash256 Model, int Slice) : Work;
+    internal sealed record StartFetch(Hash256 Model, int Slice, long Order) : Work;
 
     internal sealed record StopFetch(Hash256 Model, int Slice) : Work;
 
@@ -43,11 +47,13 @@ public sealed class FetchQueue
 
     internal sealed record TakeIn(ModelContent Content, Guid Donation, string Folder, TaskCompletionSource Done) : Work;
 
-    internal sealed record Resume(LocalModel Local, ModelContent Content, TaskCompletionSource Done) : Work;
+    internal sealed record Reconcile(TaskCompletionSource Done) : Work;
 
-    internal sealed record Rebuild(LocalModel Local, ModelContent Content) : Work;
+    internal sealed record ReplaceNetwork(Func<Task> ReplaceCore, TaskCompletionSource Done) : Work;
 
-    internal sealed record Unshare(Hash256 Model, TaskCompletionSource Done) : Work;
+    internal sealed record Rebuild(LocalModel Local, Entry Entry) : Work;
+
+    internal sealed record Unshare(Hash256 Model, bool Deletes, TaskCompletionSource Done) : Work;
 
     internal sealed record EndDrain(TaskCompletionSource<int> Done) : Work;
 
@@ -61,7 +67,7 @@ public sealed class FetchQueue
 
     internal sealed record Compared(ModelCustody Custody, IReadOnlyList<Duplicate> Found, bool IsWhole) : Work;
 
-    internal sealed record ToTrash(CoreOutput.MoveToTrash Release) : Work;
+    internal sealed record ToTrash(CoreOutput.MoveToTrash Release, long Order) : Work;
 
     internal sealed record Called(Hash256 Model, IPEndPoint Address) : Work;
 
@@ -70,13 +76,13 @@ public sealed class FetchQueue
     internal ChannelReader<Work> Reader => _work.Reader;
 
     /// <summary>The plan takes a slice.</summary>
-    public void Start(Hash256 model, int slice) => Post(new StartFetch(model, slice));
+    public void Start(Hash256 model, int slice) => Post(new StartFetch(model, slice, NextOrder()));
 
     /// <summary>The plan gives up a slice that is not here yet.</summary>
     public void Stop(Hash256 model, int slice) => Post(new StopFetch(model, slice));
 
     /// <summary>The core gave up a slice.</summary>
-    public void MoveToTrash(CoreOutput.MoveToTrash release) => Post(new ToTrash(release));
+    public void MoveToTrash(CoreOutput.MoveToTrash release) => Post(new ToTrash(release, NextOrder()));
 
     /// <summary>Serves the owner's own files in place; returns once they are in the engine and recorded.</summary>
     /// <param name="content">The model.</param>
@@ -105,22 +111,23 @@ public sealed class FetchQueue
         return done.Task;
     }
 
-    /// <summary>Takes up what an earlier run held; returns once it is in the engine.</summary>
-    public Task ResumeAsync(LocalModel local, ModelContent content)
-    {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(new Resume(local, content, done));
-        return done.Task;
-    }
+    /// <summary>
+    /// Loads and shares local models as the store and the current network require. Custody does this every second;
+    /// call it only to wait for the result.
+    /// </summary>
+    public Task ReconcileAsync() => RunAsync(done => new Reconcile(done));
 
-    /// <summary>Ends this node's part in a model; returns once nothing of the owner's files is served any
-    /// more.</summary>
-    public Task UnshareAsync(Hash256 model)
-    {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(new Unshare(model, done));
-        return done.Task;
-    }
+    /// <summary>
+    /// Stops sharing and fetching for the current network, lets the caller replace the core, then reports holdings and
+    /// free space to the new one.
+    /// </summary>
+    /// <param name="replaceCore">Must not wait for custody. Its exceptions are passed on.</param>
+    public Task ReplaceNetworkAsync(Func<Task> replaceCore) => RunAsync(done => new ReplaceNetwork(replaceCore, done));
+
+    /// <summary>Ends this node's part in a model; returns once the owner's files are no longer served.</summary>
+    /// <param name="model">The model's id.</param>
+    /// <param name="deletes">Whether its files in donations are deleted without waiting for other copies.</param>
+    public Task UnshareAsync(Hash256 model, bool deletes) => RunAsync(done => new Unshare(model, deletes, done));
 
     /// <summary>
     /// The owner drains no longer: what was handed over and still lies here is held again. Answers how many slices.
@@ -137,12 +144,13 @@ public sealed class FetchQueue
     /// has let go of it.
     /// </summary>
     /// <exception cref="OperationCanceledException">Custody has ended.</exception>
-    public async Task FoundAsync(SliceFinding finding)
-    {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(new Found(finding, done));
-        await await Task.WhenAny(done.Task, _ended.Task);
-    }
+    public Task FoundAsync(SliceFinding finding) => RunAsync(done => new Found(finding, done));
+
+    /// <summary>Makes the fetches and releases that are queued for a model (null: for any) stale.</summary>
+    internal void DiscardOrders(Hash256? model) => _staleOrders[model ?? default] = NextOrder();
+
+    internal bool IsStale(Hash256 model, long order) =>
+        order < _staleOrders.GetValueOrDefault(model) || order < _staleOrders.GetValueOrDefault(default);
 
     /// <summary>Something may have happened to files in place.</summary>
     internal void SignalInPlace() => _inPlace.Writer.TryWrite(true);
@@ -162,4 +170,13 @@ public sealed class FetchQueue
 
     /// <summary>Nothing is worked on any more: nobody need wait for it.</summary>
     internal void End() => _ended.TrySetCanceled();
+
+    private long NextOrder() => Interlocked.Increment(ref _orders);
+
+    private async Task RunAsync(Func<TaskCompletionSource, Work> create)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(create(done));
+        await await Task.WhenAny(done.Task, _ended.Task);
+    }
 }

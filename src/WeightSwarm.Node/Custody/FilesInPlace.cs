@@ -40,6 +40,7 @@ internal sealed partial class FilesInPlace(
         }
         _changed.Remove(entry.ModelId);
         ForgetOldPlaces(key);
+        locals.SaveEntry(entry);
         store.Models.Add(key, donation: null, adopt.Files);
         store.Unshared.Remove(entry.ModelId);
         foreach (var slice in adopt.Slices.Slices) store.Models.MarkSliceVerified(key, slice);
@@ -56,24 +57,25 @@ internal sealed partial class FilesInPlace(
     {
         if (table.Models.TryGetValue(model, out var known) && known.InPlace)
         {
-            holdings.PublishLost(model, known.Held.Slices);
+            holdings.PublishDropped(model);
             await torrents.LeaveAsync(known, stopping);
         }
         _changed.Remove(model);
-        foreach (var local in store.Models.List().Where(m => m.InPlace && m.Key.Model == model))
+        // The links go first: after a crash, the rebuilder would adopt the folder that they lead to.
+        InPlaceFolder.Unlink(InPlaceFolder.Of(state, model));
+        foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
         {
-            store.Models.Remove(local.Key);
+            locals.Forget(local.Key);
             warnings.End(new CustodyWarnings.Files(local.Key.Folder));
             PlacedFiles.Remove(state, local.Key.Folder);
         }
-        InPlaceFolder.Unlink(InPlaceFolder.Of(state, model));
         queue.SignalInPlace();
     }
 
     /// <summary>Takes up what an earlier run served in place.</summary>
     public async Task ResumeAsync(ModelContent content, LocalModel local, CancellationToken stopping)
     {
-        if (table.Models.ContainsKey(local.Key.Model)) return;
+        if (table.Models.ContainsKey(local.Key.Model) || IsNothing(local.Verified, local.Key)) return;
         local = await recogniser.RecogniseAsync(content, local, stopping);
         var changes = Compare(local);
         var served = Unchanged(content, local.Verified, changes);
@@ -89,6 +91,7 @@ internal sealed partial class FilesInPlace(
         var known = table.Models.GetValueOrDefault(key.Model);
         var content = known is null ? _changed.GetValueOrDefault(key.Model) : known.Content;
         if (content is null || store.Models.Find(key) is not { InPlace: true } local) return;
+        if (store.Entries.Get(key.Model) is { } entry && !LocalEntryStore.HaveSameSlices(entry, content.Entry)) return;
         // While the files were away, a donation of this node may have begun another copy.
         var other = known?.LocalKey == key ? null : known;
         if (other is not null && !other.GivesWayTo(local.Verified)) return;
@@ -186,7 +189,7 @@ internal sealed partial class FilesInPlace(
 
     /// <summary>What is in doubt is not served, but has to be with the engine to be read.</summary>
     private bool IsNothing(SliceSet served, LocalModelKey key) =>
-        served.IsEmpty && store.Scrubs.Doubted(key).Count == 0;
+        served.IsEmpty && store.Scrubs.Doubted(key).Count == 0 && !store.Models.Marks.Has(key, FolderMark.Scan);
 
     private static SliceSet Unchanged(ModelContent content, SliceSet verified, ImmutableArray<FileChange> changes) =>
         SliceSet.Of(verified.Slices.Except(changes.SelectMany(

@@ -30,6 +30,8 @@ internal sealed partial class HoldingBook(
     {
         store.Models.MarkSliceVerified(custody.LocalKey, slice);
         EndDoubt(custody.LocalKey, slice);
+        if (custody.Partial.Contains(slice))
+            store.Models.Marks.SetPartial(custody.LocalKey, custody.Partial = custody.Partial.Without(slice));
         if (custody.Mending.Contains(slice)) LogMended(custody.Entry.Model, slice);
         custody.Move(slice, SliceState.Held);
         warnings.End(new CustodyWarnings.Files(custody.SaveFolder));
@@ -45,7 +47,7 @@ internal sealed partial class HoldingBook(
             else reservation.Complete();
         }
         if (custody.InPlace) PublishHeld(custody);
-        else inbox.Post(new CoreInput.SliceVerified(custody.Entry.ModelId, slice));
+        else if (custody.IsShared) inbox.Post(new CoreInput.SliceVerified(custody.Entry.ModelId, slice));
         PublishRoom();
     }
 
@@ -92,7 +94,8 @@ internal sealed partial class HoldingBook(
     public void Drop(ModelCustody custody, int slice)
     {
         EndRoom(custody, slice);
-        if (!store.Scrubs.Doubted(custody.LocalKey).Contains(slice)) custody.Dropped.Add(slice);
+        if (!custody.Partial.Contains(slice) && !store.Scrubs.Doubted(custody.LocalKey).Contains(slice))
+            custody.Dropped.Add(slice);
     }
 
     /// <summary>Counts the donations in which fetches have ended, and frees what they did not use.</summary>
@@ -115,11 +118,24 @@ internal sealed partial class HoldingBook(
     }
 
     /// <summary>Tells the core all that is held of a model.</summary>
-    public void PublishHeld(ModelCustody custody) =>
+    public void PublishHeld(ModelCustody custody)
+    {
+        if (!custody.IsShared) return;
         inbox.Post(new CoreInput.SlicesHeld(custody.Entry.ModelId, custody.Held, custody.InPlace));
+    }
 
     /// <summary>Tells the core what of a model lies in the trash.</summary>
-    public void PublishTrash(Hash256 model, SliceSet trash) => inbox.Post(new CoreInput.TrashHeld(model, trash));
+    public void PublishTrash(ModelCustody custody)
+    {
+        if (custody.IsShared) inbox.Post(new CoreInput.TrashHeld(custody.Entry.ModelId, custody.Trash));
+    }
+
+    /// <summary>Retracts everything that was reported of a model.</summary>
+    public void PublishDropped(Hash256 model)
+    {
+        _awayIn.Remove(model);
+        inbox.Post(new CoreInput.ModelDropped(model));
+    }
 
     /// <summary>Tells the core that slices are not held any more.</summary>
     public void PublishLost(Hash256 model, IEnumerable<int> slices)
@@ -160,8 +176,9 @@ internal sealed partial class HoldingBook(
         // A model that has a folder grows there, and an owner's own files never do.
         var tight = table.Models.Values.Where(c => c.Held.Count < c.Entry.Slices)
             .Select(c => (c.Entry.ModelId, Room: c.Donation is { } id ? rooms.GetValueOrDefault(id) : 0))
-            .Concat(AwayAmong(donations).Select(model => (ModelId: model, Room: 0L)))
-            .Where(m => m.Room < largest).ToImmutableSortedDictionary(m => m.ModelId, m => m.Room);
+            .Concat(AwayAmong(donations).Concat(store.Unshared.List()).Select(model => (ModelId: model, Room: 0L)))
+            .Where(m => m.Room < largest).GroupBy(m => m.ModelId, m => m.Room)
+            .ToImmutableSortedDictionary(m => m.Key, m => m.Min());
         var reserved = table.Models.Values.Where(c => c.Reserved.Count > 0)
             .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => SliceSet.Of(c.Reserved.Keys));
         // Others need not wait for the turn of a node that rests.

@@ -66,6 +66,13 @@ public sealed class IdenticalFiles(CustodyTable table)
         return DonatedFile.OfSlice(custody, slice).Any(file => file.Look() is { Links: > 1 });
     }
 
+    /// <summary>Once a model has the last hard link to a file, the slices that it does not hold can be freed.</summary>
+    internal static void NoteUnlinked(IEnumerable<DonatedFile> others)
+    {
+        foreach (var last in others.Where(other => other.Look() is { Links: 1 }))
+            last.Custody.LeftByOthers.UnionWith(last.Slices.Except(last.Custody.NotMissing.Slices));
+    }
+
     private IEnumerable<DonatedFile> In(Guid? donation) =>
         table.Models.Values.Where(custody => custody.Donation == donation).SelectMany(DonatedFile.Of);
 

@@ -9,9 +9,9 @@ namespace WeightSwarm.Node.Custody;
 
 /// <summary>Takes up models that are on this machine already: what the store says of them is served and
 /// advertised.</summary>
-internal sealed partial class LocalModels(
-    NodeStore store, DonationLedger ledger, StateFolder state, CustodyTable table, HoldingBook holdings,
-    ModelTorrents torrents, ILogger<LocalModels> log)
+internal sealed class LocalModels(
+    NodeStore store, DonationLedger ledger, StateFolder state, HoldingBook holdings,
+    ModelTorrents torrents, StrayReader strays, IEnumerable<IModelFolderObserver> observers)
 {
     /// <summary>Every model of which the store knows something in a donation.</summary>
     public IReadOnlyList<LocalModel> In(Guid donation) => [.. store.Models.List().Where(m => m.Donation == donation)];
@@ -27,28 +27,52 @@ internal sealed partial class LocalModels(
     {
         var (entry, folder) = (content.Entry, local.Key.Folder);
         if (local.InPlace) InPlaceFolder.Link(content.Metainfo, folder, InPlaceFolder.Of(state, entry.ModelId));
-        var custody = CustodyOf(content, local, isWhole, checksFirst: false);
+        var custody = CustodyOf(content, local, isWhole);
         if (!await torrents.AddAsync(custody, here: null, stopping))
             throw new TorrentEngineException($"{entry.Model} cannot be served from {folder}; see the log");
         holdings.PublishHeld(custody);
-        if (!custody.InPlace) holdings.PublishTrash(entry.ModelId, custody.Trash);
+        if (!custody.InPlace) holdings.PublishTrash(custody);
+        if (custody.NeedsScan) strays.Begin(custody, stopping);
     }
 
-    /// <summary>
-    /// What the disk has and the store does not know, because the store was lost: it is read and hashed, and what is
-    /// whole is recorded and advertised again.
-    /// </summary>
-    public async Task RebuildAsync(FetchQueue.Rebuild rebuild, CancellationToken stopping)
+    /// <summary>Stores the entry of a model that is not loaded and is about to get a folder.</summary>
+    public void SaveEntry(Entry entry)
     {
-        var local = rebuild.Local;
-        if (table.Models.ContainsKey(local.Key.Model)) return;
-        store.Models.Add(local.Key, local.Donation, local.Files);
-        LogRebuilding(rebuild.Content.Entry.Model, local.Key.Folder);
-        var custody = CustodyOf(rebuild.Content, local, isWhole: true, checksFirst: true);
-        await torrents.AddAsync(custody, here: null, stopping);
+        if (store.Entries.Get(entry.ModelId) is { } stored && !LocalEntryStore.HaveSameSlices(stored, entry))
+            holdings.PublishDropped(entry.ModelId);
+        store.Entries.Replace(entry);
     }
 
-    private ModelCustody CustodyOf(ModelContent content, LocalModel local, bool isWhole, bool checksFirst)
+    /// <summary>Notifies the observers of a new model folder in a donation.</summary>
+    public async Task OnCreatedAsync(ModelContent content, Guid donation, string folder, CancellationToken stopping)
+    {
+        foreach (var observer in observers) await observer.OnCreatedAsync(content, donation, folder, stopping);
+    }
+
+    /// <summary>Notifies the observers that the folder of an unloaded model is about to be deleted.</summary>
+    public async Task OnDeletingAsync(Guid donation, CancellationToken stopping)
+    {
+        foreach (var observer in observers) await observer.OnDeletingAsync(donation, stopping);
+    }
+
+    /// <summary>Removes a folder from the store, and with the last one the entry. No file is touched.</summary>
+    public void Forget(LocalModelKey key)
+    {
+        store.Models.Remove(key);
+        store.Entries.Remove(key.Model);
+    }
+
+    /// <summary>Gets the file layout of a folder, and records it there if the entry no longer implies it.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public DiskFiles OpenFiles(ModelContent content, LocalModelKey key, Guid? donation)
+    {
+        var areCut = donation is { } id && ledger.CutsFiles(id);
+        if (areCut && store.Models.Marks.GetNumber(key, FolderMark.Cut) is { } pieces)
+            DiskFiles.PinCut(key.Folder, (int)pieces);
+        return DiskFiles.Open(content, areCut, key.Folder);
+    }
+
+    private ModelCustody CustodyOf(ModelContent content, LocalModel local, bool isWhole)
     {
         var (key, entry) = (local.Key, content.Entry);
         var trash = local.InPlace ? SliceSet.Empty : store.Trash.Of(key);
@@ -59,14 +83,11 @@ internal sealed partial class LocalModels(
             SaveFolder = !local.InPlace ? key.Folder
                 : isWhole ? InPlaceFolder.Of(state, key.Model)
                 : InPlaceFolder.OfUnchanged(state, key.Model),
-            DiskFiles = DiskFiles.Of(content, local.Donation is { } donation && ledger.CutsFiles(donation)),
+            DiskFiles = OpenFiles(content, key, local.Donation),
             Files = local.Files,
-            ChecksFirst = checksFirst,
-            Unread = local.InPlace || checksFirst ? SliceSet.Empty : SliceSet.All(entry.Slices),
+            Partial = store.Models.Marks.GetPartial(key),
+            NeedsScan = store.Models.Marks.Has(key, FolderMark.Scan),
+            Unread = local.InPlace ? SliceSet.Empty : SliceSet.All(entry.Slices),
         };
     }
-
-    [LoggerMessage(2021, LogLevel.Information,
-        "{Folder} has files of {Model} that are not in the store: verifying them")]
-    private partial void LogRebuilding(string model, string folder);
 }

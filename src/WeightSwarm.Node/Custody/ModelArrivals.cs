@@ -37,8 +37,10 @@ internal sealed class ModelArrivals(
         // What was there of it is replaced by the same bytes; until they are in place, it is not vouched for.
         foreach (var slice in store.Scrubs.Doubted(key)) holdings.EndDoubt(key, slice);
         store.Models.Remove(key);
+        locals.SaveEntry(entry);
         var layout = DiskFiles.Of(content, ledger.CutsFiles(arrival.Donation));
         await Task.Run(() => ArrivedFiles.Place(arrival.Folder, folder, content.Metainfo, layout), stopping);
+        await locals.OnCreatedAsync(content, arrival.Donation, folder, stopping);
         store.Models.Add(key, arrival.Donation, []);
         store.Unshared.Remove(entry.ModelId);
         var all = SliceSet.All(entry.Slices);

@@ -9,15 +9,16 @@ using WeightSwarm.Node.Torrents;
 
 namespace WeightSwarm.Node.Custody;
 
-/// <summary>One model in the engine: the state of its slices, and which of its pieces are here.</summary>
+/// <summary>One loaded model: the state of its slices, and which of its pieces are here.</summary>
 internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid? donation, SliceStates slices)
 {
     // By slice, the number of its last repair.
     private readonly Dictionary<int, int> _repairOf = [];
     private volatile int _repairs;
 
-    public ModelContent Content => content;
-    public Entry Entry => content.Entry;
+    /// <summary>Replaced when the entry changes; the slice size never changes.</summary>
+    public ModelContent Content { get; set; } = content;
+    public Entry Entry => Content.Entry;
     public LocalModelKey LocalKey => key;
 
     /// <summary>The donation that the files lie in; null for the owner's own files.</summary>
@@ -42,7 +43,24 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
     /// again.</summary>
     public bool Stopped { get; set; }
 
-    /// <summary>The engine's name for the torrent.</summary>
+    /// <summary>The model's status in the current network.</summary>
+    public ListingState Listing { get; set; }
+
+    /// <summary>
+    /// Whether the model is in the engine and reported to the core. Set once, on loading: a change reloads the model.
+    /// </summary>
+    public bool IsShared { get; set; }
+
+    /// <summary>Slices that the owner wants back but that no node will copy, because the model is unlisted.</summary>
+    public BlockedRelease? BlockedRelease { get; set; }
+
+    /// <summary>Incomplete slices whose pieces were once part of a copy. They are not deleted to make room.</summary>
+    public SliceSet Partial { get; set; } = SliceSet.Empty;
+
+    /// <summary>Whether the folder has <see cref="FolderMark.Scan"/>.</summary>
+    public bool NeedsScan { get; set; }
+
+    /// <summary>The engine's name for the torrent; empty unless the model is shared.</summary>
     public string Key { get; set; } = "";
 
     /// <summary>Which of this daemon's additions to the engine it is; events of earlier ones are too late.</summary>
@@ -166,8 +184,8 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
 
     /// <summary>The model as it lies on the disk now.</summary>
     public HeldModel OnDisk() => new(
-        key, content, donation, DiskFiles,
-        InPlace ? key.Folder : Path.Combine(SaveFolder, content.Metainfo.Name), Held, Doubted, Mending)
+        key, Content, donation, DiskFiles,
+        InPlace ? key.Folder : Path.Combine(SaveFolder, Content.Metainfo.Name), Held, Doubted, Mending)
     {
         Repairs = _repairs,
     };

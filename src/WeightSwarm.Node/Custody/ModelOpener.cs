@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Custody;
 internal sealed partial class ModelOpener(
     SwarmInbox inbox, FetchQueue queue, ModelContents contents, NodeStore store, DonationLedger ledger,
     CustodyTable table, CustodyWarnings warnings, TrashBin trash, ModelTorrents torrents, IdenticalFiles identical,
-    ILogger<ModelOpener> log)
+    LocalModels locals, Listings listings, ILogger<ModelOpener> log)
 {
     // The slices that wait for the content of their model.
     private readonly SortedDictionary<Hash256, SortedSet<int>> _waiting = [];
@@ -34,6 +34,15 @@ internal sealed partial class ModelOpener(
 
     /// <summary>The plan does not want a slice any more.</summary>
     public void Forget(Hash256 model, int slice) => _waiting.GetValueOrDefault(model)?.Remove(slice);
+
+    /// <summary>Cancels the slices that wait for the content of a model (null: of any), and returns them.</summary>
+    public IReadOnlyList<(Hash256 Model, int Slice)> Cancel(Hash256? model)
+    {
+        var cancelled = _waiting.Where(waiting => model is null || waiting.Key == model)
+            .SelectMany(waiting => waiting.Value.Select(slice => (waiting.Key, slice))).ToList();
+        foreach (var (id, slice) in cancelled) Forget(id, slice);
+        return cancelled;
+    }
 
     /// <summary>Answers the slices that are still wanted of a model that was prepared, and waits for none of them any
     /// more.</summary>
@@ -55,11 +64,16 @@ internal sealed partial class ModelOpener(
     {
         // While it was prepared the owner may have added the model: it is here, in place, and is not to be replaced.
         if (table.Models.TryGetValue(content.Entry.ModelId, out var known)) return known;
+        if (!(await listings.FindAsync(content.Entry.ModelId, stopping)).Shares(content.Entry)) return null;
         if (await ChooseAsync(content, sliceBytes, stopping) is not { } donation) return null;
         var folder = DonationFolder.OfModel(donation.Path, content.Entry.ModelId);
+        var key = new LocalModelKey(content.Entry.ModelId, folder);
+        DiskFiles files;
         try
         {
             Directory.CreateDirectory(folder);
+            locals.SaveEntry(content.Entry);
+            files = locals.OpenFiles(content, key, donation.Id);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -68,15 +82,15 @@ internal sealed partial class ModelOpener(
                 $"Look whose the folders above are: `namei -l {ShellText.Word(folder)}`");
             return null;
         }
-        var key = new LocalModelKey(content.Entry.ModelId, folder);
         store.Models.Add(key, donation.Id, []);
         var custody = new ModelCustody(content, key, donation.Id, SliceStates.AllMissing(content.Entry))
         {
             SaveFolder = folder,
-            DiskFiles = DiskFiles.Of(content, ledger.CutsFiles(donation.Id)),
+            DiskFiles = files,
             // An earlier run may have left verified pieces there that were not a whole slice yet.
             ChecksFirst = Directory.EnumerateFileSystemEntries(folder).Any(),
         };
+        await locals.OnCreatedAsync(content, donation.Id, folder, stopping);
         return await torrents.AddAsync(custody, here: null, stopping) ? custody : null;
     }
 

@@ -15,13 +15,13 @@ namespace WeightSwarm.Node.Custody;
 /// </summary>
 internal sealed partial class ModelTorrents(
     EngineHost host, SwarmInbox inbox, HiddenHolders hidden, HoldingBook holdings, TwinTorrents twins,
-    CustodyTable table, Clock clock, ILogger<ModelTorrents> log)
+    CustodyTable table, Listings listings, Clock clock, ILogger<ModelTorrents> log)
 {
     private long _additions;
 
     private ITorrentEngine Engine => host.Engine;
 
-    /// <summary>Puts a model into the engine; answers false, and it is not there, when the engine refuses it.</summary>
+    /// <summary>Loads a model, into the engine too if it is shared. Returns false if the engine rejects it.</summary>
     /// <param name="custody">The model.</param>
     /// <param name="here">What is vouched for, a flag per piece; null: the slices that are held, or in the
     /// trash.</param>
@@ -29,11 +29,16 @@ internal sealed partial class ModelTorrents(
     public async Task<bool> AddAsync(ModelCustody custody, bool[]? here, CancellationToken stopping)
     {
         custody.Origin?.Dispose();
+        if (custody.Addition == 0)
+        {
+            var listing = await listings.FindAsync(custody.Entry.ModelId, stopping);
+            (custody.Listing, custody.IsShared) = (listing.State, listing.Shares(custody.Entry));
+            custody.IsPrivate = listing.IsPrivate;
+        }
         custody.Addition = ++_additions;
-        custody.IsPrivate = await inbox.IsPrivateAsync(stopping);
         try
         {
-            custody.Key = await Engine.AddAsync(new TorrentSpec
+            custody.Key = !custody.IsShared ? "" : await Engine.AddAsync(new TorrentSpec
             {
                 Metainfo = custody.Content.Metainfo.ToEngineBytes(),
                 SaveFolder = custody.SaveFolder,
@@ -58,7 +63,7 @@ internal sealed partial class ModelTorrents(
     public async Task CloseAsync(ModelCustody custody, CancellationToken stopping)
     {
         await twins.DropAsync(custody, stopping);
-        await Engine.RemoveAsync(custody.Key, stopping);
+        if (custody.IsShared) await Engine.RemoveAsync(custody.Key, stopping);
         custody.Stopped = false;
     }
 
@@ -104,7 +109,7 @@ internal sealed partial class ModelTorrents(
         await ReturnAsync(custody, here: null, stopping);
     }
 
-    /// <summary>Another place of this node is about to serve the model: fetches end, and this one is left.</summary>
+    /// <summary>Cancels the fetches of a model and unloads it.</summary>
     public Task GiveWayAsync(ModelCustody custody, CancellationToken stopping)
     {
         EndFetches(custody);
@@ -120,7 +125,8 @@ internal sealed partial class ModelTorrents(
     {
         foreach (var slice in custody.Reserved.Keys.ToList()) holdings.EndRoom(custody, slice);
         var twinIsGone = await twins.DropAsync(custody, patience, stopping);
-        var isGone = await host.RemoveAsync(custody.Key, twinIsGone ? patience : TimeSpan.Zero, stopping);
+        var isGone = !custody.IsShared
+            || await host.RemoveAsync(custody.Key, twinIsGone ? patience : TimeSpan.Zero, stopping);
         custody.Stopped = false;
         custody.Origin?.Dispose();
         table.Models.TryRemove(custody.Entry.ModelId, out _);
@@ -128,8 +134,8 @@ internal sealed partial class ModelTorrents(
     }
 
     /// <summary>Asks for what is wanted, and for nothing else.</summary>
-    public Task PrioritiseAsync(ModelCustody custody, CancellationToken stopping) =>
-        Engine.SetPiecePrioritiesAsync(custody.Key, custody.Priorities(), stopping);
+    public Task PrioritiseAsync(ModelCustody custody, CancellationToken stopping) => custody.IsShared
+        ? Engine.SetPiecePrioritiesAsync(custody.Key, custody.Priorities(), stopping) : Task.CompletedTask;
 
     /// <summary>The pieces that the engine has, a flag for each; null when it does not know the model.</summary>
     public Task<bool[]?> PiecesAsync(ModelCustody custody, CancellationToken stopping) =>
@@ -139,6 +145,7 @@ internal sealed partial class ModelTorrents(
     /// peers.</summary>
     public async Task ConnectAsync(ModelCustody custody, CancellationToken stopping)
     {
+        if (!custody.IsShared) return;
         var peers = await inbox.AskAsync(core => SourcePeers.Of(core, custody.Entry.ModelId), stopping);
         foreach (var peer in peers) await Engine.ConnectPeerAsync(custody.Key, peer, stopping);
         await hidden.CallAsync(custody.Entry.ModelId, Engine, stopping);
@@ -146,7 +153,7 @@ internal sealed partial class ModelTorrents(
 
     /// <summary>A peer that cannot dial this node has asked to be dialled, for one model.</summary>
     public Task ConnectAsync(Hash256 model, IPEndPoint peer, CancellationToken stopping) =>
-        table.Models.TryGetValue(model, out var custody)
+        table.Models.TryGetValue(model, out var custody) && custody.IsShared
             ? Engine.ConnectPeerAsync(custody.Key, peer, stopping)
             : Task.CompletedTask;
 

@@ -8,20 +8,23 @@ namespace WeightSwarm.Node.Custody;
 
 /// <summary>
 /// The owner ends this node's part in one model. The owner's own files are no longer served, and stay as they are; what
-/// donations hold goes the way of every release: when others have proved that they hold it.
+/// donations hold goes the way of every release: when others have proved that they hold it,
+/// unless the owner orders its deletion.
 /// </summary>
 internal sealed class ModelUnsharing(
     NodeStore store, CustodyTable table, CustodyWarnings warnings, SliceFetcher fetcher, FilesInPlace inPlace,
-    TrashBin trash)
+    TrashBin trash, ModelDeletion deletion, CustodyReconciler reconciler)
 {
     /// <summary>What can end at once, ends: files in place, fetches, and whatever there was to warn of.</summary>
-    public async Task EndAsync(Hash256 model, CancellationToken stopping)
+    public async Task EndAsync(Hash256 model, bool deletes, CancellationToken stopping)
     {
         await inPlace.ForgetAsync(model, stopping);
+        if (deletes) await deletion.DeleteAsync(model, stopping);
+        else await reconciler.RefreshAsync(model, stopping);
         if (table.Models.TryGetValue(model, out var custody))
         {
             await fetcher.GiveUpAllAsync(custody, stopping);
-            if (trash.IsEmpty(custody)) await trash.RemoveFolderAsync(custody, stopping);
+            if (custody.IsShared && trash.IsEmpty(custody)) await trash.RemoveFolderAsync(custody, stopping);
         }
         warnings.EndOf(model);
     }

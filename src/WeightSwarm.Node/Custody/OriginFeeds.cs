@@ -18,6 +18,9 @@ internal sealed class OriginFeeds(
 {
     private ImmutableSortedSet<Hash256> _usable = [];
 
+    /// <summary>Forgets what was reported to a core that has been replaced.</summary>
+    public void Reset() => _usable = [];
+
     /// <summary>Tells the planner which origins there are, so that it does not wait for a holder.</summary>
     public async Task PublishUsableAsync(CancellationToken stopping)
     {

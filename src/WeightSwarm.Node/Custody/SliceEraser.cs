@@ -1,12 +1,13 @@
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Torrents;
+using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Models;
 
 namespace WeightSwarm.Node.Custody;
 
 /// <summary>
-/// Deletes the bytes of slices that were given up and whose time in the trash is over. Called for nothing else.
+/// Deletes the bytes of slices whose time in the trash is over, and of models that the owner deletes.
 /// <para>
 /// A slice is a run of pieces and a piece lies in one file, but a file may belong to several slices. So released bytes
 /// are not moved to another folder, which would mean copying them out of shared files: they rest where they lie, as a
@@ -63,7 +64,13 @@ public static class SliceEraser
     {
         var root = Path.Combine(saveFolder, content.Metainfo.Name);
         if (!Directory.Exists(saveFolder)) return true;
-        foreach (var file in files.All) File.Delete(Path.Combine(root, file.Path));
+        // File.Delete fails if the parent folder is missing, as it is for files that were never fetched.
+        foreach (var path in files.All.Select(file => Path.Combine(root, file.Path)))
+            if (Directory.Exists(Path.GetDirectoryName(path)))
+                File.Delete(path);
+        File.Delete(Path.Combine(saveFolder, DiskFiles.CutFileName));
+        var recovery = DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name);
+        if (Directory.Exists(recovery)) Directory.Delete(recovery, recursive: true);
         File.Delete(ScratchIn(saveFolder));
         // What the engine keeps of pieces that it fetched by halves.
         foreach (var parts in Directory.EnumerateFiles(saveFolder, ".*.parts")) File.Delete(parts);

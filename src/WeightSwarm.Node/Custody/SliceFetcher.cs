@@ -23,6 +23,7 @@ internal sealed class SliceFetcher(
         var slices = opener.Take(prepared);
         if (slices.Count == 0) return;
         var custody = prepared.Content is { } content && !holdings.IsAway(prepared.Model)
+            && slices.Max() < content.Entry.Slices
             ? await opener.OpenAsync(content, slices.Max(content.Entry.SliceBytes), stopping)
             : null;
         foreach (var slice in slices)
@@ -37,6 +38,7 @@ internal sealed class SliceFetcher(
         opener.Forget(model, slice);
         // What the plan does not need any more is mended all the same: almost all of it is here.
         if (!table.Models.TryGetValue(model, out var custody) || custody.Mending.Contains(slice)
+            || slice >= custody.Entry.Slices
             || custody[slice] is not (SliceState.Reading or SliceState.Fetching)) return;
         custody.Move(slice, SliceState.Missing);
         holdings.Drop(custody, slice);
@@ -74,6 +76,11 @@ internal sealed class SliceFetcher(
 
     private async Task FetchAsync(ModelCustody custody, int slice, CancellationToken stopping)
     {
+        if (!custody.IsShared || slice >= custody.Entry.Slices)
+        {
+            holdings.PublishFailed(custody.Entry.ModelId, slice);
+            return;
+        }
         // What is in doubt is being read, and then only what is bad of it is fetched.
         if (custody[slice] is not (SliceState.Missing or SliceState.Trash) || trash.TakeBack(custody, slice)) return;
         await holdings.CountEndedAsync(stopping);

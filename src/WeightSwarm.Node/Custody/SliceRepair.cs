@@ -42,6 +42,8 @@ internal sealed partial class SliceRepair(
 
     private ModelCustody? OnDisk(SliceFinding finding) =>
         table.Models.TryGetValue(finding.Key.Model, out var custody) && custody.LocalKey == finding.Key
+            && (finding.PiecesPerSlice ?? custody.Entry.PiecesPerSlice) == custody.Entry.PiecesPerSlice
+            && finding.Bad.All(bad => custody.Entry.SliceOf(bad.Piece) == finding.Slice)
             && custody[finding.Slice] is (SliceState.Held or SliceState.Doubted) ? custody : null;
 
     /// <summary>An owner's own change, and a volume that went away, are no damage.</summary>
@@ -76,7 +78,9 @@ internal sealed partial class SliceRepair(
         var slice = finding.Slice;
         custody.Pieces.Read(slice, finding.Bad.Select(bad => bad.Piece));
         // A disk that cannot read is not written to; and an owner's files never are.
-        var fetches = !custody.InPlace && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable);
+        var fetches = !custody.InPlace && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
+            && (custody.IsShared || finding.Bad.IsEmpty);
+        if (!fetches && !custody.IsShared) custody.Partial = custody.Partial.With(slice);
         if (fetches) custody.Mend(slice);
         else holdings.PublishFailed(custody.Entry.ModelId, slice);
         if (!finding.Bad.IsEmpty) Warn(custody, finding, fetches);
@@ -105,7 +109,9 @@ internal sealed partial class SliceRepair(
             custody.InPlace
                 ? "Nothing is written to your files: put the right bytes back, for example with `weightswarm " +
                     $"restore {custody.Entry.Model} DIR`, and then `weightswarm add {ShellText.Word(folder)}`"
-                : "Other nodes replace it", custody.Entry.ModelId);
+                : custody.IsShared ? "Other nodes replace it"
+                : "The model is not in the catalogue, so no other node can repair it; the intact bytes are kept",
+            custody.Entry.ModelId);
     }
 
     [LoggerMessage(2070, LogLevel.Warning,

@@ -26,7 +26,7 @@ internal sealed class SliceSecurer(EngineHost host, FetchQueue queue)
     {
         try
         {
-            await host.Engine.FlushAsync(custody.Key, stopping);
+            if (custody.IsShared) await host.Engine.FlushAsync(custody.Key, stopping);
             // An owner's files are not ours to open for writing, as a flush must.
             if (custody.OnDisk() is { InPlace: false } model)
                 await Task.Run(() => SliceFiles.Sync(model, slice), stopping);

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Scrub;
+using WeightSwarm.Node.Store;
 
 namespace WeightSwarm.Node.Custody;
 
@@ -13,16 +14,30 @@ namespace WeightSwarm.Node.Custody;
 /// </summary>
 internal sealed partial class StrayReader(
     Func<IScrubReader> readers, FetchQueue queue, CustodyTable table, ModelTorrents torrents, SliceSecurer securer,
-    Clock clock, ILogger<StrayReader> log)
+    NodeStore store, Clock clock, ILogger<StrayReader> log)
 {
-    /// <summary>Starts to read, on a thread for each model. Until <see cref="FoundAsync"/> nothing of the model is
+    // The last scan that was queued for each donation. One disk reads one model at a time.
+    private readonly Dictionary<Guid, Task> _lastScans = [];
+
+    /// <summary>Starts to read, in the background. Until <see cref="FoundAsync"/> nothing of the model is
     /// deleted.</summary>
     public void Begin(ModelCustody custody, CancellationToken stopping)
     {
         var missing = SliceSet.All(custody.Entry.Slices).Slices.Except(custody.NotMissing.Slices).ToImmutableArray();
-        if (missing.IsEmpty) return;
+        if (missing.IsEmpty || custody.SeeksStrays) return;
         custody.SeeksStrays = true;
-        queue.Begin(() => ReadAsync(custody, missing, stopping));
+        var disk = custody.Donation ?? Guid.Empty;
+        var scan = ReadAsync(_lastScans.GetValueOrDefault(disk, Task.CompletedTask), custody, missing, stopping);
+        _lastScans[disk] = scan;
+        queue.Begin(() => scan);
+    }
+
+    /// <summary>Clears <see cref="FolderMark.Scan"/> once the results of the scan are in the store.</summary>
+    public void Update(ModelCustody custody)
+    {
+        if (!custody.NeedsScan || custody.SeeksStrays || custody.IsBusy) return;
+        store.Models.Marks.Clear(custody.LocalKey, FolderMark.Scan);
+        custody.NeedsScan = false;
     }
 
     /// <summary>These slices lie there whole. What is wanted meanwhile is read on its own way.</summary>
@@ -41,14 +56,16 @@ internal sealed partial class StrayReader(
     }
 
     private async Task<FetchQueue.Work?> ReadAsync(
-        ModelCustody custody, ImmutableArray<int> slices, CancellationToken stopping)
+        Task previous, ModelCustody custody, ImmutableArray<int> slices, CancellationToken stopping)
     {
+        await previous;
         var model = custody.OnDisk();
         using var thread = new ReadingThread("strays", idle: false);
         try
         {
             var reader = readers();
-            var whole = await thread.RunAsync(() => slices.Where(slice => IsWhole(model, slice, reader, stopping))
+            var whole = await thread.RunAsync(() => slices
+                .Where(slice => table.Has(custody) && IsWhole(model, slice, reader, stopping))
                 .ToImmutableArray()).WaitAsync(stopping);
             return new FetchQueue.Strays(custody, whole);
         }

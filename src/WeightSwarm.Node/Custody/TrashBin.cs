@@ -13,12 +13,12 @@ namespace WeightSwarm.Node.Custody;
 /// <summary>
 /// What was given up rests where it lies, is served on request, and comes back without a fetch if it is wanted again.
 /// It is deleted when its time is over, and before that where the owner or the planner needs the space. Nothing else
-/// in the daemon deletes a verified byte.
+/// in the daemon deletes a verified byte, except <see cref="ModelDeletion"/> on the owner's order.
 /// </summary>
 internal sealed partial class TrashBin(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, CustodyTable table,
     CustodyWarnings warnings, HoldingBook holdings, ModelTorrents torrents, IdenticalFiles identical,
-    ILogger<TrashBin> log)
+    LocalModels locals, ILogger<TrashBin> log)
 {
     private const long EraseAgainMs = 60_000;
 
@@ -43,7 +43,7 @@ internal sealed partial class TrashBin(
         if (ledger.Look(donation) is not { State: DonationState.Present }) return false;
         if (!store.Trash.TakeBack(custody.LocalKey, slice)) return false;
         custody.Move(slice, SliceState.Held);
-        inbox.Post(new CoreInput.SliceVerified(custody.Entry.ModelId, slice));
+        if (custody.IsShared) inbox.Post(new CoreInput.SliceVerified(custody.Entry.ModelId, slice));
         LogTakenBack(custody.Entry.Model, slice);
         return true;
     }
@@ -126,7 +126,7 @@ internal sealed partial class TrashBin(
 
     /// <summary>Whether nothing of a model is here or on its way, and nothing waits to be deleted.</summary>
     public bool IsEmpty(ModelCustody custody) =>
-        !custody.SeeksStrays && custody.NotMissing.IsEmpty
+        !custody.SeeksStrays && custody.NotMissing.IsEmpty && custody.Partial.IsEmpty
         && store.Trash.List().All(item => item.Key != custody.LocalKey);
 
     /// <summary>Of a model that is empty, the folder goes, and the store forgets it.</summary>
@@ -136,10 +136,11 @@ internal sealed partial class TrashBin(
         var about = new CustodyWarnings.Files(custody.SaveFolder);
         try
         {
+            await locals.OnDeletingAsync(custody.Donation!.Value, stopping);
             var gone = await Task.Run(
                 () => SliceEraser.EraseAll(custody.Content, custody.DiskFiles, custody.SaveFolder), stopping);
             if (!gone) LogNotEmpty(custody.SaveFolder);
-            store.Models.Remove(custody.LocalKey);
+            locals.Forget(custody.LocalKey);
             warnings.End(about);
         }
         catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
@@ -159,18 +160,17 @@ internal sealed partial class TrashBin(
     {
         store.Trash.BeginEmptying(custody.LocalKey, slices.Slices);
         foreach (var slice in slices.Slices.Where(custody.Trash.Contains)) custody.Move(slice, SliceState.Missing);
-        holdings.PublishTrash(custody.Entry.ModelId, custody.Trash);
+        holdings.PublishTrash(custody);
         await torrents.CloseAsync(custody, stopping);
         // A slice in doubt is read before it is mended: what of it is right stays. And one that could not be deleted
         // at once may have been fetched again since.
-        var kept = custody.NotMissing;
+        var kept = SliceSet.Of(custody.NotMissing.Slices.Concat(custody.Partial.Slices));
         custody.Dropped.ExceptWith(slices.Slices);
         custody.Pieces.Forget(SliceSet.Of(slices.Slices.Where(slice => !kept.Contains(slice))));
         var others = DonatedFile.Of(custody).Where(file => file.Slices.Any(slices.Contains))
             .SelectMany(identical.OtherNamesOf).ToList();
         await EraseAsync(custody, slices, kept, stopping);
-        foreach (var last in others.Where(other => other.Look() is { Links: 1 }))
-            last.Custody.LeftByOthers.UnionWith(last.Slices.Except(last.Custody.NotMissing.Slices));
+        IdenticalFiles.NoteUnlinked(others);
         if (IsEmpty(custody)) await RemoveFolderAsync(custody, stopping);
         else await torrents.ReturnAsync(custody, custody.PiecesHere(), stopping);
         if (custody.Donation is { } donation) await ledger.RecountAsync(donation, stopping);

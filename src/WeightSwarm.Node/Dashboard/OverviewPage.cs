@@ -46,7 +46,7 @@ internal sealed class OverviewPage(
                 {NetworkSection.Of(node, change)}
                 {ChecksSection.Of(models, node.Reads, facts.IsTrying, change, now)}
                 </div>
-                """))}
+                """))}{UnlistedSection.Render(node.Unlisted)}
             """))
         { IsOwner = change.IsOwner };
     }

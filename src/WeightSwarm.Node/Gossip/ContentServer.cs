@@ -1,16 +1,19 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
 using WeightSwarm.Core;
+using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Store;
 using WeightSwarm.V1;
+using RecordKind = WeightSwarm.Core.Records.RecordKind;
 
 namespace WeightSwarm.Node.Gossip;
 
 /// <summary>
-/// Manifests and .torrents by hash, in parts over the gossip streams: serves what this node has, and hands what comes
-/// in to whoever waits for it.
+/// Manifests and .torrents by hash, in parts over the gossip streams: serves those that the current network refers
+/// to, and hands what comes in to whoever waits for it.
 /// </summary>
-public sealed class ContentServer(ContentStore store)
+public sealed class ContentServer(NodeStore store, SwarmInbox inbox)
 {
     /// <summary>Bytes in one part.</summary>
     public const int PartBytes = 128 * 1024;
@@ -26,7 +29,13 @@ public sealed class ContentServer(ContentStore store)
     public void Serve(ContentGet get, Action<Frame> send)
     {
         if (!Hash256.TryRead(get.Hash.Span, out var hash)) return;
-        _ = Task.Run(() => send(new Frame { ContentPart = PartOf(hash, (long)Math.Min(get.Offset, long.MaxValue)) }));
+        _ = Task.Run(async () =>
+        {
+            var entries = store.Entries.Snapshot.Values;
+            var isOffered = store.Content.SizeOf(hash) is not null
+                && await inbox.AskAsync(core => IsOffered(core, entries, hash), CancellationToken.None);
+            send(new Frame { ContentPart = PartOf(hash, (long)Math.Min(get.Offset, long.MaxValue), isOffered) });
+        });
     }
 
     /// <summary>A part came in; one that nobody waits for is dropped, and the answer is no.</summary>
@@ -49,10 +58,22 @@ public sealed class ContentServer(ContentStore store)
         }
     }
 
-    private ContentPart PartOf(Hash256 hash, long offset)
+    /// <summary>The store also has the metadata of models from earlier networks, which may have been private.</summary>
+    private static bool IsOffered(SwarmCore? core, IEnumerable<Core.Models.Entry> local, Hash256 hash)
+    {
+        if (core?.View is not { } view) return false;
+        if (view.Models.Any(model => Refers(model.Entry))) return true;
+        return local.Where(Refers).Any(entry => core.FindWithdrawal(entry.ModelId) is (_, false)
+            || core.FindRecord(RecordKey.Of(core.Self, RecordKind.Proposal, entry.ModelId.ToArray())) is not null);
+
+        bool Refers(Core.Models.Entry entry) =>
+            entry.ManifestHash == hash || entry.MetainfoHash == hash || entry.ProofHash == hash;
+    }
+
+    private ContentPart PartOf(Hash256 hash, long offset, bool isOffered)
     {
         var part = new ContentPart { Hash = ByteString.CopyFrom(hash.ToArray()), Offset = (ulong)offset };
-        if (Read(hash) is not { } bytes || offset >= bytes.Length) return part;
+        if (!isOffered || Read(hash) is not { } bytes || offset >= bytes.Length) return part;
         part.Total = (ulong)bytes.Length;
         part.Data = ByteString.CopyFrom(bytes.AsSpan((int)offset, (int)Math.Min(PartBytes, bytes.Length - offset)));
         return part;
@@ -65,7 +86,7 @@ public sealed class ContentServer(ContentStore store)
             var known = _recent.FindIndex(c => c.Hash == hash);
             if (known >= 0) return _recent[known].Bytes;
         }
-        var bytes = store.Read(hash).Bytes;
+        var bytes = store.Content.Read(hash).Bytes;
         if (bytes is null) return null;
         lock (_lock)
         {

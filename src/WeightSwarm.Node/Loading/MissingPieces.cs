@@ -30,7 +30,9 @@ public sealed class MissingPieces(
     internal async Task<IDisposable?> AskAsync(ServedFile file, ByteRange range, CancellationToken cancellation)
     {
         var entry = file.Content.Entry;
-        var here = custody.Models.GetValueOrDefault(entry.ModelId);
+        // The model may have been catalogued a moment ago.
+        if (custody.FindShared(entry) is null) await queue.ReconcileAsync().WaitAsync(cancellation);
+        var here = custody.FindShared(entry);
         var (first, last) = (entry.SliceOf(file.PieceAt(range.First)), entry.SliceOf(file.PieceAt(range.Last)));
         var missing = Enumerable.Range(first, last - first + 1)
             .Where(slice => here?[slice] != SliceState.Held).ToList();
@@ -46,10 +48,11 @@ public sealed class MissingPieces(
     internal Task CheckSourceAsync(ServedFile file, int piece, CancellationToken cancellation) =>
         CheckSourcesAsync(file, [file.Content.Entry.SliceOf(piece)], cancellation);
 
-    /// <summary>Whether nobody fetches the piece, however long one waits: an owner's file has changed.</summary>
+    /// <summary>Whether waiting is useless: the model is no longer shared, or an owner's file has changed.</summary>
     internal bool NeverComes(ServedFile file, int piece) =>
-        custody.Models.TryGetValue(file.Content.Entry.ModelId, out var here) && here.InPlace
-            && here[file.Content.Entry.SliceOf(piece)] != SliceState.Held;
+        custody.Models.TryGetValue(file.Content.Entry.ModelId, out var here)
+        && (here != custody.FindShared(file.Content.Entry)
+            || here.InPlace && here[here.Entry.SliceOf(piece)] != SliceState.Held);
 
     /// <summary>Waits for a piece; false when it has not come in time.</summary>
     internal async Task<bool> ArriveAsync(

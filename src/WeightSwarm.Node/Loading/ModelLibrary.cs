@@ -50,7 +50,7 @@ public sealed class ModelLibrary(
         foreach (var entry in named.Entries.OrderByDescending(entry => custody.ContentOf(entry.ModelId) is not null))
         {
             var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), cancellation);
-            var (content, problem) = custody.ContentOf(entry.ModelId) is { } here
+            var (content, problem) = custody.FindShared(entry)?.Content is { } here
                 ? (here, "") : await contents.GetAsync(entry, holders, cancellation);
             if (content is null) (isWhole, why) = (false, problem);
             else foreach (var file in await FilesOfAsync(content, holders, cancellation))
@@ -115,6 +115,7 @@ public sealed class ModelLibrary(
     private static bool IsSame(ImmutableArray<Entry> left, ImmutableArray<Entry> right) =>
         left.Select(Mark).SequenceEqual(right.Select(Mark));
 
-    // A proof may be found later.
-    private static (Hash256 Model, Hash256? Proof) Mark(Entry entry) => (entry.ModelId, entry.ProofHash);
+    // A proof may be found later, and another network may slice the model differently.
+    private static (Hash256 Model, Hash256? Proof, int PiecesPerSlice) Mark(Entry entry) =>
+        (entry.ModelId, entry.ProofHash, entry.PiecesPerSlice);
 }

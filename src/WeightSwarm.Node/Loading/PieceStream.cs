@@ -4,6 +4,7 @@ using Microsoft.Win32.SafeHandles;
 using WeightSwarm.Core;
 using WeightSwarm.Core.Torrents;
 using WeightSwarm.Node.Custody;
+using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Origins;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
@@ -66,7 +67,7 @@ public sealed partial class PieceStream(
     /// <summary>The first byte from there on that is not here yet, or the end.</summary>
     private long ReadyUntil(ServedFile file, long offset, long end)
     {
-        if (!custody.Models.TryGetValue(file.Content.Entry.ModelId, out var here)) return offset;
+        if (custody.FindShared(file.Content.Entry) is not { } here) return offset;
         var entry = file.Content.Entry;
         while (offset < end)
         {
@@ -87,7 +88,7 @@ public sealed partial class PieceStream(
         var output = context.Response.BodyWriter;
         while (offset < end)
         {
-            if (!custody.Models.TryGetValue(file.Content.Entry.ModelId, out var here)) return offset;
+            if (custody.FindShared(file.Content.Entry) is not { } here) return offset;
             var piece = file.PieceAt(offset);
             var slice = file.Content.Entry.SliceOf(piece);
             int sent;
@@ -161,7 +162,7 @@ public sealed partial class PieceStream(
                 if (read == 0) return false;
                 done += read;
             }
-            if (HashOf(bytes) != metainfo.PieceHashV2(piece)) return false;
+            if (!PieceCheck.IsIntact(metainfo, piece, bytes)) return false;
             _verified = (piece, bytes);
             return true;
         }
@@ -171,19 +172,5 @@ public sealed partial class PieceStream(
         /// <summary>An owner's file may change at any time.</summary>
         private bool IsUnchanged(ModelCustody here, SafeFileHandle handle) => here.Files.Any(
             known => known.Path == file.File.Path && known == FileInPlace.Of(known.Path, FileStamp.Of(handle)));
-
-        private Hash256 HashOf(ReadOnlySpan<byte> bytes)
-        {
-            var leaves = new byte[MerkleTree.Leaves(bytes.Length) * Hash256.Size];
-            for (var leaf = 0; leaf * PieceLength.Leaf < bytes.Length; leaf++)
-            {
-                var start = leaf * PieceLength.Leaf;
-                MerkleTree.Leaf(bytes[start..Math.Min(start + PieceLength.Leaf, bytes.Length)])
-                    .CopyTo(leaves.AsSpan(leaf * Hash256.Size));
-            }
-            return file.Layout.Pieces == 1
-                ? MerkleTree.SmallFileRoot(leaves)
-                : MerkleTree.PieceHash(leaves, file.Content.Metainfo.PieceLength);
-        }
     }
 }

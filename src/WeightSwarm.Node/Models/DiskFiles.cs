@@ -1,6 +1,9 @@
 using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Torrents;
+using WeightSwarm.Node.Linux;
 
 namespace WeightSwarm.Node.Models;
 
@@ -18,6 +21,9 @@ public sealed record DiskFile(string Path, long Bytes, int FirstPiece, int Piece
 /// </summary>
 public sealed class DiskFiles
 {
+    /// <summary>A text file in a save folder with the pieces per cut, where the entry's slice size differs.</summary>
+    public const string CutFileName = ".slice-pieces";
+
     private readonly ImmutableArray<DiskFile> _withPieces;
 
     private DiskFiles(ImmutableArray<DiskFile> all, int slicePieces)
@@ -35,6 +41,23 @@ public sealed class DiskFiles
     /// <summary>Cut, or as they are in the torrent.</summary>
     public static DiskFiles Of(ModelContent content, bool areCut) =>
         areCut ? Cut(content.Metainfo, content.Entry) : Whole(content.Metainfo);
+
+    /// <summary>Reads the layout of a save folder. Cut files keep their size when the slice size changes.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public static DiskFiles Open(ModelContent content, bool areCut, string saveFolder) =>
+        areCut && ReadCut(saveFolder) is { } pieces
+            ? Cut(content.Metainfo, content.Entry with { PiecesPerSlice = pieces }) : Of(content, areCut);
+
+    /// <summary>Records durably how the files in a save folder are cut, unless that is recorded already.</summary>
+    /// <exception cref="IOException">The disk is full or failed.</exception>
+    public static void PinCut(string saveFolder, int pieces)
+    {
+        if (!Directory.Exists(saveFolder) || ReadCut(saveFolder) is not null) return;
+        AtomicFile.Write(
+            Path.Combine(saveFolder, CutFileName), Encoding.ASCII.GetBytes(FormattableString.Invariant($"{pieces}\n")),
+            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead,
+            replace: true);
+    }
 
     /// <summary>As they are in the torrent.</summary>
     public static DiskFiles Whole(Metainfo metainfo) => new([.. metainfo.Files.Select(Whole)], slicePieces: 0);
@@ -59,6 +82,14 @@ public sealed class DiskFiles
     /// <summary>The files that some pieces lie in.</summary>
     public IEnumerable<DiskFile> Of(int firstPiece, int count) => _withPieces
         .Where(file => file.FirstPiece < firstPiece + count && file.FirstPiece + file.Pieces > firstPiece);
+
+    private static int? ReadCut(string saveFolder)
+    {
+        var path = Path.Combine(saveFolder, CutFileName);
+        return FileFacts.Of(path) is { Kind: FileKind.File, Bytes: < 16 }
+            && int.TryParse(File.ReadAllText(path), CultureInfo.InvariantCulture, out var pieces) && pieces > 0
+            ? pieces : null;
+    }
 
     private static DiskFile Whole(MetainfoFile file) => new(file.Path, file.Bytes, file.FirstPiece, file.Pieces);
 

@@ -2,6 +2,7 @@ using WeightSwarm.Core.Identity;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Torrents;
 using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Store;
 
 namespace WeightSwarm.Node.Models;
 
@@ -28,6 +29,11 @@ public sealed class ModelContents(ContentFetcher fetcher)
         if (torrentBytes is null) return (null, $"no reachable peer has the .torrent {entry.MetainfoHash}");
         return Check(entry, manifestBytes, torrentBytes);
     }
+
+    /// <summary>Reads the content from this node's store only; null and the reason on failure.</summary>
+    internal static (ModelContent? Content, string Problem) Read(ContentStore store, Entry entry) =>
+        store.Read(entry.ManifestHash).Bytes is { } manifest && store.Read(entry.MetainfoHash).Bytes is { } torrent
+            ? Check(entry, manifest, torrent) : (null, "its manifest or .torrent is not on this node");
 
     /// <summary>Parses and compares; null and the reason when anything disagrees.</summary>
     public static (ModelContent? Content, string Problem) Check(Entry entry, byte[] manifestBytes, byte[] torrentBytes)

@@ -12,6 +12,7 @@ using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Origins;
 using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Store;
 using WeightSwarm.Node.Torrents;
 using WeightSwarm.Torrent;
 
@@ -56,7 +57,8 @@ public sealed record RestoreOutcome(int Files, long Bytes, long FetchedBytes, in
 public sealed class ModelRestorer(
     SwarmInbox inbox, ModelContents contents, EngineHost engine, IEngineFactory engines, Bandwidth bandwidth,
     ModelWants wants, OriginBook origins, WebSeedShim shim, HiddenHolders hidden, IVolumes volumes, Clock clock,
-    DaemonOptions options, CommitProofs proofs, IHostApplicationLifetime lifetime)
+    DaemonOptions options, CommitProofs proofs, NodeStore store, DonationLedger ledger,
+    IHostApplicationLifetime lifetime)
 {
     private static readonly TimeSpan Again = TimeSpan.FromSeconds(1);
 
@@ -185,6 +187,12 @@ public sealed class ModelRestorer(
         CancellationToken cancellation)
     {
         if (selection.Bytes == 0) return 0;
+        if (await inbox.AskAsync(core => core?.View?.Find(selection.Content.Entry.ModelId) is null, cancellation))
+        {
+            var copier = new LocalCopier(store, ledger);
+            await Task.Run(() => copier.Copy(selection, staging, report, cancellation), cancellation);
+            return 0;
+        }
         var patience = await PatienceAsync(cancellation);
         await using var own = await Task.Run(CreateEngine, cancellation);
         using var membership = await bandwidth.JoinAsync(own, cancellation);
@@ -264,7 +272,7 @@ public sealed class ModelRestorer(
         }
     }
 
-    private static void Publish(RestoreSelection selection, RestoreStaging staging, string folder)
+    internal static void Publish(RestoreSelection selection, RestoreStaging staging, string folder)
     {
         var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
         var published = RestorePublisher.Publish(root, folder, selection.Files);

@@ -38,4 +38,7 @@ public sealed record SliceFinding(LocalModelKey Key, int Slice, ImmutableArray<B
 {
     /// <summary><see cref="HeldModel.Repairs"/> before the reading began; null: it is of this moment.</summary>
     public int? Repairs { get; init; }
+
+    /// <summary>The slice size that <see cref="Slice"/> refers to; null: the current one.</summary>
+    public int? PiecesPerSlice { get; init; }
 }

@@ -49,7 +49,11 @@ public sealed class SliceReading
     /// <summary>Nothing is left to read.</summary>
     public bool IsDone => Piece == _end;
     /// <summary>What was found so far.</summary>
-    public SliceFinding Finding => new(_model.Key, Slice, [.. _bad], IsDone) { Repairs = _model.Repairs };
+    public SliceFinding Finding => new(_model.Key, Slice, [.. _bad], IsDone)
+    {
+        Repairs = _model.Repairs,
+        PiecesPerSlice = _model.Content.Entry.PiecesPerSlice,
+    };
 
     private Metainfo Metainfo => _model.Content.Metainfo;
 

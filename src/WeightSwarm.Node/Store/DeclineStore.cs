@@ -45,8 +45,8 @@ public sealed class DeclineStore
     /// their owner had ended sharing them may be shared again.</summary>
     public bool Remove(int number) => _database.Write(session =>
     {
-        session.Execute(
+        var models = session.Execute(
             $"DELETE FROM meta WHERE key GLOB '{UnsharedStore.Prefix}*' AND value = $number", ("$number", number));
-        return session.Execute("DELETE FROM decline_rule WHERE number = $number", ("$number", number)) > 0;
+        return models + session.Execute("DELETE FROM decline_rule WHERE number = $number", ("$number", number)) > 0;
     });
 }

@@ -1,4 +1,5 @@
 using Microsoft.Data.Sqlite;
+using WeightSwarm.Core;
 using WeightSwarm.Core.Models;
 
 namespace WeightSwarm.Node.Store;
@@ -16,10 +17,24 @@ public sealed class LocalModelStore
 
     private readonly Database _database;
     private readonly TimeProvider _time;
+    // Guarded by the lock of the database.
+    private HashSet<Hash256>? _ids;
 
     private sealed record ModelRow(long Id, LocalModelKey Key, Guid? Donation);
 
     internal LocalModelStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
+
+    internal FolderMarks Marks => new(_database);
+
+    /// <summary>Lists the ids of all local models, from a cache.</summary>
+    internal IReadOnlySet<Hash256> ListIds() => _database.Read(session =>
+        _ids ??= [.. session.Query("SELECT model FROM local_model", row => row.Hash(0))]);
+
+    /// <summary>Lists the folders of one model.</summary>
+    internal IReadOnlyList<LocalModel> ListFolders(Hash256 model) => _database.Read(session => session
+        .Query($"SELECT {ModelColumns} FROM local_model WHERE model = $model ORDER BY folder", Row,
+            ("$model", model.ToArray()))
+        .ConvertAll(row => Model(row, Slices(session, row.Id), Files(session, row.Id))));
 
     /// <summary>Every local model, ordered by model and folder.</summary>
     public IReadOnlyList<LocalModel> List() => _database.Read(session =>
@@ -54,13 +69,39 @@ public sealed class LocalModelStore
             "INSERT INTO local_model (model, folder, donation, resume) VALUES ($model, $folder, $donation, x'') " +
             "ON CONFLICT DO NOTHING",
             [.. Key(key), ("$donation", donation is { } id ? Columns.Of(id) : null)]);
+        _ids = null;
+        FolderMarks.Clear(session, key, FolderMark.Delete);
         ReplaceFiles(session, key, files);
         return true;
     });
 
     /// <summary>Forgets a model's folder with all that is known about it; its files are not touched.</summary>
-    public void Remove(LocalModelKey key) =>
-        _database.Write("DELETE FROM local_model WHERE model = $model AND folder = $folder", Key(key));
+    public void Remove(LocalModelKey key) => _database.Write(session =>
+    {
+        _ids = null;
+        foreach (var mark in Enum.GetValues<FolderMark>()) FolderMarks.Clear(session, key, mark);
+        return session.Execute("DELETE FROM local_model WHERE model = $model AND folder = $folder", Key(key));
+    });
+
+    /// <summary>Forgets the slices of a model's donated folders and marks those for deletion, atomically.</summary>
+    internal void BeginDeleting(Hash256 model) => _database.Write(session =>
+    {
+        foreach (var row in session.Query(
+            $"SELECT {ModelColumns} FROM local_model WHERE model = $model AND donation IS NOT NULL", Row,
+            ("$model", model.ToArray())))
+        {
+            ClearSlices(session, row.Id);
+            FolderMarks.Set(session, row.Key, FolderMark.Delete, 1);
+        }
+        return true;
+    });
+
+    /// <summary>Deletes every row that refers to a slice of a folder.</summary>
+    internal static void ClearSlices(SqlSession session, long id)
+    {
+        foreach (var table in new[] { "local_slice", "local_trash", "doubted_slice", "scrub_read", "scrub_cursor" })
+            session.Execute($"DELETE FROM {table} WHERE local_model = $id", ("$id", id));
+    }
 
     /// <summary>Records a slice as verified. The caller has synced its files and folder to disk before.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>

@@ -39,6 +39,7 @@ internal static class HealthCommand
         foreach (var risk in _risks) json.WriteNumber(risk, reply.Models.Count(model => model.Risk == risk));
         json.WriteEndObject();
         if (reply.WatchedByOthers > 0) json.WriteNumber("watched_by_others", reply.WatchedByOthers);
+        if (reply.ModelsUnlisted > 0) json.WriteNumber("models_unlisted", reply.ModelsUnlisted);
         if (reply.CutOff) json.WriteBoolean("cut_off", true);
         json.WriteString("basis", reply.Basis);
         LossText.WriteLifetime(json, reply.Lifetime);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -129,7 +130,9 @@ internal static class ShowCommand
         var model = reply.Model;
         text.Fact("Name", model.Name);
         text.Fact("Revision", model.Revision);
-        text.Fact("State", $"{MissingText.Beside(model.State, model.Missing)}; added {Words.Ago(model.AddedMs, now)}");
+        var unlisted = UnlistedWords.Explain(model);
+        text.Fact("State", unlisted.Length > 0 ? MissingText.Beside(unlisted, model.Missing)
+            : $"{MissingText.Beside(model.State, model.Missing)}; added {Words.Ago(model.AddedMs, now)}");
         text.Fact("ID", model.InfoHashV2);
         text.Fact("ID, v1", model.InfoHashV1);
         text.Fact("Size", $"{Everyday.Size(model.Bytes)} in {Words.Count(model.Files, "file")}, kept in "
@@ -141,7 +144,7 @@ internal static class ShowCommand
         text.Fact("Licence", Words.OrDash(model.Licence));
         text.Fact("Source", Words.OrDash(model.Source));
         if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not a copy)");
-        text.Fact("Copies", $"{model.TargetCopies} wanted");
+        text.Fact("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
         text.Fact("Kept here", $"{model.SlicesHeld} of {Words.Count(model.Slices, "part")}, "
             + $"{Everyday.Size(model.BytesHeld)}{(model.InPlace ? ", in a folder of yours" : "")}");
         if (reply.Read is { } read) text.Fact("Last read", ReadReport.Text(read, now));
@@ -154,7 +157,8 @@ internal static class ShowCommand
             files.Add(Everyday.Size(file.Bytes), Words.OrDash(Words.Brief(file.Sha256)), file.Path);
         text.Table(files);
         text.Line();
-        WriteHolders(text, reply);
+        if (unlisted.Length == 0) WriteHolders(text, reply);
+        else text.Line($"To remove it from this node: `weightswarm unshare {model.InfoHashV2[..12]} --now`");
     }
 
     private static void WriteHolders(TextOutput text, ShowReply reply)

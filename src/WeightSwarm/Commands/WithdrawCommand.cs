@@ -1,5 +1,6 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -32,7 +33,8 @@ internal static class WithdrawCommand
             ? $"{reply.Name}@{reply.Revision} stays in the catalogue: {Words.Count(reply.Others, "other curator")} "
                 + "added it, too"
             : $"{reply.Name}@{reply.Revision} is withdrawn: no more copies are made of it, and those that exist stay "
-                + "where they are"));
+                + "where they are. A holder frees the space with "
+                + $"`weightswarm unshare {ShellText.Word($"{reply.Name}@{reply.Revision}")} --now`"));
         return ExitCode.Ok;
     }
 }

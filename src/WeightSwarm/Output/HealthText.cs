@@ -30,6 +30,7 @@ internal sealed class HealthText
                 "This node reaches no other, and cannot tell what is safe now: `weightswarm doctor`. "
                 + "What follows is what it heard last.");
         text.Line(Answer());
+        if (_reply.ModelsUnlisted > 0) text.Sentence(UnlistedText.Summarise(_reply.ModelsUnlisted));
         WriteOrigins(text, now);
         if (_reply.Models.Count > 0)
         {
@@ -67,6 +68,7 @@ internal sealed class HealthText
         var lacks = cut == 0 ? "" : all == 1 ? " It lacks files." : $" {cut} {(cut == 1 ? "lacks" : "lack")} files.";
         var answer = (all, unsafeOnes) switch
         {
+            (0, _) when _reply.ModelsUnlisted > 0 => "No catalogued model is here.",
             (0, _) => "No model is here yet: `weightswarm add ORG/MODEL`",
             (1, 0) => $"The model {(_reply.CutOff ? "was" : "is")} safe.",
             (_, 0) => $"All {all} models {(_reply.CutOff ? "were" : "are")} safe.",

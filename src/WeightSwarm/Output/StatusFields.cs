@@ -25,6 +25,7 @@ internal static class StatusFields
         DonationReport.WriteFields(json, reply.Donations);
         json.WriteNumber("nodes_known", reply.NodesKnown);
         json.WriteNumber("nodes_online", reply.NodesOnline);
+        if (reply.Unlisted.Count > 0) json.WriteObjects("unlisted", reply.Unlisted, ModelFields.Write);
         json.WriteNumber("models_held", reply.ModelsHeld);
         json.WriteNumber("slices_held", reply.SlicesHeld);
         json.WriteNumber("bytes_held", reply.BytesHeld);

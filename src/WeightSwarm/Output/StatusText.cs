@@ -22,6 +22,7 @@ internal static class StatusText
         TroubleReport.WriteNeeds(text, troubles, now: null);
         text.Line();
         text.Hanging("", Kept(reply));
+        if (reply.Unlisted.Count > 0) text.Hanging("", UnlistedText.Summarise((uint)reply.Unlisted.Count));
         text.Line();
         text.Fact("Your disk", Disk(reply));
         text.Fact("Now", Now(reply));
@@ -37,7 +38,7 @@ internal static class StatusText
     private static string Kept(StatusReply reply)
     {
         if (reply.ModelsHeld == 0)
-            return "You keep no model yet."
+            return (reply.Unlisted.Count == 0 ? "You keep no model yet." : "You keep no catalogued model.")
                 + (reply.Donations.Count == 0 ? "" : " This node takes copies by itself when some are missing.");
         var kept = $"You keep {Words.Count(reply.ModelsHeld, "model")} alive, {Everyday.Size(reply.BytesHeld)}.";
         return $"{kept} {LastCopyWords.Of(reply)}".TrimEnd();

@@ -61,6 +61,7 @@ internal static class AnswerSection
     private static string Service(StatusReply node)
     {
         if (node.Network is null) return "Three steps, and you help to keep open models alive.";
+        if (node is { ModelsHeld: 0, Unlisted.Count: > 0 }) return "This node keeps no catalogued model.";
         if (node.ModelsHeld == 0) return "This node keeps no model yet. It takes one as soon as one needs a copy.";
         return $"You keep {Sentence.Count(node.ModelsHeld, "model")} alive. {LastCopyWords.Of(node)}".TrimEnd();
     }

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Gossip;
 using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Planning;
 using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Donations;
@@ -55,13 +56,24 @@ internal sealed class CustodyRig : IAsyncDisposable
             .AddSingleton<TimeProvider>(new JumpingTime(1_800_000_000_000))
             .AddSingleton<IVolumes>(new FakeVolumes())
             .AddSingleton<IEngineFactory>(new Engines(this))
+            .AddSingleton(provider => new Listings(provider.GetRequiredService<SwarmInbox>(), (_, _) => Listing))
             .BuildServiceProvider();
         _ = ServeAsync(Get<SwarmInbox>());
         Donation = Get<DonationLedger>().Donate(quota, _folder.At("donation")).Donation!;
-        Content = ScrubbedModel.At(_folder.Root).Content;
+        var content = ScrubbedModel.At(_folder.Root).Content;
+        var torrent = content.Metainfo.ToEngineBytes();
+        Store.Content.Put(content.Manifest.ToBytes().Span);
+        Content = content with
+        {
+            Entry = content.Entry with { MetainfoHash = Store.Content.Put(torrent), MetainfoBytes = torrent.Length },
+        };
+        Listing = new Listing(ListingState.Catalogued, Content.Entry, IsPrivate: true);
         Key = new LocalModelKey(Content.Entry.ModelId, DonationFolder.OfModel(Donation.Path, Content.Entry.ModelId));
         _loop = Get<CustodyLoop>();
     }
+
+    /// <summary>The listing that custody finds for the model; catalogued at first.</summary>
+    public Listing Listing { get; set; }
 
     public Donation Donation { get; }
 
@@ -113,7 +125,7 @@ internal sealed class CustodyRig : IAsyncDisposable
     public async Task ResumeAsync()
     {
         await StartAsync();
-        await Queue.ResumeAsync(Store.Models.Find(Key)!, Content);
+        await Queue.ReconcileAsync();
     }
 
     /// <summary>The owner adds the model from a folder.</summary>
@@ -195,6 +207,7 @@ internal sealed class CustodyRig : IAsyncDisposable
     {
         CoreInput.SliceVerified i => $"core: verified {i.Slice}{Recorded(i.Slice)}",
         CoreInput.SliceLost i => $"core: lost {i.Slice}",
+        CoreInput.ModelDropped => "core: dropped",
         CoreInput.FetchFailed i => $"core: failed {i.Slice}",
         CoreInput.SlicesHeld i => $"core: held [{string.Join(' ', i.Slices.Slices)}]",
         CoreInput.TrashHeld i => $"core: trash [{string.Join(' ', i.Slices.Slices)}]",

@@ -1,0 +1,23 @@
+using WeightSwarm.Node.Control;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Text about the models on this node that the catalogue does not list.</summary>
+internal static class UnlistedText
+{
+    /// <summary>Returns a sentence about that many models.</summary>
+    public static string Summarise(uint count) =>
+        $"{Words.Count(count, "model")} on this node {(count == 1 ? "is" : "are")} not in the catalogue, so no "
+        + "copies are tracked or repaired: `weightswarm ls`";
+
+    /// <summary>Explains the states in a list of models; writes nothing if all are catalogued.</summary>
+    public static void WriteHint(TextOutput text, IEnumerable<ModelInfo> models)
+    {
+        var states = models.Select(UnlistedWords.Explain).Where(state => state.Length > 0).Distinct().ToList();
+        if (states.Count == 0) return;
+        text.Line();
+        foreach (var state in states) text.Line(state);
+        text.Line("To free the space of a model: `weightswarm unshare MODEL --now`");
+    }
+}
