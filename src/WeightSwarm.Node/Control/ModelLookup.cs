@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Names;
+using WeightSwarm.Core.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
 
@@ -35,6 +37,17 @@ internal static class ModelLookup
         if (found.IsEmpty && (core is not null || entries.Count == 0)) _ = Known(core);
         var catalogued = found.RemoveAll(entry => core?.View?.Find(entry.ModelId) is null);
         return GetSingle(name, prefersCatalogue && !catalogued.IsEmpty ? catalogued : found, entries);
+    }
+
+    /// <summary>Finds a catalogued model, or else one that only a curator withdrew and that is still seeded.</summary>
+    public static Entry FindWithdrawable(SwarmCore? core, string name)
+    {
+        var entries = Known(core).Select(m => m.Entry).ToList();
+        if (ModelSearch.Find(name, entries).IsEmpty)
+            entries.AddRange(core!.Records.Where(record => record.Kind == RecordKind.Entry)
+                .Select(RecordBodies.ModelOf).Distinct().Select(model => Listing.Find(core, model))
+                .Where(listing => listing.State == ListingState.WithdrawnByCurator).Select(listing => listing.Entry!));
+        return GetSingle(name, ModelSearch.Find(name, entries), entries);
     }
 
     /// <summary>Lists the local models that the catalogue does not list, by name.</summary>

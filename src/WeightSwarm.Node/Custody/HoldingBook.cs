@@ -94,8 +94,8 @@ internal sealed partial class HoldingBook(
     public void Drop(ModelCustody custody, int slice)
     {
         EndRoom(custody, slice);
-        if (!custody.Partial.Contains(slice) && !store.Scrubs.Doubted(custody.LocalKey).Contains(slice))
-            custody.Dropped.Add(slice);
+        if (custody.SeeksStrays || custody.Partial.Contains(slice)) return;
+        if (!store.Scrubs.Doubted(custody.LocalKey).Contains(slice)) custody.Dropped.Add(slice);
     }
 
     /// <summary>Counts the donations in which fetches have ended, and frees what they did not use.</summary>

@@ -164,7 +164,8 @@ internal sealed partial class TrashBin(
         await torrents.CloseAsync(custody, stopping);
         // A slice in doubt is read before it is mended: what of it is right stays. And one that could not be deleted
         // at once may have been fetched again since.
-        var kept = SliceSet.Of(custody.NotMissing.Slices.Concat(custody.Partial.Slices));
+        var unscanned = custody.SeeksStrays ? Enumerable.Range(0, custody.Entry.Slices).Except(slices.Slices) : [];
+        var kept = SliceSet.Of([.. custody.NotMissing.Slices, .. custody.Partial.Slices, .. unscanned]);
         custody.Dropped.ExceptWith(slices.Slices);
         custody.Pieces.Forget(SliceSet.Of(slices.Slices.Where(slice => !kept.Contains(slice))));
         var others = DonatedFile.Of(custody).Where(file => file.Slices.Any(slices.Contains))
