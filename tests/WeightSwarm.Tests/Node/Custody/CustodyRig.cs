@@ -85,6 +85,9 @@ internal sealed class CustodyRig : IAsyncDisposable
 
     public NodeStore Store => Get<NodeStore>();
 
+    /// <summary>The model as it is loaded now.</summary>
+    public ModelCustody Loaded => Get<CustodyTable>().Models[Key.Model];
+
     public FetchQueue Queue => Get<FetchQueue>();
 
     /// <summary>What custody did, such as "engine: Remove" and "core: lost 0".</summary>
@@ -164,6 +167,25 @@ internal sealed class CustodyRig : IAsyncDisposable
             return _steps.Contains(step);
         },
         step);
+
+    /// <summary>Runs the periodic update once, and waits for it.</summary>
+    public Task TickAsync(long afterMs = 1_000)
+    {
+        ((JumpingTime)Get<TimeProvider>()).Take(afterMs);
+        Queue.Post(new FetchQueue.Refresh());
+        return Queue.ReconcileAsync();
+    }
+
+    /// <summary>Changes the model's listing, and waits until custody has applied it.</summary>
+    public Task ListAsync(ListingState state, Entry? entry = null)
+    {
+        Listing = new Listing(state, state == ListingState.Local ? null : entry ?? Content.Entry, IsPrivate: true);
+        return ResumeAsync();
+    }
+
+    /// <summary>Asserts that the donation has every byte of the model.</summary>
+    public void AssertIntact() =>
+        Assert.All(ScrubbedModel.Files, file => Assert.Equal(file.Content, File.ReadAllBytes(FileOf(file.Path))));
 
     public Task UntilAsync(Func<bool> condition, string what) =>
         Eventually.True(condition, Patience, () => $"no '{what}' in\n{string.Join('\n', _steps)}");

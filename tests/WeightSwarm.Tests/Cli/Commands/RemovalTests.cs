@@ -1,0 +1,45 @@
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Tests.Cli.Commands;
+
+/// <summary>The question of <c>unshare --now</c>, and the text about unlisted models.</summary>
+public sealed class RemovalTests
+{
+    [Theory]
+    [InlineData("y\n", true)]
+    [InlineData("\n", false)]
+    [InlineData("", true, "--yes")]
+    [InlineData(null, true)]
+    public async Task UnshareNow_NamesTheLoss_AndAsksOnATerminal(string? answer, bool deletes, params string[] more)
+    {
+        var id = new string('a', 64);
+        await using var daemon = await FakeDaemon.StartAsync();
+        daemon.Answer(new UnshareReply
+        {
+            InfoHashV2 = id,
+            Deletes = true,
+            InDonation = true,
+            SlicesDeleted = 3,
+            OtherCopies = 0,
+            SlicesOnlyHere = 2,
+        });
+        var result = await daemon.RunAsync(
+            new CliRun { IsTerminal = answer is not null, Answers = answer }, ["unshare", "m", "--now", .. more]);
+        Assert.Equal(deletes ? 0 : 1, result.Code);
+        Assert.Contains("last copy online of 2 parts", result.Error, StringComparison.Ordinal);
+        var orders = daemon.Control.Requests.Cast<UnshareRequest>().Where(request => !request.Preview);
+        Assert.Equal(deletes ? [new UnshareRequest { Model = id, Now = true }] : [], orders);
+    }
+
+    [Fact]
+    public async Task UnshareNow_IgnoredByAnOldDaemon_Fails() =>
+        Assert.Equal(1, (await FakeDaemon.Run(new UnshareReply { SlicesLeft = 1 }, "unshare", "m", "--now")).Code);
+
+    [Fact]
+    public async Task Health_WithOnlyUnlistedModels_DoesNotClaimThatNoneIsHere()
+    {
+        var text = (await FakeDaemon.Run(new HealthReply { ModelsUnlisted = 2 }, "health")).Out;
+        Assert.DoesNotContain("No model is here", text, StringComparison.Ordinal);
+        Assert.Contains("2 models on this node", text, StringComparison.Ordinal);
+    }
+}
