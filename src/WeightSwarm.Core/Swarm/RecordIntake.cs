@@ -53,6 +53,8 @@ internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
         switch (parts.Records.OfferLocal(record, now))
         {
             case Acceptance.Accepted or Acceptance.Equivocation:
+                // The sequence may have been rewound before the stored records were known.
+                if (record.Author == parts.Self) parts.Publisher.JumpAbove(record);
                 Absorb(record, null, now);
                 break;
             case Acceptance.NotAuthorised when parts.Records.Charter is null:

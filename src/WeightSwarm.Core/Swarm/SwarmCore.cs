@@ -230,8 +230,12 @@ public sealed class SwarmCore
     public Withdrawal? FindWithdrawal(Hash256 model) =>
         _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn
             ? new Withdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash && !withdrawn.IsInherited) : null;
-    /// <summary>Every live proposal whose model is not catalogued, the oldest first.</summary>
-    public IReadOnlyList<Proposal> Proposals => ProposalList.Of(Records, View);
+    /// <summary>Every live proposal whose model is neither catalogued nor withdrawn since, the oldest first.</summary>
+    public IReadOnlyList<Proposal> Proposals =>
+    [
+        .. ProposalList.Of(Records, View).Where(
+            p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
+    ];
     /// <summary>What each curator has added and may add.</summary>
     public Curation Curation => _parts.Views.Curation;
     /// <summary>The node records by author.</summary>
@@ -282,6 +286,8 @@ public sealed class SwarmCore
     public long PeersAheadMs => _parts.Clocks.PeersAheadMs(Now, _parts.Records.Pace);
     /// <summary>How far (ms) the clock is behind the stored records while no peer confirms it; else 0.</summary>
     public long ClockBehindStoreMs => _clock.GetBehindMs(Now);
+    /// <summary>Whether this node has reconciled with a peer, and so knows about as much as that peer.</summary>
+    public bool HasReconciled => _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Pace.TickMs);
     /// <summary>
     /// Whether this node may sign on its own initiative: peers confirm its clock, it has reconciled with one of them,
     /// and the others have had two probe periods to deliver what it missed.

@@ -56,6 +56,7 @@ public sealed class Members(NodeId self, ulong salt)
     internal void Rule(Policy policy)
     {
         Census.Rule(policy);
+        Census.AdmitExisting(_nodes);
         (_views, _reachable) = (ImmutableSortedDictionary<NodeId, NodeView>.Empty, FindReachable());
         _changed.UnionWith(_nodes.Keys);
         Depart();
