@@ -53,6 +53,8 @@ internal sealed record AddPlan(
         if (scan.Outcome != ScanOutcome.Complete) throw OfScan(scan);
         var name = order.Name.Length > 0 ? NameOf(order.Name) : ModelName.Parse(source.Name, out _);
         List<string> notes = [.. PatternCheck.Run(order, scan)];
+        // The daemon's own downloads are in a donation, and were verified when they finished.
+        if (order.Donation is null) notes.AddRange(DonatedFilesCheck.Run(scan, order.Force));
         var card = CardLicence(scan.Root);
         if (given.Length > 0 && card?.Licence is { } other && !IsSame(given, other))
             notes.Add($"warning: the model card says {other}, and --licence says {given}, which is what is catalogued");

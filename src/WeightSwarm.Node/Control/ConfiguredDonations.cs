@@ -23,7 +23,8 @@ internal sealed partial class ConfiguredDonations(
     private readonly ConcurrentDictionary<string, string> _problems = new();
 
     /// <summary>Why what the configuration says of a path is not done; empty: it is, or will be soon.</summary>
-    public string Problem(string path) => _problems.GetValueOrDefault(path, "");
+    public string Problem(string path) =>
+        _problems.TryGetValue(path, out var problem) && IsPending(path) ? problem : "";
 
     /// <summary>The donation at a path, where a command made it what it is; a quota of 0: the command took it
     /// back.</summary>
@@ -41,7 +42,7 @@ internal sealed partial class ConfiguredDonations(
 
     /// <inheritdoc/>
     public Task<IEnumerable<Trouble>> LookAsync(CancellationToken cancellation) =>
-        Task.FromResult(_problems.Select(problem => new Trouble(
+        Task.FromResult(_problems.Where(problem => IsPending(problem.Key)).Select(problem => new Trouble(
             TroubleKinds.DonationNotMade, problem.Key,
             $"The configuration donates {(problem.Key.Length == 0 ? "the default folder" : problem.Key)}, which cannot "
                 + $"be done yet: {problem.Value}",
@@ -69,13 +70,20 @@ internal sealed partial class ConfiguredDonations(
         }
     }
 
+    // A command such as `donate --take-over` can settle a problem before the next retry.
+    private bool IsPending(string path) => CommandedBytes(path) is null;
+
     private async Task ApplyAsync(IReadOnlyList<SettingValue> section, CancellationToken stopping)
     {
         var path = PathOf(section);
         var bytes = (long)section.First(value => value.Setting == SettingTable.DonationSize).Values[0];
         try
         {
-            if (CommandedBytes(path) is { } commanded && commanded != bytes) return;
+            if (CommandedBytes(path) is { } commanded && commanded != bytes)
+            {
+                _problems.TryRemove(path, out _);
+                return;
+            }
             // To donate a failing disk anew is for somebody who has looked at it.
             if (ledger.Find(path)?.Drain is not null) return;
             if (ledger.Find(path)?.QuotaBytes != bytes)

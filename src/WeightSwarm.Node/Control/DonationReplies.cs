@@ -40,6 +40,7 @@ internal static class DonationReplies
         DonateOutcome.NotFound => new ControlException(ControlExit.NotFound, "no-such-donation", result.Message),
         DonateOutcome.BadPath => new ControlException(ControlExit.Usage, "bad-path", result.Message),
         DonateOutcome.TooLargeForVolume => new ControlException(ControlExit.NoSpace, "too-large", result.Message),
+        DonateOutcome.SmallerThanContents => new ControlException(ControlExit.Refused, "too-small", result.Message),
         DonateOutcome.NotWritable or DonateOutcome.Away =>
             new ControlException(ControlExit.Failure, "not-writable", result.Message),
         _ => new ControlException(ControlExit.Refused, "refused", result.Message),

@@ -3,6 +3,7 @@ using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Recovery;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
 using WeightSwarm.V1;
@@ -12,7 +13,7 @@ namespace WeightSwarm.Node.Control;
 /// <summary>donate, donations and drain: what the owner lends, and takes back.</summary>
 internal sealed class DonationVerbs(
     SwarmInbox inbox, Clock clock, NetworkService network, DonationLedger ledger, CustodyTable table, NodeStore store,
-    FetchQueue custody)
+    FetchQueue custody, DiskTakeOver takeOver)
 {
     private const ulong LongestDeadlineS = 10L * 365 * 86_400;
     private const uint WholeShare = 10_000;
@@ -24,17 +25,26 @@ internal sealed class DonationVerbs(
         var bytes = request.Share == 0 ? (long)Math.Min(request.Bytes, long.MaxValue) : BytesOf(request);
         if (bytes > 0 && sandbox.WhyNotLasting(request.Path) is { } passing)
             throw ControlException.NotWritable(passing);
-        var result = ledger.Donate(bytes, request.Path, DeadlineIn(request.DeadlineS));
+        if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
+            throw ControlException.Usage(
+                "bad-take-over", "--take-over keeps all models in the folder: give a size above 0, and no --deadline");
+        List<string> warnings = [];
+        var result = request.TakeOver ? await takeOver.RunAsync(bytes, request.Path, warnings, cancellation)
+            : ledger.Donate(bytes, request.Path, DeadlineIn(request.DeadlineS));
         if (result.Accepted)
         {
             var reply = await DonationsAsync(cancellation);
             if (result.Warning.Length > 0) reply.Warnings.Add(result.Warning);
+            reply.Warnings.AddRange(warnings);
+            if (request.TakeOver && result.Outcome == DonateOutcome.Created)
+                reply.Notes.Add($"{result.Message}. Its models count once they are verified: see `weightswarm ls`");
             if (bytes > 0)
                 reply.Notes.AddRange(await inbox.AskAsync(core => CompanyNotes.Of(core?.View), cancellation));
             return reply;
         }
         // Whatever else seems to be wrong with a folder that the sandbox hides: too small, somebody's, no folder.
-        var isKnown = result.Outcome is DonateOutcome.Away or DonateOutcome.NotFound or DonateOutcome.Overlaps;
+        var isKnown = result.Outcome is DonateOutcome.Away or DonateOutcome.Overlaps
+            or DonateOutcome.SmallerThanContents || result.Outcome == DonateOutcome.NotFound && !request.TakeOver;
         if (!isKnown && Path.IsPathRooted(request.Path) && sandbox.WhyNotWritable(request.Path) is { } barred)
             throw ControlException.NotWritable(barred);
         throw DonationReplies.Refusal(result);
@@ -68,6 +78,13 @@ internal sealed class DonationVerbs(
                 "bad-share", $"{request.Share} ten-thousandths are more than all that is free");
         var free = ledger.FreeFor(request.Path);
         var bytes = (long)((Int128)free * request.Share / WholeShare) / Megabyte * Megabyte;
+        // The contents of a folder that is taken over come on top of the share, since they are not free space.
+        if (request.TakeOver && ledger.Find(request.Path) is null)
+        {
+            var path = TakeOverCandidate.Locate(request.Path.Length == 0 ? ledger.DefaultPath : request.Path);
+            var used = DonationFolder.CountBytes(path, CancellationToken.None);
+            bytes = Math.Max(used, (bytes + used) / Megabyte * Megabyte);
+        }
         if (bytes > 0) return bytes;
         var folder = request.Path.Length == 0 ? "the default folder" : request.Path;
         throw new ControlException(
@@ -80,6 +97,7 @@ internal sealed class DonationVerbs(
         var reply = new DonationsReply();
         reply.Donations.AddRange(Look());
         reply.Releases.AddRange(await inbox.AskAsync(ReleaseReplies.Of, cancellation));
+        reply.Releases.AddRange(ReleaseReplies.ListUnlisted(table));
         reply.Trash.AddRange(await TrashAsync(cancellation));
         return reply;
     }

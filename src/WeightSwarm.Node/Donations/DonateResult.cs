@@ -17,6 +17,8 @@ public enum DonateOutcome
     BadPath,
     /// <summary>The volume is smaller than the quota and the reserve together.</summary>
     TooLargeForVolume,
+    /// <summary>The folder to take over holds more than the quota.</summary>
+    SmallerThanContents,
     /// <summary>The folder carries another node's marker, or holds files that are not this node's.</summary>
     NotOurs,
     /// <summary>It is inside another donation, around one, or in the state folder's own files.</summary>

@@ -24,6 +24,9 @@ internal sealed class DonationAccount(Guid donation)
     /// <summary>How models lie in it; null until that was looked at.</summary>
     internal FileForm? Form { get; set; }
 
+    /// <summary>See <see cref="DonationStatus.MetadataBacklogBytes"/>.</summary>
+    internal long MetadataBacklogBytes { get; set; }
+
     internal long UsedBytes
     {
         get { lock (_lock) return Math.Max(0, _used); }

@@ -6,6 +6,9 @@ namespace WeightSwarm.Node.Donations;
 /// <summary>What lies where inside a donation. Nothing else in the folder is the daemon's.</summary>
 public static class DonationFolder
 {
+    /// <summary>The name of the .torrent in a metadata folder.</summary>
+    internal const string TorrentFile = "model.torrent";
+
     /// <summary>The save folder of a model: DONATION/models/MODEL-ID.</summary>
     public static string OfModel(string donation, Hash256 model) =>
         Path.Combine(Models(donation), model.ToString());
@@ -28,6 +31,35 @@ public static class DonationFolder
     /// <summary>Where bytes that turned out to be bad are kept for a while.</summary>
     public static string Quarantine(string donation) => Path.Combine(donation, "quarantine");
 
+    /// <summary>The recovery instructions. The name is specific because the folder may have the owner's files too.
+    /// </summary>
+    internal static string GetReadme(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
+
+    /// <summary>The folders whose contents count against the quota.</summary>
+    internal static string[] ListDataFolders(string donation) =>
+        [Models(donation), Trash(donation), Quarantine(donation)];
+
+    /// <summary>The save folders that exist in a donation.</summary>
+    internal static IEnumerable<(Hash256 Model, string Folder)> ListModels(string donation)
+    {
+        if (!Directory.Exists(Models(donation))) yield break;
+        foreach (var folder in Directory.GetDirectories(Models(donation)))
+            if (Hash256.TryParseHex(Path.GetFileName(folder), out var model))
+                yield return (model, folder);
+    }
+
+    /// <summary>Whether a folder was donated to any node, even if its marker is damaged or lost.</summary>
+    public static bool IsDonation(string folder) =>
+        File.Exists(DonationMarker.PathIn(folder)) || ListModels(folder).Any();
+
+    /// <summary>Whether a folder, under any name, is a save folder with recovery metadata.</summary>
+    internal static bool HasMetadata(string folder) =>
+        MetadataNames.Any(name => File.Exists(Path.Combine(folder, name, TorrentFile)));
+
+    /// <summary>Whether a file name is slice-NNNNN, as in <see cref="FileForm.Cut"/>.</summary>
+    internal static bool IsSliceFile(string name) =>
+        name.Split('-') is ["slice", { Length: 5 } number] && number.All(char.IsAsciiDigit);
+
     /// <summary>
     /// Bytes that models, trash and quarantine take on the disk, by blocks: sparse files count what they hold, hard
     /// links once, links are not followed. Entries that vanish meanwhile count nothing.
@@ -36,7 +68,7 @@ public static class DonationFolder
     {
         long total = 0;
         var linked = new HashSet<(ulong, ulong)>();
-        var folders = new Stack<string>([Models(donation), Trash(donation), Quarantine(donation)]);
+        var folders = new Stack<string>(ListDataFolders(donation));
         while (folders.TryPop(out var folder))
         {
             cancellation.ThrowIfCancellationRequested();

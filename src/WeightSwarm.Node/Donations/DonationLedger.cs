@@ -64,6 +64,39 @@ public sealed class DonationLedger
         }
     }
 
+    /// <summary>The folder that is donated when no path is given.</summary>
+    internal string DefaultPath => _rules.DefaultPath;
+
+    /// <summary>The reason that <see cref="TakeOver"/> would fail; otherwise null.</summary>
+    internal DonateResult? CheckTakeOver(long quotaBytes, TakeOverCandidate folder) =>
+        _rules.CheckTakeOver(quotaBytes, folder, _donations);
+
+    /// <summary>Makes a folder that no daemon uses this node's donation. Durable when it returns.</summary>
+    /// <exception cref="IOException">The marker cannot be written.</exception>
+    internal DonateResult TakeOver(long quotaBytes, TakeOverCandidate folder)
+    {
+        lock (_lock)
+        {
+            if (CheckTakeOver(quotaBytes, folder) is { } refusal) return refusal;
+            var known = _donations.FirstOrDefault(d => d.Path == folder.Path);
+            var id = known?.Id ?? folder.Marker?.Donation ?? Guid.NewGuid();
+            var marker = DonationMarker.For(_self, id) with
+            {
+                CutFiles = folder.CutFiles,
+                QuotaBytes = quotaBytes,
+                // A marker that is ahead of the store makes custody verify everything that it had recorded here.
+                Generation = known is null ? 0 : _store.Generation(id) + 1,
+            };
+            marker.Write(folder.Path);
+            var donation = new Donation(
+                id, folder.Path, quotaBytes, _volumes.Of(folder.Path)?.ReserveBytes ?? 0,
+                known?.CreatedMs ?? _time.GetUtcNow().ToUnixTimeMilliseconds(), Returning: false);
+            _accounts.TryAdd(id, new DonationAccount(id));
+            Save(donation);
+            return Done(DonateOutcome.Created, donation, $"took over {folder.Path}");
+        }
+    }
+
     /// <summary>The donation that <see cref="Donate"/> would change; null where it would make one.</summary>
     /// <param name="path">Absolute; null or empty for the default.</param>
     public Donation? Find(string? path)
@@ -161,6 +194,21 @@ public sealed class DonationLedger
                 : null;
     }
 
+    /// <summary>Reserves space for recovery metadata; null if the donation is away or has too little.</summary>
+    internal SpaceReservation? TryReserveMetadata(Guid donation, long bytes)
+    {
+        lock (_lock)
+            return Look(donation) is { State: not DonationState.Away } status && status.MetadataRoomBytes >= bytes
+                ? new SpaceReservation(_accounts[donation], bytes)
+                : null;
+    }
+
+    /// <summary>Sets <see cref="DonationStatus.MetadataBacklogBytes"/>.</summary>
+    internal void SetMetadataBacklog(Guid donation, long bytes)
+    {
+        lock (_lock) _accounts.GetValueOrDefault(donation)?.MetadataBacklogBytes = bytes;
+    }
+
     /// <summary>
     /// The volume refused a write although it seemed to have room: out of inodes, over a quota of the system, or
     /// broken. The donation has no room for a while, each time twice as long, until <see cref="Accepted"/>.
@@ -225,9 +273,10 @@ public sealed class DonationLedger
             foreach (var folder in new[] { DonationFolder.Models(donation.Path), DonationFolder.Trash(donation.Path) })
                 if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
                     Directory.Delete(folder);
-            // What is left there can be taken up again by this node alone, and only while the folder says whose it is.
-            if (!Directory.Exists(DonationFolder.Models(donation.Path)))
-                File.Delete(DonationMarker.PathIn(donation.Path));
+            // With the marker, this node can donate what is left there again without a take-over.
+            if (Directory.Exists(DonationFolder.Models(donation.Path))) return true;
+            File.Delete(DonationFolder.GetReadme(donation.Path));
+            File.Delete(DonationMarker.PathIn(donation.Path));
             return true;
         }
     }
@@ -281,7 +330,7 @@ public sealed class DonationLedger
             return DonateResult.Refused(DonateOutcome.BadPath, $"{above} is not a folder: choose another path");
         Guid? ownId = null;
         var refusal = _rules.CheckOverlap(path, _donations)
-            ?? _rules.CheckContents(path, _donations, out ownId)
+            ?? _rules.CheckContents(quota, path, _donations, out ownId)
             ?? _rules.CheckSize(quota, path, volume, _donations);
         if (refusal is not null) return refusal;
         var created = _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -395,10 +444,13 @@ public sealed class DonationLedger
         var rests = state == DonationState.Present && account.PauseLeft(Elapsed) > TimeSpan.Zero;
         var isSwollen = state == DonationState.Present && account.Form == FileForm.Swollen;
         if (isSwollen) fault = DonationRules.WhySwollen(donation.Path);
+        var takesSlices = state == DonationState.Present && !rests && !isSwollen;
         return new DonationStatus(
             donation, state, rests ? _resting : fault, account.UsedBytes, account.ReservedBytes, volume.TotalBytes,
-            volume.FreeBytes, state == DonationState.Present && !rests && !isSwollen ? Math.Max(0, room) : 0)
+            volume.FreeBytes, takesSlices ? Math.Max(0, room - account.MetadataBacklogBytes) : 0)
         {
+            MetadataBacklogBytes = account.MetadataBacklogBytes,
+            MetadataRoomBytes = Math.Max(0, room),
             Rests = rests || isSwollen,
             Volume = volume.Device,
         };

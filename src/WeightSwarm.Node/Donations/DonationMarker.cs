@@ -39,8 +39,8 @@ internal sealed record DonationMarker(
 
     internal static DonationMarker For(NodeId node, Guid donation) => new(
         node.ToString(), donation,
-        "This folder is donated to WeightSwarm. The daemon uses models/, trash/ and quarantine/ in it and nothing " +
-        "else; see `weightswarm donations`.");
+        "This folder is donated to WeightSwarm. The daemon uses models/, trash/ and quarantine/ in it. " +
+        "README-WeightSwarm.txt explains how to recover the models.");
 
     internal static string PathIn(string folder) => Path.Combine(folder, FileName);
 

@@ -14,6 +14,8 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
     /// <summary>The one folder inside the state folder that may be donated, and the default.</summary>
     internal string DefaultPath { get; } = Path.Combine(DonationPaths.Resolve(stateFolder), "donation");
 
+    private const long Megabyte = 1_000_000;
+
     // A disk that sleeps takes ten seconds to wake.
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(12);
 
@@ -77,10 +79,12 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         DonationCause.Unsuited,
         $"the file system of {path} (exFAT, FAT or alike) gives every file all of its length at once, so it takes " +
         "nothing new as it is",
-        $"give it back with `weightswarm donate 0 {ShellText.Word(path)}`, and donate it again when it is empty");
+        $"give it back with `weightswarm donate 0 {ShellText.Word(path)}`, and donate it again once other nodes " +
+        "have taken its models");
 
     /// <summary>Against folders that are another node's, or hold somebody's files where ours would lie.</summary>
-    internal DonateResult? CheckContents(string path, ImmutableArray<Donation> others, out Guid? ownId)
+    internal DonateResult? CheckContents(
+        long quotaBytes, string path, ImmutableArray<Donation> others, out Guid? ownId)
     {
         ownId = null;
         if (!Directory.Exists(path)) return Path.Exists(path) ? NotAFolder(path) : null;
@@ -91,19 +95,38 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         }
         catch (InvalidDataException e)
         {
-            return NotOurs($"{e.Message}. If no other node uses {path}, delete that file and donate again");
+            return NotOurs($"{e.Message}. If no other node uses {path}, {SuggestTakeOver(quotaBytes, path)}");
         }
-        if (marker is null) return CheckUnmarked(path);
+        if (marker is null) return CheckUnmarked(quotaBytes, path);
         if (marker.Node != self.ToString())
             return NotOurs(
-                $"{path} is donated to the node {marker.Node} and not to this one ({self}): choose another " +
-                "folder, or give it back there first. If that node is gone for good, delete " +
-                $"{DonationMarker.PathIn(path)}, and models/ and trash/ there");
+                $"{path} is donated to the node {marker.Node} and not to this one ({self}), and may hold the last " +
+                $"copy of a model. If that node is gone, {SuggestTakeOver(quotaBytes, path)}");
         if (others.FirstOrDefault(o => o.Id == marker.Donation) is { } same)
             return Overlap($"{path} is the donation {same.Path} under another name, or a copy of it: change that " +
                 "one's size instead");
         ownId = marker.Donation;
         return null;
+    }
+
+    /// <summary>Rejects a take-over that would mix up two disks, or release any of the contents.</summary>
+    internal DonateResult? CheckTakeOver(long quotaBytes, TakeOverCandidate folder, ImmutableArray<Donation> all)
+    {
+        var (path, others) = (folder.Path, all.RemoveAll(donation => donation.Path == folder.Path));
+        if ((CheckOverlap(path, others) ?? folder.Refusal) is { } refusal) return refusal;
+        if (volumes.Of(path) is not { } volume) return NotAFolder(path);
+        if (others.FirstOrDefault(other => other.Id == folder.Marker?.Donation) is { } same)
+            return Overlap($"{path} is this node's donation {same.Path}, or a copy of it: mount it at that path");
+        if (folder.Marker is { } marker && all.Any(known => known.Path == path && known.Id != marker.Donation))
+            return Overlap($"this node expects another donated disk at {path}: mount this one at a different path");
+        // Rounded up, with at least a megabyte to spare for recovery metadata.
+        var enough = (folder.UsedBytes / Megabyte + 2) * Megabyte;
+        if (quotaBytes < folder.UsedBytes)
+            return DonateResult.Refused(
+                DonateOutcome.SmallerThanContents,
+                $"{path} holds {ByteSize.Format(folder.UsedBytes)}, more than {ByteSize.Format(quotaBytes)}. Nothing " +
+                $"was changed: {SuggestTakeOver(enough, path)}, and lower the size afterwards if you need to");
+        return quotaBytes <= enough ? null : CheckSize(quotaBytes, path, volume, others);
     }
 
     /// <summary>The volume of a folder; null when the folder is not there, or its volume does not answer.</summary>
@@ -124,35 +147,39 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
                 "mount its volume, such as with `sudo mount -a`; if that is gone for good, give the folder back with " +
                 $"`weightswarm donate 0 {ShellText.Word(path)}`");
         if (WhyNotMarked(donation) is { } why) return (DonationState.Away, why, null);
-        if (volume.WhyNotWritable is { } reason) return (DonationState.Away, NotWritable(path, reason, volume), null);
+        if (volume.WhyNotWritable is { } reason)
+            return (DonationState.Away, NotWritable(path, reason, volume.IsReadOnly), null);
+        UsageProbe.Answer(path);
         if (donation.Returning) return (DonationState.Returning, null, volume);
         return donation.Drain is { } drain
             ? (DonationState.Draining, new(DonationCause.Failing, drain.Reason, Remedy(donation)), volume)
             : (DonationState.Present, null, volume);
     }
 
-    private static DonationFault NotWritable(string path, string reason, VolumeFacts volume)
+    internal static DonationFault NotWritable(string path, string reason, bool isReadOnly)
     {
         var (what, word) = ($"{path} cannot be written ({reason})", ShellText.Word(path));
-        var remedy = volume.IsReadOnly ? FileSystems.HowToWrite(path)
+        var remedy = isReadOnly ? FileSystems.HowToWrite(path)
             : $"give it to the user that the daemon runs as: `sudo chown -R {Environment.UserName}: {word}`";
         // Its sandbox shows the service as read-only what it was not given.
         if (ServiceSandbox.IsService)
             remedy = $"let the service write there: `sudo weightswarm service install --folder {word}`; or {remedy}";
-        return new(volume.IsReadOnly ? DonationCause.ReadOnly : DonationCause.NotPermitted, what, remedy);
+        return new(isReadOnly ? DonationCause.ReadOnly : DonationCause.NotPermitted, what, remedy);
     }
 
     /// <summary>Null when the folder carries the donation's own marker.</summary>
     internal DonationFault? WhyNotMarked(Donation donation)
     {
         var path = DonationMarker.PathIn(donation.Path);
+        string TakeOver() => $"if this is the right disk, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}";
         try
         {
             var marker = DonationMarker.Read(donation.Path);
             if (marker is null)
                 return new(DonationCause.Away,
                     $"{path} is missing: the volume of {donation.Path} is not mounted, or another one is in its place",
-                    "mount the right one");
+                    Directory.Exists(DonationFolder.Models(donation.Path))
+                        ? $"mount the right one; {TakeOver()}" : "mount the right one");
             return marker.Node == self.ToString() && marker.Donation == donation.Id ? null
                 : new(DonationCause.Away, $"{path} belongs to another donation (of node {marker.Node})",
                     $"mount the right volume at {donation.Path}");
@@ -160,7 +187,7 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         catch (InvalidDataException e)
         {
             return new(DonationCause.Away, e.Message,
-                $"mount the right volume at {donation.Path}, or put the marker file back");
+                $"mount the right volume at {donation.Path}; {TakeOver()}");
         }
     }
 
@@ -171,10 +198,16 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
             $"sound, `weightswarm donate {donation.QuotaBytes} {path}`";
     }
 
-    private static DonateResult? CheckUnmarked(string path)
+    private static string SuggestTakeOver(long quotaBytes, string path) =>
+        "adopt the folder and its models with `weightswarm donate " +
+        $"{(quotaBytes % Megabyte == 0 ? $"{quotaBytes / Megabyte}MB" : $"{quotaBytes}B")} {ShellText.Word(path)} " +
+        "--take-over`";
+
+    private static DonateResult? CheckUnmarked(long quotaBytes, string path)
     {
-        string[] ours = [DonationFolder.Models(path), DonationFolder.Trash(path), DonationFolder.Quarantine(path)];
-        foreach (var folder in ours)
+        if (DonationFolder.IsDonation(path))
+            return NotOurs($"{path} holds donated models, but its marker is gone: {SuggestTakeOver(quotaBytes, path)}");
+        foreach (var folder in DonationFolder.ListDataFolders(path))
             if (File.Exists(folder) || Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
                 return NotOurs(
                     $"{folder} is there and no marker says that it is this node's: choose a folder without it, or " +

@@ -37,6 +37,12 @@ public sealed record DonationStatus(
     /// files more than is written.</summary>
     public bool Rests { get; init; }
 
+    /// <summary>Recovery metadata that did not fit yet, in bytes. It gets free space before any slice does.</summary>
+    public long MetadataBacklogBytes { get; init; }
+
+    /// <summary>The bytes that quota and reserve leave for recovery metadata, even while no slices are taken.</summary>
+    public long MetadataRoomBytes { get; init; }
+
     /// <summary>Which volume it lies on (<see cref="VolumeFacts.Device"/>); 0 while away.</summary>
     public ulong Volume { get; init; }
 }

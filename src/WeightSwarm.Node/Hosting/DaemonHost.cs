@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
+using WeightSwarm.Node.Recovery;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Settings;
 using WeightSwarm.Node.Store;
@@ -61,6 +62,7 @@ public static class DaemonHost
             .AddWeights()
             .AddGossip()
             .AddReplication()
+            .AddRecovery()
             .AddCuration()
             .AddUpstream(options)
             .AddScrub()

@@ -17,6 +17,12 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "close")]
     internal static extern int Close(int descriptor);
 
+    [DllImport("libc", EntryPoint = "mkdir", SetLastError = true)]
+    internal static extern int MakeFolder([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int mode);
+
+    [DllImport("libc", EntryPoint = "lseek", SetLastError = true)]
+    internal static extern long Seek(SafeHandle file, long offset, int whence);
+
     [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
     internal static extern int Fsync(int descriptor);
 

@@ -44,6 +44,16 @@ internal static class Posix
     /// <summary>Whether this process still has a terminal, for input or for output.</summary>
     internal static bool HasTerminal() => Enumerable.Range(0, 3).Any(descriptor => Libc.IsTerminal(descriptor) == 1);
 
+    /// <summary>Creates one folder, and never its parents.</summary>
+    /// <exception cref="IOException">It exists, its parent does not, or the disk fails.</exception>
+    internal static void CreateFolder(string path)
+    {
+        const int Mode0777 = 0b111_111_111;
+        if (Libc.MakeFolder(path, Mode0777) == 0) return;
+        var error = Marshal.GetLastPInvokeError();
+        throw new IOException($"'{path}' cannot be created: {LinuxFiles.Describe(error)}", error);
+    }
+
     /// <summary>Null when the folder can be written to; else the system's reason in words.</summary>
     internal static string? WhyNotWritable(string path) =>
         Libc.Access(path, CanWrite) == 0 ? null : new Win32Exception(Marshal.GetLastPInvokeError()).Message;

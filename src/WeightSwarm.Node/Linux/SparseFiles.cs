@@ -1,3 +1,6 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
 namespace WeightSwarm.Node.Linux;
 
 /// <summary>
@@ -8,6 +11,26 @@ internal static class SparseFiles
 {
     // More than any file system's smallest unit, and nothing that a USB stick takes long for.
     private const long ProbeBytes = 4 << 20;
+
+    // SEEK_DATA, SEEK_HOLE and ENXIO of lseek(2).
+    private const int SeekData = 3, SeekHole = 4, NoMoreData = 6;
+
+    /// <summary>
+    /// The first offset with data at or after the given one; <see cref="long.MaxValue"/> if there is none. Where the
+    /// file system cannot tell, everything is data.
+    /// </summary>
+    public static long FindData(SafeFileHandle file, long offset) =>
+        Libc.Seek(file, offset, SeekData) is >= 0 and var found ? found
+            : Marshal.GetLastPInvokeError() == NoMoreData ? long.MaxValue : offset;
+
+    /// <summary>Whether a regular file has a hole. Compression alone does not count.</summary>
+    /// <exception cref="IOException">The file cannot be opened.</exception>
+    public static bool HasHoles(string path)
+    {
+        if (FileFacts.Of(path) is not { Kind: FileKind.File } facts || facts.BlockBytes >= facts.Bytes) return false;
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        return Libc.Seek(file, 0, SeekHole) is >= 0 and var hole && hole < facts.Bytes;
+    }
 
     /// <summary>Tries it with a file that is gone on return.</summary>
     /// <param name="folder">Absolute; must exist.</param>

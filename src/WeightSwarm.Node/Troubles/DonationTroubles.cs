@@ -24,7 +24,21 @@ internal sealed class DonationTroubles(DonationLedger ledger, NodeStore store) :
     }
 
     private static Trouble? Of(DonationStatus status) => status.Fault is { } fault
-        ? Of(status, fault) : status.State == DonationState.Present ? Full(status) : null;
+        ? Of(status, fault) : status.State == DonationState.Present ? Full(status) ?? CheckBacklog(status) : null;
+
+    private static Trouble? CheckBacklog(DonationStatus status)
+    {
+        const long Megabyte = 1_000_000;
+        if (status.MetadataBacklogBytes <= status.MetadataRoomBytes) return null;
+        var path = status.Donation.Path;
+        var needed = status.UsedBytes + status.ReservedBytes + status.MetadataBacklogBytes;
+        return new Trouble(
+            TroubleKinds.DiskFull, path,
+            $"The donation {path} has no room for {ByteSize.Format(status.MetadataBacklogBytes)} of recovery " +
+            "metadata, which is needed to restore its models without this node",
+            needed <= status.Donation.QuotaBytes ? "Free some space on its volume, outside the donated folder"
+                : $"Raise its size: `weightswarm donate {needed / Megabyte + 1}MB {ShellText.Word(path)}`");
+    }
 
     private static Trouble? Of(DonationStatus status, DonationFault fault)
     {

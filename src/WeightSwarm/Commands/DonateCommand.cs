@@ -14,7 +14,8 @@ internal static class DonateCommand
 {
     /// <param name="Size">How much; of which folder. Null: nothing is to change.</param>
     /// <param name="DeadlineS">Seconds after which slices that have to go wait for nobody; 0: never.</param>
-    internal sealed record Options(DonationSize? Size, ulong DeadlineS);
+    /// <param name="TakeOver">Adopt the folder of a node that is gone.</param>
+    internal sealed record Options(DonationSize? Size, ulong DeadlineS, bool TakeOver);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -32,15 +33,17 @@ internal static class DonateCommand
         // `donate 500 GB PATH` has a word more.
         var last = new Argument<string>("LAST") { Hidden = true, Arity = ArgumentArity.ZeroOrOne };
         var deadline = CommonOptions.Deadline();
+        var takeOver = CreateTakeOverOption();
         var command = new Command("donate", "Donate disk space, change how much, or take it back")
         {
-            size, path, last, deadline,
+            size, path, last, deadline, takeOver,
         };
         command.Validators.Add(result =>
         {
             if (result.GetResult(size) is not { Tokens.Count: 1 })
             {
                 if (result.GetResult(deadline) is { Implicit: false }) result.AddError("--deadline goes with SIZE");
+                if (result.GetResult(takeOver) is { Implicit: false }) result.AddError("--take-over goes with SIZE");
                 return;
             }
             DonationSize.Read(result.GetValue(size)!, result.GetValue(path), result.GetValue(last), out var problem);
@@ -49,7 +52,7 @@ internal static class DonateCommand
         commandLine.Bind(command, parsed => new Options(
             parsed.GetValue(size) is { } given
                 ? DonationSize.Read(given, parsed.GetValue(path), parsed.GetValue(last), out _) : null,
-            parsed.GetValue(deadline)), RunAsync);
+            parsed.GetValue(deadline), parsed.GetValue(takeOver)), RunAsync);
         return command;
     }
 
@@ -63,10 +66,19 @@ internal static class DonateCommand
             Share = size.Share,
             Path = size.Path.Length == 0 ? "" : Path.GetFullPath(size.Path),
             DeadlineS = options.DeadlineS,
+            TakeOver = options.TakeOver,
         };
-        DonationReport.Print("donate", session, await daemon.Client.DonateAsync(request, daemon.Unary()));
+        // Importing the metadata of a large disk can take longer than the usual timeout.
+        var call = options.TakeOver ? daemon.Streaming() : daemon.Unary();
+        DonationReport.Print("donate", session, await daemon.Client.DonateAsync(request, call));
         return ExitCode.Ok;
     }
+
+    private static Option<bool> CreateTakeOverOption() => new("--take-over")
+    {
+        Description = "Adopt the donated folder of a node that is gone, with the models in it",
+        Arity = ArgumentArity.Zero,
+    };
 
     private static async Task<ExitCode> LookAsync(DaemonConnection daemon, Session session)
     {

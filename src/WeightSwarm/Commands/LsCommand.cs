@@ -7,17 +7,31 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>ls</c>: the catalogue, and how much of each model this node holds.</summary>
 internal static class LsCommand
 {
-    internal sealed record Options;
+    internal sealed record Options(string[] Disks, bool Verify);
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("ls", "List the catalogued models") { Aliases = { "list" } };
-        commandLine.Bind(command, _ => new Options(), RunAsync);
+        var from = FromDisks.CreateOption();
+        var verify = new Option<bool>("--verify")
+        {
+            Description = "With --from: read all data on the disks, and check it against its hashes",
+            Arity = ArgumentArity.Zero,
+        };
+        var command = new Command("ls", "List the catalogued models") { from, verify };
+        command.Aliases.Add("list");
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(verify) is { Implicit: false } && result.GetResult(from) is null)
+                result.AddError("--verify goes with --from; `weightswarm verify` checks what this node holds");
+        });
+        commandLine.Bind(
+            command, parsed => new Options(parsed.GetValue(from) ?? [], parsed.GetValue(verify)), RunAsync);
         return command;
     }
 
     public static async Task<ExitCode> RunAsync(Options options, Session session)
     {
+        if (options.Disks.Length > 0) return await FromDisks.ListAsync(options.Disks, options.Verify, session);
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.ListAsync(new ListRequest(), daemon.Unary());
         session.Print("ls",
@@ -42,6 +56,7 @@ internal static class LsCommand
         }
         text.Table(table);
         foreach (var model in reply.Models) MissingText.Line(text, model.Name, model.Revision, model.Missing);
+        UnlistedText.WriteHint(text, reply.Models);
     }
 
     /// <summary>How much of it is on this node, and whether from a folder of the owner's.</summary>

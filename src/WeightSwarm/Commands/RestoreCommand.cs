@@ -19,14 +19,16 @@ internal static class RestoreCommand
     /// <param name="Files">Globs; empty: every file.</param>
     /// <param name="Verify">Compare, and fetch nothing.</param>
     /// <param name="Drill">Try, and leave nothing behind.</param>
-    internal sealed record Options(string Model, string Folder, string[] Files, bool Verify, bool Drill);
+    /// <param name="Disks">Donated disks to read instead of calling the daemon.</param>
+    internal sealed record Options(
+        string Model, string Folder, string[] Files, bool Verify, bool Drill, string[] Disks);
 
     public static Command Create(CommandLine commandLine)
     {
         var syntax = new Syntax();
         var command = new Command("restore", "Fetch a model, check it, and leave it as plain files")
         {
-            syntax.Model, syntax.Folder, syntax.Files, syntax.Verify, syntax.Drill, syntax.Into,
+            syntax.Model, syntax.Folder, syntax.Files, syntax.Verify, syntax.Drill, syntax.Into, syntax.From,
         };
         command.Aliases.Add("get");
         command.Validators.Add(result =>
@@ -39,6 +41,7 @@ internal static class RestoreCommand
 
     public static async Task<ExitCode> RunAsync(Options options, Session session)
     {
+        if (options.Disks.Length > 0) return await RunFromDisksAsync(options, session);
         using var daemon = await session.ConnectAsync();
         var leavesFiles = options is { Verify: false, Drill: false };
         if (leavesFiles) session.AfterInterrupt = "the same command goes on where it stopped";
@@ -53,7 +56,27 @@ internal static class RestoreCommand
         return ExitCode.Ok;
     }
 
-    private static void PrintRestored(Session session, RestoreResult result) => session.Print("restore",
+    private static async Task<ExitCode> RunFromDisksAsync(Options options, Session session)
+    {
+        if (!options.Verify) session.AfterInterrupt = "run the same command to resume";
+        List<string> warnings = [];
+        var result = await FromDisks.RestoreAsync(CreateRequest(options), options.Disks, warnings, session);
+        if (options.Verify) return VerifyReport.Print(session, result);
+        PrintRestored(session, result, warnings);
+        return ExitCode.Ok;
+    }
+
+    private static RestoreRequest CreateRequest(Options options) => new()
+    {
+        Model = options.Model,
+        Folder = options.Folder,
+        Verify = options.Verify,
+        Drill = options.Drill,
+        Files = { options.Files },
+    };
+
+    private static void PrintRestored(
+        Session session, RestoreResult result, List<string>? warnings = null) => session.Print("restore",
         json =>
         {
             ModelFields.WriteObject(json, result.Model);
@@ -62,6 +85,7 @@ internal static class RestoreCommand
             json.WriteNumber("bytes", result.Bytes);
             json.WriteNumber("elapsed_ms", result.Milliseconds);
             ProofReport.WriteObject(json, result.Proof);
+            if (warnings is not null) json.WriteStrings("warnings", warnings);
         },
         text =>
         {
@@ -87,15 +111,7 @@ internal static class RestoreCommand
     private static async Task<RestoreResult> RestoreAsync(
         DaemonConnection daemon, Options options, ProgressDisplay.Report report)
     {
-        var request = new RestoreRequest
-        {
-            Model = options.Model,
-            Folder = options.Folder,
-            Verify = options.Verify,
-            Drill = options.Drill,
-            Files = { options.Files },
-        };
-        using var call = daemon.Client.Restore(request, daemon.Streaming());
+        using var call = daemon.Client.Restore(CreateRequest(options), daemon.Streaming());
         RestoreResult? result = null;
         await foreach (var step in call.ResponseStream.ReadAllAsync())
         {
@@ -140,16 +156,20 @@ internal static class RestoreCommand
             HelpName = "DIR",
         };
 
+        public Option<string[]> From { get; } = FromDisks.CreateOption();
+
         public Syntax() => Model.Arity = ArgumentArity.ZeroOrOne;
 
         public Options Read(ParseResult parsed) => new(
             parsed.GetValue(Model) ?? "", Absolute(parsed.GetValue(Folder) ?? parsed.GetValue(Into)),
-            parsed.GetValue(Files) ?? [], parsed.GetValue(Verify), parsed.GetValue(Drill));
+            parsed.GetValue(Files) ?? [], parsed.GetValue(Verify), parsed.GetValue(Drill), parsed.GetValue(From) ?? []);
 
         public string? Problem(CommandResult result)
         {
             var hasFolder = result.GetResult(Folder) is { Tokens.Count: > 0 };
             bool Given(Option option) => result.GetResult(option) is { Implicit: false };
+            if (Given(From) && Given(Drill)) return "a drill tests the network; check disks with `ls --verify --from`";
+            if (Given(From) && !hasFolder) return "MODEL and DIR are both needed, before --from";
             if (!Given(Drill))
                 return Given(Into) ? "--into goes with --drill" : hasFolder ? null : "MODEL and DIR are both needed";
             if (hasFolder) return "a drill leaves nothing in DIR; name a place for its temporary folder with --into";

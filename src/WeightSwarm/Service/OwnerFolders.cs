@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Linux;
 
 namespace WeightSwarm.Cli.Service;
@@ -23,11 +24,16 @@ internal sealed class OwnerFolders(Machine machine, Action<string> say, Cancella
         if (File.Exists(machine.At(path)))
             throw new CliException(ExitCode.Usage, "not-a-folder", $"'{path}' is a file: name a folder");
         var folder = path;
-        if (await OwnerAsync(folder) is not (null or ServiceInstaller.User))
+        if (await OwnerAsync(folder) is not (null or ServiceInstaller.User) && !IsDonation(folder))
             folder = Path.Combine(path, ServiceSandbox.Subfolder);
         var owner = await OwnerAsync(folder);
         if (owner is not (null or ServiceInstaller.User))
         {
+            if (IsDonation(folder))
+                throw new CliException(ExitCode.Refused, "folder-taken",
+                    $"'{folder}' is a donated folder that belongs to '{owner}'. If its node is gone, run `sudo chown "
+                    + $"-R {ServiceInstaller.User}: {ShellText.Word(folder)}`, repeat this command, and adopt it with "
+                    + $"`sudo weightswarm donate SIZE {ShellText.Word(folder)} --take-over`");
             throw new CliException(ExitCode.Refused, "folder-taken",
                 $"'{folder}' belongs to '{owner}', and the service needs that name: move it away, or name another "
                 + "folder");
@@ -95,6 +101,8 @@ internal sealed class OwnerFolders(Machine machine, Action<string> say, Cancella
         var mount = await StatAsync("%m", above);
         return mount.Length == 0 || OwnerPaths.WhyNotWritable(mount) is not null ? folder : mount;
     }
+
+    private bool IsDonation(string folder) => DonationFolder.IsDonation(machine.At(folder));
 
     /// <summary>Null when there is no such folder.</summary>
     private async Task<string?> OwnerAsync(string folder) =>

@@ -1,0 +1,68 @@
+using WeightSwarm.Core;
+using WeightSwarm.Core.Names;
+using WeightSwarm.Node.Adding.Scanning;
+using WeightSwarm.Node.Donations;
+using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Runtime;
+
+namespace WeightSwarm.Node.Adding;
+
+/// <summary>
+/// Keeps the files of a donation from being added as a model. They can have the right names, sizes and headers while
+/// most of their bytes are zeros, and whole files can be absent.
+/// </summary>
+internal static class DonatedFilesCheck
+{
+    /// <summary>Returns a warning if a file has holes but shows no other sign of a donation.</summary>
+    /// <param name="scan">A complete scan.</param>
+    /// <param name="force">Accept files that only resemble a copy of donated ones.</param>
+    /// <exception cref="ControlException">The files are, or resemble, those of a donation.</exception>
+    public static IEnumerable<string> Run(FolderScanResult scan, bool force)
+    {
+        var paths = scan.Files.Select(file => ModelSource.Resolve(file.FullPath)).ToList();
+        if (ListFolders(paths).Select(FindDonated).FirstOrDefault(found => found is not null) is { } donated)
+            throw new ControlException(
+                ControlExit.Refused, "donated-files",
+                $"'{donated}' is part of a donated folder, whose files can be incomplete even at their full size. " +
+                $"Assemble and verify the model first, then add DIR: {FormatCommand(ShellText.Word(donated))}");
+        var sparse = paths.Find(SparseFiles.HasHoles);
+        var suspect = paths.Find(path => DonationFolder.IsSliceFile(Path.GetFileName(path)))
+            ?? (IsTorrentFolder(scan.Root) && sparse is not null && !IsHubSnapshot(scan.Root) ? sparse : null);
+        if (suspect is not null && !force)
+            throw new ControlException(
+                ControlExit.Refused, "donated-files",
+                $"'{suspect}' looks like an incomplete file copied from a donated folder. Assemble and verify the " +
+                $"model with {FormatCommand("DISK")}; if the files are complete as they are, use --force");
+        return sparse is null ? [] :
+        [
+            $"warning: '{sparse}' has holes, which read as zeros. If it comes from a donated folder or an " +
+            $"unfinished download, it is incomplete: {FormatCommand("DISK")} verifies donated files",
+        ];
+    }
+
+    private static string FormatCommand(string disk) => $"`weightswarm restore MODEL DIR --from {disk}`";
+
+    /// <summary>Every folder above the files, once, the innermost first.</summary>
+    private static IEnumerable<string> ListFolders(IEnumerable<string> files)
+    {
+        HashSet<string> seen = [];
+        foreach (var file in files)
+            for (var at = Path.GetDirectoryName(file); at is not null && seen.Add(at); at = Path.GetDirectoryName(at))
+                yield return at;
+    }
+
+    private static string? FindDonated(string folder)
+    {
+        if (DonationFolder.HasMetadata(folder)) return folder;
+        if (Path.GetDirectoryName(folder) is not { } parent) return null;
+        if (folder == DonationFolder.Models(parent) && File.Exists(DonationMarker.PathIn(parent))) return folder;
+        // A copy of an old donation has neither metadata nor a marker, only INFO-HASH/TORRENT-NAME.
+        return IsTorrentFolder(folder) && Hash256.TryParseHex(Path.GetFileName(parent), out _) ? parent : null;
+    }
+
+    // See ModelName.TorrentName.
+    private static bool IsTorrentFolder(string folder) => Path.GetFileName(folder) is var name
+        && (ModelName.IsCommit(name) || name.Split("--") is [{ Length: > 0 }, { Length: > 0 }]);
+
+    private static bool IsHubSnapshot(string folder) => Path.GetFileName(Path.GetDirectoryName(folder)) == "snapshots";
+}

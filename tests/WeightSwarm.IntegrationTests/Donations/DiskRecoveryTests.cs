@@ -1,0 +1,85 @@
+using WeightSwarm.IntegrationTests.Daemon.Support;
+
+namespace WeightSwarm.IntegrationTests.Donations;
+
+/// <summary>Donated disks outlive the nodes that filled them.</summary>
+public sealed class DiskRecoveryTests
+{
+    private const string Model = "org/model";
+    private const int Slices = 6;
+
+    [Fact]
+    public async Task PartialDisks_AreListedAndCombined_WithoutADaemon()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2);
+        await swarm.DonateAsync(1, "5MB");
+        await swarm.DonateAsync(2, "5MB");
+        var original = await AddModelAsync(swarm);
+        var (first, second, target) = (swarm.DonationOf(1), swarm.DonationOf(2), swarm.At("out"));
+        (await swarm[0].RunAsync("add", first, "--name", "org/other", "--licence", "MIT"))
+            .Failed(5, "donated-files", "--from");
+        foreach (var node in swarm.Nodes)
+        {
+            await node.KillAsync();
+            Directory.Delete(node.State, recursive: true);
+        }
+
+        Assert.Equal("partial", await ListStateAsync(first));
+        Assert.Equal("unchecked", await ListStateAsync(first, second));
+        Assert.Equal("complete", await ListStateAsync(first, second, "--verify"));
+        var partial = (await RunAsync("restore", Model, target, "--from", first)).Failed(7, "incomplete");
+        Assert.Matches(@"weights\.bin: bytes \d+-\d+ missing", partial.Error);
+        Assert.Equal(6, (await RunAsync("restore", Model, target, "--verify", "--from", first)).ExitCode);
+        (await RunAsync("restore", Model, target, "--files", "x", "--from", first)).Failed(3, "no-such-file");
+        (await RunAsync("restore", Model, target, "--from", first, second)).Succeeded();
+        ModelFolder.AssertSame(original, target);
+    }
+
+    [Fact]
+    public async Task Metadata_IsBackfilledAndRepaired_AndLetsANodeWithoutNetworkTakeOver()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2);
+        await swarm.DonateAsync(1, "50MB");
+        var (original, disk) = (await AddModelAsync(swarm), swarm.DonationOf(1));
+        var metadata = Directory.GetDirectories(disk, "recovery", SearchOption.AllDirectories).Single();
+        var expected = Directory.GetFiles(metadata).ToDictionary(path => path, ModelFolder.HashOf);
+        Task<bool> IsIntact() =>
+            Task.FromResult(expected.All(file => File.Exists(file.Key) && ModelFolder.HashOf(file.Key) == file.Value));
+        await swarm[0].KillAsync();
+        await swarm[1].KillAsync();
+        Directory.Delete(metadata, recursive: true);
+        await swarm[1].StartAgainAsync();
+        await swarm.UntilAsync(IsIntact, "the metadata to be backfilled", Model);
+        File.WriteAllText(swarm.At("rotten"), "rotten");
+        File.Move(swarm.At("rotten"), Path.Combine(metadata, "model.torrent"), overwrite: true);
+        await swarm.UntilAsync(IsIntact, "the metadata to be repaired", Model);
+
+        await swarm.AddNodesAsync(1);
+        var heir = swarm[2];
+        (await heir.RunAsync("donate", "50MB", disk, "--take-over")).Failed(5, "in-use", swarm[1].Id);
+        await swarm[1].KillAsync();
+        (await heir.RunAsync("donate", "50MB", disk)).Failed(5, "refused", "--take-over");
+        (await heir.RunAsync("donate", "2MB", disk, "--take-over")).Failed(5, "too-small", "8MB");
+        await heir.AskAsync("donate", "8MB", disk, "--take-over");
+        await swarm.UntilAsync(
+            async () => (await heir.AskAsync("donations")).GetProperty("donations")[0]
+                .GetProperty("slices_held").GetInt32() == Slices, "the files to be verified", Model);
+        await heir.AskAsync("restore", Model, swarm.At("out"));
+        ModelFolder.AssertSame(original, swarm.At("out"));
+    }
+
+    private static async Task<string> AddModelAsync(Swarm swarm)
+    {
+        ModelFolder.Write(swarm.At("model"), "weights.bin", Slices * ModelFolder.MiB, seed: 1);
+        await swarm.AddAsync(0, swarm.At("model"), Model);
+        await swarm.HasCopiesAsync(swarm[0], Model, 2);
+        return swarm.At("model");
+    }
+
+    private static Task<RunResult> RunAsync(params string[] words) =>
+        CommandLineUnderTest.RunAsync([.. words, "--json"]);
+
+    private static async Task<string?> ListStateAsync(params string[] words) =>
+        (await RunAsync(["ls", "--from", .. words])).Succeeded().Json
+            .GetProperty("models")[0].GetProperty("state").GetString();
+}
