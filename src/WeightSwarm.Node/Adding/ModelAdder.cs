@@ -88,6 +88,7 @@ public sealed class ModelAdder(
         AddOrder order, IProgress<WeightProgress> progress, Action<string> phase, CancellationToken cancellation)
     {
         AddPlan.Check(order);
+        var startedIn = network.Network;
         var charter = await CharterAsync(cancellation);
         // Custody tells it, too, but not before its next round.
         origins.Pace = charter.Policy.Pace;
@@ -123,7 +124,7 @@ public sealed class ModelAdder(
                 cancellation);
         if (candidates.Alike.IsEmpty && !order.Force) HubCache.CheckWhole(plan.Path);
         if (key is null && candidates.Alike.IsEmpty)
-            await proposals.RefuseTooManyAsync(model: null, cancellation);
+            await proposals.RefuseTooManyAsync(cancellation);
         // Into a donation nobody else writes; the engine may have a file open that another model has, too.
         if (order.Donation is null) FolderAtRest.CheckWriters(scan);
         phase("inspecting");
@@ -153,7 +154,11 @@ public sealed class ModelAdder(
         var proof = await _proofs.MakeAsync(order, scan.Root, entry.Revision, model, cancellation);
         if (proof.Note.Length > 0) notes.Add(proof.Note);
         entry = entry with { Facts = facts.Facts, Origin = origin, ProofHash = proof.Hash };
-        await CatalogueAsync(key, entry, order, scan.Root, model, cancellation);
+        using (await network.LockAsync(cancellation))
+        {
+            if (network.Network != startedIn) throw NetworkService.NetworkChanged(entry.Model);
+            await CatalogueAsync(key, entry, order, scan.Root, model, cancellation);
+        }
         store.Ingest.Forget(name.TorrentName(order.Revision));
         if (await _match.NearestAsync(
             candidates.Named, manifest => FolderDifference.Of(manifest, model.Manifest), cancellation) is { } other)
@@ -200,7 +205,7 @@ public sealed class ModelAdder(
         await CharterAsync(cancellation);
         if (licence.Length == 0) throw CatalogueMatch.NoLicence(name.ToString(), licenceProblem);
         using var key = await keys.ForAsync(name.ToString(), cancellation);
-        if (key is null) await proposals.RefuseTooManyAsync(model: null, cancellation);
+        if (key is null) await proposals.RefuseTooManyAsync(cancellation);
     }
 
     // Of a folder without a name; whether it is that model shows when it is hashed.
@@ -251,10 +256,7 @@ public sealed class ModelAdder(
     private async Task<Charter> CharterAsync(CancellationToken cancellation)
     {
         if (network.Network is null) throw NetworkService.NoNetwork();
-        return await inbox.AskAsync(core => core?.Charter, cancellation) ?? throw new ControlException(
-            ControlExit.Refused, "no-charter",
-            "this node has not heard its network's rules yet: see `weightswarm peers`, and try again once it has " +
-            "met another node");
+        return await inbox.AskAsync(core => core?.Charter, cancellation) ?? throw NetworkService.NoCharter();
     }
 
     /// <summary>One more holder: what the entry's .torrent says of the files is what was hashed.</summary>
@@ -281,11 +283,11 @@ public sealed class ModelAdder(
         CancellationToken cancellation)
     {
         if (key is not null) await catalogue.RefuseOverBudgetAsync(key, entry, cancellation);
-        else await proposals.RefuseTooManyAsync(entry.ModelId, cancellation);
         Keep(model);
         await HoldAsync(new ModelContent(entry, model.Manifest, model.Metainfo), order, root, model);
         if (key is null) await proposals.ProposeAsync(entry, cancellation);
         else await catalogue.WriteAsync(key, entry, cancellation);
+        await custody.ReconcileAsync();
     }
 
     private void Keep(HashedModel model)

@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Models;
+using WeightSwarm.Node.Linux;
 
 namespace WeightSwarm.Node.Adding;
 
@@ -18,8 +19,9 @@ internal static class UnchangedNotes
         var copies = existing.Copies > 0 ? existing.Copies : networkCopies;
         if (orderedCopies > 0 && orderedCopies != copies)
             notes.Add(
-                $"still {copies} copies are wanted, not {orderedCopies}: the entry is catalogued already; " +
-                $"`weightswarm withdraw {existing.Model}` and add it again, or ask its curator to");
+                $"still {copies} copies are wanted, not {orderedCopies}: 'add' does not change an existing entry. " +
+                "The founder or its curator can: `weightswarm network set " +
+                $"--model {ShellText.Word(ModelSearch.Brief(existing))} --copies {orderedCopies}`");
         if (origin.Length > 0 && origin != existing.Origin)
             notes.Add(
                 $"the origin {origin} is not recorded: the entry is catalogued already, " +

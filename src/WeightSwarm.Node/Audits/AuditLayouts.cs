@@ -16,7 +16,7 @@ public sealed class AuditLayouts(CustodyTable custody, ContentFetcher fetcher, S
     private const int MaxKept = 64;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<Hash256, SliceLeaves> _kept = [];
+    private readonly Dictionary<(Hash256 Model, int PiecesPerSlice), SliceLeaves> _kept = [];
 
     /// <summary>The layout; null where the manifest cannot be had, or is not fit for the entry.</summary>
     public async Task<SliceLeaves?> OfAsync(Hash256 model, CancellationToken cancellation)
@@ -24,7 +24,7 @@ public sealed class AuditLayouts(CustodyTable custody, ContentFetcher fetcher, S
         var (entry, holders) = await inbox.AskAsync(core => EntryOf(core, model), cancellation);
         if (entry is null) return null;
         lock (_lock)
-            if (_kept.TryGetValue(entry.ManifestHash, out var kept))
+            if (_kept.TryGetValue((model, entry.PiecesPerSlice), out var kept))
                 return kept;
         if (await ManifestOfAsync(entry, holders, cancellation) is not { } manifest) return null;
         var layout = SliceLeaves.Of(manifest, entry);
@@ -33,7 +33,7 @@ public sealed class AuditLayouts(CustodyTable custody, ContentFetcher fetcher, S
         lock (_lock)
         {
             if (_kept.Count >= MaxKept) _kept.Clear();
-            _kept[entry.ManifestHash] = layout;
+            _kept[(model, entry.PiecesPerSlice)] = layout;
         }
         return layout;
     }

@@ -19,7 +19,8 @@ public sealed class LeafChallenger(ChallengeExchange exchange, SwarmInbox inbox)
         var (answer, _) = await exchange.AskAsync(
             holder, challenge.Nonce, challenge.ToMessage(), within, cancellation);
         if (answer is null) return (new ReceiptVerdict(ReceiptOutcome.Offline, 0, ""), null);
-        var network = await inbox.AskAsync(core => core!.Network, cancellation);
+        if (await inbox.AskAsync(core => core?.Network, cancellation) is not { } network)
+            return (new ReceiptVerdict(ReceiptOutcome.Offline, 0, ""), null);
         return (ReceiptAnswer.Judge(answer, holder, network, _verifier, challenge, layout), answer);
     }
 }

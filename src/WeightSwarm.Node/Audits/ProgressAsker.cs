@@ -33,7 +33,8 @@ public sealed partial class ProgressAsker(
         var (answer, _) = await exchange.AskAsync(claim.Holder, ask.Nonce, challenge.ToMessage(),
             TimeSpan.FromMilliseconds(ask.WithinMs), cancellation);
         if (answer is null) return new ReceiptVerdict(ReceiptOutcome.Offline, 0, "");
-        var network = await _inbox.AskAsync(core => core!.Network, cancellation);
+        if (await _inbox.AskAsync(core => core?.Network, cancellation) is not { } network)
+            return new ReceiptVerdict(ReceiptOutcome.Offline, 0, "");
         return ProgressAnswer.Judge(answer, claim.Holder, network, _verifier, challenge, layout);
     }
 

@@ -46,7 +46,8 @@ public sealed partial class TimedAsker(
             // Only now: on one machine the two would wait for each other's disk.
             var expected = SpanHash.Of(custody, challenge, layout, runs, cancellation);
             var isLate = took.TotalMilliseconds > TimedAnswer.InTimeMs(SpanDraw.BytesOf(layout, runs));
-            var network = await _inbox.AskAsync(core => core!.Network, cancellation);
+            if (await _inbox.AskAsync(core => core?.Network, cancellation) is not { } network)
+                return TimedOutcome.Unknown;
             var outcome = TimedAnswer.Judge(
                 answer, copy.Holder, network, _verifier, challenge, expected, isLate);
             if (outcome == TimedOutcome.Different) LogDifferent(copy.Holder.Brief, content.Entry.Model, copy.Slice);

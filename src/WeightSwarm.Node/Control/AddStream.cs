@@ -23,8 +23,8 @@ internal static class AddStream
         var stream = new ProgressStream<AddEvent>(client, clock.Time);
         var progress = new Relay(p => stream.Offer(new AddEvent { Progress = ProgressOf(phase, p) }));
         var outcome = await work(progress, next => phase = next);
-        var result = await inbox.AskAsync(
-            core => AddReplies.Of(core!, outcome, jobs.Fetching, clock.Now), cancellation);
+        var result = await inbox.AskNetworkAsync(
+            core => AddReplies.Of(core, outcome, jobs.Fetching, clock.Now), cancellation);
         await stream.FinishAsync(new AddEvent { Result = result });
     }
 

@@ -28,8 +28,8 @@ internal static class CompanyNotes
         return
         [
             $"All nodes of this network share a home, a provider or an owner: {One}. {Invite}",
-            "To try it out at home alone, begin with a network in which each machine counts: " +
-                "`weightswarm network create NAME --domains node`",
+            "To try it out at home alone, the founder can make each machine count: " +
+                "`weightswarm network set --domains node`",
         ];
     }
 }

@@ -9,7 +9,7 @@ internal sealed class ControlService(
     RestoreVerbs restoring, VerifyVerbs verifying, HealthReader health, PlanVerbs planning, WhatIfVerbs whatIf,
     CurationVerbs curation, ConsentVerbs consent, UnshareVerbs unsharing, LimitVerbs limits, SettingVerbs settings,
     LabelVerbs labels, AdoptVerbs adopting, PauseVerbs pausing, NotifyVerbs notifying, WebVerbs web,
-    FindVerbs finding, LocateVerb locating)
+    FindVerbs finding, LocateVerb locating, LeaveHandler leaving, OfferHandler offers)
     : V1.Control.ControlBase
 {
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
@@ -26,6 +26,21 @@ internal sealed class ControlService(
 
     public override Task<NetworkReply> ShowNetwork(ShowNetworkRequest request, ServerCallContext context) =>
         network.ShowNetworkAsync(request, context.CancellationToken);
+
+    public override Task<NetworkReply> SetNetwork(SetNetworkRequest request, ServerCallContext context) =>
+        network.SetNetworkAsync(request, context.CancellationToken);
+
+    public override Task<ModelCopiesReply> SetModelCopies(SetModelCopiesRequest request, ServerCallContext context) =>
+        network.SetModelCopiesAsync(request, context.CancellationToken);
+
+    public override Task<LeavePreview> PreviewLeave(PreviewLeaveRequest request, ServerCallContext context) =>
+        leaving.PreviewAsync(context.CancellationToken);
+
+    public override Task<NetworkReply> LeaveNetwork(LeaveNetworkRequest request, ServerCallContext context) =>
+        leaving.LeaveAsync(context.CancellationToken);
+
+    public override Task<OffersReply> OfferModels(OfferSelection request, ServerCallContext context) =>
+        offers.OfferAsync(request, context.CancellationToken);
 
     public override Task<InviteReply> Invite(InviteRequest request, ServerCallContext context) =>
         network.InviteAsync(request, context.CancellationToken);

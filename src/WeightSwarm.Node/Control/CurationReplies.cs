@@ -1,5 +1,6 @@
 using WeightSwarm.Core;
 using WeightSwarm.Core.Models;
+using WeightSwarm.Core.Networks;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.V1;
 
@@ -41,7 +42,25 @@ internal static class CurationReplies
         }
     }
 
-    public static ProposalInfo Of(Core.Models.Proposal proposal, Core.Identity.NodeId self)
+    /// <summary>The live proposals of all nodes, then this node's offers that have none.</summary>
+    public static IEnumerable<ProposalInfo> ListProposals(SwarmCore core, IReadOnlyList<Offer> offers)
+    {
+        var unlisted = offers.ToDictionary(offer => offer.Entry.ModelId);
+        foreach (var proposal in core.Proposals)
+            yield return Of(
+                proposal.Proposer == core.Self && unlisted.Remove(proposal.Entry.ModelId, out var own)
+                    ? proposal with { ProposedMs = own.OfferedMs, Refusal = proposal.Refusal ?? own.Refusal }
+                    : proposal,
+                core.Self);
+        foreach (var offer in offers.Where(o => unlisted.ContainsKey(o.Entry.ModelId) && !OfferPlan.IsDecided(core, o)))
+        {
+            var info = Of(new(core.Self, offer.Entry, "", offer.OfferedMs, offer.Refusal), core.Self);
+            info.Queued = offer.Refusal is null;
+            yield return info;
+        }
+    }
+
+    private static ProposalInfo Of(Core.Models.Proposal proposal, Core.Identity.NodeId self)
     {
         var entry = proposal.Entry;
         var info = new ProposalInfo

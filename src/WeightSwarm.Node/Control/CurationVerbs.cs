@@ -1,6 +1,7 @@
 using WeightSwarm.Node.Curation;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Store;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Control;
@@ -8,7 +9,7 @@ namespace WeightSwarm.Node.Control;
 /// <summary>network curator add, remove and list; proposals; withdraw.</summary>
 internal sealed class CurationVerbs(
     SwarmInbox inbox, Clock clock, NetworkService network, CatalogueService catalogue, CuratorService curators,
-    ProposalService proposals)
+    ProposalService proposals, NodeStore store)
 {
     public Task<CuratorsReply> ListCuratorsAsync(ListCuratorsRequest request, CancellationToken cancellation) =>
         CuratorsAsync(default, cancellation);
@@ -53,7 +54,7 @@ internal sealed class CurationVerbs(
 
     public async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
     {
-        var entry = await inbox.AskAsync(core => ModelLookup.Find(core, request.Model).Entry, cancellation);
+        var entry = await inbox.AskAsync(core => ModelLookup.FindWithdrawable(core, request.Model), cancellation);
         var (withdrawn, others) = await catalogue.WithdrawAsync(entry, cancellation);
         return new WithdrawReply
         {
@@ -75,10 +76,10 @@ internal sealed class CurationVerbs(
             return reply;
         }, cancellation);
 
-    private Task<ProposalsReply> ProposalsAsync(CancellationToken cancellation) => inbox.AskNetworkAsync(core =>
+    private Task<ProposalsReply> ProposalsAsync(CancellationToken cancellation)
     {
-        var reply = new ProposalsReply();
-        reply.Proposals.AddRange(core.Proposals.Select(p => CurationReplies.Of(p, core.Self)));
-        return reply;
-    }, cancellation);
+        var offers = store.Offers.List();
+        return inbox.AskNetworkAsync(
+            core => new ProposalsReply { Proposals = { CurationReplies.ListProposals(core, offers) } }, cancellation);
+    }
 }

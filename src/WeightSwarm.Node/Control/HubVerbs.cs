@@ -1,5 +1,6 @@
 using Grpc.Core;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Adding;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Jobs;
 using WeightSwarm.Node.Models;
@@ -29,8 +30,8 @@ internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWebPort web,
         var plan = await jobs.LookAsync(order, web.Number, cancellation);
         var related = await jobs.RelatedAsync(plan, order.Token, cancellation);
         var info = PreviewReplies.Of(plan);
-        info.Needed.AddRange(await inbox.AskAsync(
-            core => new NeededReplies(core!, jobs.Fetching, clock.Now, related).Of(related).ToList(), cancellation));
+        info.Needed.AddRange(await inbox.AskNetworkAsync(
+            core => new NeededReplies(core, jobs.Fetching, clock.Now, related).Of(related).ToList(), cancellation));
         return info;
     }
 
@@ -44,11 +45,12 @@ internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWebPort web,
             var found = await jobs.LookAsync(torrent, cancellation);
             if (found.Preserved is { } earlier)
             {
-                var held = await inbox.AskAsync(core => Preserved(core!, earlier, []), cancellation);
+                var held = await inbox.AskNetworkAsync(core => Preserved(core, request, earlier, []), cancellation);
                 await responseStream.WriteAsync(new AddEvent { Result = held }, cancellation);
                 return;
             }
-            await FollowAsync(await jobs.StartAsync(found, torrent, cancellation), [], responseStream, cancellation);
+            await FollowAsync(
+                await jobs.StartAsync(found, torrent, cancellation), request, [], responseStream, cancellation);
             return;
         }
         var order = OrderOf(request);
@@ -57,16 +59,16 @@ internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWebPort web,
         {
             var proof = await proofs.AddAsync(plan, plan.Asked.Guard(order.Token), cancellation);
             IEnumerable<string> notes = proof.Length > 0 ? [.. plan.Notes, proof] : plan.Notes;
-            var result = await inbox.AskAsync(core => Preserved(core!, known, notes), cancellation);
+            var result = await inbox.AskNetworkAsync(core => Preserved(core, request, known, notes), cancellation);
             await responseStream.WriteAsync(new AddEvent { Result = result }, cancellation);
             return;
         }
         await FollowAsync(
-            await jobs.StartAsync(plan, order, cancellation), plan.Notes, responseStream, cancellation);
+            await jobs.StartAsync(plan, order, cancellation), request, plan.Notes, responseStream, cancellation);
     }
 
     private async Task FollowAsync(
-        Job job, IEnumerable<string> notes, IServerStreamWriter<AddEvent> responseStream,
+        Job job, AddRequest request, IEnumerable<string> notes, IServerStreamWriter<AddEvent> responseStream,
         CancellationToken cancellation)
     {
         await responseStream.WriteAsync(new AddEvent { Job = JobReplies.Of(job) }, cancellation);
@@ -77,8 +79,13 @@ internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWebPort web,
             await responseStream.WriteAsync(new AddEvent { Job = JobReplies.Of(job) }, cancellation);
         }
         var outcome = await job.Done;
-        var added = await inbox.AskAsync(core => AddReplies.Of(core!, outcome, jobs.Fetching, clock.Now), cancellation);
+        var added = await inbox.AskNetworkAsync(
+            core => AddReplies.Of(core, outcome, jobs.Fetching, clock.Now), cancellation);
         added.Notes.AddRange(notes);
+        // An earlier command may have started the job with another number.
+        if (job.Stored.Copies != request.Copies)
+            added.Notes.AddRange(
+                await inbox.AskNetworkAsync(core => GetCopiesNotes(core, request, outcome.Entry), cancellation));
         await responseStream.WriteAsync(new AddEvent { Result = added }, cancellation);
     }
 
@@ -95,7 +102,10 @@ internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWebPort web,
         return await ListAsync();
     }
 
-    private AddResult Preserved(SwarmCore core, Entry entry, IEnumerable<string> notes)
+    private static IReadOnlyList<string> GetCopiesNotes(SwarmCore core, AddRequest request, Entry entry) =>
+        UnchangedNotes.Of(entry, core.Charter?.Policy.Copies ?? 0, (int)request.Copies, origin: "");
+
+    private AddResult Preserved(SwarmCore core, AddRequest request, Entry entry, IEnumerable<string> notes)
     {
         var isHeld = core.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices;
         var result = new AddResult
@@ -107,7 +117,7 @@ internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWebPort web,
             Holders = (uint)(SourcePeers.WholeHolders(core, entry.ModelId).Count + (isHeld ? 1 : 0)),
             Facts = FactsReplies.Of(entry, []),
         };
-        result.Notes.AddRange(notes);
+        result.Notes.AddRange([.. notes, .. GetCopiesNotes(core, request, entry)]);
         var related = entry.Facts?.Related;
         result.Needed.AddRange(new NeededReplies(core, jobs.Fetching, clock.Now, related).Of(related));
         return result;

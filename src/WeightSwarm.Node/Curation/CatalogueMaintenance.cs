@@ -45,6 +45,8 @@ internal sealed partial class CatalogueMaintenance(
 
     private async Task MaintainAsync(Snapshot now, CancellationToken stopping)
     {
+        using var membership = await network.LockAsync(stopping);
+        if (network.Network != now.Network) return;
         if (now.Charter.Of(now.Self) is { } own && !own.HasEndedBy(now.UnixMs))
             await RenewAsync(now.Self, () => keys.AsCurator(now.Network, own), now, stopping);
         if (!network.IsFounder) return;

@@ -1,13 +1,11 @@
-using WeightSwarm.Core;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Names;
+using WeightSwarm.Core.Networks;
 using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Commits;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Store;
 
 namespace WeightSwarm.Node.Curation;
 
@@ -15,35 +13,26 @@ namespace WeightSwarm.Node.Curation;
 /// From a volunteer's model to the catalogue: who has no curator's key proposes, and a curator accepts or refuses.
 /// </summary>
 public sealed class ProposalService(
-    CatalogueKeys keys, CatalogueService catalogue, NodeKey own, NetworkService network, NodeStore store,
+    CatalogueKeys keys, CatalogueService catalogue, OfferQueue offers,
     SwarmInbox inbox, ModelContents contents, CommitProofs proofs, Clock clock)
 {
-    /// <summary>Proposes a model that this node holds.</summary>
-    /// <exception cref="ControlException">It has too many proposals open.</exception>
-    public async Task ProposeAsync(Entry entry, CancellationToken cancellation)
-    {
-        if (network.Network is not { } id) throw NetworkService.NoNetwork();
-        await RefuseTooManyAsync(entry.ModelId, cancellation);
-        var record = new RecordAuthor(own, id, store.Sequence).Make(
-            RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.Proposal(entry, ""),
-            RecordSet.ProposalTtlMs, clock.Now);
-        await inbox.PublishAsync(record, cancellation);
-    }
+    /// <summary>Queues a proposal for a local model. The caller holds <see cref="NetworkService.LockAsync"/>.</summary>
+    public async Task ProposeAsync(Entry entry, CancellationToken cancellation) => await offers.AddAsync(
+        await inbox.AskNetworkAsync(core => OfferPlan.CreateOverriding(core, [entry], clock.Now.UnixMs), cancellation),
+        cancellation);
 
-    /// <summary>Whether this node may propose one more, before anything is read for it.</summary>
-    /// <exception cref="ControlException">It may not.</exception>
-    public async Task RefuseTooManyAsync(Hash256? model, CancellationToken cancellation)
+    /// <summary>Checks that a curator would see one more proposal now, before a model is downloaded or read.</summary>
+    /// <exception cref="ControlException">This node has the maximum number of open proposals.</exception>
+    public async Task RefuseTooManyAsync(CancellationToken cancellation)
     {
-        var open = await inbox.AskAsync(core => OpenOf(core, model), cancellation);
+        var open = await inbox.AskNetworkAsync(
+            core => core.Proposals.Count(p => p.Proposer == core.Self && p.Refusal is null), cancellation);
         if (open >= Proposal.MaxOfOne)
             throw new ControlException(
                 ControlExit.Refused, "too-many-proposals",
                 $"this node has {open} proposals that no curator has accepted yet, and {Proposal.MaxOfOne} are the "
                     + "most that count: wait until some are accepted (`weightswarm proposals` lists them)");
     }
-
-    private int OpenOf(SwarmCore? core, Hash256? model) =>
-        core?.Proposals.Count(p => p.Proposer == own.Id && p.Entry.ModelId != model) ?? 0;
 
     /// <summary>Catalogues what was proposed, after a look at the proposer's manifest and .torrent.</summary>
     /// <exception cref="ControlException">

@@ -25,9 +25,10 @@ public sealed partial class DhtRendezvous(
         _lookUpWait = TimeSpan.FromSeconds(8), _look = TimeSpan.FromSeconds(1), _calmLook = TimeSpan.FromSeconds(10),
         _saveWait = TimeSpan.FromSeconds(2);
 
-    private readonly DhtSchedule _schedule = new();
     private readonly HashSet<IPEndPoint> _found = [];
     private readonly AddressRule _rule = RuleFor(options);
+    private DhtSchedule _schedule = new();
+    private NetworkId? _network;
     private bool _entered = true;
 
     /// <summary>The key of a network in the DHT.</summary>
@@ -57,6 +58,11 @@ public sealed partial class DhtRendezvous(
         {
             var (network, alone) = await inbox.AskAsync(
                 core => (core?.Network, core is not null && !core.Peers.Any()), stopping);
+            if (network != _network)
+            {
+                (_network, _schedule) = (network, new DhtSchedule());
+                _found.Clear();
+            }
             var port = reach.Now.OutsidePort ?? server.Port;
             if (network is { } id && _schedule.IsDue(clock.Now.MonotonicMs, alone, port))
                 await RoundAsync(KeyOf(id), port, stopping);
@@ -72,6 +78,7 @@ public sealed partial class DhtRendezvous(
         _entered = false;
         await engine.Engine.DhtAnnounceAsync(key, port, stopping);
         var named = await engine.Engine.DhtLookupAsync(key, _lookUpWait, stopping);
+        if (await inbox.AskAsync(core => core?.Network, stopping) != _network) return;
         var usable = named.Where(IsUsable).Take(MaxAtOnce).ToList();
         if (usable.Count > 0) inbox.Post(new CoreInput.Found(usable));
         foreach (var address in usable.Where(_ => _found.Count < MaxRemembered)) _found.Add(address);

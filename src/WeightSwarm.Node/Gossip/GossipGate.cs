@@ -22,8 +22,8 @@ public sealed class GossipGate(Clock clock) : IDisposable
     // Handshakes are what costs; those who have made theirs are not to wait behind a crowd of others.
     private readonly SemaphoreSlim _handshakes = new(2, 2);
     private readonly Lock _lock = new();
-    private readonly BanList _bans = new();
     private readonly Dictionary<IPAddress, Visits> _visits = [];
+    private BanList _bans = new();
     private int _open;
 
     private sealed class Visits
@@ -36,6 +36,12 @@ public sealed class GossipGate(Clock clock) : IDisposable
     public void Put(Ban ban)
     {
         lock (_lock) _bans.Put(ban, clock.Now.MonotonicMs);
+    }
+
+    /// <summary>Lifts all bans.</summary>
+    public void ClearBans()
+    {
+        lock (_lock) _bans = new BanList();
     }
 
     /// <summary>Whether a peer is banned now.</summary>

@@ -4,8 +4,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Identity;
 using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Networks;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
@@ -18,7 +17,7 @@ namespace WeightSwarm.Node.Gossip;
 /// </summary>
 public sealed class NetworkService(
     DaemonOptions options, StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmInbox inbox,
-    GossipServer server, OwnEndpoints endpoints) : IHostedService, IDisposable
+    GossipServer server, OwnEndpoints endpoints, SessionTable sessions, GossipGate gate) : IHostedService, IDisposable
 {
     private readonly SemaphoreSlim _one = new(1, 1);
     private readonly long _startedMs = clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -41,48 +40,34 @@ public sealed class NetworkService(
     /// <inheritdoc/>
     public void Dispose() => _one.Dispose();
 
-    /// <summary>Founds a network with a key of its own.</summary>
-    /// <exception cref="ControlException">The node belongs to a network already.</exception>
-    public async Task FoundAsync(string name, Policy policy, CancellationToken cancellation)
+    /// <summary>
+    /// Keeps the node in its current network until the result is disposed of, so that nothing meant for one network is
+    /// published in the next. Exclusive, and not re-entrant.
+    /// </summary>
+    public async Task<IDisposable> LockAsync(CancellationToken cancellation)
     {
         await _one.WaitAsync(cancellation);
-        try
-        {
-            RefuseSecond();
-            using var founder = NodeKey.Generate();
-            var network = new NetworkId(founder.Id.Hash);
-            founder.Save(state.FounderKeyPath(network));
-            var charter = new RecordAuthor(founder, network, store.Sequence).Make(
-                RecordKind.Charter, [], RecordBodies.Charter(name, policy), RecordSet.CatalogueTtlMs, clock.Now);
-            store.Membership.Join(network, charter.Bytes, []);
-            await BeginAnewAsync(network, []);
-            await inbox.PublishAsync(charter, cancellation);
-        }
-        finally
-        {
-            _one.Release();
-        }
+        return new Unlock(_one);
     }
 
-    /// <summary>Joins the network of an invite.</summary>
-    /// <exception cref="ControlException">The invite cannot be read, or the node is in another network.</exception>
-    public async Task JoinAsync(string text, CancellationToken cancellation)
+    /// <summary>
+    /// Announces this node's departure, stores the change and starts the next core. If the change cannot be stored, or
+    /// the daemon is killed before it is, the node resumes its old network. The caller holds <see cref="LockAsync"/>.
+    /// </summary>
+    internal async Task ReplaceAsync(MembershipChange change)
     {
-        var invite = Invite.Parse(text, out var problem)
-            ?? throw new ControlException(ControlExit.Usage, "bad-invite", problem);
-        await _one.WaitAsync(cancellation);
+        await inbox.EndAsync(core => RecordDraft.SignAll(
+            Departure.DraftRetractions(core), key, core.Network,
+            store.Sequence.Next(core.WhyClockSuspect is null ? clock.Now.UnixMs : 0), clock.Now.UnixMs));
         try
         {
-            if (Network is { } mine && mine != invite.Network) RefuseSecond();
-            var known = Network is not null;
-            var peers = invite.Addresses.Select(a => new InvitePeer(a, null)).ToImmutableArray();
-            store.Membership.Join(invite.Network, default, peers);
-            if (known) inbox.Post(new CoreInput.Bootstrap([.. invite.Addresses]));
-            else await BeginAnewAsync(invite.Network, peers);
+            await sessions.CloseAllAsync("this node leaves the network", clock.Time);
+            store.Membership.Replace(change);
+            gate.ClearBans();
         }
         finally
         {
-            _one.Release();
+            if (store.Membership.Get() is { } membership) await BeginAsync(membership.Network, membership.InvitePeers);
         }
     }
 
@@ -123,20 +108,17 @@ public sealed class NetworkService(
         "this node belongs to no network yet: found one with `weightswarm network create NAME`, or join one with " +
         "`weightswarm network join INVITE`");
 
-    private void RefuseSecond()
-    {
-        if (Network is { } network) throw new ControlException(
-            ControlExit.Refused, "has-network",
-            $"this node belongs to the network {network} already; " +
-            "run another daemon with another --state for a second one");
-    }
+    /// <summary>The error for a command that needs the rules before they have arrived.</summary>
+    public static ControlException NoCharter() => new(
+        ControlExit.Refused, "no-charter",
+        "this node has not heard its network's rules yet: see `weightswarm peers`, and try again once it has " +
+        "met another node");
 
-    /// <summary>A network that no earlier run was in: there is nothing of one to take up.</summary>
-    private async Task BeginAnewAsync(NetworkId network, ImmutableArray<InvitePeer> peers)
-    {
-        await BeginAsync(network, peers);
-        inbox.Post(new CoreInput.TakenUp());
-    }
+    /// <summary>The error for an <c>add</c> that was started in a network which the node has left since.</summary>
+    public static ControlException NetworkChanged(string model) => new(
+        ControlExit.Incomplete, "network-changed",
+        $"this node left its network while {model} was being added; to publish it in another network, run the same " +
+        "'add' there, which resumes the work");
 
     private Task BeginAsync(NetworkId network, ImmutableArray<InvitePeer> peers)
     {
@@ -173,5 +155,10 @@ public sealed class NetworkService(
             Asn = labels.Asn,
             Country = labels.Country,
         };
+    }
+
+    private sealed class Unlock(SemaphoreSlim semaphore) : IDisposable
+    {
+        public void Dispose() => semaphore.Release();
     }
 }

@@ -16,7 +16,7 @@ public sealed partial class SessionTable(
 {
     private readonly ConcurrentDictionary<SessionId, GossipStream> _streams = new();
     private readonly CancellationTokenSource _stopping = new();
-    private long _last;
+    private long _last, _generation;
 
     /// <summary>Runs a stream whose peer's key is proved, until it ends.</summary>
     public async Task RunAsync(
@@ -54,6 +54,20 @@ public sealed partial class SessionTable(
         if (!_streams.TryGetValue(session, out var stream)) return;
         LogClosing(stream.Peer.Brief, reason);
         stream.Close(reason);
+    }
+
+    /// <summary>
+    /// Ends every stream and abandons the dials in progress. Each peer gets up to 5 s to read what was sent and to
+    /// close its side, because closing ours discards frames that it has not read.
+    /// </summary>
+    internal async Task CloseAllAsync(string reason, TimeProvider time)
+    {
+        Interlocked.Increment(ref _generation);
+        var (open, started) = (_streams.Keys.ToList(), time.GetTimestamp());
+        foreach (var session in open) Send(session, new Frame { Close = new Close { Reason = reason } });
+        while (open.Any(_streams.ContainsKey) && time.GetElapsedTime(started) < TimeSpan.FromSeconds(5))
+            await Task.Delay(TimeSpan.FromMilliseconds(20), time);
+        foreach (var session in open) Close(session, reason);
     }
 
     /// <summary>Dials in the background; a failure goes to the core.</summary>
@@ -110,7 +124,10 @@ public sealed partial class SessionTable(
     {
         try
         {
+            var generation = Interlocked.Read(ref _generation);
             await using var call = await dialer.DialAsync(address, expected, _stopping.Token);
+            // The handshake would give the new network's id to a member of the old one.
+            if (generation != Interlocked.Read(ref _generation)) return;
             if (call is null) inbox.Post(new CoreInput.DialFailed(address));
             else await RunAsync(call.Peer, outbound: true, address, call.Incoming, call.Outgoing);
         }

@@ -22,6 +22,11 @@ public sealed class SwarmInbox
 
     internal sealed record Begin(SwarmCore Core, IReadOnlyList<CoreInput> First, TaskCompletionSource Done) : Work;
 
+    internal sealed record End(Func<SwarmCore, IReadOnlyList<Record>> LastRecords, TaskCompletionSource Done) : Work;
+
+    /// <summary>Grows whenever the core is replaced or accepts a charter, an entry or a refusal.</summary>
+    internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     internal ChannelReader<Work> Reader => _work.Reader;
 
     /// <summary>Queues an input. What comes before the node has a network is dropped.</summary>
@@ -65,6 +70,15 @@ public sealed class SwarmInbox
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _work.Writer.TryWrite(new Begin(core, first, done));
+        return done.Task;
+    }
+
+    /// <summary>Publishes a core's last records and then discards it, with no other input in between.</summary>
+    /// <param name="lastRecords">Called on the core's thread.</param>
+    internal Task EndAsync(Func<SwarmCore, IReadOnlyList<Record>> lastRecords)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _work.Writer.TryWrite(new End(lastRecords, done));
         return done.Task;
     }
 

@@ -15,6 +15,7 @@ using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Jobs;
 using WeightSwarm.Node.Loading;
 using WeightSwarm.Node.Models;
+using WeightSwarm.Node.Networks;
 using WeightSwarm.Node.Notices;
 using WeightSwarm.Node.Origins;
 using WeightSwarm.Node.Pausing;
@@ -121,6 +122,7 @@ internal static class DaemonServices
         .AddHosted<ProgressServer>()
         .AddHosted<ProgressAsker>()
         .AddSingleton<FrameRouter>()
+        .AddHosted<ProposalImport>()
         .AddHosted<SwarmLoop>()
         .AddHosted<NetworkService>()
         .AddHosted<DhtRendezvous>()
@@ -231,7 +233,12 @@ internal static class DaemonServices
         .AddSingleton<HealthReader>()
         .AddSingleton<Movement>()
         .AddSingleton<StatusVerbs>()
+        .AddHosted<OfferQueue>()
+        .AddSingleton<NetworkSwitch>()
+        .AddSingleton<RuleChanges>()
         .AddSingleton<NetworkVerbs>()
+        .AddSingleton<LeaveHandler>()
+        .AddSingleton<OfferHandler>()
         .AddSingleton<DonationVerbs>()
         .AddSingleton<ClientLinks>()
         .AddSingleton<ModelVerbs>()

@@ -147,6 +147,19 @@ public sealed partial class HubJobs : BackgroundLoop
         Forget(job);
     }
 
+    /// <summary>
+    /// Fails every running job and keeps its download: the owner agreed to publish it in the current network only.
+    /// </summary>
+    internal async Task StopForNetworkChangeAsync()
+    {
+        await _started.Task;
+        foreach (var job in _jobs.Values.Where(job => !job.IsOver))
+        {
+            job.Cancel(NetworkService.NetworkChanged(job.Stored.Model));
+            await ((Task)job.Done).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
@@ -283,6 +296,10 @@ public sealed partial class HubJobs : BackgroundLoop
             LogAdded(job.Stored.Model, job.Stored.Hub);
             job.Succeed(outcome);
         }
+        catch (OperationCanceledException) when (job.CancelReason is { } reason)
+        {
+            Fail(job, reason);
+        }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             // It goes on with the next start.
@@ -296,18 +313,22 @@ public sealed partial class HubJobs : BackgroundLoop
         }
         catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
         {
-            var problem = e as ControlException ?? new ControlException(
-                DiskFaults.IsNoSpace(e) ? ControlExit.NoSpace : ControlExit.Failure, "disk", e.Message);
-            LogFailed(job.Stored.Model, problem.Message);
-            End(job, job.Stored with
-            {
-                EndedMs = _clock.Now.UnixMs,
-                Problem = problem.Message,
-                Code = problem.Code,
-                Exit = (int)problem.Exit,
-            });
-            job.Fail(problem);
+            Fail(job, e as ControlException ?? new ControlException(
+                DiskFaults.IsNoSpace(e) ? ControlExit.NoSpace : ControlExit.Failure, "disk", e.Message));
         }
+    }
+
+    private void Fail(Job job, ControlException problem)
+    {
+        LogFailed(job.Stored.Model, problem.Message);
+        End(job, job.Stored with
+        {
+            EndedMs = _clock.Now.UnixMs,
+            Problem = problem.Message,
+            Code = problem.Code,
+            Exit = (int)problem.Exit,
+        });
+        job.Fail(problem);
     }
 
     /// <summary>A pause stops it as the daemon's end does: it goes on where it was.</summary>

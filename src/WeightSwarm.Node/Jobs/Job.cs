@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Adding;
+using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Node.Jobs;
 
@@ -48,7 +49,14 @@ internal sealed class Job(StoredJob stored) : IDisposable
         _ = _done.Task.Exception;
     }
 
-    public void Cancel() => _cancelled.Cancel();
+    /// <summary>The error to record for a cancelled job; null if the owner cancelled it.</summary>
+    public ControlException? CancelReason { get; private set; }
+
+    public void Cancel(ControlException? reason = null)
+    {
+        CancelReason = reason;
+        _cancelled.Cancel();
+    }
 
     public void Dispose() => _cancelled.Dispose();
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Records;
 
 namespace WeightSwarm.Node.Store;
 
@@ -20,6 +21,14 @@ public sealed record NetworkMembership(
 /// <summary>Keeps which network the node belongs to: none or one. May be called from any thread.</summary>
 public sealed class MembershipStore
 {
+    private const string RecordColumns = "author, kind, subject, seq, expires_ms, envelope";
+
+    private static readonly string[] NetworkTables =
+    [
+        "membership", "invite_peer", "record", "peer", "anchor", "acquaintance", "reached_peer", "ban", "peer_score",
+        "audit_copy", "audit_evidence", "drain", "offer", "offer_restriction",
+    ];
+
     private readonly Database _database;
     private readonly TimeProvider _time;
 
@@ -47,16 +56,28 @@ public sealed class MembershipStore
             var known = session.QueryOne("SELECT network FROM membership", row => row.Bytes(0));
             if (known is not null && !known.AsSpan().SequenceEqual(network.Hash.ToArray()))
                 throw new InvalidOperationException($"this node belongs to another network than {network}");
-            session.Execute(
-                "INSERT INTO membership (id, network, charter, joined_ms) VALUES (1, $network, $charter, $now) " +
-                "ON CONFLICT DO UPDATE SET charter = excluded.charter WHERE length(excluded.charter) > 0",
-                ("$network", network.Hash.ToArray()), ("$charter", charter.ToArray()),
-                ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds()));
-            session.ExecuteEach(
-                "INSERT OR REPLACE INTO invite_peer (endpoint, node) VALUES ($endpoint, $node)", peers,
-                peer => [("$endpoint", peer.EndPoint.ToString()), ("$node", peer.Node?.Hash.ToArray())]);
+            Insert(session, network, charter, peers);
             return true;
         });
+
+    /// <summary>
+    /// Leaves the current network, if any, and enters the next one, in one durable transaction. The charter and entries
+    /// of the old network are set aside, and return if the node joins it again: no other node may have them.
+    /// </summary>
+    public void Replace(MembershipChange change) => _database.Write(session =>
+    {
+        session.Execute(
+            $"INSERT OR REPLACE INTO former_record (network, {RecordColumns}) " +
+            $"SELECT network, {RecordColumns} FROM membership, record WHERE kind IN ($charter, $entry)",
+            ("$charter", (int)RecordKind.Charter), ("$entry", (int)RecordKind.Entry));
+        // Without a WHERE clause SQLite does not call the hook that refreshes the database's backup.
+        foreach (var table in NetworkTables) session.Execute($"DELETE FROM {table} WHERE true");
+        session.Execute(
+            "UPDATE departure SET nodes = 0, departed = 0, watched_ms = 0, first_ms = $none", ("$none", long.MaxValue));
+        OfferStore.Restrict(session, change.Restrictions);
+        if (change.Network is { } network) Enter(session, network, change);
+        return true;
+    });
 
     /// <summary>Replaces the charter's envelope by a newer one.</summary>
     /// <exception cref="InvalidOperationException">The node belongs to no network.</exception>
@@ -64,5 +85,33 @@ public sealed class MembershipStore
     {
         if (_database.Write("UPDATE membership SET charter = $charter", ("$charter", envelope.ToArray())) == 0)
             throw new InvalidOperationException("a node without a network has no charter");
+    }
+
+    private void Enter(SqlSession session, NetworkId network, MembershipChange change)
+    {
+        (string, object?) id = ("$network", network.Hash.ToArray());
+        session.Execute(
+            $"INSERT INTO record ({RecordColumns}) SELECT {RecordColumns} FROM former_record WHERE network = $network",
+            id);
+        session.Execute("DELETE FROM former_record WHERE network = $network", id);
+        RecordStore.Upsert(session, change.Records.Select(r => new StoredRecord(
+            new RecordRegister(r.Author, (uint)r.Kind, r.Subject.ToArray()), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes)));
+        var charter = session.QueryOne(
+            "SELECT envelope FROM record WHERE kind = $kind", row => row.Bytes(0), ("$kind", (int)RecordKind.Charter));
+        Insert(session, network, charter, change.Peers);
+        OfferStore.Save(session, change.Offers);
+    }
+
+    private void Insert(
+        SqlSession session, NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InvitePeer> peers)
+    {
+        session.Execute(
+            "INSERT INTO membership (id, network, charter, joined_ms) VALUES (1, $network, $charter, $now) " +
+            "ON CONFLICT DO UPDATE SET charter = excluded.charter WHERE length(excluded.charter) > 0",
+            ("$network", network.Hash.ToArray()), ("$charter", charter.ToArray()),
+            ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds()));
+        session.ExecuteEach(
+            "INSERT OR REPLACE INTO invite_peer (endpoint, node) VALUES ($endpoint, $node)", peers,
+            peer => [("$endpoint", peer.EndPoint.ToString()), ("$node", peer.Node?.Hash.ToArray())]);
     }
 }

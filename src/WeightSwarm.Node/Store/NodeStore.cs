@@ -16,7 +16,7 @@ public sealed class NodeStore : IDisposable
     private static readonly HashSet<string> OwnersTables =
     [
         "membership", "invite_peer", "donation", "donation_deadline", "drain", "label", "limit_rule", "decline_rule",
-        "local_model", "local_entry", "receiver",
+        "local_model", "local_entry", "offer", "offer_restriction", "receiver",
     ];
 
     private readonly Database _database;
@@ -32,6 +32,7 @@ public sealed class NodeStore : IDisposable
         Donations = new DonationStore(database);
         Models = new LocalModelStore(database, time);
         Entries = new LocalEntryStore(database);
+        Offers = new OfferStore(database);
         Ingest = new IngestStore(database, time);
         Peers = new PeerStore(database);
         Reputation = new ReputationStore(database);
@@ -110,6 +111,8 @@ public sealed class NodeStore : IDisposable
     public LocalModelStore Models { get; }
     /// <summary>The entries of the models on this node.</summary>
     public LocalEntryStore Entries { get; }
+    /// <summary>The models that this node offers to its network.</summary>
+    public OfferStore Offers { get; }
     /// <summary>What an unfinished <c>add</c> has hashed.</summary>
     public IngestStore Ingest { get; }
     /// <summary>Whom to dial after a start.</summary>

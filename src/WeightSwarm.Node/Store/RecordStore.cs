@@ -1,4 +1,5 @@
 using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Records;
 
 namespace WeightSwarm.Node.Store;
 
@@ -30,6 +31,11 @@ public sealed class RecordStore
     /// </summary>
     public void Upsert(IEnumerable<StoredRecord> records) => _database.Write(session =>
     {
+        Upsert(session, records);
+        return true;
+    });
+
+    internal static void Upsert(SqlSession session, IEnumerable<StoredRecord> records) =>
         session.ExecuteEach(
             "INSERT INTO record (author, kind, subject, seq, expires_ms, envelope) " +
             "VALUES ($author, $kind, $subject, $seq, $expires, $envelope) " +
@@ -39,8 +45,6 @@ public sealed class RecordStore
             record => [
                 .. Key(record.Register), ("$seq", Columns.Signed(record.Seq)), ("$expires", record.ExpiresMs),
                 ("$envelope", record.Envelope.ToArray())]);
-        return true;
-    });
 
     /// <summary>Every record, ordered by register.</summary>
     public IReadOnlyList<StoredRecord> LoadAll() => _database.Read(session => session.Query(
@@ -48,6 +52,10 @@ public sealed class RecordStore
         row => new StoredRecord(
             new RecordRegister(row.Node(0), (uint)row.GetInt64(1), row.Bytes(2)),
             row.Unsigned(3), row.GetInt64(4), row.Bytes(5))));
+
+    /// <summary>The envelopes of one kind, including those whose lease ended while the daemon was stopped.</summary>
+    public IReadOnlyList<byte[]> LoadEnvelopes(RecordKind kind) => _database.Read(session => session.Query(
+        "SELECT envelope FROM record WHERE kind = $kind ORDER BY seq", row => row.Bytes(0), ("$kind", (int)kind)));
 
     /// <summary>How many records there are.</summary>
     public long Count() => _database.Read(session => session.Scalar("SELECT count(*) FROM record")) ?? 0;

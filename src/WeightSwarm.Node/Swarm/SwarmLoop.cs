@@ -62,6 +62,7 @@ public sealed class SwarmLoop(
         for (var i = 0; i < MaxInputsPerTurn && inbox.Reader.TryRead(out var work); i++)
             core = Do(work, core, outputs, after);
         Keep(outputs);
+        if (outputs.Any(ChangesCatalogue)) inbox.CatalogueVersion++;
         foreach (var output in outputs) CarryOut(output);
         foreach (var done in after) done();
         KeepScores(core);
@@ -72,6 +73,9 @@ public sealed class SwarmLoop(
     {
         switch (work)
         {
+            case SwarmInbox.Input { Value: CoreInput.SessionOpened opened } when core is null:
+                sessions.Close(opened.Session, "this node belongs to no network");
+                break;
             case SwarmInbox.Input input:
                 if (core is not null && IsNews(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
                 if (input.Value is CoreInput.Tick) (_tickedMs, _holdsMore) = (clock.Now.MonotonicMs, false);
@@ -90,12 +94,21 @@ public sealed class SwarmLoop(
                 break;
             case SwarmInbox.Begin begin:
                 _room = null;
+                inbox.CatalogueVersion++;
                 foreach (var input in begin.First) outputs.AddRange(begin.Core.Handle(input, clock.Now));
                 after.Add(begin.Done.SetResult);
                 return begin.Core;
+            case SwarmInbox.End end:
+                foreach (var record in core is null ? [] : end.LastRecords(core))
+                    outputs.AddRange(core!.Handle(new CoreInput.Publish(record), clock.Now));
+                after.Add(end.Done.SetResult);
+                return null;
         }
         return core;
     }
+
+    private static bool ChangesCatalogue(CoreOutput output) =>
+        output is CoreOutput.Persist { Record.Kind: RecordKind.Charter or RecordKind.Entry or RecordKind.Refusal };
 
     /// <summary>The room on the disks is looked at every second: as long as it stays the same, the core may
     /// sleep.</summary>

@@ -68,7 +68,7 @@ public static class TroubleKinds
         FilesLeftBehind = new("files-left-behind", Note,
             "a folder given back has files in it",
             "a folder was given back, with files in it that nobody else can prove to have",
-            "keep them or delete them, they are yours")
+            "they may be the last copy: `weightswarm ls --from PATH` lists them")
         { IsWarning = true };
 
     /// <summary>Of this node among the others.</summary>

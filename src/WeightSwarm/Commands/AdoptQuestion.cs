@@ -23,7 +23,7 @@ internal static class AdoptQuestion
     }
 
     /// <summary>What an answer means; null for one that means nothing.</summary>
-    internal static ImmutableArray<AdoptRow>? Read(string answer, ImmutableArray<AdoptRow> rows)
+    internal static ImmutableArray<T>? Read<T>(string answer, ImmutableArray<T> rows)
     {
         answer = answer.ToLowerInvariant();
         if (answer is "" or "n" or "no" or "none") return [];

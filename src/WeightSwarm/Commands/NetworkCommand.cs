@@ -13,19 +13,21 @@ internal static class NetworkCommand
         _pause = TimeSpan.FromMilliseconds(200);
 
     internal sealed record CreateOptions(
-        string Name, uint Copies, string Pace, string Domains, ulong SliceBytes, bool Private);
+        string Name, uint Copies, string Pace, string Domains, ulong SliceBytes, bool Private, bool FromCurrent,
+        bool Yes);
 
-    internal sealed record JoinOptions(string Invite);
+    internal sealed record JoinOptions(string Invite, bool Yes, OfferSelection? Offer);
 
     internal sealed record ShowOptions;
 
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command(
-            "network", "Show, create or join a network, and name its curators")
+            "network", "Show, create, join, change or leave a network")
         {
             CreateCreate(commandLine), CreateJoin(commandLine), CreateShow(commandLine),
-            CuratorCommand.Create(commandLine),
+            NetworkSetCommand.Create(commandLine), NetworkLeaveCommand.Create(commandLine),
+            NetworkOfferCommand.Create(commandLine), CuratorCommand.Create(commandLine),
         };
         commandLine.Bind(command, _ => new ShowOptions(), LookAsync);
         return command;
@@ -42,17 +44,55 @@ internal static class NetworkCommand
             Domains = options.Domains,
             SliceBytes = options.SliceBytes,
             Private = options.Private,
+            FromCurrent = options.FromCurrent,
         };
-        return Print(session, await daemon.Client.CreateNetworkAsync(request, daemon.Unary()));
+        var left = options.FromCurrent
+            ? await NetworkLeaveCommand.ConfirmAsync(daemon, session, options.Yes, GetSuccessorWarnings) : null;
+        var reply = await daemon.Client.CreateNetworkAsync(request, daemon.Streaming());
+        Print(session, reply, left);
+        if (reply.HasLocalModels) await NetworkOfferCommand.FollowUpAsync(daemon, session, mayAsk: !options.Yes);
+        return ExitCode.Ok;
     }
 
     public static async Task<ExitCode> JoinAsync(JoinOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = new JoinNetworkRequest { Invite = options.Invite };
-        var reply = await daemon.Client.JoinNetworkAsync(request, daemon.Unary());
-        return Print(session, session is { Json: false, Terminal.OutIsTerminal: true }
-            ? await MeetAsync(daemon, session, reply) : reply);
+        var request = new JoinNetworkRequest { Invite = options.Invite, Offer = options.Offer };
+        NetworkReply reply;
+        LeavePreview? left = null;
+        try
+        {
+            reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
+        }
+        catch (RpcException e) when ((options.Yes || session.CanAsk) && DaemonErrors.From(e).Code == "has-network")
+        {
+            left = await NetworkLeaveCommand.ConfirmAsync(daemon, session, options.Yes, GetJoinWarnings);
+            request.LeaveCurrent = true;
+            reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
+        }
+        var waits = session is { Json: false, Terminal.OutIsTerminal: true };
+        Print(session, waits ? await MeetAsync(daemon, session, reply) : reply, left);
+        if (reply.HasLocalModels)
+            await NetworkOfferCommand.FollowUpAsync(daemon, session, mayAsk: options is { Yes: false, Offer: null });
+        return ExitCode.Ok;
+    }
+
+    private static IEnumerable<string> GetSuccessorWarnings(LeavePreview current)
+    {
+        yield return "The successor gets the catalogue and the rules, but no members or curators. Members keep their "
+            + "copies when they join it with a new invite.";
+        if (current.Curators.Count > 0)
+            yield return $"The curators were {string.Join(", ", current.Curators.Select(Words.Brief))}. To name one "
+                + "again after it has joined: weightswarm network curator add NODE";
+        if (!current.CaughtUp)
+            yield return "This node has not caught up with another member, so its catalogue may be out of date.";
+    }
+
+    private static IEnumerable<string> GetJoinWarnings(LeavePreview current)
+    {
+        if (current.Private)
+            yield return "That network is private. Its models are shared in the new one only if you offer them, or if "
+                + "the new catalogue lists them, too.";
     }
 
     /// <summary>Programs are answered at once; people wait a moment, and see which network it is, and whether all its
@@ -123,13 +163,20 @@ internal static class NetworkCommand
             Description = "Keep its models off the public DHT, peer exchange and local discovery; without this, "
                 + "anybody can find and fetch them over BitTorrent",
         };
+        var fromCurrent = new Option<bool>("--from-current")
+        {
+            Description = "Leave the current network and found its successor, with the same catalogue and, unless "
+                + "other options change them, the same rules",
+        };
+        var yes = NetworkLeaveCommand.CreateYesOption();
         var command = new Command("create", "Found a network; this node holds its founder's key")
         {
-            name, copies, pace, domains, slice, isPrivate,
+            name, copies, pace, domains, slice, isPrivate, fromCurrent, yes,
         };
         commandLine.Bind(command, parsed => new CreateOptions(
             parsed.GetRequiredValue(name), parsed.GetValue(copies), parsed.GetValue(pace) ?? "",
-            parsed.GetValue(domains) ?? "", parsed.GetValue(slice), parsed.GetValue(isPrivate)),
+            parsed.GetValue(domains) ?? "", parsed.GetValue(slice), parsed.GetValue(isPrivate),
+            parsed.GetValue(fromCurrent), parsed.GetValue(yes)),
             CreateAsync);
         return command;
     }
@@ -142,9 +189,20 @@ internal static class NetworkCommand
             Description = "What 'invite' printed on another node; in quotes if it has several lines",
             Arity = ArgumentArity.OneOrMore,
         };
-        var command = new Command("join", "Join the network of an invite") { invite };
-        commandLine.Bind(
-            command, parsed => new JoinOptions(string.Join(' ', parsed.GetRequiredValue(invite))), JoinAsync);
+        var yes = NetworkLeaveCommand.CreateYesOption();
+        var offer = new Option<string[]>("--offer")
+        {
+            Description = "Offer this model on this node to the new network; may be repeated",
+            HelpName = "MODEL",
+        };
+        var (all, includePrivate) = NetworkOfferCommand.CreateAllOptions("--offer-all");
+        var command = new Command("join", "Join the network of an invite; this node keeps all its files")
+        {
+            invite, yes, offer, all, includePrivate,
+        };
+        commandLine.Bind(command, parsed => new JoinOptions(
+            string.Join(' ', parsed.GetRequiredValue(invite)), parsed.GetValue(yes),
+            NetworkOfferCommand.ReadSelection(parsed, parsed.GetValue(offer), all, includePrivate)), JoinAsync);
         return command;
     }
 
@@ -155,15 +213,22 @@ internal static class NetworkCommand
         return command;
     }
 
-    private static ExitCode Print(Session session, NetworkReply reply)
+    public static ExitCode Print(Session session, NetworkReply reply, LeavePreview? left = null)
     {
         session.Print("network",
-            json => NetworkReport.WriteFields(json, reply.Network),
+            json =>
+            {
+                NetworkReport.WriteFields(json, reply.Network);
+                if (left is not null) NetworkReport.WriteLeft(json, left);
+            },
             text =>
             {
                 NetworkReport.WriteText(text, reply.Network);
                 text.Notes(reply.Notes);
             });
+        if (left is null || session.Json) return ExitCode.Ok;
+        session.Say("To return to the previous network:");
+        session.Terminal.Aside().Whole($"  weightswarm network join {left.Invite}");
         return ExitCode.Ok;
     }
 }

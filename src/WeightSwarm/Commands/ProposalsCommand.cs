@@ -102,6 +102,7 @@ internal static class ProposalsCommand
         json.WriteTime("proposed", proposal.ProposedMs);
         json.WriteOptional("note", proposal.Note);
         json.WriteOptional("refusal", proposal.Refusal);
+        json.WriteBoolean("queued", proposal.Queued);
     }
 
     private static void WriteText(TextOutput text, ProposalsReply reply, DateTimeOffset now)
@@ -121,6 +122,7 @@ internal static class ProposalsCommand
     }
 
     private static string State(ProposalInfo proposal) =>
-        (proposal.Refusal.Length > 0 ? $"refused: {proposal.Refusal}" : "waits for a curator")
+        (proposal.Refusal.Length > 0 ? $"refused: {proposal.Refusal}"
+            : proposal.Queued ? "queued on this node" : "waits for a curator")
         + (proposal.Hazards.Count > 0 ? $" ({string.Join(", ", proposal.Hazards)})" : "");
 }

@@ -28,6 +28,18 @@ internal static class NetworkReport
         writer.WriteEndObject();
     }
 
+    /// <summary>The object <c>left</c>: the network that a command has left.</summary>
+    public static void WriteLeft(Utf8JsonWriter writer, LeavePreview left)
+    {
+        writer.WriteStartObject("left");
+        writer.WriteString("network_id", left.NetworkId);
+        writer.WriteOptional("name", left.Name);
+        writer.WriteStrings("last_copies", left.LastCopies);
+        writer.WriteStrings("warnings", left.Warnings);
+        writer.WriteString("invite", left.Invite);
+        writer.WriteEndObject();
+    }
+
     public static void WriteText(TextOutput text, NetworkInfo? network)
     {
         if (network is null)

@@ -98,6 +98,29 @@ public sealed class AddFromHubTests
     }
 
     [Fact]
+    public async Task Download_StopsWhenTheNetworkChanges_AndAnIgnoredCopiesOptionIsReported()
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var repository = Make(swarm);
+        await using var hub = await HubUnderTest.StartAsync(repository);
+        await swarm.DonateAsync(0, "100MB");
+        var release = new TaskCompletionSource();
+        hub.Misbehave = HubFaults.Hold(request => request.Path == SecondShard, release.Task);
+        var command = swarm[0].RunAsync("add", Model, "--hub", hub.Url);
+        await KeepsAsync(swarm, repository, "model-00001-of-00002.bin", ranges: 1);
+
+        await swarm[0].AskAsync("network", "create", "next", "--from-current", "--yes");
+
+        (await command).Failed(7, "network-changed", Model);
+        var asked = FirstShards(hub);
+        release.SetResult();
+        await swarm[0].AskAsync("add", Model, "--hub", hub.Url);
+        Assert.Equal(asked, FirstShards(hub));
+        var again = await swarm[0].AskAsync("add", Model, "--hub", hub.Url, "--copies", "3");
+        Assert.Contains("network set --model", again.GetProperty("notes").ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Cancel_EndsTheJob_AndDeletesWhatItHasFetched()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);

@@ -27,6 +27,21 @@ internal sealed class FakeControl : Control.ControlBase
     public override Task<NetworkReply> ShowNetwork(ShowNetworkRequest request, ServerCallContext context) =>
         One<NetworkReply>(request, context);
 
+    public override Task<NetworkReply> SetNetwork(SetNetworkRequest request, ServerCallContext context) =>
+        One<NetworkReply>(request, context);
+
+    public override Task<ModelCopiesReply> SetModelCopies(SetModelCopiesRequest request, ServerCallContext context) =>
+        One<ModelCopiesReply>(request, context);
+
+    public override Task<LeavePreview> PreviewLeave(PreviewLeaveRequest request, ServerCallContext context) =>
+        One<LeavePreview>(request, context);
+
+    public override Task<NetworkReply> LeaveNetwork(LeaveNetworkRequest request, ServerCallContext context) =>
+        One<NetworkReply>(request, context);
+
+    public override Task<OffersReply> OfferModels(OfferSelection request, ServerCallContext context) =>
+        One<OffersReply>(request, context);
+
     public override Task<InviteReply> Invite(InviteRequest request, ServerCallContext context) =>
         One<InviteReply>(request, context);
 

@@ -259,6 +259,21 @@ public sealed class ReleaseStateTests
     }
 
     [Fact]
+    public void Trim_AfterTheWantedCopiesWereLowered_WaitsAgain()
+    {
+        Begin(2, 3, 4, 5);
+        Pass(_pace.SurplusMs + 2_000);
+        Assert.Equal(4, _bench.Core.Releases.Length);
+
+        var lowered = _bench.Core.Charter!.Policy with { Copies = 1 };
+        _bench.Handle(new CoreInput.Publish(TestRecords.Charter(TestRecords.Founder, seq: 2, lowered)));
+        Pass(_pace.SurplusMs - 1_000);
+        Assert.Empty(_bench.Core.Releases);
+        Pass(4_000);
+        Assert.Equal(4, _bench.Core.Releases.Length);
+    }
+
+    [Fact]
     public void Trim_AtTheMargin_WantsNothing()
     {
         Begin(2, 3, 4);

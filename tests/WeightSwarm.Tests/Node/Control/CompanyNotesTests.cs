@@ -19,7 +19,7 @@ public sealed class CompanyNotesTests
         var swarm = new Swarm().Wanting(2, DomainRule.Subnet).Node(1, subnet: Home).Node(2, subnet: Home);
         var notes = string.Join('\n', CompanyNotes.Of(swarm.SeenBy(1)));
         Assert.Contains("count as one copy", notes, StringComparison.Ordinal);
-        Assert.Contains("weightswarm network create NAME --domains node", notes, StringComparison.Ordinal);
+        Assert.Contains("weightswarm network set --domains node", notes, StringComparison.Ordinal);
         Assert.StartsWith("This node and 1 of the 2 others share a home",
             Assert.Single(CompanyNotes.Of(swarm.Node(3, subnet: Elsewhere).SeenBy(1))), StringComparison.Ordinal);
     }

@@ -1,0 +1,20 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Records;
+
+namespace WeightSwarm.Core.Networks;
+
+/// <summary>A record that is not signed yet.</summary>
+public sealed record RecordDraft(RecordKind Kind, ReadOnlyMemory<byte> Subject, IMessage Body, long TtlMs)
+{
+    /// <summary>The lease of a record whose only purpose is to end the previous one in its register.</summary>
+    public const long RetractionTtlMs = 1_000;
+
+    /// <summary>
+    /// Signs drafts for distinct registers. They share one sequence number: thousands of consecutive numbers would run
+    /// ahead of the clock, and the records would be rejected.
+    /// </summary>
+    public static IReadOnlyList<Record> SignAll(
+        IEnumerable<RecordDraft> drafts, ISigner key, NetworkId network, ulong seq, long nowMs) =>
+        [.. drafts.Select(d => EnvelopeCodec.Write(key, network, d.Kind, d.Subject.Span, d.Body, seq, nowMs, d.TtlMs))];
+}

@@ -1,0 +1,68 @@
+using System.CommandLine;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>network leave</c>, and the confirmation of every command that leaves a network.</summary>
+internal static class NetworkLeaveCommand
+{
+    private const int MaxListed = 20;
+
+    private sealed record Options(bool Yes);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var yes = CreateYesOption();
+        var command = new Command("leave", "Leave the network; this node keeps all its files") { yes };
+        commandLine.Bind(command, parsed => new Options(parsed.GetValue(yes)), RunAsync);
+        return command;
+    }
+
+    public static Option<bool> CreateYesOption() =>
+        new("--yes", "-y") { Description = "Leave the current network without asking" };
+
+    /// <summary>Prints the consequences of leaving, and asks unless <paramref name="yes"/> is set.</summary>
+    /// <param name="daemon">The node that would leave.</param>
+    /// <param name="session">The terminal.</param>
+    /// <param name="yes">Whether <c>--yes</c> was given.</param>
+    /// <param name="getWarnings">Returns the warnings that only the calling command has.</param>
+    /// <exception cref="CliException">The owner did not confirm.</exception>
+    public static async Task<LeavePreview> ConfirmAsync(
+        DaemonConnection daemon, Session session, bool yes, Func<LeavePreview, IEnumerable<string>> getWarnings)
+    {
+        var preview = await daemon.Client.PreviewLeaveAsync(new PreviewLeaveRequest(), daemon.Unary());
+        preview.Warnings.AddRange(getWarnings(preview));
+        var lines = Describe(preview, session.IsWide || session.Json ? int.MaxValue : MaxListed).ToList();
+        foreach (var line in lines) session.Hint(line);
+        if (yes || session.CanAsk && AddCommand.IsYes(session, "Leave it?")) return preview;
+        throw new CliException(
+            ExitCode.Failure, "not-confirmed", "nothing was changed" + (session.CanAsk ? "" : "; add --yes to confirm"))
+        {
+            Details = session.Json ? lines : [],
+        };
+    }
+
+    private static async Task<ExitCode> RunAsync(Options options, Session session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var left = await ConfirmAsync(daemon, session, options.Yes, _ => []);
+        var reply = await daemon.Client.LeaveNetworkAsync(new LeaveNetworkRequest(), daemon.Streaming());
+        return NetworkCommand.Print(session, reply, left);
+    }
+
+    private static IEnumerable<string> Describe(LeavePreview preview, int maxListed)
+    {
+        yield return $"This leaves the network {(preview.Name.Length > 0 ? preview.Name : preview.NetworkId)}. "
+            + "All files stay on this node.";
+        if (preview.LastCopies is { Count: > 0 and var count } last)
+        {
+            yield return $"Warning: this node has the last copy online of {Words.Count((ulong)count, "model")}, which "
+                + "that network will be unable to restore:";
+            foreach (var model in last.Take(maxListed)) yield return $"  {model}";
+            if (count > maxListed) yield return $"  and {count - maxListed} more, which --wide lists";
+        }
+        foreach (var warning in preview.Warnings) yield return warning;
+    }
+}

@@ -1,0 +1,126 @@
+using System.Collections.Immutable;
+using System.CommandLine;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>network offer</c>: offers local models that the catalogue lacks.</summary>
+internal static class NetworkOfferCommand
+{
+    private static readonly TimeSpan _syncTimeout = TimeSpan.FromSeconds(10), _poll = TimeSpan.FromMilliseconds(500);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var models = new Argument<string[]>("MODEL")
+        {
+            Description = "Models to offer; without any, they are listed, and on a terminal you choose",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        var (all, includePrivate) = CreateAllOptions("--all");
+        var command = new Command("offer", "Offer models on this node that the catalogue lacks")
+        {
+            models, all, includePrivate,
+        };
+        commandLine.Bind(
+            command, parsed => ReadSelection(parsed, parsed.GetValue(models), all, includePrivate), RunAsync);
+        return command;
+    }
+
+    public static (Option<bool> All, Option<bool> IncludePrivate) CreateAllOptions(string name)
+    {
+        var all = new Option<bool>(name)
+        {
+            Description = "Offer every model on this node, except withdrawn ones and those from a private network",
+        };
+        var includePrivate = new Option<bool>("--include-private")
+        {
+            Description = $"With {name}, also offer the models that come from a private network",
+        };
+        includePrivate.Validators.Add(result =>
+        {
+            if (!result.Implicit && !result.GetValue(all)) result.AddError($"--include-private needs {name}");
+        });
+        return (all, includePrivate);
+    }
+
+    /// <summary>The models that the command line selects; null for none.</summary>
+    public static OfferSelection? ReadSelection(
+        ParseResult parsed, string[]? models, Option<bool> all, Option<bool> includePrivate) =>
+        models is null or [] && !parsed.GetValue(all) ? null : new OfferSelection
+        {
+            Models = { models ?? [] },
+            All = parsed.GetValue(all),
+            IncludePrivate = parsed.GetValue(includePrivate),
+        };
+
+    /// <summary>After a node with models has entered a network: asks which to offer, or explains how to.</summary>
+    public static async Task FollowUpAsync(DaemonConnection daemon, Session session, bool mayAsk)
+    {
+        if (session.Json) return;
+        session.AfterInterrupt = "the node is in the new network; 'weightswarm network offer' offers its models";
+        var reply = mayAsk && session.CanAsk ? await AskAsync(daemon, session) : await ListAsync(daemon);
+        if (reply.Models.Count == 0) return;
+        if (reply.CaughtUp || reply.Models.Any(model => model.State == "offered"))
+            OfferReport.WriteSummary(session.Terminal.Aside(), reply, await GetNetworkAsync(daemon));
+        else session.Hint("To offer the models on this node that the network lacks: weightswarm network offer");
+    }
+
+    private static async Task<ExitCode> RunAsync(OfferSelection? selection, Session session)
+    {
+        using var daemon = await session.ConnectAsync();
+        var asks = selection is null && session.CanAsk;
+        var reply = asks
+            ? await AskAsync(daemon, session)
+            : await daemon.Client.OfferModelsAsync(selection ?? new OfferSelection(), daemon.Streaming());
+        var network = await GetNetworkAsync(daemon);
+        session.Print("offers", json => OfferReport.WriteFields(json, reply), text =>
+        {
+            if (!asks && reply.Models.Count > 0) OfferReport.WriteTable(text, reply.Models);
+            OfferReport.WriteSummary(text, reply, network);
+        });
+        return ExitCode.Ok;
+    }
+
+    private static async Task<OffersReply> AskAsync(DaemonConnection daemon, Session session)
+    {
+        var reply = await WaitForCatalogueAsync(daemon, session);
+        var network = await GetNetworkAsync(daemon);
+        var choices = reply.Models.Where(m => m is { State: "not-offered", SlicesHeld: > 0 }).ToImmutableArray();
+        if (choices.IsEmpty || !network.CharterKnown) return reply;
+        OfferReport.WriteTable(session.Terminal.Aside(), choices);
+        session.Say(OfferReport.DescribeAudience(network));
+        session.Terminal.Error.Write(choices.Length == 1
+            ? "Offer it? [y/N] " : "Offer which? [numbers such as 1,3-5, all, or Enter for none] ");
+        session.Terminal.Error.Flush();
+        var answer = session.Terminal.In.ReadLine()?.Trim() ?? "";
+        var chosen = AdoptQuestion.Read(answer, choices) ?? throw new CliException(
+            ExitCode.Usage, "usage",
+            $"'{answer}' names none of them, so nothing was offered; 'weightswarm network offer' asks again");
+        var restricted = (ulong)chosen.Count(model => model.Restriction.Length > 0);
+        if (restricted > 0
+            && !AddCommand.IsYes(session, $"Really publish {Words.Count(restricted, "private or withdrawn model")}?"))
+            chosen = chosen.RemoveAll(model => model.Restriction.Length > 0);
+        return await daemon.Client.OfferModelsAsync(
+            new OfferSelection { Models = { chosen.Select(model => model.InfoHashV2) } }, daemon.Streaming());
+    }
+
+    private static async Task<OffersReply> WaitForCatalogueAsync(DaemonConnection daemon, Session session)
+    {
+        var clock = session.Terminal.Clock;
+        var started = clock.GetTimestamp();
+        while (true)
+        {
+            var reply = await ListAsync(daemon);
+            if (reply.CaughtUp || reply.Models.Count == 0 || clock.GetElapsedTime(started) > _syncTimeout) return reply;
+            await Task.Delay(_poll, clock, session.Cancellation);
+        }
+    }
+
+    private static async Task<OffersReply> ListAsync(DaemonConnection daemon) =>
+        await daemon.Client.OfferModelsAsync(new OfferSelection(), daemon.Unary());
+
+    private static async Task<NetworkInfo> GetNetworkAsync(DaemonConnection daemon) =>
+        (await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary())).Network;
+}

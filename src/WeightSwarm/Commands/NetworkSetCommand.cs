@@ -1,0 +1,87 @@
+using System.CommandLine;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>network set</c>: changes the network's rules, or the wanted copies of one model.</summary>
+internal static class NetworkSetCommand
+{
+    private sealed record Options(string? Model, string? Copies, string? Domains);
+
+    public static Command Create(CommandLine commandLine)
+    {
+        var copies = new Option<string>("--copies")
+        {
+            Description = "How many copies are wanted, 1 to 64; with --model also 'default', for the network's number",
+            HelpName = "N",
+        };
+        var domains = new Option<string>("--domains")
+        {
+            Description = "Which copies count as independent: one per home or provider ('subnet'), or one per node "
+                + "('node')",
+        }.AcceptOnlyFromAmong("subnet", "node");
+        var model = new Option<string>("--model")
+        {
+            Description = "Change the copies of this model only; its curator may do that, too",
+            HelpName = "MODEL",
+        };
+        var command = new Command("set", "Change the rules or one model's copies; needs the founder's key")
+        {
+            copies, domains, model,
+        };
+        commandLine.Bind(
+            command, parsed => new Options(parsed.GetValue(model), parsed.GetValue(copies), parsed.GetValue(domains)),
+            (options, session) =>
+                options.Model is null ? SetRulesAsync(options, session) : SetModelAsync(options, session));
+        return command;
+    }
+
+    private static async Task<ExitCode> SetRulesAsync(Options options, Session session)
+    {
+        if (options is { Copies: null, Domains: null })
+            throw Usage("say what to change: --copies N, --domains subnet|node, or --model MODEL --copies N");
+        var request = new SetNetworkRequest
+        {
+            Copies = options.Copies is null ? 0 : ParseCopies(options.Copies),
+            Domains = options.Domains ?? "",
+        };
+        using var daemon = await session.ConnectAsync();
+        return NetworkCommand.Print(session, await daemon.Client.SetNetworkAsync(request, daemon.Unary()));
+    }
+
+    private static async Task<ExitCode> SetModelAsync(Options options, Session session)
+    {
+        if (options.Domains is not null) throw Usage("--domains applies to the whole network: leave out --model");
+        if (options.Copies is null) throw Usage("--model needs --copies N, or --copies default");
+        var request = new SetModelCopiesRequest
+        {
+            Model = options.Model,
+            Copies = options.Copies == "default" ? 0 : ParseCopies(options.Copies),
+        };
+        using var daemon = await session.ConnectAsync();
+        var reply = await daemon.Client.SetModelCopiesAsync(request, daemon.Unary());
+        session.Print("model-copies",
+            json =>
+            {
+                json.WriteString("name", reply.Name);
+                json.WriteString("revision", reply.Revision);
+                json.WriteNumber("target_copies", reply.TargetCopies);
+                json.WriteBoolean("follows_network", reply.FollowsNetwork);
+                json.WriteStrings("notes", reply.Notes);
+            },
+            text =>
+            {
+                text.Fact("Model", $"{reply.Name}@{Words.Brief(reply.Revision)}");
+                text.Fact(
+                    "Copies", $"{reply.TargetCopies} wanted{(reply.FollowsNetwork ? ", by the network's rules" : "")}");
+                text.Notes(reply.Notes);
+            });
+        return ExitCode.Ok;
+    }
+
+    private static uint ParseCopies(string text) => uint.TryParse(text, out var copies) && copies is >= 1 and <= 64
+        ? copies : throw Usage($"--copies takes a number from 1 to 64, or 'default' with --model, not '{text}'");
+
+    private static CliException Usage(string message) => new(ExitCode.Usage, "usage", message);
+}

@@ -1,0 +1,58 @@
+using System.Text.Json;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Prints the local models that are, or could be, offered to the network.</summary>
+internal static class OfferReport
+{
+    public static void WriteFields(Utf8JsonWriter writer, OffersReply reply)
+    {
+        writer.WriteObjects("models", reply.Models, (json, model) =>
+        {
+            json.WriteString("name", model.Name);
+            json.WriteString("revision", model.Revision);
+            json.WriteString("info_hash_v2", model.InfoHashV2);
+            json.WriteNumber("bytes", model.Bytes);
+            json.WriteNumber("slices", model.Slices);
+            json.WriteNumber("slices_held", model.SlicesHeld);
+            json.WriteString("state", model.State);
+            json.WriteOptional("restriction", model.Restriction);
+        });
+        writer.WriteBoolean("caught_up", reply.CaughtUp);
+    }
+
+    public static void WriteTable(TextOutput text, IEnumerable<OfferInfo> models)
+    {
+        var table = new Table(">#", "MODEL", "?REVISION", ">SIZE", "HERE", "STATE");
+        foreach (var (index, model) in models.Index())
+            table.Add(
+                $"{index + 1}", model.Name, Words.Brief(model.Revision), Everyday.Size(model.Bytes),
+                model.SlicesHeld == model.Slices ? "all" : $"{model.SlicesHeld} of {Words.Count(model.Slices, "part")}",
+                model.State.Replace('-', ' ') + (model.Restriction.Length > 0 ? $" (was {model.Restriction})" : ""));
+        text.Table(table);
+    }
+
+    public static void WriteSummary(TextOutput text, OffersReply reply, NetworkInfo network)
+    {
+        var byState = reply.Models.ToLookup(model => model.State);
+        if (reply.Models.Count == 0) text.Line("This node has no model to offer.");
+        Write("catalogued", "now in the catalogue.");
+        Write("offered", "offered. To follow the progress: weightswarm proposals");
+        Write("refused", "refused. To ask again: weightswarm network offer MODEL");
+        Write("not-offered", "not offered. To offer: weightswarm network offer MODEL, or --all");
+        if (byState["not-offered"].Any(model => model.Restriction == "private"))
+            text.Line("Models from a private network are offered only by name, or with --all --include-private.");
+        if (reply.Models.Count > 0) text.Line(DescribeAudience(network));
+
+        void Write(string state, string words)
+        {
+            if (byState.Contains(state)) text.Line($"{Words.Count((ulong)byState[state].Count(), "model")} {words}");
+        }
+    }
+
+    public static string DescribeAudience(NetworkInfo network) =>
+        !network.CharterKnown ? "Unless the network is private, anybody can fetch and keep what you offer."
+        : network.Private ? $"Every member of {network.Name}, now or later, can fetch and keep what you offer."
+        : $"{network.Name} is public: anybody can fetch and keep what you offer.";
+}
