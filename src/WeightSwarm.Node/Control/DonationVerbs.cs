@@ -28,6 +28,8 @@ internal sealed class DonationVerbs(
         if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
             throw ControlException.Usage(
                 "bad-take-over", "--take-over keeps all models in the folder: give a size above 0, and no --deadline");
+        // Custody must know which withdrawals came before this order.
+        if (bytes == 0) await custody.ReconcileAsync().WaitAsync(cancellation);
         List<string> warnings = [];
         var result = request.TakeOver ? await takeOver.RunAsync(bytes, request.Path, warnings, cancellation)
             : ledger.Donate(bytes, request.Path, DeadlineIn(request.DeadlineS));
