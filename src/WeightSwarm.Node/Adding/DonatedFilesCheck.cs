@@ -1,5 +1,6 @@
 using WeightSwarm.Core;
 using WeightSwarm.Core.Names;
+using WeightSwarm.Core.Torrents;
 using WeightSwarm.Node.Adding.Scanning;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Linux;
@@ -25,9 +26,9 @@ internal static class DonatedFilesCheck
                 ControlExit.Refused, "donated-files",
                 $"'{donated}' is part of a donated folder, whose files can be incomplete even at their full size. " +
                 $"Assemble and verify the model first, then add DIR: {FormatCommand(ShellText.Word(donated))}");
-        var sparse = paths.Find(SparseFiles.HasHoles);
+        var sparse = paths.Find(path => SparseFiles.FindHole(path) is not null);
         var suspect = paths.Find(path => DonationFolder.IsSliceFile(Path.GetFileName(path)))
-            ?? (IsTorrentFolder(scan.Root) && sparse is not null && !IsHubSnapshot(scan.Root) ? sparse : null);
+            ?? (IsHubSnapshot(scan.Root) ? null : IsTorrentFolder(scan.Root) ? sparse : paths.Find(LacksPieces));
         if (suspect is not null && !force)
             throw new ControlException(
                 ControlExit.Refused, "donated-files",
@@ -59,6 +60,10 @@ internal static class DonatedFilesCheck
         // A copy of an old donation has neither metadata nor a marker, only INFO-HASH/TORRENT-NAME.
         return IsTorrentFolder(folder) && Hash256.TryParseHex(Path.GetFileName(parent), out _) ? parent : null;
     }
+
+    // A run of zeros in real weights hardly ever starts exactly where a piece does; a missing slice always does.
+    private static bool LacksPieces(string path) => Path.GetExtension(path) is ".safetensors" or ".gguf"
+        && SparseFiles.FindHole(path) is > 0 and var hole && hole % PieceLength.For(0) == 0;
 
     // See ModelName.TorrentName.
     private static bool IsTorrentFolder(string folder) => Path.GetFileName(folder) is var name

@@ -23,13 +23,13 @@ internal static class SparseFiles
         Libc.Seek(file, offset, SeekData) is >= 0 and var found ? found
             : Marshal.GetLastPInvokeError() == NoMoreData ? long.MaxValue : offset;
 
-    /// <summary>Whether a regular file has a hole. Compression alone does not count.</summary>
+    /// <summary>The offset of a file's first hole, or null. Compression alone does not count.</summary>
     /// <exception cref="IOException">The file cannot be opened.</exception>
-    public static bool HasHoles(string path)
+    public static long? FindHole(string path)
     {
-        if (FileFacts.Of(path) is not { Kind: FileKind.File } facts || facts.BlockBytes >= facts.Bytes) return false;
+        if (FileFacts.Of(path) is not { Kind: FileKind.File } facts || facts.BlockBytes >= facts.Bytes) return null;
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-        return Libc.Seek(file, 0, SeekHole) is >= 0 and var hole && hole < facts.Bytes;
+        return Libc.Seek(file, 0, SeekHole) is >= 0 and var hole && hole < facts.Bytes ? hole : null;
     }
 
     /// <summary>Tries it with a file that is gone on return.</summary>

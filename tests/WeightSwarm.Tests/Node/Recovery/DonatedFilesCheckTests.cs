@@ -34,10 +34,24 @@ public sealed class DonatedFilesCheckTests : IDisposable
     }
 
     [Fact]
+    public void RenamedWeights_ThatEndAtAPieceBoundary_NeedForce()
+    {
+        WriteSparse(dataBytes: 1 << 20);
+        AssertRejected(_temp.Root, force: false);
+    }
+
+    [Fact]
     public void OtherSparseFiles_AreAcceptedWithAWarning()
     {
-        using (var file = File.Create(_temp.At("weights"))) file.SetLength(1 << 22);
+        WriteSparse(dataBytes: 5000);
         Assert.Contains("has holes", Assert.Single(Plan(_temp.Root, force: false).Notes));
+    }
+
+    private void WriteSparse(int dataBytes)
+    {
+        using var file = File.Create(_temp.At("model.safetensors"));
+        file.Write([.. Enumerable.Repeat((byte)1, dataBytes)]);
+        file.SetLength(1 << 22);
     }
 
     private static AddPlan Plan(string path, bool force) =>
