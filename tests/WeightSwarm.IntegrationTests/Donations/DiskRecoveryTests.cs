@@ -68,6 +68,24 @@ public sealed class DiskRecoveryTests
         ModelFolder.AssertSame(original, swarm.At("out"));
     }
 
+    [Fact]
+    public async Task FatDisk_IsRestoredFrom_AndTakenOverWithoutItsMarker()
+    {
+        await using var usb = await UsbDisk.MakeAsync(11 * ModelFolder.MiB);
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2);
+        await swarm[1].AskAsync("donate", "9MB", usb.At("weightswarm"));
+        var original = await AddModelAsync(swarm);
+        await swarm[0].KillAsync();
+        await swarm[1].KillAsync();
+        File.Delete(usb.At("weightswarm", ".weightswarm-donation"));
+
+        (await RunAsync("restore", Model, usb.At("out"), "--from", usb.Folder)).Failed(8, "no-space");
+        (await RunAsync("restore", Model, swarm.At("out"), "--from", usb.Folder)).Succeeded();
+        ModelFolder.AssertSame(original, swarm.At("out"));
+        await swarm[2].AskAsync("donate", "all", usb.Folder, "--take-over");
+        await swarm.UntilAsync(async () => await Swarm.SlicesHeldAsync(swarm[2]) == Slices, "the copy to count", Model);
+    }
+
     private static async Task<string> AddModelAsync(Swarm swarm)
     {
         ModelFolder.Write(swarm.At("model"), "weights.bin", Slices * ModelFolder.MiB, seed: 1);
