@@ -1,8 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
-using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Swarm;
-using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Adding;
 using WeightSwarm.Node.Commits;
 using WeightSwarm.Node.Custody;

@@ -1,12 +1,8 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using WeightSwarm.Core;
 using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Gossip;
-using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Store;
-using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Custody;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Rules;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Gossip;

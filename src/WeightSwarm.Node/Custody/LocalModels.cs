@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Models;

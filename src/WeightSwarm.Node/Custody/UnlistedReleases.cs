@@ -1,7 +1,6 @@
 using WeightSwarm.Core;
 using WeightSwarm.Core.Messages;
 using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Releases;
 using WeightSwarm.Node.Models;
 
 namespace WeightSwarm.Node.Custody;

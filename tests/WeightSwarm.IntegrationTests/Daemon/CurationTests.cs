@@ -103,6 +103,7 @@ public sealed class CurationTests
             await swarm.UntilAsync(async () =>
             {
                 var names = (await node.AskAsync("ls")).GetProperty("models").EnumerateArray()
+                    .Where(m => m.GetProperty("state").GetString() != "local")
                     .Select(m => m.GetProperty("name").GetString()).ToList();
                 return names.SequenceEqual([Model]);
             }, "the catalogue without the junk", Model);
@@ -124,7 +125,7 @@ public sealed class CurationTests
         (await swarm[1].RunAsync("withdraw", Model)).Failed(5, "no-curator", Model);
         await swarm[0].AskAsync("withdraw", Model);
         await swarm.UntilAsync(
-            async () => (await swarm[1].RunAsync("show", Model)).ExitCode == 3, "the model to leave the catalogue");
+            async () => (await swarm[1].RunAsync("health", Model)).ExitCode == 3, "the model to leave the catalogue");
         Assert.Single(Directory.EnumerateFiles(swarm.DonationOf(1), "*.bin", SearchOption.AllDirectories));
 
         var received = await swarm[1].ReceivedAsync();

@@ -26,7 +26,7 @@ public sealed class DroppedModelTests
             await swarm.HasCopiesAsync(swarm[0], Dropped, 2);
             await Curator.SayAsync(swarm[0], node, Dropped, active: false);
             await swarm.UntilAsync(
-                async () => (await swarm[0].RunAsync("show", Dropped)).ExitCode == 3, "the model to be dropped");
+                async () => (await swarm[0].RunAsync("health", Dropped)).ExitCode == 3, "the model to be dropped");
             if (restarted)
             {
                 await node.DisposeAsync();
@@ -73,7 +73,7 @@ public sealed class DroppedModelTests
         await swarm.HasCopiesAsync(swarm[0], Kept, 2);
         await Curator.SayAsync(swarm[0], node, Dropped, active: false);
         await swarm.UntilAsync(
-            async () => (await node.RunAsync("show", Dropped)).ExitCode == 3, "the model to be dropped");
+            async () => (await node.RunAsync("health", Dropped)).ExitCode == 3, "the model to be dropped");
 
         await node.AskAsync("donate", "0", donation);
         await swarm.DonateAsync(1, "100MB");
