@@ -27,7 +27,7 @@ internal sealed class CustodyLoop(
     FetchQueue queue, EngineHost engine, Clock clock, SliceFetcher fetcher, TrashBin trash, HoldingBook holdings,
     FilesInPlace inPlace, DonationVolumes volumes, SliceRepair repair, ModelTorrents torrents, EngineEvents events,
     ModelUnsharing unsharing, ModelArrivals arrivals, FileMerger merger, CustodyUpdate update,
-    CustodyReconciler reconciler, HostFailure failure) : BackgroundLoop(failure)
+    CustodyReconciler reconciler, SliceImporter importer, HostFailure failure) : BackgroundLoop(failure)
 {
     private static readonly TimeSpan RefreshEvery = TimeSpan.FromSeconds(1);
 
@@ -69,6 +69,7 @@ internal sealed class CustodyLoop(
         FetchQueue.StopFetch stop => fetcher.GiveUpAsync(stop.Model, stop.Slice, stopping),
         FetchQueue.Prepared prepared => fetcher.PreparedAsync(prepared, stopping),
         FetchQueue.Looked looked => fetcher.LookedAsync(looked, stopping),
+        FetchQueue.Imported imported => importer.OnImportedAsync(imported, stopping),
         FetchQueue.Strays strays => volumes.FoundAsync(strays, stopping),
         FetchQueue.Happened happened => events.HappenedAsync(happened.Event, stopping),
         FetchQueue.Secured secured => events.SecuredAsync(secured, stopping),

@@ -72,8 +72,7 @@ public sealed partial class CustodyRebuilder(
 
     private async Task RebuildAsync(LocalModelKey key, Guid? donation, CancellationToken cancellation)
     {
-        if (table.Models.ContainsKey(key.Model) || await FindContentAsync(key.Model, cancellation) is not { } content)
-            return;
+        if ((table.ContentOf(key.Model) ?? await FindContentAsync(key.Model, cancellation)) is not { } content) return;
         ImmutableArray<FileInPlace> files =
             donation is null ? InPlaceFolder.StampsNow(content.Manifest, key.Folder) : [];
         // An owner's disk that is not there now is looked at again.

@@ -50,7 +50,13 @@ internal sealed partial class CustodyReconciler(
     public async Task RebuildAsync(FetchQueue.Rebuild rebuild, CancellationToken stopping)
     {
         var (key, donation, _, files) = rebuild.Local;
-        if (table.Models.ContainsKey(key.Model) || store.Models.Find(key) is not null || !Directory.Exists(key.Folder)
+        if (table.Models.TryGetValue(key.Model, out var loaded))
+        {
+            if (!loaded.InPlace && loaded.LocalKey != key && donation is { } other)
+                loaded.Imports.TryAdd(new ImportSource(other, key.Folder), 0);
+            return;
+        }
+        if (store.Models.Find(key) is not null || !Directory.Exists(key.Folder)
             || donation is { } id && ledger.Look(id) is null) return;
         if (store.Entries.Get(key.Model) is null) store.Entries.Save(rebuild.Entry);
         store.Models.Marks.Set(key, FolderMark.Scan);

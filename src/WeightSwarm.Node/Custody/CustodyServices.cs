@@ -39,6 +39,7 @@ internal static class CustodyServices
         .AddSingleton<EngineEvents>()
         // What is looked at every second.
         .AddSingleton<OriginFeeds>()
+        .AddSingleton<SliceImporter>()
         .AddSingleton<EntryResolver>()
         .AddSingleton<ModelLoader>()
         .AddSingleton<CustodyReconciler>()

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Custody;
 internal sealed class CustodyUpdate(
     SwarmInbox inbox, DonationLedger ledger, CustodyTable table, HoldingBook holdings, ModelTorrents torrents,
     TwinTorrents twins, DonationVolumes volumes, OriginFeeds origins, TrashBin trash, DonationReturns returns,
-    FileMerger merger, CustodyReconciler reconciler, ModelDeletion deletion, StrayReader strays)
+    FileMerger merger, CustodyReconciler reconciler, ModelDeletion deletion, StrayReader strays, SliceImporter importer)
 {
     // Of the network, as it was when something was demanded last.
     private Pace? _pace;
@@ -26,6 +26,7 @@ internal sealed class CustodyUpdate(
         foreach (var custody in table.Models.Values)
         {
             strays.Update(custody);
+            importer.Update(custody, stopping);
             if (!custody.IsShared) continue;
             await twins.UpdateAsync(custody, stopping);
             holdings.PublishProgress(custody);

@@ -63,6 +63,8 @@ public sealed class FetchQueue
 
     internal sealed record Looked(ModelCustody Custody, ImmutableArray<SliceFinding> Findings) : Work;
 
+    internal sealed record Imported(ModelCustody Custody, ImportSource Source, long NeededBytes) : Work;
+
     internal sealed record Strays(ModelCustody Custody, ImmutableArray<int> Slices) : Work;
 
     internal sealed record Compared(ModelCustody Custody, IReadOnlyList<Duplicate> Found, bool IsWhole) : Work;

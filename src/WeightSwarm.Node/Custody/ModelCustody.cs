@@ -57,6 +57,9 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
     /// <summary>Incomplete slices whose pieces were once part of a copy. They are not deleted to make room.</summary>
     public SliceSet Partial { get; set; } = SliceSet.Empty;
 
+    /// <summary>Other folders of the model, and the free bytes that an import from each waits for.</summary>
+    public Dictionary<ImportSource, long> Imports { get; } = [];
+
     /// <summary>Whether the folder has <see cref="FolderMark.Scan"/>.</summary>
     public bool NeedsScan { get; set; }
 

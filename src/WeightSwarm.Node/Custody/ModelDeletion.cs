@@ -16,7 +16,7 @@ namespace WeightSwarm.Node.Custody;
 internal sealed partial class ModelDeletion(
     NodeStore store, DonationLedger ledger, CustodyTable table, CustodyWarnings warnings, HoldingBook holdings,
     IdenticalFiles identical, LocalModels locals, DonationVolumes volumes, ModelLoader loader, Clock clock,
-    ILogger<ModelDeletion> log)
+    SliceImporter importer, ILogger<ModelDeletion> log)
 {
     private const long RetryMs = 60_000;
 
@@ -76,6 +76,7 @@ internal sealed partial class ModelDeletion(
 
     private void EraseFiles(LocalModel local, string donation)
     {
+        importer.WaitForWrite();
         var (model, folder) = local.Key;
         var quarantine = DonationFolder.Quarantine(donation);
         if (Directory.Exists(quarantine))

@@ -1,7 +1,6 @@
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Torrents;
 using WeightSwarm.Node.Donations;
-using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
@@ -16,8 +15,6 @@ internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
 {
     private const int MaxNamed = 5;
 
-    private sealed record Source(string Root, DiskFiles Files);
-
     /// <summary>Copies the selected files into the staging folder.</summary>
     /// <exception cref="ControlException">Some files are incomplete on this node; nothing stays staged.</exception>
     public void Copy(
@@ -29,7 +26,7 @@ internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
         var (buffer, done, total) = (new byte[metainfo.PieceLength], 0L, selection.Bytes);
         // A staging folder that an earlier fetch filled may have pieces that this node does not.
         var (root, wasEmpty) = (Path.Combine(staging.Files, metainfo.Name), staging.BlockBytes() == 0);
-        var staged = new Source(root, DiskFiles.Whole(metainfo));
+        var staged = new PieceFolder(root, DiskFiles.Whole(metainfo));
         var incomplete = selection.Indexes.Select(i => metainfo.Files[i]).Where(file => !TryCopy(file)).ToList();
         if (incomplete.Count == 0) return;
         if (wasEmpty) staging.Delete();
@@ -44,9 +41,9 @@ internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
             {
                 cancellation.ThrowIfCancellationRequested();
                 var bytes = buffer.AsMemory(0, (int)metainfo.PieceBytes(piece));
-                if (wasEmpty || !TryRead(staged, metainfo, piece, bytes.Span))
+                if (wasEmpty || !staged.TryRead(metainfo, piece, bytes.Span))
                 {
-                    if (!sources.Exists(source => TryRead(source, metainfo, piece, bytes.Span))) return false;
+                    if (!sources.Exists(source => source.TryRead(metainfo, piece, bytes.Span))) return false;
                     RandomAccess.Write(target, bytes.Span, (piece - file.FirstPiece) * metainfo.PieceLength);
                 }
                 report(new RestoreProgress("fetching", done += bytes.Length, total, 1, 0, file.Path));
@@ -55,33 +52,15 @@ internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
         }
     }
 
-    private IEnumerable<Source> FindSources(ModelContent content)
+    private IEnumerable<PieceFolder> FindSources(ModelContent content)
     {
         foreach (var local in store.Models.ListFolders(content.Entry.ModelId).Where(local => local.InPlace))
-            yield return new Source(local.Key.Folder, DiskFiles.Whole(content.Metainfo));
+            yield return new PieceFolder(local.Key.Folder, DiskFiles.Whole(content.Metainfo));
         foreach (var donation in ledger.Look().Where(d => d.State != DonationState.Away).Select(d => d.Donation))
             if (DonationFolder.OfModel(donation.Path, content.Entry.ModelId) is var folder && Directory.Exists(folder))
-                yield return new Source(
+                yield return new PieceFolder(
                     Path.Combine(folder, content.Metainfo.Name),
                     DiskFiles.Open(content, ledger.CutsFiles(donation.Id), folder));
-    }
-
-    private static bool TryRead(Source source, Metainfo metainfo, int piece, Span<byte> bytes)
-    {
-        var file = source.Files.Of(piece);
-        var path = Path.Combine(source.Root, file.Path);
-        try
-        {
-            if (FileStamp.Of(path) is not { Kind: FileKind.File }) return false;
-            using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
-            stream.Position = (piece - file.FirstPiece) * metainfo.PieceLength;
-            stream.ReadExactly(bytes);
-            return PieceCheck.IsIntact(metainfo, piece, bytes);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return false;
-        }
     }
 
     private ControlException CreateError(Entry entry, List<MetainfoFile> files)

@@ -1,5 +1,7 @@
 using WeightSwarm.Core;
 using WeightSwarm.Core.Models;
+using WeightSwarm.Node.Custody;
+using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Scrub;
 using WeightSwarm.Node.Store;
@@ -135,6 +137,28 @@ public sealed class CustodyReconcilerTests : IAsyncDisposable
         Assert.Equal([0], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
         Assert.Empty(_rig.Store.Models.Marks.List(FolderMark.Scan));
         Assert.DoesNotContain("core: verified 0", await _rig.StepsSoFarAsync());
+    }
+
+    [Fact]
+    public async Task SlicesOnASecondDisk_AreImported_OnceThereIsSpace()
+    {
+        await _rig.HoldAsync(0);
+        File.Delete(_rig.FileOf("b"));
+        var ledger = _rig.Get<DonationLedger>();
+        var second = ledger.Donate(10_000_000, _rig.At("second")).Donation!;
+        var key = _rig.Key with { Folder = DonationFolder.OfModel(second.Path, _rig.Key.Model) };
+        ScrubbedModel.Write(Path.Combine(key.Folder, _rig.Content.Metainfo.Name));
+        using (ledger.TryReserve(_rig.Donation.Id, ledger.Look(_rig.Donation.Id)!.RoomBytes))
+        {
+            var local = new LocalModel(key, second.Id, SliceSet.Empty, []);
+            _rig.Queue.Post(new FetchQueue.Rebuild(local, _rig.Content.Entry));
+            await _rig.TickAsync();
+            await _rig.UntilAsync(() => _rig.Get<CustodyWarnings>().All.Count > 0, "the warning");
+            Assert.False(File.Exists(_rig.FileOf("b")));
+        }
+        await _rig.TickUntilAsync("core: verified 1");
+        _rig.AssertIntact();
+        Assert.Empty(_rig.Get<CustodyWarnings>().All);
     }
 
     private Entry Reslice(int piecesPerSlice)
