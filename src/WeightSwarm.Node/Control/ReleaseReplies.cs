@@ -24,7 +24,7 @@ internal static class ReleaseReplies
         from custody in table.Models.Values.OrderBy(custody => custody.Entry.ModelId)
         let blocked = custody.BlockedRelease
         where blocked is not null
-        let remedy = "not in the catalogue, so no node copies it; to delete it: "
+        let remedy = "not in the catalogue, and may be the last copy; to delete it anyway: "
             + $"`weightswarm unshare {custody.Entry.ModelId.ToString()[..12]} --now`"
         from slice in blocked.Slices.Slices
         select Of(

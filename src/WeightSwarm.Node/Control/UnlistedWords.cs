@@ -14,4 +14,8 @@ public static class UnlistedWords
         "local" => "local: kept here, but not shared; `weightswarm network offer MODEL` offers it to the network",
         _ => "",
     };
+
+    /// <summary>Returns a warning; it names the way to delete the model only if that was withdrawn.</summary>
+    public static string Advise(ModelInfo model) => "Yours may be the last copy." + (model.State != "withdrawn" ? ""
+        : $" To remove it anyway: `weightswarm unshare {model.InfoHashV2[..12]} --now`");
 }

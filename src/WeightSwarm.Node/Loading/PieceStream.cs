@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
-using WeightSwarm.Core.Torrents;
 using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Origins;

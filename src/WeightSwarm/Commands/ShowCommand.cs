@@ -158,7 +158,7 @@ internal static class ShowCommand
         text.Table(files);
         text.Line();
         if (unlisted.Length == 0) WriteHolders(text, reply);
-        else text.Line($"To remove it from this node: `weightswarm unshare {model.InfoHashV2[..12]} --now`");
+        else text.Line(UnlistedWords.Advise(model));
     }
 
     private static void WriteHolders(TextOutput text, ShowReply reply)

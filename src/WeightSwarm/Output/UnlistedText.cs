@@ -12,12 +12,14 @@ internal static class UnlistedText
         + "copies are tracked or repaired: `weightswarm ls`";
 
     /// <summary>Explains the states in a list of models; writes nothing if all are catalogued.</summary>
-    public static void WriteHint(TextOutput text, IEnumerable<ModelInfo> models)
+    public static void WriteHint(TextOutput text, IReadOnlyCollection<ModelInfo> models)
     {
         var states = models.Select(UnlistedWords.Explain).Where(state => state.Length > 0).Distinct().ToList();
         if (states.Count == 0) return;
         text.Line();
         foreach (var state in states) text.Line(state);
-        text.Line("To free the space of a model: `weightswarm unshare MODEL --now`");
+        text.Line("Yours may be the last copy of such a model.");
+        if (models.Any(model => model.State == "withdrawn"))
+            text.Line("To free the space of a withdrawn model: `weightswarm unshare MODEL --now`");
     }
 }

@@ -23,7 +23,7 @@ internal static class UnlistedSection
     private static Html RenderModel(ModelInfo model) => Html.Of($"""
         <li class="model" data-key="{model.InfoHashV2}"><div class="name"><bdi>{model.Name}</bdi>
         <p class="small">{SizeText.Format(model.BytesHeld)} here; {Commands.In(UnlistedWords.Explain(model))}</p>
-        <p class="small">{Commands.In($"To remove it: `weightswarm unshare {model.InfoHashV2[..12]} --now`")}</p>
+        <p class="small">{Commands.In(UnlistedWords.Advise(model))}</p>
         </div></li>
         """);
 }
