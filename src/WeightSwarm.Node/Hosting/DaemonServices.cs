@@ -27,6 +27,7 @@ using WeightSwarm.Node.Store;
 using WeightSwarm.Node.Swarm;
 using WeightSwarm.Node.Torrents;
 using WeightSwarm.Node.Troubles;
+using WeightSwarm.Node.Upgrades;
 using WeightSwarm.Node.Upstream;
 using WeightSwarm.Node.Web;
 
@@ -50,8 +51,8 @@ internal static class DaemonServices
     public static IServiceCollection AddStore(this IServiceCollection services) => services
         .AddSingleton(s => StateFolder.Acquire(s.GetRequiredService<DaemonOptions>().StateFolder))
         .AddSingleton(s => NodeKey.LoadOrCreate(s.GetRequiredService<StateFolder>().NodeKeyPath))
-        .AddSingleton(s =>
-            NodeStore.Open(s.GetRequiredService<StateFolder>().FolderPath, s.GetRequiredService<TimeProvider>()))
+        .AddSingleton(s => RecordSalvage.OpenStore(
+            s.GetRequiredService<StateFolder>().FolderPath, s.GetRequiredService<TimeProvider>()))
         .AddSingleton(s =>
             SelfSignedCertificate.Create(s.GetRequiredService<NodeKey>(), s.GetRequiredService<TimeProvider>()))
         .AddSingleton(s => s.GetRequiredService<NodeStore>().Drills)
@@ -145,6 +146,7 @@ internal static class DaemonServices
         .AddSingleton<DiskWatch>()
         .AddSingleton<IHeldModels, HeldModels>()
         .AddCustody()
+        .AddHosted<EntryRebuilder>()
         .AddHosted<ProofKeeper>();
 
     // A daemon that stays on this machine asks no server by itself, unless its owner says that origins are here.
