@@ -6,9 +6,6 @@ namespace WeightSwarm.Node.Troubles;
 /// <summary>What keeps this node from trusting what it sees.</summary>
 internal sealed class SelfTroubles(SwarmInbox inbox) : ITroubleSource
 {
-    private static readonly (long Ms, string Name)[] _units =
-        [(86_400_000, "day"), (3_600_000, "hour"), (60_000, "minute"), (1000, "second")];
-
     /// <inheritdoc/>
     public Task<IEnumerable<Trouble>> LookAsync(CancellationToken cancellation) =>
         inbox.AskAsync<IEnumerable<Trouble>>(core => core is null ? [] : [.. Of(core)], cancellation);
@@ -19,13 +16,14 @@ internal sealed class SelfTroubles(SwarmInbox inbox) : ITroubleSource
         if (core.PeersAheadMs is not 0 and var ahead)
             yield return new Trouble(
                 TroubleKinds.ClockWrong, "",
-                $"The clock of this machine is {Span(ahead)} {(ahead < 0 ? "ahead of" : "behind")} those of its " +
-                "peers, which believe nothing that it says until it is right",
-                "Let it be set by the network: `sudo timedatectl set-ntp true`");
+                $"The clock of this machine is {Sentence.FormatDuration(Math.Abs(ahead))} " +
+                $"{(ahead < 0 ? "ahead of" : "behind")} those of its peers, which ignore its copies until it is right",
+                "Turn on time synchronisation: `sudo timedatectl set-ntp true`. The node then recovers by itself");
         else if (core.ClockBehindStoreMs is not 0 and var behind)
             yield return new Trouble(
                 TroubleKinds.ClockWrong, "",
-                $"The clock of this machine is {Span(behind)} behind the newest data that this node has stored",
+                $"The clock of this machine is {Sentence.FormatDuration(behind)} behind the newest data that this " +
+                "node has stored",
                 "Turn on time synchronisation: `sudo timedatectl set-ntp true`. If the date is right, the clock was " +
                 "ahead earlier, and the node fixes that by itself when it reaches a peer");
         if (core.WhyCloned is not null)
@@ -41,11 +39,5 @@ internal sealed class SelfTroubles(SwarmInbox inbox) : ITroubleSource
                 TroubleKinds.ManyNodesGone, "",
                 "Many nodes vanished together: only the most urgent copies are made until that is over",
                 "Nothing is to be done, unless it is the network of this machine that fails");
-    }
-
-    private static string Span(long ms)
-    {
-        var (unit, name) = _units.First(u => Math.Abs(ms) >= u.Ms || u.Ms == 1000);
-        return Sentence.Count(Math.Abs(ms) / unit, name);
     }
 }
