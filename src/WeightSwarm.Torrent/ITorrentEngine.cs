@@ -161,7 +161,7 @@ public sealed record TorrentEngineOptions
     /// </summary>
     public bool AnnouncesWhenAsked { get; init; }
     /// <summary>User agent and peer id prefix follow from this version.</summary>
-    public string Version { get; init; } = "0.1.0";
+    public string Version { get; init; } = typeof(TorrentEngineOptions).Assembly.GetName().Version!.ToString(3);
     /// <summary>Threads for disk I/O; 0: four for each processor.</summary>
     public int DiskThreads { get; init; }
     /// <summary>

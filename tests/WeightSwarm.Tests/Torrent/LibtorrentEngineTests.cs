@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text;
+using WeightSwarm.Node.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
@@ -178,7 +179,7 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
 
         var peer = Assert.Single(peers!);
         Assert.Equal(seeder.Address, peer.Address);
-        Assert.Equal("WeightSwarm/0.1.0", peer.Client);
+        Assert.Equal($"WeightSwarm/{DaemonVersion.Text}", peer.Client);
         Assert.All(priorities!, static priority => Assert.Equal(4, priority));
         await seeder.Engine.RemoveAsync(key, default);
         await leecher.RemoveAsync(key, default);
