@@ -71,9 +71,9 @@ public sealed class CurationTests
         (await swarm[0].RunAsync("network", "curator", "add", "zzzzzzzzzz")).Failed(3, "no-such-node", "zzzzzzzzzz");
         (await swarm[0].RunAsync("network", "curator", "remove", swarm[0].Id)).Failed(3, "no-such-node", "curator");
 
-        // A term of a second: what it added stays, and it adds no more.
+        // A term of a second: its key is removed, what it added stays, and it adds no more.
         await swarm[0].AskAsync("network", "curator", "add", swarm[1].Id, "--for", "1s");
-        await KnowsAsync(swarm, 1, "curators", c => c[1].GetProperty("expired").GetBoolean());
+        await KnowsAsync(swarm, 1, "curators", c => c.Count == 1);
         Assert.Equal(1, (await swarm[0].AskAsync("ls")).GetProperty("models").GetArrayLength());
         var third = ModelFolder.Make(swarm.At("third"), seed: 3, shards: 1, ModelFolder.MiB);
         Assert.True((await swarm.AddAsync(1, third, "org/third")).GetProperty("proposed").GetBoolean());

@@ -33,6 +33,9 @@ internal sealed record DaemonStart
 
     /// <summary>A program that starts it, and its arguments; empty: none.</summary>
     public string[] Through { get; init; } = [];
+
+    /// <summary>The executable to run.</summary>
+    public string Program { get; init; } = ProgramUnderTest.Path;
 }
 
 /// <summary>One real daemon on loopback, and the CLI that talks to it. Always ended by its pid.</summary>
@@ -41,7 +44,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentQueue<string> _log = new();
-    private readonly DaemonStart _start;
+    private DaemonStart _start;
     private Process _process;
 
     private DaemonProcess(string state, DaemonStart start)
@@ -87,10 +90,11 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     public static Task<RunResult> RunToEndAsync(string state, DaemonStart? start = null) =>
         RunResult.OfAsync(ProgramUnderTest.Path, Arguments(state, start ?? new DaemonStart()));
 
-    /// <summary>Starts it again after its end.</summary>
-    public async Task StartAgainAsync()
+    /// <summary>Starts it again after its end, with the same options unless others are given.</summary>
+    public async Task StartAgainAsync(DaemonStart? start = null)
     {
         Assert.False(IsRunning, "it runs already");
+        _start = start ?? _start;
         _process.Dispose();
         _process = Launch();
         await ReadyAsync();
@@ -170,7 +174,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     private Process Launch()
     {
         _log.Enqueue("-- start");
-        string[] command = [.. _start.Through, ProgramUnderTest.Path, .. Arguments(State, _start)];
+        string[] command = [.. _start.Through, _start.Program, .. Arguments(State, _start)];
         var start = ProgramUnderTest.Start(command[0], command[1..]);
         var process = new Process { StartInfo = start };
         process.OutputDataReceived += (_, line) => Keep(line.Data);

@@ -16,9 +16,9 @@ internal sealed class CoreBench
 {
     private long _lastSession;
 
-    public CoreBench(bool drill = true, BucketRules? buckets = null, SimDisk? disk = null)
+    public CoreBench(bool drill = true, BucketRules? buckets = null, SimDisk? disk = null, long clockOffMs = 0)
     {
-        Now = TestRecords.Now;
+        Now = TestRecords.Now with { UnixMs = TestRecords.Now.UnixMs + clockOffMs };
         Core = new SwarmCore(new CoreParts(
             TestRecords.Network, TestRecords.Alice, TestRecords.Alice, disk ?? new SimDisk(1L << 40), 1,
             new byte[32])

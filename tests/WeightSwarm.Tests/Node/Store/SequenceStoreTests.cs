@@ -117,6 +117,17 @@ public sealed class SequenceStoreTests : IDisposable
     }
 
     [Fact]
+    public void RewindTo_SurvivesACrash()
+    {
+        using var store = StoreFiles.Open(_folder);
+        store.Sequence.Next(2 * Now);
+        store.Sequence.RewindTo(Now);
+        using var crashed = StoreFiles.CopyOf(_folder);
+        using var after = StoreFiles.Open(crashed);
+        Assert.Equal((ulong)Now + 1, after.Sequence.Next(0));
+    }
+
+    [Fact]
     public void Next_ManyThreads_GivesEveryNumberOnce()
     {
         using var store = StoreFiles.Open(_folder);

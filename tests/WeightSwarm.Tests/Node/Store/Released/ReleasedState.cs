@@ -6,10 +6,9 @@ using WeightSwarm.Node.Linux;
 namespace WeightSwarm.Tests.Node.Store.Released;
 
 /// <summary>
-/// What the first released program, version 0.1.0, left on a disk at a clean stop: <c>state</c> is its state folder
-/// with a donation in it, and <c>own</c> the folder of a model that its owner added. The node founded its network, has
-/// org/theirs of another node in the donation and org/own in place, each of one slice, and has limits, labels and a
-/// decline. Every later version opens it whole.
+/// Fixtures that released programs wrote: <c>state</c> is a founder's state folder with a donation in it, and
+/// <c>own</c> a model that its owner added. The constants describe the fixture of 61c4e93, which has org/theirs in the
+/// donation and org/own in place, each of one slice, and limits, labels and a decline rule.
 /// </summary>
 internal static class ReleasedState
 {
@@ -18,21 +17,31 @@ internal static class ReleasedState
     internal const string OwnModel = "9c56aa33696ea41f9880f75e39cb042aefa80e6df21e5e980f539ccabb2ab335";
     internal const string TheirModel = "773d69c46419284206417bbbc6fa063d72ca6331e8fc635edaa3970b1c960fcc";
 
+    /// <summary>
+    /// Written by d34b1fd: org/own in place, and a curator's org/theirs, org/commit and org/gone in the donation. The
+    /// founder withdrew org/gone. The original files are in folders of those names.
+    /// </summary>
+    internal const string Schema16 = "d34b1fd";
+
+    /// <summary>The same node after d34b1fd ran through day 400 and deleted its entries.</summary>
+    internal const string Schema16Lapsed = "d34b1fd-lapsed";
+
     /// <summary>Where it lay when it was written: the database has absolute paths.</summary>
     private const string WrittenIn = "/tmp/weightswarm-released";
 
     /// <summary>
     /// Unpacks both folders into an empty one, and leads the database's paths there; answers the state folder.
     /// </summary>
-    internal static string UnpackInto(string folder)
+    internal static string UnpackInto(string folder, string fixture = "61c4e93")
     {
-        var archive = Path.Combine(AppContext.BaseDirectory, "Released", "state-0.1.0.tar.gz");
+        var archive = Path.Combine(AppContext.BaseDirectory, "Released", $"state-{fixture}.tar.gz");
         using (var packed = new GZipStream(File.OpenRead(archive), CompressionMode.Decompress))
             TarFile.ExtractToDirectory(packed, folder, overwriteFiles: false);
         var state = Path.Combine(folder, "state");
         var own = Path.Combine(folder, "own");
         // An archive must not have a link that leads out of it.
-        File.CreateSymbolicLink(Path.Combine(state, "in-place", OwnModel, "org--own"), own);
+        var links = Directory.GetDirectories(Path.Combine(state, "in-place")).Single();
+        File.CreateSymbolicLink(Path.Combine(links, "org--own"), own);
         using var connection = new SqliteConnection($"Data Source={state}/weightswarm.db;Pooling=False");
         connection.Open();
         Run(connection, "UPDATE donation SET path = replace(path, $old, $new)", ("$old", WrittenIn), ("$new", folder));
@@ -45,6 +54,16 @@ internal static class ReleasedState
                     ("$ns", stamp.ModifiedNs), ("$inode", unchecked((long)stamp.Inode)),
                     ("$path", Path.GetRelativePath(own, path)));
         return state;
+    }
+
+    /// <summary>Erases deleted rows, as running on for long enough does; optionally the charter too.</summary>
+    internal static void OverwriteDeletedRows(string state, bool dropCharter)
+    {
+        File.Delete($"{state}/weightswarm.db.copy");
+        using var connection = new SqliteConnection($"Data Source={state}/weightswarm.db;Pooling=False");
+        connection.Open();
+        if (dropCharter) Run(connection, "DELETE FROM record WHERE kind = 1; UPDATE membership SET charter = x''");
+        Run(connection, "VACUUM");
     }
 
     private static void Run(SqliteConnection connection, string sql, params (string Name, object Value)[] values)

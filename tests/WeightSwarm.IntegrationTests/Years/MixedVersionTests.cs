@@ -1,0 +1,80 @@
+using WeightSwarm.IntegrationTests.Daemon.Support;
+
+namespace WeightSwarm.IntegrationTests.Years;
+
+/// <summary>Daemons of d34b1fd in one network with current ones.</summary>
+[Trait("takes", "long")]
+public sealed class MixedVersionTests
+{
+    private const string Release = "d34b1fd", Model = "org/model";
+
+    [Fact]
+    public async Task CurrentFounder_KeepsAnOldDaemonWorking_PastTheLease()
+    {
+        using var calendar = new Calendar();
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 3, start: calendar.Start);
+        await swarm.AddNodesAsync(1, calendar.Start with { Program = ReleasedProgram.Find(Release) });
+        var (founder, current, old) = (swarm[0], swarm[1], swarm[2]);
+        await founder.InviteAsync(old);
+        var original = await ReplicateAsync(swarm);
+        Assert.Contains("old-version", await swarm.TroublesAsync(2));
+
+        await founder.AskAsync("network", "set", "--copies", "2");
+        await swarm.UntilAsync(
+            async () => await old.ListAsync("target_copies") is [$"{Model} 2"], "the old daemon to follow the rules");
+        var addedAt = await old.ListAsync("added_at");
+        await calendar.RestartOnAsync(201, founder, current, old);
+        // An old daemon shows the date of the newest signature.
+        await swarm.UntilAsync(
+            async () => !(await old.ListAsync("added_at")).SequenceEqual(addedAt), "the re-signed entry to arrive");
+        Assert.Equal(addedAt, await founder.ListAsync("added_at"));
+
+        await founder.StopAsync();
+        await calendar.RestartOnAsync(500, current, old);
+        await swarm.CountsAsync(current, Model, 2);
+        await old.AssertRestoresAsync(Model, original);
+        (await ReleasedProgram.RunAsync(Release, current, "restore", Model, swarm.At("by-old-cli"))).Succeeded();
+        ModelFolder.AssertSame(original, swarm.At("by-old-cli"));
+    }
+
+    [Fact]
+    public async Task OldDaemons_WhoseCatalogueLapsed_OffendNobody_AndRecoverWhenTheFounderUpgrades()
+    {
+        using var calendar = new Calendar();
+        await using var swarm = await Swarm.StartAsync(
+            nodes: 2, copies: 3, start: calendar.Start with { Program = ReleasedProgram.Find(Release) });
+        await swarm.AddNodesAsync(1, calendar.Start);
+        var (founder, old, current) = (swarm[0], swarm[1], swarm[2]);
+        await founder.InviteAsync(current);
+        var original = await ReplicateAsync(swarm);
+
+        await calendar.RestartOnAsync(401, current, founder, old);
+        await swarm.CountsAsync(current, Model, 1);
+        await current.AssertRestoresAsync(Model, original);
+        Assert.NotEqual(0, (await old.RunAsync("show", Model)).ExitCode);
+
+        await founder.StopAsync();
+        await founder.StartAgainAsync(calendar.Start);
+        await founder.InviteAsync(current, old);
+        await swarm.CountsAsync(old, Model, 2);
+        await old.AssertRestoresAsync(Model, original);
+        foreach (var node in swarm.Nodes)
+        {
+            var peers = await node.AskAsync("peers");
+            Assert.Empty(peers.GetProperty("bans").EnumerateArray());
+            Assert.All(
+                peers.GetProperty("peers").EnumerateArray(),
+                peer => Assert.True(peer.GetProperty("score").GetInt32() >= 0, peer.ToString()));
+        }
+    }
+
+    private static async Task<string> ReplicateAsync(Swarm swarm)
+    {
+        var original = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
+        await swarm.DonateAsync(1, "50MB");
+        await swarm.DonateAsync(2, "50MB");
+        await swarm.AddAsync(0, original, Model);
+        foreach (var node in swarm.Nodes) await swarm.CountsAsync(node, Model, 3);
+        return original;
+    }
+}

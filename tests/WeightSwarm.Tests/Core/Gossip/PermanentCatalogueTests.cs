@@ -1,0 +1,89 @@
+using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Reconciliation;
+using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Rules;
+using static WeightSwarm.Tests.Core.Records.TestRecords;
+
+namespace WeightSwarm.Tests.Core.Gossip;
+
+public sealed class PermanentCatalogueTests
+{
+    private readonly CoreBench _bench = new();
+
+    [Fact]
+    public void RunningNode_KeepsItsCatalogueForThirtyYears()
+    {
+        _bench.Handle(new CoreInput.Publish(Entry(Founder, "org/model")));
+        _bench.Wait(30 * 366 * Day);
+        Assert.Empty(_bench.Ticks(1000).OfType<CoreOutput.Forget>());
+        Assert.Single(_bench.Core.View!.Models);
+    }
+
+    [Theory]
+    [InlineData(true, 2)]
+    [InlineData(false, 0)]
+    public void LapsedRecords_AreReconciled_OnlyWithPeersThatKeepThem(bool keepsCatalogue, int expected)
+    {
+        var session = Connect(keepsCatalogue);
+        Assert.Equal(1, ReconcileFromEmpty(session));
+        _bench.Handle(new CoreInput.Publish(Entry(Founder, "org/model")));
+        Assert.Equal(2, ReconcileFromEmpty(session));
+        _bench.Wait(401 * Day);
+        Assert.Equal(expected, ReconcileFromEmpty(session));
+        _bench.SetClock(Now.UnixMs);
+        Assert.Equal(2, ReconcileFromEmpty(session));
+    }
+
+    [Theory]
+    [InlineData(true, 0, true)]
+    [InlineData(false, 0, false)]
+    [InlineData(true, Hour, false)]
+    public void Node_IsCaughtUp_OnlyAfterReconciling_WithItsClockConfirmed(bool reconciles, long offMs, bool expected)
+    {
+        var session = Connect(keepsCatalogue: true);
+        _bench.Frame(session, new V1.Frame { Ping = new V1.Ping { UnixMs = (ulong)(_bench.Now.UnixMs + offMs) } });
+        if (reconciles) ReconcileFromEmpty(session);
+        Assert.False(_bench.Core.IsCaughtUp);
+        _bench.Ticks(2 * Pace.Drill.ProbeMs);
+        Assert.Equal(expected, _bench.Core.IsCaughtUp);
+    }
+
+    [Fact]
+    public void InheritedWithdrawal_HasOnlyACuratorsForce()
+    {
+        var entry = EntryValue("org/model");
+        _bench.Handle(new CoreInput.Publish(Charter(Founder, 2, Policy.Default, Curator(Bob, ""))));
+        _bench.Handle(new CoreInput.Publish(
+            Of(Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.InheritedWithdrawal(entry, default))));
+        Assert.False(_bench.Core.FindWithdrawal(entry.ModelId)!.ByFounder);
+        _bench.Handle(new CoreInput.Publish(Entry(Bob, "org/model")));
+        Assert.NotNull(_bench.Core.View!.Find(entry.ModelId));
+    }
+
+    [Fact]
+    public void StoredEntryOfACurator_Returns_WhenAPeerBringsTheLostCharter()
+    {
+        var bench = new CoreBench(drill: false);
+        bench.Wait(500 * Day);
+        var expired = NodeRecord(Bob, 1, Now.UnixMs);
+        var outputs = bench.Handle(new CoreInput.Restored([Entry(Bob, "org/model").Bytes, expired.Bytes]));
+        Assert.Equal(expired.Id, Assert.Single(outputs.OfType<CoreOutput.Forget>()).Record.Id);
+        bench.Frame(bench.Greeted(3), CoreBench.Push(Charter(Founder, Policy.Default, Curator(Bob, ""))));
+        Assert.Single(bench.Core.View!.Models);
+    }
+
+    private SessionId Connect(bool keepsCatalogue)
+    {
+        var (session, hello) = (_bench.Open(2).Session, CoreBench.Hello());
+        hello.Hello.KeepsCatalogue = keepsCatalogue;
+        _bench.Frame(session, hello);
+        return session;
+    }
+
+    /// <summary>Returns the number of records that the node pushes to a peer that has none.</summary>
+    private int ReconcileFromEmpty(SessionId session)
+    {
+        var opening = new V1.Frame { Reconcile = new Reconciler(new RecordIndex()).Start(1, new byte[16]) };
+        return CoreBench.To(_bench.Frame(session, opening), session).Sum(frame => frame.Push?.Envelopes.Count ?? 0);
+    }
+}
