@@ -3,6 +3,7 @@ using WeightSwarm.Core.Proofs;
 using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Curation;
 using WeightSwarm.Node.Custody;
+using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Store;
@@ -13,7 +14,8 @@ namespace WeightSwarm.Node.Control;
 
 /// <summary>unshare: the end of this node's part in one model.</summary>
 internal sealed class UnshareVerbs(
-    SwarmInbox inbox, ConsentService consent, NodeStore store, StateFolder state, FetchQueue custody)
+    SwarmInbox inbox, ConsentService consent, NodeStore store, StateFolder state, FetchQueue custody,
+    DonationLedger ledger)
 {
     /// <summary>The reason of the rules that <c>unshare</c> adds.</summary>
     public const string Reason = "not shared any more";
@@ -52,6 +54,7 @@ internal sealed class UnshareVerbs(
     {
         var here = store.Models.ListFolders(entry.ModelId);
         var donated = here.Where(local => !local.InPlace).ToList();
+        var hasUnknownSlices = HasUnknownSlices(entry, donated);
         var reply = new UnshareReply
         {
             Name = entry.Model,
@@ -59,14 +62,14 @@ internal sealed class UnshareVerbs(
             InfoHashV2 = entry.ModelId.ToString(),
             State = ModelReplies.FormatState(listing.State),
             Folders = { here.Where(m => m.InPlace).Select(m => PlacedFiles.OwnersFolder(state, m.Key.Folder)) },
-            InDonation = donated.Count > 0,
+            InDonation = donated.Count > 0 || hasUnknownSlices,
             Deletes = deletes,
         };
         var slices = donated.SelectMany(local => deletes ? ListSlicesOnDisk(local) : local.Verified.Slices).ToList();
         var size = ((uint)slices.Count, (ulong)slices.Sum(entry.SliceBytes));
         if (deletes) (reply.SlicesDeleted, reply.BytesDeleted) = size;
         else (reply.SlicesLeft, reply.BytesLeft) = size;
-        if (deletes && slices.Count > 0 && listing.Shares(entry)
+        if (deletes && slices.Count > 0 && !hasUnknownSlices && listing.Shares(entry)
             && view?.Find(entry.ModelId) is { IsWatched: true } model)
         {
             var copies = slices.Distinct().Select(slice => CountOtherCopies(view, model, slice)).ToList();
@@ -74,6 +77,14 @@ internal sealed class UnshareVerbs(
         }
         return reply;
     }
+
+    /// <summary>Whether donations may have more of the model than the store lists, as after a take-over.</summary>
+    private bool HasUnknownSlices(Entry entry, List<LocalModel> donated) =>
+        donated.Exists(local =>
+            store.Models.Marks.Has(local.Key, FolderMark.Scan) || !store.Models.Marks.GetPartial(local.Key).IsEmpty)
+        || ledger.Look().Where(status => status.State != DonationState.Away)
+            .Select(status => DonationFolder.OfModel(status.Donation.Path, entry.ModelId))
+            .Except(donated.Select(local => local.Key.Folder)).Any(Directory.Exists);
 
     private IEnumerable<int> ListSlicesOnDisk(LocalModel local) =>
         local.Verified.Slices.Union(store.Trash.Of(local.Key).Slices).Union(store.Scrubs.Doubted(local.Key));

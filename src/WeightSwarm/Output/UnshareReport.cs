@@ -29,7 +29,7 @@ internal static class UnshareReport
         text.Line(preview switch
         {
             { HasOtherCopies: false } =>
-                "This node does not know of another copy. If this is the last copy, the model is lost.",
+                "This node cannot tell whether others have it. If this is the last copy, the model is lost.",
             { OtherCopies: 0 } =>
                 $"Yours is the last copy online of {Words.Count(preview.SlicesOnlyHere, "part")}. "
                 + "Unless another turns up, the model is lost to the network.",
