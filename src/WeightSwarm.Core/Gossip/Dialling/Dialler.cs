@@ -81,10 +81,24 @@ internal sealed class Dialler(
     {
         // A draw that can find nothing must not use up the randomness of one that can: a tick too many changes nothing.
         if (!Array.Exists(addresses.All, a => IsFree(a, now))) return null;
+        if (overlay.WantsAnyNeighbours && ChooseBesideDeadPeers(now) is { } other) return other;
         var networks = LinkedNetworks();
         if (overlay.LacksOwnChoice && ChooseTrusted(networks, now) is { } trusted) return trusted;
         if (!overlay.WantsAnyNeighbours) return null;
         return addresses.Draw(a => IsFree(a, now) && !IsNear(a, networks)) ?? addresses.Draw(a => IsFree(a, now));
+    }
+
+    /// <summary>
+    /// Reserves the last dial slot for other addresses once peers of earlier runs fail. After years most of those are
+    /// dead, and their timeouts would fill every slot ahead of a new invite or an address from the DHT.
+    /// </summary>
+    private Address? ChooseBesideDeadPeers(Instant now)
+    {
+        if (addresses.Dialling < MaxDials - 1) return null;
+        var earlier = Array.FindAll(addresses.All, a => a.Trust >= Trust.Reached);
+        if (earlier.Count(a => a.Dialling) < MaxDials - 1 || earlier.Count(a => a.Failures > 0) < MaxDials) return null;
+        return addresses.All.Where(a => a.Trust < Trust.Reached && IsFree(a, now))
+            .MinBy(a => (a.NotBeforeMs, -a.KnownMs));
     }
 
     private Address? ChooseTrusted(SortedSet<AddressGroup> networks, Instant now)
