@@ -62,6 +62,27 @@ public sealed class AuditBook
     /// <summary>A burst for a restart of the holder is due: not soon again.</summary>
     public void NoteRestart(CopyKey copy, long unixMs) => Put(copy, Of(copy) with { RestartMs = unixMs });
 
+    /// <summary>
+    /// Corrects times that lie in the future after the clock was set back. Such a pass becomes stale, since its age is
+    /// unknown; such a failure stays in force and is retried as if it had happened now.
+    /// </summary>
+    /// <returns>The copies that changed.</returns>
+    internal List<CopyKey> CorrectFutureTimes(long unixMs, Pace pace)
+    {
+        var horizon = unixMs + pace.ClockSkewMs;
+        var changed = _copies.Where(copy => copy.Value.PassedMs > horizon || copy.Value.FailedMs > horizon
+            || copy.Value.DeniedMs > horizon || copy.Value.RestartMs > horizon).ToList();
+        foreach (var (copy, audits) in changed)
+            Put(copy, audits with
+            {
+                PassedMs = audits.PassedMs > horizon ? 1 : audits.PassedMs,
+                FailedMs = Math.Min(audits.FailedMs, unixMs),
+                DeniedMs = audits.DeniedMs > horizon ? 0 : audits.DeniedMs,
+                RestartMs = Math.Min(audits.RestartMs, unixMs),
+            });
+        return changed.ConvertAll(copy => copy.Key);
+    }
+
     /// <summary>Forgets a copy.</summary>
     public void Forget(CopyKey copy)
     {

@@ -50,6 +50,7 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
     {
         if (now.MonotonicMs < ReportDueMs(pace)) return null;
         (_unreportedMs, _reportedMs, _reportsAgain) = (null, now.MonotonicMs, false);
+        CorrectFutureTimes(pace, now);
         return AuditReports.Write(Book.Copies, now.UnixMs, pace);
     }
 
@@ -58,7 +59,11 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
     {
         _survey ??= new AuditSurvey(self, Book, _duties);
         if (!_survey.IsDue(view, now)) return;
-        if (_survey.IsTurn(now)) Prune(view, now);
+        if (_survey.IsTurn(now))
+        {
+            CorrectFutureTimes(view.Policy.Pace, now);
+            Prune(view, now);
+        }
         _survey.Run(view, now);
     }
 
@@ -161,6 +166,12 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
                     if (new CopyKey(holder.Node, model.Entry.ModelId, slice) is var copy && copy != failed)
                         Add(new AuditDuty(
                             copy, AuditCause.Failure, dueMs += GapMs(pace), BurstLeaves, BurstChallenges));
+    }
+
+    private void CorrectFutureTimes(Pace pace, Instant now)
+    {
+        foreach (var copy in Book.CorrectFutureTimes(now.UnixMs, pace))
+            outbox.Add(new CoreOutput.AuditsKept(copy, Book.Of(copy)));
     }
 
     /// <summary>What nobody claims any more, and has not been seen for long, is forgotten.</summary>

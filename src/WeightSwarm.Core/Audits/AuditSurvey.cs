@@ -138,8 +138,10 @@ internal sealed class AuditSurvey(NodeId self, AuditBook book, AuditDuties dutie
         {
             if (id == self) continue;
             var isKnown = _started.TryGetValue(id, out var before);
-            if (isKnown && node.StartedMs > before) Restarted(view, id, now);
-            if (before != node.StartedMs || !isKnown) _started[id] = Math.Max(before, node.StartedMs);
+            if (isKnown && node.StartedMs == before) continue;
+            // An earlier time is a restart too: one of the two starts had a wrong clock.
+            if (isKnown) Restarted(view, id, now);
+            _started[id] = node.StartedMs;
         }
     }
 

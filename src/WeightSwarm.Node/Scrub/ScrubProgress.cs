@@ -20,9 +20,11 @@ public sealed class ScrubProgress(ScrubStore store, TimeProvider time)
     /// <summary>Every verified slice with its last reading.</summary>
     public IReadOnlyList<SliceReadTime> Reads()
     {
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         lock (_lock)
             return [.. store.Reads().Select(read =>
-                _ended.TryGetValue((read.Key, read.Slice), out var ms) && ms > (read.ReadMs ?? 0)
+                _ended.TryGetValue((read.Key, read.Slice), out var ms)
+                && (ms > (read.ReadMs ?? 0) || read.ReadMs > nowMs)
                     ? read with { ReadMs = ms } : read)];
     }
 

@@ -31,12 +31,13 @@ public static class ScrubSchedule
     /// <summary>When the slice is to be read, Unix milliseconds.</summary>
     /// <param name="item">The slice.</param>
     /// <param name="periodMs">The pace's period.</param>
-    /// <param name="nowMs">Unix milliseconds; a slice that was read later than that tells of a clock put back.</param>
+    /// <param name="nowMs">Unix milliseconds; a slice last read after this has an unknown age and is due.</param>
     /// <param name="suspect">Its volume had faults lately.</param>
     public static long DueMs(ScrubItem item, long periodMs, long nowMs, bool suspect)
     {
         if (item.ReadMs == 0) return 0;
-        var last = Math.Min(item.LastMs, nowMs);
+        if ((item.ReadMs ?? item.VerifiedMs) > nowMs) return nowMs;
+        var last = item.VerifiedMs > nowMs ? item.ReadMs!.Value : item.LastMs;
         // A first turn falls anywhere into the period; later ones keep what that has spread apart.
         var (from, width) = item.ReadMs is null ? (0, periodMs) : (EarliestMs(periodMs), periodMs / 4);
         var wait = from + Draw(item, width);

@@ -20,10 +20,13 @@ internal static class PowerCut
 
     private const string BootKey = "boot";
 
+
+    // Times after $now mean that the clock was ahead then or is behind now, as after any power cut on a board without
+    // a clock. The last slices under both readings are suspect, but not all those in between.
     private const string Recent =
         "FROM local_slice s JOIN local_model m ON m.id = s.local_model " +
-        "WHERE s.verified_ms >= coalesce((SELECT max(verified_ms) FROM local_slice WHERE verified_ms <= $now), $now) " +
-        "- $doubt";
+        "WHERE (s.verified_ms >= (SELECT max(verified_ms) FROM local_slice) - $doubt OR s.verified_ms " +
+        "BETWEEN (SELECT max(verified_ms) FROM local_slice WHERE verified_ms <= $now) - $doubt AND $now)";
 
     private const string BootFile = "/proc/sys/kernel/random/boot_id";
 

@@ -31,7 +31,7 @@ internal sealed class CheckTroubles(IHeldModels held, ScrubProgress scrub, Swarm
         IEnumerable<SliceReadTime> reads, Func<LocalModelKey, string> nameOf, long periodMs, long nowMs)
     {
         var latest = nowMs - ScrubSchedule.LatestMs(periodMs) - ScrubSchedule.SuspicionMs(periodMs);
-        var late = reads.Select(read => (read.Key, LastMs: Math.Max(read.VerifiedMs, read.ReadMs ?? 0)))
+        var late = reads.Select(read => (read.Key, LastMs: GetLastReadMs(read, nowMs)))
             .Where(read => read.LastMs < latest).ToList();
         if (late.Count == 0) return [];
         var (key, lastMs) = late.MinBy(read => read.LastMs);
@@ -42,4 +42,8 @@ internal sealed class CheckTroubles(IHeldModels held, ScrubProgress scrub, Swarm
             $"{Sentence.Count((nowMs - lastMs) / DayMs, "day")} ago",
             "Check everything now with `weightswarm verify`. A pause, or a disk that is always busy, holds it up")];
     }
+
+    // A fetch dated in the future by a wrong clock must not hide that the reads have stopped.
+    private static long GetLastReadMs(SliceReadTime read, long nowMs) =>
+        read.VerifiedMs > nowMs && read.ReadMs > 0 ? read.ReadMs.Value : Math.Max(read.VerifiedMs, read.ReadMs ?? 0);
 }

@@ -196,7 +196,12 @@ internal sealed class ModelTally
         !Model.Holders[holder].Away.IsEmpty && Model.Holders[holder].Away.Contains(slice);
 
     /// <summary>For how long the holder's volume has been away, at least 1 ms.</summary>
-    public long AwayMs(int holder) => Math.Max(1, _nodes.Now.UnixMs - Model.Holders[holder].AwaySinceMs);
+    public long AwayMs(int holder)
+    {
+        var awayMs = _nodes.Now.UnixMs - Model.Holders[holder].AwaySinceMs;
+        // A date from a clock that was ahead must not keep a missing volume counted until that date.
+        return awayMs < -_nodes.Pace.ClockSkewMs ? -awayMs : Math.Max(1, awayMs);
+    }
 
     /// <summary>Whether its owner wants the copy back: it counts, but a replacement is wanted.</summary>
     private bool Leaves(int holder, int slice) =>

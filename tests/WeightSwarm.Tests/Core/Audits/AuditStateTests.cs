@@ -213,6 +213,45 @@ public sealed class AuditStateTests
     }
 
     [Fact]
+    public void Results_DatedInTheFuture_DoNotSuppressAudits()
+    {
+        Claim(0, 1);
+        Pass(2 * _pace.AuditMs, _ => ReceiptOutcome.Proven);
+        var future = _bench.Now.UnixMs + 365 * TestRecords.Day;
+        _bench.Handle(new CoreInput.AuditsRemembered([
+            KeyValuePair.Create(Copy(0), CopyAudits.None with { PassedMs = future }),
+            KeyValuePair.Create(Copy(1), CopyAudits.None with { FailedMs = future, Fails = 1 })]));
+
+        Pass(4 * _pace.AuditMs, _ => ReceiptOutcome.Proven);
+
+        Assert.True(_bench.Core.Audits.Of(Copy(0)).Passes >= 2);
+        Assert.Empty(_bench.Core.Audits.Failed);
+    }
+
+    [Fact]
+    public void Report_AfterTheClockIsSetBack_OmitsPassesFromTheFuture()
+    {
+        _bench.Handle(new CoreInput.AuditsRemembered([KeyValuePair.Create(
+            Copy(1), CopyAudits.None with { PassedMs = _bench.Now.UnixMs + 365 * TestRecords.Day })]));
+        Claim(0);
+
+        var report = Pass(2 * _pace.PlanMs, _ => ReceiptOutcome.Proven).OfType<CoreOutput.Persist>()
+            .Last(output => output.Record.Kind == RecordKind.AuditReport).Record;
+
+        Assert.NotEqual(0, AuditReports.PassedMs(report, Copy(0), _pace));
+        Assert.Equal(0, AuditReports.PassedMs(report, Copy(1), _pace));
+    }
+
+    [Fact]
+    public void Restart_WithAnEarlierClock_IsNoticed()
+    {
+        Claim(0);
+        Pass(2 * _pace.PlanMs, _ => ReceiptOutcome.Proven);
+        _started = 0;
+        Assert.Single(Asked(Pass(2 * _pace.AuditMs, _ => ReceiptOutcome.Proven)), ask => ask.Leaves == 4);
+    }
+
+    [Fact]
     public void Ended_WithAnotherNonce_IsIgnored()
     {
         Claim(0);

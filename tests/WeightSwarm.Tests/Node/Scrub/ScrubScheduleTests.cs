@@ -73,9 +73,17 @@ public sealed class ScrubScheduleTests
     }
 
     [Fact]
-    public void Due_AfterTheClockWasPutBack_IsCountedFromNow()
+    public void Due_AfterTheClockWasPutBack_IsNow()
     {
         var due = ScrubSchedule.DueMs(Item(1, Start, Start + 400 * Day), Period, Start, suspect: false);
+        Assert.Equal(Start, due);
+        Assert.Equal(Start, ScrubSchedule.DueMs(Item(1, Start + 400 * Day, null), Period, Start, suspect: false));
+    }
+
+    [Fact]
+    public void Due_FetchedWithTheClockAhead_CountsFromTheLastRead()
+    {
+        var due = ScrubSchedule.DueMs(Item(1, Start + 400 * Day, Start), Period, Start + 20 * Day, suspect: false);
         Assert.InRange(due, Start + 25 * Day, Start + 35 * Day);
     }
 

@@ -80,6 +80,16 @@ public sealed class PowerCutTests : IDisposable
     }
 
     [Fact]
+    public void Open_WithTheClockIn1970_DoubtsOnlyTheLatestSlices()
+    {
+        using var left = Crash(Run);
+        _time.UnixMs = 30_000;
+        using var again = NodeStore.Open(left.Root, _time, "second");
+
+        Assert.Equal([1, 2], again.Scrubs.Doubted(Donated));
+    }
+
+    [Fact]
     public void Open_AfterTheClockWasAhead_DoubtsWhatWasVerifiedThen()
     {
         using var left = Crash(store =>

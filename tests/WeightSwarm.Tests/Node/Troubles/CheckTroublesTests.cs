@@ -17,6 +17,7 @@ public sealed class CheckTroublesTests
     [InlineData(37, null, true)]
     [InlineData(400, 20L, false)]
     [InlineData(400, 60L, true)]
+    [InlineData(-400, 60L, true)]
     public void Part_ThatIsADayLate_IsNamed(long verifiedDays, long? readDays, bool isNamed)
     {
         var read = new SliceReadTime(_key, 0, Now - verifiedDays * Day, readDays is { } days ? Now - days * Day : null);
