@@ -23,6 +23,10 @@ internal sealed class Deliveries : ITroubleSource
     /// <summary>Null where the last try succeeded, or there was none.</summary>
     public Undelivered? Of(string address) => _failing.GetValueOrDefault(address);
 
+    /// <summary>Whether a retry must wait. A wait above the maximum means that the clock was set back.</summary>
+    public bool IsBackingOff(string address, NoticeTimes times, long nowMs) =>
+        Of(address) is { } failing && nowMs < failing.NextMs && failing.NextMs - nowMs <= times.PatienceMs;
+
     /// <summary>A try succeeded, or nobody is to be told there any more.</summary>
     public void Forget(string address) => _failing.TryRemove(address, out _);
 

@@ -60,7 +60,7 @@ internal sealed partial class NoticeLoop : BackgroundLoop
         Receiver receiver, IReadOnlyList<Matter> matters, NoticeTimes times, CancellationToken stopping)
     {
         var (address, now) = (receiver.Address, _clock.Now);
-        if (_deliveries.Of(address) is { } failing && now.UnixMs < failing.NextMs) return;
+        if (_deliveries.IsBackingOff(address, times, now.UnixMs)) return;
         var told = _store.Notices.ToldTo(address);
         // That it cannot be told is no news to itself.
         var others = matters.Where(matter => matter.Key != (TroubleKinds.NotTold.Name, receiver.Name)).ToList();

@@ -54,7 +54,7 @@ internal static class NoticeRule
 
     private static bool IsNews(Matter matter, ToldTrouble? before, NoticeTimes times, long nowMs) =>
         before is null || before.OverMs > 0
-            || matter.Trouble.Kind.Gravity == Gravity.Danger && nowMs - before.ToldMs >= times.WeekMs;
+            || matter.Trouble.Kind.Gravity == Gravity.Danger && Math.Abs(nowMs - before.ToldMs) >= times.WeekMs;
 
     /// <summary>The more often it came back, the longer it must be gone.</summary>
     private static long CalmMs(int timesTold, NoticeTimes times) =>

@@ -36,7 +36,9 @@ public sealed class CopyHistoryStore
     {
         lock (_lock)
         {
-            _latest ??= Latest();
+            // Rows written with the clock far ahead would block new ones until their date.
+            var horizonMs = nowMs + 24 * HourMs;
+            if (_latest is null || _latest.Values.Any(row => row.SinceMs > horizonMs)) _latest = LoadLatest(horizonMs);
             var rows = counts.Select(count => RowOf(count.Model, count.Copies, nowMs)).OfType<PastCopies>().ToList();
             if (rows.Count == 0) return;
             _database.Write(session =>
@@ -67,8 +69,9 @@ public sealed class CopyHistoryStore
         return copies != last.Copies || age >= MonthMs ? new PastCopies(model, nowMs, copies) : null;
     }
 
-    private Dictionary<Hash256, PastCopies> Latest() => _database.Read(session => session.Query(
+    private Dictionary<Hash256, PastCopies> LoadLatest(long untilMs) => _database.Read(session => session.Query(
         // SQLite takes the other columns from the row that has the greatest.
-        "SELECT model, max(since_ms), copies FROM copy_count GROUP BY model",
-        row => new PastCopies(row.Hash(0), row.GetInt64(1), row.GetInt32(2)))).ToDictionary(row => row.Model);
+        "SELECT model, max(since_ms), copies FROM copy_count WHERE since_ms <= $until GROUP BY model",
+        row => new PastCopies(row.Hash(0), row.GetInt64(1), row.GetInt32(2)),
+        ("$until", untilMs))).ToDictionary(row => row.Model);
 }

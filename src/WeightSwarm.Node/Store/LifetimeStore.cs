@@ -30,7 +30,7 @@ public sealed class LifetimeStore
         var isSettled = nowMs - startedMs >= 2 * Pace.Real.LeaseRenewMs;
         return _database.Read(session =>
         {
-            var until = LastHeard(session, isSettled ? long.MaxValue : startedMs) - Pace.Real.LostMs;
+            var until = LastHeard(session, isSettled ? nowMs + 1 : startedMs) - Pace.Real.LostMs;
             (string, object?)[] bounds = [("$until", until), ("$day", DayMs)];
             var seen = session.Query(
                 $"SELECT count(*), coalesce(sum(last_ms < $until), 0), coalesce(sum({Watched}), 0), "
@@ -47,10 +47,11 @@ public sealed class LifetimeStore
         });
     }
 
-    /// <summary>Forgets those not heard of since a time, and keeps what they add to the count.</summary>
-    internal static void Forget(Database database, long beforeMs) => database.Write(session =>
+    /// <summary>Deletes the nodes not heard from for 30 days, after adding them to the totals.</summary>
+    internal static void Forget(Database database, long nowMs) => database.Write(session =>
     {
-        var until = LastHeard(session, long.MaxValue) - Pace.Real.LostMs;
+        var beforeMs = nowMs - Pace.Real.LostMs;
+        var until = LastHeard(session, nowMs + 1) - Pace.Real.LostMs;
         session.Execute(
             $"UPDATE departure SET nodes = nodes + (SELECT count(*) {Old}), departed = departed + "
                 + $"(SELECT coalesce(sum(last_ms < $until), 0) {Old}), watched_ms = watched_ms + "

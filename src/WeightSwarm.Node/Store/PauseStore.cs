@@ -2,29 +2,26 @@ namespace WeightSwarm.Node.Store;
 
 /// <summary>That the owner wants the node to rest.</summary>
 /// <param name="UntilMs">Unix milliseconds; null: until the owner says otherwise.</param>
-public sealed record PauseOrder(long? UntilMs);
+/// <param name="DurationMs">The requested duration; null if unlimited or unknown.</param>
+public sealed record PauseOrder(long? UntilMs, long? DurationMs = null);
 
 /// <summary>Keeps whether the owner has paused the node. May be called from any thread.</summary>
 public sealed class PauseStore
 {
-    private const string Key = "paused_until_ms";
+    private const string Key = "paused_until_ms", DurationKey = "paused_for_ms";
 
     private readonly Database _database;
 
     internal PauseStore(Database database) => _database = database;
 
     /// <summary>The order, also one whose time is over; null for none.</summary>
-    public PauseOrder? Get() => _database.Read(
-        session => session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", Key))) is not { } until ? null
-        : new PauseOrder(until == long.MaxValue ? null : until);
+    public PauseOrder? Get() => _database.Read(session => session.GetMeta(Key) is not { } until ? null
+        : new PauseOrder(until == long.MaxValue ? null : until, session.GetMeta(DurationKey)));
 
     /// <summary>Replaces the order; null ends it. Durable.</summary>
-    public void Save(PauseOrder? order)
+    public void Save(PauseOrder? order) => _database.Write(session =>
     {
-        if (order is null) _database.Write("DELETE FROM meta WHERE key = $key", ("$key", Key));
-        else
-            _database.Write(
-                "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $until)",
-                ("$key", Key), ("$until", order.UntilMs ?? long.MaxValue));
-    }
+        session.SetMeta(Key, order is null ? null : order.UntilMs ?? long.MaxValue);
+        return session.SetMeta(DurationKey, order?.DurationMs);
+    });
 }

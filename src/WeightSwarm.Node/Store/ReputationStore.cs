@@ -2,7 +2,6 @@ using System.Net;
 using WeightSwarm.Core;
 using WeightSwarm.Core.Identity;
 using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Rules;
 
 namespace WeightSwarm.Node.Store;
 
@@ -15,6 +14,9 @@ public sealed class ReputationStore
     private const int MaxReached = 256;
     private const long BansRememberedMs = 86_400_000, FadeMs = 60_000, MaxFades = 256;
 
+    // 2025-01-01, before any network existed: an earlier time comes from a clock that has not been set.
+    private const long EarliestMs = 1_735_689_600_000;
+
     private readonly Database _database;
 
     internal ReputationStore(Database database) => _database = database;
@@ -24,8 +26,8 @@ public sealed class ReputationStore
     /// <param name="unixMs">When; of a node that is not known yet it is the first time.</param>
     public void Met(IEnumerable<NodeId> nodes, long unixMs) => WriteEach(
         "INSERT INTO acquaintance (node, first_ms, last_ms) VALUES ($node, $ms, $ms) " +
-        "ON CONFLICT DO UPDATE SET last_ms = max(last_ms, excluded.last_ms)",
-        nodes, node => [("$node", node.Hash.ToArray()), ("$ms", unixMs)]);
+        "ON CONFLICT DO UPDATE SET first_ms = min(first_ms, $ms), last_ms = $ms",
+        unixMs < EarliestMs ? [] : nodes, node => [("$node", node.Hash.ToArray()), ("$ms", unixMs)]);
 
     /// <summary>These nodes answered where they were dialled.</summary>
     public void Reached(IEnumerable<Anchor> peers, long unixMs) => WriteEach(
@@ -62,8 +64,10 @@ public sealed class ReputationStore
     /// <param name="now">The start of the run.</param>
     public EarlierRun Load(IEnumerable<Anchor> anchors, Instant now)
     {
-        LifetimeStore.Forget(_database, now.UnixMs - Pace.Real.LostMs);
-        _database.Write("DELETE FROM ban WHERE until_ms < $ms", ("$ms", now.UnixMs - BansRememberedMs));
+        LifetimeStore.Forget(_database, now.UnixMs);
+        // No ban lasts a day, so a later end comes from a wrong clock.
+        _database.Write(
+            "DELETE FROM ban WHERE abs(until_ms - $now) > $day", ("$now", now.UnixMs), ("$day", BansRememberedMs));
         _database.Write(
             "DELETE FROM reached_peer WHERE node NOT IN " +
             "(SELECT node FROM reached_peer ORDER BY reached_ms DESC, node LIMIT $most)", ("$most", MaxReached));

@@ -38,7 +38,7 @@ internal sealed class OwnerPass(StateFolder state, LocalWebPort port, Clock cloc
     /// <returns>Whether the key is right, in time, and was not used before.</returns>
     public bool Admit(HttpContext context, string key)
     {
-        if (!IsValid($"link-{_run}", key) || !IsFirstUse(key)) return false;
+        if (!IsValid($"link-{_run}", key, LinkMs) || !IsFirstUse(key)) return false;
         context.Response.Cookies.Append(Cookie, Signed("pass", clock.Now.UnixMs + PassMs), new CookieOptions
         {
             HttpOnly = true,
@@ -51,7 +51,7 @@ internal sealed class OwnerPass(StateFolder state, LocalWebPort port, Clock cloc
 
     /// <summary>Whether a request comes from somebody who was let in.</summary>
     public bool IsOwner(HttpRequest request) =>
-        request.Cookies.TryGetValue(Cookie, out var pass) && IsValid("pass", pass);
+        request.Cookies.TryGetValue(Cookie, out var pass) && IsValid("pass", pass, PassMs);
 
     private bool IsFirstUse(string key)
     {
@@ -69,13 +69,15 @@ internal sealed class OwnerPass(StateFolder state, LocalWebPort port, Clock cloc
         return $"{text}.{Convert.ToHexStringLower(Mac(purpose, text))}";
     }
 
-    private bool IsValid(string purpose, string signed)
+    private bool IsValid(string purpose, string signed, long lifetimeMs)
     {
         var dot = signed.IndexOf('.', StringComparison.Ordinal);
         if (dot < 0 || !long.TryParse(signed[..dot], CultureInfo.InvariantCulture, out var untilMs)) return false;
         var mac = Encoding.ASCII.GetBytes(signed[(dot + 1)..]);
         var right = Encoding.ASCII.GetBytes(Convert.ToHexStringLower(Mac(purpose, signed[..dot])));
-        return CryptographicOperations.FixedTimeEquals(mac, right) && clock.Now.UnixMs < untilMs;
+        // The upper bound rejects tokens issued with the clock ahead, and tolerates small corrections.
+        var leftMs = untilMs - clock.Now.UnixMs;
+        return CryptographicOperations.FixedTimeEquals(mac, right) && leftMs > 0 && leftMs <= lifetimeMs + LinkMs;
     }
 
     private byte[] Mac(string purpose, string text) =>

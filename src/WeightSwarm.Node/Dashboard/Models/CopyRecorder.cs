@@ -22,8 +22,10 @@ internal sealed partial class CopyRecorder(
             var wait = TimeSpan.FromMilliseconds(pace?.StartupQuietMs ?? Pace.Real.PlanMs);
             await Task.Delay(wait, clock.Time, stopping);
             if (pace is null) continue;
+            // A row dated by a clock that is ahead would expire the whole history.
+            var view = await inbox.AskAsync(core => core is { WhyClockSuspect: null } ? core.View : null, stopping);
+            if (view is null) continue;
             // A large catalogue takes a while to count: not on the core's thread.
-            if (await inbox.AskAsync(core => core?.View, stopping) is not { } view) continue;
             var now = clock.Now;
             try
             {

@@ -54,7 +54,8 @@ internal sealed class ModelPage(
             <div class="cards">
             {RestoreSection.Of(show, found.Handle)}
             {(copies is null ? Html.None : HistorySection.Of(
-                store.CopyHistory.Of(found.Id), (int)copies.Counted, (int)copies.TargetCopies, now))}
+                [.. store.CopyHistory.Of(found.Id).Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
+                (int)copies.Counted, (int)copies.TargetCopies, now))}
             {OriginSection.Of(show, show.ProofKept ? proofs.Of(id) : null, copies?.Origin, now)}
             {NeedsSection.Of(show)}
             {FilesSection.Of(show)}

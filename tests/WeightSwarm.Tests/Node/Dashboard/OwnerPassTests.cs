@@ -73,6 +73,15 @@ public sealed class OwnerPassTests : IDisposable
     }
 
     [Fact]
+    public void CookieAndLink_IssuedWithTheClockAhead_AreRejected()
+    {
+        var (request, key) = (With(Enter(KeyOf(_pass.Link()))), KeyOf(_pass.Link()));
+        _time.UnixMs -= 365 * 24 * 60 * Minute;
+        Assert.False(_pass.IsOwner(request));
+        Assert.Equal("", Enter(key));
+    }
+
+    [Fact]
     public void Secret_IsReadable_ByItsOwnerAlone()
     {
         _pass.Link();

@@ -94,6 +94,23 @@ public sealed class NoticeRuleTests
         24 * Hour, _ => [new Trouble(TroubleKinds.PortsClosed, "", "Closed", "Open them")]));
 
     [Fact]
+    public void Danger_ReportedWithTheClockAhead_IsStillRepeatedWeekly()
+    {
+        Run(Hour, _ => [AtRisk("org/a")]);
+        _nowMs -= 300 * 24 * Hour;
+        Assert.Equal(2, Run(8 * 24 * Hour, _ => [AtRisk("org/a")]).Count);
+    }
+
+    [Fact]
+    public void Retry_AfterTheClockIsSetBack_IsNotPostponed()
+    {
+        var (deliveries, receiver) = (new Deliveries(), new Receiver("https://example.org/hook", IsForLife: false));
+        deliveries.Fail(receiver, "timeout", _times, _nowMs);
+        Assert.True(deliveries.IsBackingOff(receiver.Address, _times, _nowMs));
+        Assert.False(deliveries.IsBackingOff(receiver.Address, _times, _nowMs - 300 * 24 * Hour));
+    }
+
+    [Fact]
     public void Clock_ThatIsPutBack_DoesNotSilenceIt()
     {
         Run(Hour, _ => [Away("/a")]);

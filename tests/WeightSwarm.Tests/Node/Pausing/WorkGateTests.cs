@@ -27,6 +27,10 @@ public sealed class WorkGateTests : IDisposable
         _time.UnixMs += 1;
         gate.Look();
         Assert.False(gate.IsPaused);
+        // Only the wall clock advanced, and it turns out to have been wrong.
+        _time.UnixMs = Noon;
+        gate.Look();
+        Assert.True(gate.IsPaused);
     }
 
     [Fact]
@@ -40,6 +44,30 @@ public sealed class WorkGateTests : IDisposable
         pause.Set(null);
         Assert.Null(pause.Look());
         Assert.Null(store.Pause.Get());
+    }
+
+    [Fact]
+    public void OwnersPause_SetWithTheClockAhead_EndsAfterItsDuration()
+    {
+        var time = new ManualTime(Noon + 9000 * Hour);
+        using var store = NodeStore.Open(_folder.Root, time);
+        new OwnersPause(store, new Clock(time)).Set(new PauseOrder(time.UnixMs + 2 * Hour));
+        time.UnixMs = Noon;
+        var pause = new OwnersPause(store, new Clock(time));
+        Assert.Equal(Noon + 2 * Hour, pause.Look()?.UntilMs);
+        time.Advance(2 * Hour);
+        Assert.Null(pause.Look());
+        Assert.Null(new OwnersPause(store, new Clock(time)).Look());
+    }
+
+    [Fact]
+    public void OwnersPause_ThatHasEnded_DoesNotReturnWithABootInThePast()
+    {
+        using var store = NodeStore.Open(_folder.Root, _time);
+        store.Pause.Save(new PauseOrder(Noon - Hour));
+        Assert.Null(new OwnersPause(store, new Clock(_time)).Look());
+        _time.UnixMs = 30_000;
+        Assert.Null(new OwnersPause(store, new Clock(_time)).Look());
     }
 
     [Fact]

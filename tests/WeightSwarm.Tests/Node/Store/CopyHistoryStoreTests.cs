@@ -44,6 +44,16 @@ public sealed class CopyHistoryStoreTests : IDisposable
     }
 
     [Fact]
+    public void Note_AfterTheClockWasAhead_KeepsRecording()
+    {
+        using var store = StoreFiles.Open(_folder);
+        Note(store, 0, 3);
+        Note(store, Year, 1);
+        Note(store, 2 * Hour, 2);
+        Assert.Equal([(0, 3), (2 * Hour, 2)], Of(store, _one).Take(2));
+    }
+
+    [Fact]
     public void Store_OfTheReleasedProgram_BeginsItsHistory()
     {
         using var released = new TempFolder();

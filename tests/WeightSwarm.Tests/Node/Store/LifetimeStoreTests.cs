@@ -61,6 +61,15 @@ public sealed class LifetimeStoreTests : IDisposable
     }
 
     [Fact]
+    public void Load_AfterTheClockWasAhead_CountsNoDepartures()
+    {
+        using var store = StoreFiles.Open(_folder);
+        Seen(store, 1, 0, 100);
+        Seen(store, 2, 0, 4000);
+        Assert.Equal(new LifetimeRecord(2, 0, 138, 70), Load(store, 0, 100));
+    }
+
+    [Fact]
     public void Load_AfterTheLongForgottenAreDeleted_CountsThemStill()
     {
         using (var store = StoreFiles.Open(_folder))

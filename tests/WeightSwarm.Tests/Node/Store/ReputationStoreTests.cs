@@ -64,6 +64,28 @@ public sealed class ReputationStoreTests : IDisposable
         Assert.Equal(Peer(299), reached[0]);
     }
 
+    [Fact]
+    public void Load_WithTheClockBehind_DoesNotExtendABan()
+    {
+        var ban = new Ban(NodeA, IPAddress.Parse("203.0.113.7"), Before.MonotonicMs + 60_000, 1, "garbage");
+        using (var store = StoreFiles.Open(_folder)) store.Reputation.Banned(ban, Before);
+        Assert.Empty(Load(new Instant(0, UnixMs - 365 * Day)).Bans);
+    }
+
+    [Theory]
+    [InlineData(30_000)]
+    [InlineData(UnixMs + 365 * Day)]
+    public void Met_FirstWithAWrongClock_IsCorrected(long wrongMs)
+    {
+        using (var store = StoreFiles.Open(_folder))
+        {
+            store.Reputation.Met([NodeA], wrongMs);
+            store.Reputation.Met([NodeA], UnixMs);
+        }
+        Assert.Equal((NodeA, UnixMs), Assert.Single(Load(Before).Known));
+        Assert.Empty(Load(Before.Plus(31 * Day)).Known);
+    }
+
     /// <summary>The core of a new run refuses whom the old one banned, and tells its driver so.</summary>
     [Fact]
     public void Remembered_OfABanAndAScore_IsInForceAgain()
