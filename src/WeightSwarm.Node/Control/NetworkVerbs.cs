@@ -108,7 +108,7 @@ internal sealed class NetworkVerbs(
         ? (int)copies : throw ControlException.Usage("bad-copies", $"--copies {copies} is over the limit of 64");
 
     private static string DescribeTrimming(long settleMs) =>
-        $"Nodes wait at least {Sentence.FormatDuration(settleMs)} before they delete surplus copies, and keep two spares";
+        $"Nodes wait at least {Sentence.FormatDuration(settleMs)} before deleting surplus copies, and keep two spares";
 
     private async Task<NetworkReply> GetEnteredReplyAsync(CancellationToken cancellation)
     {
