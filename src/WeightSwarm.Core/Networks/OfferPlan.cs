@@ -57,7 +57,8 @@ public sealed class OfferPlan
                 // A renewal that crossed the refusal makes the proposal look open to curators.
                 if (proposal?.IssuedMs >= refusal.IssuedMs) plan._retract.Add(entry);
             }
-            else if (isFounder || entry.Bytes <= budget && MayCurate(core, entry))
+            // Naming a curator does not accept the proposals that it has open.
+            else if (isFounder || proposal is null && entry.Bytes <= budget && MayCurate(core, entry))
             {
                 plan._catalogue.Add(entry);
                 budget -= entry.Bytes;

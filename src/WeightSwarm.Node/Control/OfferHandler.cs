@@ -1,4 +1,5 @@
 using WeightSwarm.Core;
+using WeightSwarm.Core.Messages;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Networks;
 using WeightSwarm.Core.Swarm;
@@ -15,14 +16,15 @@ namespace WeightSwarm.Node.Control;
 
 /// <summary>Handles <c>network offer</c>.</summary>
 internal sealed class OfferHandler(
-    NetworkService network, OfferQueue queue, FetchQueue custody, SwarmInbox inbox, NodeStore store, Clock clock)
+    NetworkService network, OfferQueue queue, FetchQueue custody, SwarmInbox inbox, NodeStore store,
+    CustodyTable table, Clock clock)
 {
     /// <summary>Queues the selected models, and lists them with those that could still be offered.</summary>
     /// <exception cref="ControlException">A named model cannot be offered; nothing was queued.</exception>
     public async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
-        var models = LocalInventory.Load(store);
+        var models = LocalInventory.Load(store, table);
         var offers = LoadOffers();
         var named = LocalInventory.SelectNamed(models, selection);
         // Only naming a model asks again after a refusal.
@@ -36,6 +38,8 @@ internal sealed class OfferHandler(
             offers = LoadOffers();
         }
         var (selected, isFounder) = (added.Select(offer => offer.Entry.ModelId).ToHashSet(), network.IsFounder);
+        // HasReconciled depends on the core's time, which stands still while the core is idle.
+        inbox.Post(new CoreInput.Tick());
         return await inbox.AskNetworkAsync(core => new OffersReply
         {
             CaughtUp = core.Charter is not null && (core.HasReconciled || isFounder),

@@ -1,6 +1,7 @@
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Names;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
 using OfferSelection = WeightSwarm.V1.OfferSelection;
@@ -18,13 +19,12 @@ internal sealed record OfferCandidate(Entry Entry, int Slices, OfferRestriction 
 internal static class LocalInventory
 {
     /// <summary>Every local model, ordered by name.</summary>
-    public static IReadOnlyList<OfferCandidate> Load(NodeStore store)
+    public static IReadOnlyList<OfferCandidate> Load(NodeStore store, CustodyTable table)
     {
-        var slices = store.Models.List().ToLookup(local => local.Key.Model, local => local.Verified);
         var (restrictions, unshared) = (store.Offers.GetRestrictions(), store.Unshared.List());
         return [.. store.Entries.List().OrderBy(entry => entry.Model, StringComparer.Ordinal).Select(entry =>
             new OfferCandidate(
-                entry, slices[entry.ModelId].SelectMany(set => set.Slices).Distinct().Count(),
+                entry, table.Models.GetValueOrDefault(entry.ModelId)?.Held.Count ?? 0,
                 restrictions.GetValueOrDefault(entry.ModelId), unshared.Contains(entry.ModelId)))];
     }
 

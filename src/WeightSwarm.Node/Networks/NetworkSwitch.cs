@@ -20,7 +20,7 @@ namespace WeightSwarm.Node.Networks;
 /// </summary>
 internal sealed class NetworkSwitch(
     NetworkService network, SwarmInbox inbox, NodeStore store, StateFolder state, FetchQueue custody, HubJobs jobs,
-    Clock clock)
+    CustodyTable table, Clock clock)
 {
     /// <summary>Founds a network with a new key.</summary>
     /// <param name="name">The network's name.</param>
@@ -76,7 +76,7 @@ internal sealed class NetworkSwitch(
 
     private async Task SwitchAsync(MembershipChange change, OfferSelection? offer, CancellationToken cancellation)
     {
-        var stored = LocalInventory.Load(store);
+        var stored = LocalInventory.Load(store, table);
         var models = await inbox.AskAsync(core => LocalInventory.ApplyDeparture(stored, core), cancellation);
         var offered = offer is null
             ? [] : LocalInventory.SelectNamed(models, offer).Union(LocalInventory.SelectAll(models, offer));

@@ -99,6 +99,7 @@ public sealed class NetworkChangeTests
         var (leaver, other) = (swarm[0], swarm[1]);
         await leaver.AskAsync("network", "create", "first");
         var folder = await AddAsync(swarm, 0, 0);
+        var deleted = await AddAsync(swarm, 0, 1);
         await swarm.JoinAsync([other]);
         await swarm.HasCopiesAsync(other, "org/m0", 1);
         (await leaver.RunAsync("network", "leave")).Failed(1, "not-confirmed", "--yes");
@@ -109,13 +110,14 @@ public sealed class NetworkChangeTests
             async () => (await Swarm.HealthAsync(other, "org/m0")).GetProperty("copies").GetProperty("counted")
                 .GetInt32() == 0, "the copy to stop counting");
         await leaver.KillAsync();
+        Directory.Delete(deleted, recursive: true);
         await leaver.StartAgainAsync();
         (await leaver.RunAsync("network", "leave", "--yes")).Failed(5, "no-network");
         await leaver.AskAsync("restore", "org/m0", swarm.At("restored"));
         ModelFolder.AssertSame(folder, swarm.At("restored"));
         await leaver.AskAsync("network", "create", "second");
-        var offered = (await leaver.AskAsync("network", "offer", "--all")).GetProperty("models")[0];
-        Assert.Equal("catalogued", offered.GetProperty("state").GetString());
+        var offered = (await leaver.AskAsync("network", "offer", "--all")).GetProperty("models").EnumerateArray();
+        Assert.Equal(["catalogued", "not-offered"], offered.Select(model => model.GetProperty("state").GetString()));
         await swarm.HasCopiesAsync(leaver, "org/m0", 1);
     }
 

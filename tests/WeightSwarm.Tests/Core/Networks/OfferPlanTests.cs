@@ -102,6 +102,16 @@ public sealed class OfferPlanTests
         Assert.Equal(10, plan.Propose.Count);
     }
 
+    [Fact]
+    public void OpenProposal_StaysOne_WhenItsAuthorBecomesACurator()
+    {
+        Enqueue(1);
+        RunRound();
+        _node.ChangeCharter(charter => charter with { Curators = [TestRecords.Curator(TestRecords.Alice, "")] });
+        Assert.Empty(RunRound().Catalogue);
+        Assert.Single(Open);
+    }
+
     private List<Entry> Enqueue(int count)
     {
         var entries = Enumerable.Range(0, count).Select(CatalogueBench.CreateEntry).ToList();
