@@ -70,7 +70,11 @@ internal sealed class DonationVerbs(
     }
 
     /// <summary>Every donation as it is now.</summary>
-    public IEnumerable<DonationInfo> Look() => ledger.Look().Select(status => DonationReplies.Of(status, table));
+    public IEnumerable<DonationInfo> Look() => ledger.Look().Select(status =>
+    {
+        var donation = status.Donation with { DeadlineMs = store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) };
+        return DonationReplies.Of(status with { Donation = donation }, table);
+    });
 
     /// <summary>A part of what is free, in whole megabytes: a number that people can read.</summary>
     private long BytesOf(DonateRequest request)
@@ -111,7 +115,7 @@ internal sealed class DonationVerbs(
         {
             Draining = order is not null,
             SinceMs = (ulong)(order?.SinceMs ?? 0),
-            DeadlineMs = (ulong)(order?.DeadlineMs ?? 0),
+            DeadlineMs = (ulong)(store.Deadlines.ToUnixMs(order?.DeadlineMs) ?? 0),
             SlicesLeft = (uint)shown.Donations.Sum(d => d.SlicesHeld),
             BytesLeft = (ulong)shown.Donations.Sum(d => (long)d.BytesHeld),
             SlicesInPlace = (uint)table.CountInPlace(),
@@ -125,7 +129,9 @@ internal sealed class DonationVerbs(
     private async Task<IEnumerable<TrashInfo>> TrashAsync(CancellationToken cancellation)
     {
         var trashMs = await inbox.AskAsync(core => (core?.Charter?.Policy.Pace ?? Pace.Real).TrashMs, cancellation);
-        return store.Trash.List().GroupBy(item => (item.Key, item.Reason))
+        return store.Trash.List()
+            .Select(item => item with { TrashedMs = store.Deadlines.ToUnixMs(item.TrashedMs)!.Value })
+            .GroupBy(item => (item.Key, item.Reason))
             .Select(group => ReleaseReplies.OfTrash([.. group], table.ContentOf(group.Key.Key.Model)?.Entry, trashMs));
     }
 
@@ -134,6 +140,6 @@ internal sealed class DonationVerbs(
         if (seconds > LongestDeadlineS)
             throw ControlException.Usage(
                 "bad-deadline", $"a deadline in {seconds} seconds is over the limit of ten years");
-        return seconds == 0 ? null : clock.Now.UnixMs + (long)seconds * 1000;
+        return seconds == 0 ? null : store.Deadlines.StartTimer() + (long)seconds * 1000;
     }
 }

@@ -41,9 +41,7 @@ internal sealed partial class DonationReturns(
             .SelectMany(status => new[]
             {
                 unsharing.DemandOf(status),
-                _room.Consider(
-                    status.Donation.Id,
-                    ReleaseDemands.Of(status, table.SpareBytesIn(status.Donation.Id), drain, table.HeldIn), pace),
+                _room.Consider(status.Donation.Id, GetDemand(status, drain), pace),
             })
             .OfType<ReleaseDemand>()];
         unlisted.Update(demands, isClockSuspect ? null : clock.Now.UnixMs);
@@ -51,6 +49,10 @@ internal sealed partial class DonationReturns(
         if (!demands.IsEmpty || !_demanded.IsEmpty) inbox.Post(new CoreInput.ReleaseDemanded(demands));
         _demanded = demands;
     }
+
+    private ReleaseDemand? GetDemand(DonationStatus status, DrainOrder? drain) =>
+        ReleaseDemands.Of(status, table.SpareBytesIn(status.Donation.Id), drain, table.HeldIn) is { } demand
+            ? demand with { DeadlineUnixMs = store.Deadlines.ToUnixMs(demand.DeadlineUnixMs) } : null;
 
     /// <summary>Updates <see cref="FolderMark.Handover"/>. Call it before listings are reconciled.</summary>
     public void MarkHandovers()

@@ -68,7 +68,7 @@ internal sealed partial class TrashBin(
     /// short.</summary>
     public async Task UpdateAsync(IEnumerable<DonationStatus> donations, Pace pace, CancellationToken stopping)
     {
-        var now = clock.Now.UnixMs;
+        var now = store.Deadlines.Read();
         var shortage = donations.ToDictionary(s => s.Donation.Id, ReleaseDemands.ShortOf);
         foreach (var (donation, _) in shortage.Where(s => s.Value > 0)) await EmptyDroppedAsync(donation, stopping);
         await EmptyLeftByOthersAsync(stopping);

@@ -270,5 +270,6 @@ internal static class DaemonServices
         .AddHosted<ReloadLoop>()
         .AddHosted<ConfiguredDonations>()
         .AddHosted<StoreUpkeep>()
+        .AddHosted<DeadlineLoop>()
         .AddHosted<Readiness>();
 }

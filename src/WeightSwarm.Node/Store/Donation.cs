@@ -12,7 +12,7 @@ public sealed record Donation(
     Guid Id, string Path, long QuotaBytes, long ReserveBytes, long CreatedMs, bool Returning, Drain? Drain = null)
 {
     /// <summary>
-    /// From then on (Unix milliseconds) what is too much goes without waiting for copies elsewhere; null: never.
+    /// The <see cref="DeadlineClock"/> time after which the excess goes without copies elsewhere; null: never.
     /// </summary>
     public long? DeadlineMs { get; init; }
 }

@@ -2,7 +2,7 @@ namespace WeightSwarm.Node.Store;
 
 /// <summary>That the owner wants the node to hand over everything.</summary>
 /// <param name="SinceMs">Since when, Unix milliseconds.</param>
-/// <param name="DeadlineMs">From then on nothing waits for other nodes; null: never.</param>
+/// <param name="DeadlineMs">End of waiting for other nodes, by the <see cref="DeadlineClock"/>; null: never.</param>
 public sealed record DrainOrder(long SinceMs, long? DeadlineMs);
 
 /// <summary>Keeps whether the node drains. May be called from any thread.</summary>

@@ -41,7 +41,8 @@ public sealed class NodeStore : IDisposable
         Drills = new DrillStore(database);
         CopyHistory = new CopyHistoryStore(database);
         Scrubs = new ScrubStore(database, time);
-        Trash = new TrashStore(database, time);
+        Deadlines = new DeadlineClock(database, time);
+        Trash = new TrashStore(database, time, Deadlines);
         Drain = new DrainStore(database);
         Pause = new PauseStore(database);
         Given = new GivenStore(database);
@@ -135,6 +136,9 @@ public sealed class NodeStore : IDisposable
     public ScrubStore Scrubs { get; }
     /// <summary>What was given up and not deleted yet.</summary>
     public TrashStore Trash { get; }
+    /// <summary>The clock of deadlines and of the trash.</summary>
+    internal DeadlineClock Deadlines { get; }
+
     /// <summary>Whether the node drains.</summary>
     public DrainStore Drain { get; }
     /// <summary>Whether the owner has paused the node.</summary>
@@ -183,6 +187,7 @@ public sealed class NodeStore : IDisposable
         _disposed = true;
         try
         {
+            Deadlines.Flush();
             MarkClean(1);
         }
         catch (StoreException)

@@ -16,17 +16,18 @@ public sealed record KnownPeer(NodeId Node, IPEndPoint EndPoint, long LastSucces
 /// </summary>
 public sealed class PeerStore
 {
+    private const int MaxPeers = 1024;
+
     private readonly Database _database;
 
     internal PeerStore(Database database) => _database = database;
 
-    /// <summary>Remembers peers, in one transaction; a newer success replaces an older one of the same node.</summary>
+    /// <summary>Stores peers in one transaction. The last write wins, since the clock may have been wrong.</summary>
     public void Upsert(IEnumerable<KnownPeer> peers) => _database.Write(session =>
     {
         session.ExecuteEach(
             "INSERT INTO peer (node, endpoint, last_success_ms) VALUES ($node, $endpoint, $ms) " +
-            "ON CONFLICT DO UPDATE SET endpoint = excluded.endpoint, last_success_ms = excluded.last_success_ms " +
-            "WHERE excluded.last_success_ms >= last_success_ms",
+            "ON CONFLICT DO UPDATE SET endpoint = excluded.endpoint, last_success_ms = excluded.last_success_ms",
             peers,
             peer => [
                 ("$node", peer.Node.Hash.ToArray()), ("$endpoint", peer.EndPoint.ToString()),
@@ -39,19 +40,23 @@ public sealed class PeerStore
     public void Seen(IEnumerable<NodeId> nodes, long unixMs) => _database.Write(session =>
     {
         session.ExecuteEach(
-            "UPDATE peer SET last_success_ms = max(last_success_ms, $ms) WHERE node = $node", nodes,
+            "UPDATE peer SET last_success_ms = $ms WHERE node = $node", nodes,
             node => [("$node", node.Hash.ToArray()), ("$ms", unixMs)]);
         return true;
     });
 
-    /// <summary>At most <paramref name="limit"/> peers, the latest success first.</summary>
-    public IReadOnlyList<KnownPeer> Load(int limit) => _database.Read(session => session.Query(
-        "SELECT node, endpoint, last_success_ms FROM peer ORDER BY last_success_ms DESC, node LIMIT $limit",
-        row => new KnownPeer(row.Node(0), row.EndPoint(1), row.GetInt64(2)), ("$limit", limit)));
-
-    /// <summary>Forgets peers not reached since <paramref name="unixMs"/>; answers how many.</summary>
-    public int DeleteOlderThan(long unixMs) =>
-        _database.Write("DELETE FROM peer WHERE last_success_ms < $ms", ("$ms", unixMs));
+    /// <summary>
+    /// Returns at most <paramref name="limit"/> peers, the latest first. Prunes the table by count and never by age:
+    /// after years offline, old addresses are the way back.
+    /// </summary>
+    public IReadOnlyList<KnownPeer> Load(int limit) => _database.Write(session =>
+    {
+        const string latest = "FROM peer ORDER BY last_success_ms DESC, node LIMIT $limit";
+        session.Execute($"DELETE FROM peer WHERE node NOT IN (SELECT node {latest})", ("$limit", MaxPeers));
+        return session.Query(
+            $"SELECT node, endpoint, last_success_ms {latest}",
+            row => new KnownPeer(row.Node(0), row.EndPoint(1), row.GetInt64(2)), ("$limit", limit));
+    });
 
     /// <summary>Replaces the anchors, the best first.</summary>
     public void SaveAnchors(IEnumerable<Anchor> anchors) => _database.Write(session =>

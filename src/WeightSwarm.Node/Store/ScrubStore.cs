@@ -111,6 +111,10 @@ public sealed class ScrubStore
     public IReadOnlyList<DiskFault> FaultsSince(long unixMs) => _database.Write(session =>
     {
         session.Execute("DELETE FROM disk_fault WHERE at_ms < $ms", ("$ms", unixMs));
+        // A fault dated by a clock that was ahead would count as today's until that date.
+        session.Execute(
+            "UPDATE disk_fault SET at_ms = $now WHERE at_ms > $now",
+            ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds()));
         return session.Query(
             "SELECT folder, at_ms, bad_pieces, what FROM disk_fault ORDER BY at_ms, id",
             row => new DiskFault(row.GetString(0), row.GetInt64(1), row.GetInt32(2), row.GetString(3)));

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Store;
 /// <summary>A slice that was given up and whose bytes still lie where they lay.</summary>
 /// <param name="Key">Which model, and where.</param>
 /// <param name="Slice">Which slice.</param>
-/// <param name="TrashedMs">Since when, Unix milliseconds.</param>
+/// <param name="TrashedMs">Since when, by the <see cref="DeadlineClock"/>.</param>
 /// <param name="Reason">Why.</param>
 /// <param name="CopiesLeft">Copies elsewhere when it was given up.</param>
 /// <param name="Unproven">The owner's deadline had passed: nobody had proved those copies.</param>
@@ -24,8 +24,10 @@ public sealed class TrashStore
 
     private readonly Database _database;
     private readonly TimeProvider _time;
+    private readonly DeadlineClock _deadlines;
 
-    internal TrashStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
+    internal TrashStore(Database database, TimeProvider time, DeadlineClock deadlines) =>
+        (_database, _time, _deadlines) = (database, time, deadlines);
 
     /// <summary>Everything, the oldest first.</summary>
     public IReadOnlyList<TrashedSlice> List() => _database.Read(session => session.Query(
@@ -41,8 +43,10 @@ public sealed class TrashStore
         row => row.GetInt32(0), Key(key))));
 
     /// <summary>A verified slice goes to the trash. False, and nothing happens, when it was not verified.</summary>
-    public bool Put(LocalModelKey key, int slice, ReleaseReason reason, int copiesLeft, bool unproven) =>
-        _database.Write(session =>
+    public bool Put(LocalModelKey key, int slice, ReleaseReason reason, int copiesLeft, bool unproven)
+    {
+        var trashedMs = _deadlines.StartTimer();
+        return _database.Write(session =>
         {
             (string, object?)[] which = [.. Key(key), ("$slice", slice)];
             var held = session.Execute(
@@ -52,10 +56,11 @@ public sealed class TrashStore
                     "INSERT OR REPLACE INTO local_trash " +
                     "(local_model, slice, trashed_ms, reason, copies_left, unproven, emptying) " +
                     $"VALUES ({IdOf}, $slice, $now, $reason, $left, $unproven, 0)",
-                    [.. which, ("$now", Now), ("$reason", reason.ToString()), ("$left", copiesLeft),
+                    [.. which, ("$now", trashedMs), ("$reason", reason.ToString()), ("$left", copiesLeft),
                         ("$unproven", unproven)]);
             return held;
         });
+    }
 
     /// <summary>A slice is wanted again, and verified as it was. False when it is not in the trash whole.</summary>
     public bool TakeBack(LocalModelKey key, int slice) => _database.Write(session =>

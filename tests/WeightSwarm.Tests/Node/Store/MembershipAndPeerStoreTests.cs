@@ -69,15 +69,13 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
     }
 
     [Fact]
-    public void Peers_UpsertAndDelete_KeepTheNewestSuccess()
+    public void Peers_Upsert_KeepsTheLastWrite()
     {
         using var store = StoreFiles.Open(_folder);
         store.Peers.Upsert([Peer(NodeA, 1, ms: 50), Peer(NodeB, 2, ms: 60)]);
         store.Peers.Upsert([Peer(NodeA, 3, ms: 40), Peer(NodeB, 4, ms: 70)]);
-        Assert.Equal([Peer(NodeB, 4, 70), Peer(NodeA, 1, 50)], store.Peers.Load(10));
+        Assert.Equal([Peer(NodeB, 4, 70), Peer(NodeA, 3, 40)], store.Peers.Load(10));
         Assert.Equal([Peer(NodeB, 4, 70)], store.Peers.Load(1));
-        Assert.Equal(1, store.Peers.DeleteOlderThan(60));
-        Assert.Equal([Peer(NodeB, 4, 70)], store.Peers.Load(10));
     }
 
     [Fact]
@@ -105,6 +103,6 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
         store.Peers.Seen([NodeA, NodeB], 9);
         Assert.Equal([new KnownPeer(NodeA, IPEndPoint.Parse("127.0.0.1:1"), 9)], store.Peers.Load(9));
         store.Peers.Seen([NodeA], 7);
-        Assert.Equal(9, store.Peers.Load(9).Single().LastSuccessMs);
+        Assert.Equal(7, store.Peers.Load(9).Single().LastSuccessMs);
     }
 }

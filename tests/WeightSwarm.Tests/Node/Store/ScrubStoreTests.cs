@@ -92,6 +92,14 @@ public sealed class ScrubStoreTests : IDisposable
     }
 
     [Fact]
+    public void Fault_DatedInTheFuture_AgesFromNow()
+    {
+        _store.Scrubs.AddFault(new DiskFault("/d", 2 * _time.UnixMs, 1, "a"));
+        Assert.Single(_store.Scrubs.FaultsSince(_time.UnixMs));
+        Assert.Empty(_store.Scrubs.FaultsSince(++_time.UnixMs));
+    }
+
+    [Fact]
     public void Progress_AfterARestart_GoesOnAtTheCursor()
     {
         var before = new ScrubProgress(_store.Scrubs, _time);

@@ -1,0 +1,36 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Rules;
+using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Store;
+
+namespace WeightSwarm.Node.Hosting;
+
+/// <summary>Reports to the <see cref="DeadlineClock"/> whether peers confirm the wall clock.</summary>
+internal sealed partial class DeadlineLoop(
+    NodeStore store, SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<DeadlineLoop> log)
+    : BackgroundLoop(failure)
+{
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var (pace, confirmedMs) = await inbox.AskAsync(
+                core => (core?.Charter?.Policy.Pace, core is { IsCaughtUp: true } ? core.Now.UnixMs : (long?)null),
+                stopping);
+            try
+            {
+                store.Deadlines.Update(confirmedMs);
+            }
+            catch (StoreException e) when (e is not StoreCorruptException)
+            {
+                LogNotSaved(e.Message);
+            }
+            await Task.Delay(TimeSpan.FromMilliseconds((pace ?? Pace.Drill).PlanMs), clock.Time, stopping);
+        }
+    }
+
+    [LoggerMessage(2103, LogLevel.Warning, "The time left on deadlines could not be saved: {Problem}")]
+    private partial void LogNotSaved(string problem);
+}
