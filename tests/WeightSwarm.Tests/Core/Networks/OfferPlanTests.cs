@@ -40,12 +40,12 @@ public sealed class OfferPlanTests
     [InlineData(44, 0)]
     [InlineData(46, 1)]
     [InlineData(300, 1)]
-    public void Proposal_IsRenewedAfterHalfItsLease(int days, int signed)
+    public void Proposal_IsRenewedAfterHalfItsLease(int days, int renewals)
     {
         Enqueue(1);
         RunRound();
         _node.Advance(days * TestRecords.Day);
-        Assert.Equal(signed, RunRound().Propose.Count);
+        Assert.Equal(renewals, RunRound().Propose.Count);
         Assert.Single(Open);
     }
 
