@@ -33,7 +33,7 @@ public sealed class OfferPlan
         SwarmCore core, IEnumerable<Offer> offers, IReadOnlySet<Hash256> shared, bool isFounder)
     {
         var plan = new OfferPlan();
-        if (core.WhyClockSuspect is not null) return plan;
+        if (core.WhyClockSuspect is not null && !core.IsClockConfirmed) return plan;
         var records = core.Records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
         var refusals = records.Where(r => IsRefusalForSelf(core, r)).ToLookup(RecordBodies.ModelOf);
         var live = records.Where(r => r.Kind == RecordKind.Proposal && r.Author == core.Self)

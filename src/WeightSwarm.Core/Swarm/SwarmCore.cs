@@ -288,12 +288,21 @@ public sealed class SwarmCore
     public long ClockBehindStoreMs => _clock.GetBehindMs(Now);
     /// <summary>Whether this node has reconciled with a peer, and so knows about as much as that peer.</summary>
     public bool HasReconciled => _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Pace.TickMs);
+    /// <summary>Whether the peers heard since the clock was last set agree with it.</summary>
+    public bool IsClockConfirmed => _parts.Records.IsClockConfirmed;
     /// <summary>
     /// Whether this node may sign on its own initiative: peers confirm its clock, it has reconciled with one of them,
-    /// and the others have had two probe periods to deliver what it missed.
+    /// and the others have had two probe periods to contradict the clock and to deliver what it missed.
     /// </summary>
-    public bool IsCaughtUp => _parts.Records.IsClockConfirmed && WhyClockSuspect is null &&
-        _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Pace.ProbeMs);
+    public bool IsCaughtUp
+    {
+        get
+        {
+            var settledMs = Now.MonotonicMs - 2 * _parts.Records.Pace.ProbeMs;
+            return IsClockConfirmed && (_parts.Clocks.JumpedMs ?? settledMs) <= settledMs &&
+                _parts.Gossip.HasReconciledBy(settledMs);
+        }
+    }
     /// <summary>Why this node takes on nothing, in words: another one speaks with its key. Null while none does. It
     /// stands for the lease of a record after the last sign.</summary>
     public string? WhyCloned => _parts.Clones.WhyCloned(Now);

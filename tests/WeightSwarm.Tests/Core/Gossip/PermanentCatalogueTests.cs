@@ -46,6 +46,10 @@ public sealed class PermanentCatalogueTests
         Assert.False(_bench.Core.IsCaughtUp);
         _bench.Ticks(2 * Pace.Drill.ProbeMs);
         Assert.Equal(expected, _bench.Core.IsCaughtUp);
+
+        _bench.SetClock(_bench.Now.UnixMs + 300 * Day);
+        _bench.Frame(session, new V1.Frame { Ping = new V1.Ping { UnixMs = (ulong)_bench.Now.UnixMs } });
+        Assert.False(_bench.Core.IsCaughtUp, "the other peers have had no time to contradict the new clock");
     }
 
     [Fact]

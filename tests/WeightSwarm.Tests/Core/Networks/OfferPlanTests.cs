@@ -50,12 +50,15 @@ public sealed class OfferPlanTests
     }
 
     [Fact]
-    public void SuspectClock_SignsNothing()
+    public void SuspectClock_SignsNothing_UntilAPeerConfirmsIt()
     {
         Enqueue(1);
         _node.Bench.SetClock(_node.Bench.Now.UnixMs + 100 * TestRecords.Day);
         _node.Advance(1);
         Assert.Empty(RunRound().Propose);
+        var ping = new V1.Ping { UnixMs = (ulong)_node.Bench.Now.UnixMs };
+        _node.Bench.Frame(_node.Bench.Greeted(3), new V1.Frame { Ping = ping });
+        Assert.Single(RunRound().Propose);
     }
 
     [Fact]
