@@ -12,6 +12,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     private static readonly Type[] _long =
     [
         typeof(ReleaseTests), typeof(HealTests), typeof(Origins.OriginFaultTests), typeof(LinkAloneTests),
+        typeof(Years.ThirtyYearsTests), typeof(Years.WrongClockTests),
         typeof(Faults.FaultyDiskTests), typeof(Donations.IdenticalFilesTests), typeof(Hubs.HubMisbehaviourTests),
         typeof(DoctorTests), typeof(Notices.NotifyTests), typeof(IPv6Tests), typeof(RestartTests),
         typeof(Donations.HangingVolumeTests), typeof(Torrents.BandwidthTests), typeof(Web.PagesTests),
