@@ -44,6 +44,8 @@ internal sealed class MetadataImporter(NodeStore store)
             && CommitProofs.Check(proof, entry.Revision, content.Manifest).Proof is not null)
             store.Content.Put(proof);
         if (store.Entries.Get(model.Id) is not null) return;
+        if (model.IsFromPrivateNetwork()) store.Offers.Restrict(model.Id, OfferRestriction.Private);
+        if (model.Entries.Any(e => !e.Active)) store.Offers.Restrict(model.Id, OfferRestriction.Withdrawn);
         // Last, because custody starts as soon as it sees the entry.
         store.Entries.Save(entry);
     }

@@ -88,9 +88,8 @@ public sealed class DonationRecoveryTests : IDisposable
         _writer.Write(Content, id, folder, new SignedEntry(record, network, IsPrivate: true));
         Assert.Equal(0, CountSecrets());
         File.Delete(Path.Combine(folder, "recovery", MetadataFiles.Entry));
-        var model = new DiskModel(Content.Entry.ModelId, [folder]);
-        Assert.NotNull(model.Load().Content);
-        Assert.True(model.IsFromPrivateNetwork());
+        Assert.Empty(new MetadataImporter(_store).Import(Donation, default));
+        Assert.Equal(OfferRestriction.Private, _store.Offers.GetRestrictions()[Content.Entry.ModelId]);
     }
 
     [Fact]
