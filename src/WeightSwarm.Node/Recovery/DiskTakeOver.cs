@@ -30,13 +30,12 @@ internal sealed class DiskTakeOver(
         if (unknown.Count > 0)
             warnings.Add($"models in {folder.Path} without usable recovery metadata: {unknown.Count}. Their files " +
                 "are kept, and are adopted once this node's network lists them and a peer has their .torrent");
-        foreach (var (id, found) in DonationFolder.ListModels(folder.Path))
-            if (table.Models.TryGetValue(id, out var served) && served.LocalKey.Folder != found
+        foreach (var (id, _) in DonationFolder.ListModels(folder.Path))
+            if (table.Models.TryGetValue(id, out var served) && served.InPlace
                 && served.Held.Count < served.Entry.Slices)
                 warnings.Add($"this node serves {served.Entry.Model} from {served.LocalKey.Folder}, so its parts in " +
-                    $"{folder.Path} are kept but not served. To combine them: `weightswarm restore " +
-                    $"{id.ToString()[..16]} DIR --from {ShellText.Word(folder.Path)} " +
-                    $"{ShellText.Word(served.LocalKey.Folder)}`");
+                    $"{folder.Path} are kept but not served. To use them: `weightswarm restore " +
+                    $"{id.ToString()[..16]} DIR --from {ShellText.Word(folder.Path)}`");
         return ledger.TakeOver(quotaBytes, folder);
     }
 
