@@ -18,7 +18,8 @@ internal sealed class SelfTroubles(SwarmInbox inbox) : ITroubleSource
                 TroubleKinds.ClockWrong, "",
                 $"The clock of this machine is {Sentence.FormatDuration(Math.Abs(ahead))} " +
                 $"{(ahead < 0 ? "ahead of" : "behind")} those of its peers, which ignore its copies until it is right",
-                "Turn on time synchronisation: `sudo timedatectl set-ntp true`. The node then recovers by itself");
+                "Turn on time synchronisation: `sudo timedatectl set-ntp true`. The node then recovers by itself. If " +
+                "the date is right here, the owners of those peers must do so");
         else if (core.ClockBehindStoreMs is not 0 and var behind)
             yield return new Trouble(
                 TroubleKinds.ClockWrong, "",
