@@ -9,8 +9,7 @@ internal interface IPlannerStage : ITwinStage
     /// <summary>Slices of the model.</summary>
     int Slices { get; }
 
-    /// <summary>The founder takes the model out of the catalogue and puts it in again, with so many copies
-    /// wanted.</summary>
+    /// <summary>The founder changes the model's number of copies.</summary>
     Task WantAsync(int copies);
 
     /// <summary>The processes of these nodes end in one moment, and never come back.</summary>

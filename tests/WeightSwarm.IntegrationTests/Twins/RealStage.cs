@@ -84,9 +84,7 @@ internal sealed class RealStage : IPlannerStage
     {
         var folder = FolderOf(node);
         Directory.CreateDirectory(folder);
-        // Who adds it again does not touch it: a file that is written is one that changed, and its copy is withdrawn.
-        var file = Path.Combine(folder, FileName);
-        if (!File.Exists(file)) await File.WriteAllBytesAsync(file, _bytes);
+        await File.WriteAllBytesAsync(Path.Combine(folder, FileName), _bytes);
         if (node > 0) await UntilAsync("the model to be known", async () => (await LookAsync(node)).Copies >= 0);
         string[] licence = node > 0 ? [] : ["--licence", "MIT"];
         string[] wanted = copies == 0 ? [] : ["--copies", copies.ToString(CultureInfo.InvariantCulture)];
@@ -189,11 +187,8 @@ internal sealed class RealStage : IPlannerStage
 
     public int Slices { get; }
 
-    public async Task WantAsync(int copies)
-    {
-        await _machines[0].Daemon.AskAsync("withdraw", Model);
-        await AddAsync(0, copies);
-    }
+    public Task WantAsync(int copies) => _machines[0].Daemon.AskAsync(
+        "network", "set", "--model", Model, "--copies", copies.ToString(CultureInfo.InvariantCulture));
 
     public Task KillAsync(IReadOnlyCollection<int> nodes) =>
         Task.WhenAll(nodes.Select(node => _machines[node].Daemon.KillAsync()));

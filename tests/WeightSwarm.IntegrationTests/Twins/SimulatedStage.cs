@@ -119,7 +119,6 @@ internal sealed class SimulatedStage : IPlannerStage
 
     public Task WantAsync(int copies)
     {
-        _world.Catalogue(0, _world.Founder, Added with { Active = false });
         _entry = Added with { Copies = copies };
         _world.Catalogue(0, _world.Founder, Added);
         return Task.CompletedTask;
