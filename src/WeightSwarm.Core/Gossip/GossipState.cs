@@ -189,6 +189,9 @@ internal sealed class GossipState
     /// again.</summary>
     public void CharterChanged(Instant now) => _antiEntropy.CompareWithAll(now);
 
+    /// <summary>The clock was set: compares it with the peers' now, instead of up to a probe period later.</summary>
+    public void OnClockSet(Instant now) => _probes.PingAll(now);
+
     /// <summary>The clock was corrected: records rejected for their date, here or by peers, are sent again.</summary>
     public void OnClockCorrected(Instant now)
     {

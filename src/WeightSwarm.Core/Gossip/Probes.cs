@@ -23,15 +23,17 @@ internal sealed class Probes(
         foreach (var session in sessions.All)
         {
             if (now.MonotonicMs - session.LastHeardMs > PatienceMs(session)) (silent ??= []).Add(session);
-            if (!session.Greeted || DueMs(session) > soon.MonotonicMs) continue;
-            session.Pings.LastMs = now.MonotonicMs;
-            session.Pings.Nonce = random.Next();
-            outbox.Send(session.Id, new V1.Frame
-            {
-                Ping = new V1.Ping { Nonce = session.Pings.Nonce, UnixMs = (ulong)now.UnixMs },
-            });
+            if (session.Greeted && DueMs(session) <= soon.MonotonicMs) Ping(session, now);
         }
         return silent ?? [];
+    }
+
+    /// <summary>Pings every connected peer, whether or not that is due.</summary>
+    public void PingAll(Instant now)
+    {
+        foreach (var session in sessions.All)
+            if (session.Greeted)
+                Ping(session, now);
     }
 
     /// <summary>
@@ -60,6 +62,16 @@ internal sealed class Probes(
         if (pong.Nonce != session.Pings.Nonce) return;
         session.RttMs = now.MonotonicMs - session.Pings.LastMs;
         Compare(session, pong.UnixMs, now);
+    }
+
+    private void Ping(Session session, Instant now)
+    {
+        session.Pings.LastMs = now.MonotonicMs;
+        session.Pings.Nonce = random.Next();
+        outbox.Send(session.Id, new V1.Frame
+        {
+            Ping = new V1.Ping { Nonce = session.Pings.Nonce, UnixMs = (ulong)now.UnixMs },
+        });
     }
 
     private void Compare(Session session, ulong unixMs, Instant now)

@@ -39,6 +39,7 @@ internal sealed class ClockRecovery(SwarmParts parts, ISequence sequence)
         _awaitsConfirmation = true;
         parts.Clones.AllowUntil(now.UnixMs);
         parts.Node.OnClockSet(now);
+        parts.Gossip.OnClockSet(now);
         if (!Recover(now)) Republish(now);
         return true;
     }

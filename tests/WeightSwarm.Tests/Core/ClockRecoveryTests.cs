@@ -36,6 +36,20 @@ public sealed class ClockRecoveryTests
     }
 
     [Fact]
+    public void SettingTheClock_AsksPeersForTheirTimeImmediately_AndTheReplyConfirmsIt()
+    {
+        var node = Start(-14 * Day);
+        var session = node.Linked(2);
+        node.Ticks(2000);
+
+        node.SetClock(Now.UnixMs + Minute);
+        var ping = Assert.Single(CoreBench.To(node.Ticks(100), session), frame => frame.Ping is not null).Ping;
+        node.Frame(session, new V1.Frame { Pong = new V1.Pong { Nonce = ping.Nonce, UnixMs = ping.UnixMs } });
+
+        Assert.True(node.Core.IsClockConfirmed);
+    }
+
+    [Fact]
     public void Restart_AfterARunWithTheClockAhead_PublishesValidRecords()
     {
         var node = Start(0, OwnRecord(Start(365 * Day)));
