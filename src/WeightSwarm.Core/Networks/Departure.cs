@@ -41,9 +41,9 @@ public static class Departure
             RecordKind.Holding => new(kind, subject, new V1.Holding(), leaseMs),
             RecordKind.Claim => new(kind, subject, new V1.Claim { Cancelled = true }, record.TtlMs),
             RecordKind.Renewal => new(kind, subject, Renewals.Write([]), leaseMs),
-            RecordKind.Node => new(kind, subject, DescribeLeaving(record), RecordDraft.RetractionTtlMs),
+            RecordKind.Node => new(kind, subject, DescribeLeaving(record), RecordSet.RetractionTtlMs),
             RecordKind.Proposal =>
-                new(kind, subject, V1.Proposal.Parser.ParseFrom(record.Body), RecordDraft.RetractionTtlMs),
+                new(kind, subject, V1.Proposal.Parser.ParseFrom(record.Body), RecordSet.RetractionTtlMs),
             _ => null,
         };
     }

@@ -7,9 +7,6 @@ namespace WeightSwarm.Core.Networks;
 /// <summary>A record that is not signed yet.</summary>
 public sealed record RecordDraft(RecordKind Kind, ReadOnlyMemory<byte> Subject, IMessage Body, long TtlMs)
 {
-    /// <summary>The lease of a record whose only purpose is to end the previous one in its register.</summary>
-    public const long RetractionTtlMs = 1_000;
-
     /// <summary>
     /// Signs drafts for distinct registers. They share one sequence number: thousands of consecutive numbers would run
     /// ahead of the clock, and the records would be rejected.

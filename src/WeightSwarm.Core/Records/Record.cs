@@ -48,6 +48,9 @@ public sealed class Record
     /// <summary>Whether it is a charter or an entry. These outlive their lease, which only 0.1 daemons obey.</summary>
     public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry;
 
+    /// <summary>Whether it only ends its predecessor. It stays in the set for the allowed clock skew.</summary>
+    public bool IsRetraction => TtlMs == RecordSet.RetractionTtlMs;
+
     /// <summary>Whether its time or sequence number is later than a time in Unix milliseconds.</summary>
     public bool IsDatedAfter(long unixMs) => IssuedMs > unixMs || Seq > (ulong)unixMs;
 

@@ -19,6 +19,8 @@ public sealed class RecordSet
     private const long LeaseTtlMs = 72L * 3_600_000;
     /// <summary>Proposals, and what curators say to them, live so long at most.</summary>
     public const long ProposalTtlMs = 90L * 86_400_000;
+    /// <summary>The lease of a node record or proposal whose only purpose is to end the previous one.</summary>
+    public const long RetractionTtlMs = 1_000;
 
     private readonly ISignatureVerifier _verifier;
     private readonly IKnownRecords? _known;

@@ -48,6 +48,9 @@ public sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 Members.Rule(_charter.Policy);
                 _version++;
                 break;
+            case RecordKind.Node when record.IsRetraction:
+                Ended(record, now);
+                break;
             case RecordKind.Node:
                 if (Members.Take(record, now)) _version++;
                 break;

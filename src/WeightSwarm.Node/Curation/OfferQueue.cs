@@ -77,7 +77,7 @@ public sealed partial class OfferQueue(
             if (key is not null) await catalogue.WriteAsync(key, entry, cancellation);
         }
         foreach (var entry in plan.Propose) await ProposeAsync(entry, RecordSet.ProposalTtlMs, cancellation);
-        foreach (var entry in plan.Retract) await ProposeAsync(entry, RecordDraft.RetractionTtlMs, cancellation);
+        foreach (var entry in plan.Retract) await ProposeAsync(entry, RecordSet.RetractionTtlMs, cancellation);
         if (plan.Refused.Count > 0) store.Offers.Save(plan.Refused);
         if (plan.Finished.Count > 0) store.Offers.Remove(plan.Finished);
     }

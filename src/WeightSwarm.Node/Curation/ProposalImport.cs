@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Hosting;
 using WeightSwarm.Core.Identity;
 using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Networks;
 using WeightSwarm.Core.Records;
 using WeightSwarm.Node.Store;
 
@@ -25,7 +24,7 @@ internal sealed class ProposalImport(NodeStore store, NodeKey key) : IHostedServ
     {
         var queued = store.Offers.List().Select(offer => offer.Entry.ModelId).ToHashSet();
         var proposals = Load(RecordKind.Proposal, network)
-            .Where(record => record.Author == key.Id && record.TtlMs > RecordDraft.RetractionTtlMs)
+            .Where(record => record.Author == key.Id && !record.IsRetraction)
             .Select(RecordBodies.Proposal).Where(proposal => !queued.Contains(proposal.Entry.ModelId)).ToList();
         if (proposals.Count == 0) return;
         var refusals = Load(RecordKind.Refusal, network)

@@ -49,6 +49,27 @@ public sealed class NetworkChangeTests
         Assert.True(nodes[new SimKey(7, 3).Id].IsYoung(bench.Now));
     }
 
+    [Fact]
+    public void MemberThatLeaves_DisappearsImmediately_WithItsProposals_AndCanReturn()
+    {
+        var (bob, entry) = (TestRecords.Bob, CatalogueBench.CreateEntry(0));
+        void Announce(long ttlMs)
+        {
+            _node.Publish(bob, RecordKind.Node, [], new V1.Node(), ttlMs);
+            _node.Publish(bob, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.Proposal(entry, ""), ttlMs);
+        }
+        Announce(Pace.Drill.LeaseTtlMs);
+
+        Announce(RecordSet.RetractionTtlMs);
+        Assert.DoesNotContain(bob.Id, _node.Core.View!.Nodes.Keys);
+        Assert.Empty(_node.Core.Proposals);
+
+        Announce(Pace.Drill.LeaseTtlMs);
+        _node.Advance(Pace.Drill.LeaseTtlMs / 2);
+        Assert.Contains(bob.Id, _node.Core.View!.Nodes.Keys);
+        Assert.Single(_node.Core.Proposals);
+    }
+
     private static IEnumerable<(string, int, long, long)> Summarize(SwarmCore core) =>
         core.View!.Models.Select(model => (model.Entry.Model, model.Entry.Copies, model.AddedMs, model.ChangedMs));
 

@@ -131,7 +131,7 @@ public sealed class OfferPlanTests
     {
         var plan = OfferPlan.Compute(_node.Core, _offers, _shared, isFounder);
         foreach (var entry in plan.Propose) Propose(entry, RecordSet.ProposalTtlMs);
-        foreach (var entry in plan.Retract) Propose(entry, RecordDraft.RetractionTtlMs);
+        foreach (var entry in plan.Retract) Propose(entry, RecordSet.RetractionTtlMs);
         foreach (var offer in plan.Refused) _offers[_offers.FindIndex(o => o.Entry == offer.Entry)] = offer;
         _offers.RemoveAll(offer => plan.Finished.Contains(offer.Entry.ModelId));
         return plan;
