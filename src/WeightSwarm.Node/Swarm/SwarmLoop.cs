@@ -79,9 +79,9 @@ public sealed class SwarmLoop(
             case SwarmInbox.Input input:
                 if (core is not null && IsNews(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
                 if (input.Value is CoreInput.Tick) (_tickedMs, _holdsMore) = (clock.Now.MonotonicMs, false);
-                // A start takes up thousands of models, whose holdings the view has from the last run.
+                // One tick publishes the thousands of models of a start; their stored holdings may have expired.
                 _hasTakenUp |= input.Value is CoreInput.TakenUp;
-                _holdsMore |= _hasTakenUp && input.Value is CoreInput.SlicesHeld;
+                _holdsMore |= _hasTakenUp && input.Value is CoreInput.SlicesHeld or CoreInput.TakenUp;
                 input.Handled?.Invoke();
                 break;
             case SwarmInbox.Marker marker:
