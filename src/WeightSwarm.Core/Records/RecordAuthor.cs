@@ -53,12 +53,13 @@ public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence se
     }
 
     /// <summary>Signs a charter or entry that replaces <paramref name="current"/> even if the clock is behind
-    /// it.</summary>
+    /// it, dated no earlier than <paramref name="notBeforeMs"/> (Unix milliseconds).</summary>
     public Record MakePermanent(
-        RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, Record? current, Instant now) =>
+        RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, Record? current, Instant now,
+        long notBeforeMs = 0) =>
         EnvelopeCodec.Write(
             signer, network, kind, subject, body, Math.Max(sequence.Next(now.UnixMs), (current?.Seq ?? 0) + 1),
-            Math.Max(now.UnixMs, current?.IssuedMs ?? 0), RecordSet.CatalogueTtlMs);
+            Math.Max(now.UnixMs, Math.Max(notBeforeMs, current?.IssuedMs ?? 0)), RecordSet.CatalogueTtlMs);
 
     /// <summary>Signs a charter or entry again with a new lease, keeping its dates and unknown fields.</summary>
     /// <param name="record">A record of this key.</param>

@@ -5,6 +5,7 @@ using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Records;
 using WeightSwarm.Core.Rules;
 using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Runtime;
 
@@ -62,11 +63,18 @@ public sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clock
         CancellationToken cancellation) => PublishAsync(
         async () =>
         {
-            var (body, current) = await inbox.AskNetworkAsync(
-                core => (compose(core), core.FindRecord(RecordKey.Of(key.Author.Id, kind, subject))), cancellation);
-            return body is null ? null : key.Author.MakePermanent(kind, subject, body, current, clock.Now);
+            var (body, current, view) = await inbox.AskNetworkAsync(
+                core => (compose(core), core.FindRecord(RecordKey.Of(key.Author.Id, kind, subject)), core.View),
+                cancellation);
+            return body is null ? null
+                : key.Author.MakePermanent(kind, subject, body, current, clock.Now, GetEarliestDateMs(body, view));
         },
         cancellation);
+
+    // The revision with the latest date is `main`, so a wrong clock must not date a new one before the others.
+    private static long GetEarliestDateMs(IMessage body, SwarmView? view) => body is V1.Entry { Dates: null } added
+        ? view?.Models.Where(other => other.Entry.Model == added.Model).Max(other => (long?)other.AddedMs + 1) ?? 0
+        : 0;
 
     private async Task PublishAsync(Func<Task<Record?>> sign, CancellationToken cancellation)
     {

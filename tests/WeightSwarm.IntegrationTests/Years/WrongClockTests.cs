@@ -1,3 +1,4 @@
+using System.Text.Json;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Years;
@@ -30,5 +31,52 @@ public sealed class WrongClockTests
         await swarm.CountsAsync(peer, "org/before", 1);
         await peer.AssertRestoresAsync("org/during", during);
         Assert.DoesNotContain(await swarm.TroublesAsync(0), name => name is "clock-wrong" or "key-shared");
+    }
+
+    [Theory]
+    [InlineData(0, -14)]
+    [InlineData(365, 0)]
+    public async Task RevisionAddedLast_IsMain_WhateverTheClockSaid(int firstDay, int secondDay)
+    {
+        using var calendar = new Calendar(firstDay);
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, start: calendar.Start);
+        var (first, second) = (new string('1', 40), new string('2', 40));
+        await AddRevisionAsync(first, seed: 1);
+        await calendar.RestartOnAsync(secondDay, swarm[0]);
+        await AddRevisionAsync(second, seed: 2);
+        Assert.Equal(second, await GetMainAsync(swarm[0]));
+
+        await calendar.RestartOnAsync(0, swarm[0]);
+        await swarm.AddNodesAsync(1);
+        await swarm[0].InviteAsync(swarm[1]);
+        await swarm.CountsAsync(swarm[1], $"org/model@{first}", 1);
+        await swarm.CountsAsync(swarm[1], $"org/model@{second}", 1);
+        Assert.Equal(second, await GetMainAsync(swarm[1]));
+
+        Task AddRevisionAsync(string commit, int seed) => swarm.AddAsync(
+            0, ModelFolder.Make(swarm.At(commit), seed, shards: 1, 1000), "org/model", "--revision", commit);
+    }
+
+    [Fact]
+    public async Task FirstReport_AfterItsOwnLeasesEnded_CountsTheNodesCopy()
+    {
+        using var calendar = new Calendar();
+        await using var swarm = new Swarm();
+        await swarm.AddNodesAsync(1, calendar.Start);
+        await swarm[0].AskAsync("network", "create", "default-pace");
+        await swarm.AddAsync(0, ModelFolder.Make(swarm.At("model"), seed: 1, shards: 1, 1000), "org/model");
+
+        await calendar.RestartOnAsync(4, swarm[0]);
+
+        var health = await Swarm.HealthAsync(swarm[0], "org/model");
+        Assert.Equal(1, health.GetProperty("copies").GetProperty("counted").GetInt32());
+    }
+
+    private static async Task<string?> GetMainAsync(DaemonProcess node)
+    {
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{node.HttpPort}") };
+        using var info = JsonDocument.Parse(
+            await http.GetStringAsync(new Uri("/api/models/org/model/revision/main", UriKind.Relative)));
+        return info.RootElement.GetProperty("sha").GetString();
     }
 }
