@@ -6,7 +6,11 @@ namespace WeightSwarm.Node.Models;
 /// <summary>Compares a piece in memory with its BEP 52 hash.</summary>
 internal static class PieceCheck
 {
-    public static bool IsIntact(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes)
+    public static bool IsIntact(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes) =>
+        metainfo.PieceHashV2(piece) == ComputeHash(metainfo, piece, bytes);
+
+    /// <summary>The hash that these bytes would have as that piece.</summary>
+    public static Hash256 ComputeHash(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes)
     {
         var leaves = new byte[MerkleTree.Leaves(bytes.Length) * Hash256.Size];
         for (var leaf = 0; leaf * PieceLength.Leaf < bytes.Length; leaf++)
@@ -15,7 +19,7 @@ internal static class PieceCheck
             MerkleTree.Leaf(bytes[start..Math.Min(start + PieceLength.Leaf, bytes.Length)])
                 .CopyTo(leaves.AsSpan(leaf * Hash256.Size));
         }
-        return metainfo.PieceHashV2(piece) == (metainfo.Files[metainfo.FileOf(piece)].Pieces == 1
-            ? MerkleTree.SmallFileRoot(leaves) : MerkleTree.PieceHash(leaves, metainfo.PieceLength));
+        return metainfo.Files[metainfo.FileOf(piece)].Pieces == 1
+            ? MerkleTree.SmallFileRoot(leaves) : MerkleTree.PieceHash(leaves, metainfo.PieceLength);
     }
 }

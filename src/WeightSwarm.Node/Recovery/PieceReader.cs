@@ -1,5 +1,6 @@
 using WeightSwarm.Core;
 using WeightSwarm.Core.Torrents;
+using WeightSwarm.Node.Models;
 
 namespace WeightSwarm.Node.Recovery;
 
@@ -8,7 +9,6 @@ internal sealed class PieceReader(Metainfo metainfo, DiskModel model) : IDisposa
 {
     private readonly List<PieceSource> _sources = [.. model.Folders.Select(f => PieceSource.Open(metainfo, f, model))];
     private readonly Lazy<byte[]> _buffer = new(() => new byte[metainfo.PieceLength]);
-    private readonly byte[] _leaves = new byte[metainfo.PieceLength / PieceLength.Leaf * Hash256.Size];
     private readonly Dictionary<(int Bytes, bool IsWholeFile), Hash256> _zeroHashes = [];
     private readonly Dictionary<PieceSource, int> _damaged = [];
 
@@ -52,14 +52,5 @@ internal sealed class PieceReader(Metainfo metainfo, DiskModel model) : IDisposa
 
     private bool IsWholeFile(int piece) => metainfo.Files[metainfo.FileOf(piece)].Pieces == 1;
 
-    private Hash256 ComputeHash(int piece)
-    {
-        var bytes = GetBuffer(piece);
-        var length = 0;
-        for (var at = 0; at < bytes.Length; at += PieceLength.Leaf, length += Hash256.Size)
-            MerkleTree.Leaf(bytes[at..Math.Min(bytes.Length, at + PieceLength.Leaf)]).CopyTo(_leaves.AsSpan(length));
-        var leaves = _leaves.AsSpan(0, length);
-        return IsWholeFile(piece)
-            ? MerkleTree.SmallFileRoot(leaves) : MerkleTree.PieceHash(leaves, metainfo.PieceLength);
-    }
+    private Hash256 ComputeHash(int piece) => PieceCheck.ComputeHash(metainfo, piece, GetBuffer(piece));
 }
