@@ -1,6 +1,7 @@
 using WeightSwarm.Core;
 using WeightSwarm.Core.Names;
 using WeightSwarm.Core.Torrents;
+using WeightSwarm.Node.Adding.Hashing;
 using WeightSwarm.Node.Adding.Scanning;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Linux;
@@ -29,17 +30,44 @@ internal static class DonatedFilesCheck
         var sparse = paths.Find(path => SparseFiles.FindHole(path) is not null);
         var suspect = paths.Find(path => DonationFolder.IsSliceFile(Path.GetFileName(path)))
             ?? (IsHubSnapshot(scan.Root) ? null : IsTorrentFolder(scan.Root) ? sparse : paths.Find(LacksPieces));
-        if (suspect is not null && !force)
-            throw new ControlException(
-                ControlExit.Refused, "donated-files",
-                $"'{suspect}' looks like an incomplete file copied from a donated folder. Assemble and verify the " +
-                $"model with {FormatCommand("DISK")}; if the files are complete as they are, use --force");
+        if (suspect is not null && !force) throw CreateSuspectError(suspect);
         return sparse is null ? [] :
         [
             $"warning: '{sparse}' has holes, which read as zeros. If it comes from a donated folder or an " +
             $"unfinished download, it is incomplete: {FormatCommand("DISK")} verifies donated files",
         ];
     }
+
+    /// <summary>
+    /// Finds missing pieces in a copy whose holes were filled with zeros, as by <c>rsync -a</c> or <c>scp</c>. They
+    /// show in the piece hashes, so the files are not read again.
+    /// </summary>
+    /// <exception cref="ControlException">The files resemble those of a donation.</exception>
+    public static void CheckHashes(string root, HashedModel model)
+    {
+        if (IsHubSnapshot(root)) return;
+        var (metainfo, paths) = (model.Metainfo, model.Files.ToDictionary(file => file.Path, file => file.FullPath));
+        var leaf = MerkleTree.Leaf(new byte[PieceLength.Leaf]);
+        var zeros = MerkleTree.Root(leaf.ToArray(), MerkleTree.PieceHeight(metainfo.PieceLength), pad: leaf);
+        foreach (var file in metainfo.Files.Where(file => IsTorrentFolder(root) || HasCheckedFormat(file.Path)))
+            for (var piece = 1; piece < file.Pieces; piece++)
+                if (metainfo.PieceHashV2(file.FirstPiece + piece) == zeros
+                    && metainfo.PieceHashV2(file.FirstPiece + piece - 1) != zeros
+                    && HasDataJustBefore(paths[file.Path], piece * metainfo.PieceLength))
+                    throw CreateSuspectError(paths[file.Path]);
+    }
+
+    private static bool HasDataJustBefore(string path, long offset)
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        return bytes[..RandomAccess.Read(file, bytes, offset - bytes.Length)].ContainsAnyExcept((byte)0);
+    }
+
+    private static ControlException CreateSuspectError(string path) => new(
+        ControlExit.Refused, "donated-files",
+        $"'{path}' looks like an incomplete file copied from a donated folder. Assemble and verify the " +
+        $"model with {FormatCommand("DISK")}; if the files are complete as they are, use --force");
 
     private static string FormatCommand(string disk) => $"`weightswarm restore MODEL DIR --from {disk}`";
 
@@ -62,8 +90,11 @@ internal static class DonatedFilesCheck
     }
 
     // A run of zeros in real weights hardly ever starts exactly where a piece does; a missing slice always does.
-    private static bool LacksPieces(string path) => Path.GetExtension(path) is ".safetensors" or ".gguf"
-        && SparseFiles.FindHole(path) is > 0 and var hole && hole % PieceLength.For(0) == 0;
+    private static bool LacksPieces(string path) =>
+        HasCheckedFormat(path) && SparseFiles.FindHole(path) is > 0 and var hole && hole % PieceLength.For(0) == 0;
+
+    // Other formats may align their tensors to large powers of two.
+    private static bool HasCheckedFormat(string path) => Path.GetExtension(path) is ".safetensors" or ".gguf";
 
     // See ModelName.TorrentName.
     private static bool IsTorrentFolder(string folder) => Path.GetFileName(folder) is var name

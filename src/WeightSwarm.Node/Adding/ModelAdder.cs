@@ -150,6 +150,7 @@ public sealed class ModelAdder(
                 order, plan.CardProblem, candidates.Named,
                 manifest => FolderDifference.Of(manifest, model.Manifest), cancellation);
         WeightCheck.Refuse(facts, order.Force);
+        if (order is { Donation: null, Force: false }) DonatedFilesCheck.CheckHashes(scan.Root, model);
         var entry = EntryOf(model, name, order, licence, charter.Policy);
         var proof = await _proofs.MakeAsync(order, scan.Root, entry.Revision, model, cancellation);
         if (proof.Note.Length > 0) notes.Add(proof.Note);

@@ -35,6 +35,25 @@ public sealed class DiskRecoveryTests
         ModelFolder.AssertSame(original, target);
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1000, false)]
+    public async Task Add_OfACopyWithFilledHoles_NeedsForce_UnlikeOtherZeros(int zerosBeforeBoundary, bool needsForce)
+    {
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1);
+        var folder = swarm.At("org--model");
+        ModelFolder.Write(folder, "weights.bin", Slices * ModelFolder.MiB, seed: 1);
+        await using (var file = File.OpenWrite(Path.Combine(folder, "weights.bin")))
+        {
+            file.Position = 2 * ModelFolder.MiB - zerosBeforeBoundary;
+            await file.WriteAsync(new byte[2 * ModelFolder.MiB]);
+        }
+        string[] add = ["add", folder, "--name", Model, "--licence", "MIT"];
+
+        if (needsForce) (await swarm[0].RunAsync(add)).Failed(5, "donated-files", "weights.bin", "--force");
+        await swarm[0].AskAsync(needsForce ? [.. add, "--force"] : add);
+    }
+
     [Fact]
     public async Task Metadata_IsBackfilledAndRepaired_AndLetsANodeWithoutNetworkTakeOver()
     {
