@@ -85,8 +85,16 @@ internal sealed class Dialler(
         var networks = LinkedNetworks();
         if (overlay.LacksOwnChoice && ChooseTrusted(networks, now) is { } trusted) return trusted;
         if (!overlay.WantsAnyNeighbours) return null;
-        return addresses.Draw(a => IsFree(a, now) && !IsNear(a, networks)) ?? addresses.Draw(a => IsFree(a, now));
+        return addresses.Draw(a => IsFree(a, now) && !IsNear(a, networks)) ?? addresses.Draw(a => IsFree(a, now))
+            ?? ChooseOutsideBook(now);
     }
+
+    /// <summary>
+    /// An address that collides with another is left out of the book, but may be the only one that works. One that a
+    /// stranger named is tried only while there is no connection, so that the book still limits eclipse attacks.
+    /// </summary>
+    private Address? ChooseOutsideBook(Instant now) => addresses.All
+        .Where(a => a.Place is null && (a.Invited || sessions.Count == 0) && IsFree(a, now)).MinBy(a => a.NotBeforeMs);
 
     /// <summary>
     /// Reserves the last dial slot for other addresses once peers of earlier runs fail. After years most of those are

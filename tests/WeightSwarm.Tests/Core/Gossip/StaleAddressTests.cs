@@ -23,6 +23,22 @@ public sealed class StaleAddressTests
         Assert.Contains(invite, TimeOutDials(rounds: 2));
     }
 
+    /// <summary>Addresses of one network share 64 slots of the address book, so some of these pairs collide.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Address_IsDialled_EvenIfADeadOneHasItsSlot(bool isFromAnInvite)
+    {
+        var dead = IPEndPoint.Parse("10.1.0.1:7000");
+        Assert.All(Enumerable.Range(7001, 256), port =>
+        {
+            var (bench, live) = (new CoreBench(drill: false), new IPEndPoint(dead.Address, port));
+            bench.Handle(new CoreInput.Bootstrap([dead]));
+            bench.Handle(isFromAnInvite ? new CoreInput.Bootstrap([live]) : new CoreInput.Found([live]));
+            Assert.Contains(live, bench.Ticks(100).OfType<CoreOutput.Dial>().Select(dial => dial.Address));
+        });
+    }
+
     private List<IPEndPoint> TimeOutDials(int rounds)
     {
         List<IPEndPoint> dialled = [];
