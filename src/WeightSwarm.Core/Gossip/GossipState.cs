@@ -102,6 +102,7 @@ internal sealed class GossipState
         if (input.Outbound && input.Peer == _parts.Self) Addresses.IsMine(input.Remote);
         if (WhyRefused(input, now) is { } reason)
         {
+            if (input.Outbound) Addresses.DialFailed(input.Remote, now);
             _outbox.Close(input.Session, reason);
             return;
         }

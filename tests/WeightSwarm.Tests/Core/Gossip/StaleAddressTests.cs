@@ -39,6 +39,21 @@ public sealed class StaleAddressTests
         });
     }
 
+    [Fact]
+    public void Address_WhoseConnectionThisNodeRejected_IsDialledAgain()
+    {
+        var address = CoreBench.AddressOf(2);
+        _bench.Handle(new CoreInput.Bootstrap([address]));
+        Assert.Single(_bench.Ticks(100).OfType<CoreOutput.Dial>());
+        // Four streams per peer are the limit.
+        for (var stream = 0; stream < 4; stream++) _bench.Open(2);
+
+        var (session, outputs) = _bench.Open(2, outbound: true);
+
+        Assert.NotNull(CoreBench.CloseOf(outputs, session));
+        Assert.Contains(address, TimeOutDials(rounds: 3));
+    }
+
     private List<IPEndPoint> TimeOutDials(int rounds)
     {
         List<IPEndPoint> dialled = [];
