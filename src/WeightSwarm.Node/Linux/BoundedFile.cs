@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using WeightSwarm.Core;
+
 namespace WeightSwarm.Node.Linux;
 
 /// <summary>Reads files that may be damaged, huge, or replaced by a pipe or a device.</summary>
@@ -23,4 +26,19 @@ internal static class BoundedFile
     /// <summary>Whether a regular file has exactly these bytes.</summary>
     public static bool HasContent(string path, ReadOnlySpan<byte> bytes) =>
         TryRead(path, bytes.Length) is { } found && bytes.SequenceEqual(found);
+
+    /// <summary>Whether a regular file has this size and SHA-256. It is streamed, so memory use is constant.</summary>
+    public static bool HasHash(string path, long bytes, Hash256 hash)
+    {
+        try
+        {
+            if (FileStamp.Of(path) is not { Kind: FileKind.File } stamp || stamp.Bytes != bytes) return false;
+            using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
+            return new Hash256(SHA256.HashData(stream)) == hash;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
 }

@@ -48,8 +48,16 @@ internal sealed class MetadataWriter(NodeStore store, DonationLedger ledger)
     private IEnumerable<(string Name, byte[] Bytes)> Render(
         ModelContent content, Guid donation, string saveFolder, SignedEntry? signed) => MetadataFiles.Render(
         content, DiskFiles.Open(content, ledger.CutsFiles(donation), saveFolder),
-        store.Content.Read(content.Entry.MetainfoHash).Bytes,
+        ReadTorrentUnlessCurrent(content, saveFolder),
         content.Entry.ProofHash is { } proof ? store.Content.Read(proof).Bytes : null, signed);
+
+    // The .torrents of a terabyte take about 50 MB, and are checked at every start and daily.
+    private byte[]? ReadTorrentUnlessCurrent(ModelContent content, string saveFolder)
+    {
+        var (entry, folder) = (content.Entry, DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name));
+        return BoundedFile.HasHash(Path.Combine(folder, MetadataFiles.Torrent), entry.MetainfoBytes, entry.MetainfoHash)
+            ? null : store.Content.Read(entry.MetainfoHash).Bytes;
+    }
 
     private bool TryPrepareFolder(Guid donation, string folder, long blockBytes)
     {

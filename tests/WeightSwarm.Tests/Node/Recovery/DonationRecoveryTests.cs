@@ -57,6 +57,26 @@ public sealed class DonationRecoveryTests : IDisposable
     }
 
     [Fact]
+    public void Writer_RepairsAFlippedBitInTheTorrent_AndLeavesAnIntactOneAlone()
+    {
+        var (id, folder) = DonateWithoutMetadata();
+        var path = Path.Combine(folder, "recovery", MetadataFiles.Torrent);
+        _writer.Write(Content, id, folder, null);
+        byte[] damaged = [.. TestDisks.Torrent];
+        damaged[^2] ^= 1;
+        File.WriteAllBytes(path, damaged);
+
+        _writer.Write(Content, id, folder, null);
+        Assert.Equal(TestDisks.Torrent, File.ReadAllBytes(path));
+
+        // Reading the store's copy would quarantine it.
+        var stored = Directory.GetFiles(_state.Root, $"{Content.Entry.MetainfoHash}", SearchOption.AllDirectories)[0];
+        File.WriteAllBytes(stored, damaged);
+        _writer.Write(Content, id, folder, null);
+        Assert.True(File.Exists(stored));
+    }
+
+    [Fact]
     public void Writer_CreatesNothingForADeletedModel_OrInAnEmptyMountPoint()
     {
         var (id, folder) = DonateWithoutMetadata();
