@@ -48,8 +48,17 @@ internal sealed class CustodyLoop(
 
     private async Task PumpEventsAsync(CancellationToken stopping)
     {
+        PieceRun? run = null;
         await foreach (var happened in engine.Engine.ReadEventsAsync(stopping))
-            queue.Post(new FetchQueue.Happened(happened));
+        {
+            if (happened is not PieceVerified piece)
+            {
+                // Later pieces must not overtake this event.
+                run = null;
+                queue.Post(new FetchQueue.Happened(happened));
+            }
+            else if (run?.TryAppend(piece) != true) queue.Post(run = new PieceRun(piece));
+        }
     }
 
     private async Task PumpRefreshesAsync(CancellationToken stopping)
@@ -72,6 +81,7 @@ internal sealed class CustodyLoop(
         FetchQueue.Imported imported => importer.OnImportedAsync(imported, stopping),
         FetchQueue.Strays strays => volumes.FoundAsync(strays, stopping),
         FetchQueue.Happened happened => events.HappenedAsync(happened.Event, stopping),
+        PieceRun run => events.OnVerifiedAsync(run, stopping),
         FetchQueue.Secured secured => events.SecuredAsync(secured, stopping),
         FetchQueue.Compared compared => merger.ComparedAsync(compared, stopping),
         FetchQueue.ToTrash gone => PutInTrashAsync(gone, stopping),

@@ -13,12 +13,9 @@ internal sealed class EngineEvents(
     /// nothing.</summary>
     public async Task HappenedAsync(TorrentEvent happened, CancellationToken stopping)
     {
-        var custody = table.Models.Values.FirstOrDefault(
-            c => c.Key == happened.Key && c.Addition == happened.Addition);
-        if (custody is null) return;
+        if (FindCustody(happened) is not { } custody) return;
         switch (happened)
         {
-            case PieceVerified piece: await VerifiedAsync(custody, piece.Piece, stopping); break;
             case PieceFailed piece:
                 custody.Bans.PieceFailed();
                 custody.Pieces.Lost(piece.Piece);
@@ -28,6 +25,14 @@ internal sealed class EngineEvents(
             case TorrentChecked: await CheckedAsync(custody, stopping); break;
             case TorrentFileError error: await refusals.FailedAsync(custody, error, stopping); break;
         }
+    }
+
+    /// <summary>Records verified pieces, unless their torrent was removed since.</summary>
+    public async Task OnVerifiedAsync(PieceRun run, CancellationToken stopping)
+    {
+        var pieces = run.Close();
+        if (FindCustody(run.First) is not { } custody) return;
+        foreach (var piece in pieces) await VerifiedAsync(custody, piece, stopping);
     }
 
     /// <summary>A slice is on disk for good, or could not be brought there; neither, if it was given up.</summary>
@@ -44,6 +49,9 @@ internal sealed class EngineEvents(
         await shared.MendedAsync(custody, slice, stopping);
         if (custody.Wanted.Count > 0) await torrents.ConnectAsync(custody, stopping);
     }
+
+    private ModelCustody? FindCustody(TorrentEvent happened) =>
+        table.Models.Values.FirstOrDefault(c => c.Key == happened.Key && c.Addition == happened.Addition);
 
     private async Task VerifiedAsync(ModelCustody custody, int piece, CancellationToken stopping)
     {
