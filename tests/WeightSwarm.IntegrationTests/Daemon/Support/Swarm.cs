@@ -4,7 +4,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>Several daemons of one private network with pace drill, on loopback, in one temporary folder.</summary>
+/// <summary>Several daemons of one network, by default with pace drill, on loopback in a temporary folder.</summary>
 internal sealed class Swarm : IAsyncDisposable
 {
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(90);
@@ -25,14 +25,15 @@ internal sealed class Swarm : IAsyncDisposable
     /// <summary>Starts daemons; the first founds the network, the others join it and see each other on
     /// return.</summary>
     public static async Task<Swarm> StartAsync(
-        int nodes, int copies = 3, string slice = "1MiB", string domains = "node", DaemonStart? start = null)
+        int nodes, int copies = 3, string slice = "1MiB", string domains = "node", DaemonStart? start = null,
+        string pace = "drill")
     {
         var swarm = new Swarm();
         try
         {
             await swarm.AddNodesAsync(nodes, start);
             await swarm[0].AskAsync(
-                "network", "create", "test", "--copies", Text(copies), "--pace", "drill", "--domains", domains,
+                "network", "create", "test", "--copies", Text(copies), "--pace", pace, "--domains", domains,
                 "--slice", slice);
             await swarm.JoinAsync(swarm._nodes.Skip(1));
             return swarm;
