@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Gossip.Buckets;
 using WeightSwarm.Core.Gossip.Dialling;
@@ -18,9 +17,6 @@ namespace WeightSwarm.Core.Gossip;
 /// </summary>
 internal sealed class GossipState
 {
-    /// <summary>The protocol version of this implementation.</summary>
-    private const uint Protocol = 1;
-
     /// <summary>No dial takes longer: it gives up at 10 s, and the hellos have as long again.</summary>
     private const long MaxDialMs = 20_000;
 
@@ -44,6 +40,7 @@ internal sealed class GossipState
     {
         var (self, records, outbox, random, secret, members, _, clocks, patience) = parts;
         (_parts, _outbox, _records) = (parts, outbox, records);
+        Handshake = new Handshake(self, records, outbox);
         Admission = new AdmissionControl(records, _sessions, members, outbox, secret);
         Addresses = new Addresses(self, records, members, outbox, random, secret);
         Reachability = new Reachability(_sessions, outbox);
@@ -63,13 +60,8 @@ internal sealed class GossipState
             _dialler, Addresses);
     }
 
-    /// <summary>Where this node listens for gossip; 0: nowhere.</summary>
-    public int GossipPort { get; set; }
-    /// <summary>The same for peers that come over IPv6, where no router maps ports.</summary>
-    public int IPv6GossipPort { get; set; }
-    /// <summary>Version text for the hello.</summary>
-    public string Version { get; set; } = "";
-
+    /// <summary>The first frames of a stream.</summary>
+    public Handshake Handshake { get; }
     /// <summary>Scores and bans.</summary>
     public AdmissionControl Admission { get; }
     /// <summary>The addresses that may be dialled.</summary>
@@ -95,7 +87,7 @@ internal sealed class GossipState
     /// <inheritdoc cref="GossipTimes.NextDueMs"/>
     public long NextDueMs(Instant now, bool isPutOff = false) => _times.NextDueMs(now, isPutOff);
 
-    /// <summary>A stream was opened, by this node or by a peer: the first thing on it is a hello.</summary>
+    /// <summary>A stream was opened, by this node or by a peer.</summary>
     public void Opened(CoreInput.SessionOpened input, Instant now)
     {
         if (input.Outbound) Addresses.Answered(input.Remote, input.Peer);
@@ -106,20 +98,7 @@ internal sealed class GossipState
             _outbox.Close(input.Session, reason);
             return;
         }
-        var session = _sessions.Add(input, now);
-        var isIPv6 = input.Remote.AddressFamily == AddressFamily.InterNetworkV6;
-        _outbox.Send(session.Id, new V1.Frame
-        {
-            Hello = new V1.Hello
-            {
-                NetworkId = Google.Protobuf.ByteString.CopyFrom(_records.Network.Hash.ToArray()),
-                Protocol = Protocol,
-                GossipPort = (uint)(isIPv6 ? IPv6GossipPort : GossipPort),
-                ObservedIp = Google.Protobuf.ByteString.CopyFrom(input.Remote.Address.GetAddressBytes()),
-                Version = Version,
-                KeepsCatalogue = true,
-            },
-        });
+        Handshake.Start(_sessions.Add(input, now), input.PeerAcceptsProof);
     }
 
     /// <summary>A stream was closed, by whomever.</summary>
@@ -235,7 +214,8 @@ internal sealed class GossipState
     {
         Complaint? complaint = new Complaint(Offence.OutOfTurn, "the first frame must be a hello");
         var isInTurn = session.Greeted ||
-            frame.KindCase is V1.Frame.KindOneofCase.Hello or V1.Frame.KindOneofCase.Close;
+            frame.KindCase is V1.Frame.KindOneofCase.Hello or V1.Frame.KindOneofCase.Close
+                or V1.Frame.KindOneofCase.Membership;
         if (isInTurn && Admission.Admits(session, frame, now, out complaint)) return true;
         if (complaint is { } known) Blame(session, known, now);
         return false;
@@ -246,6 +226,7 @@ internal sealed class GossipState
         switch (frame.KindCase)
         {
             case V1.Frame.KindOneofCase.Hello: return OnHello(session, frame.Hello, now);
+            case V1.Frame.KindOneofCase.Membership: return OnMembership(session, frame.Membership);
             case V1.Frame.KindOneofCase.Neighbour: _overlay.OnNeighbour(session, frame.Neighbour, now); break;
             case V1.Frame.KindOneofCase.IHave: return _broadcast.OnIHave(session, frame.IHave, now);
             case V1.Frame.KindOneofCase.Graft: return _broadcast.OnGraft(session, frame.Graft, now);
@@ -273,9 +254,19 @@ internal sealed class GossipState
         return null;
     }
 
+    private Complaint? OnMembership(Session session, V1.Membership membership)
+    {
+        if (session.Outbound || session.Greeted || session.ProofReceived)
+            return new Complaint(Offence.OutOfTurn, "a membership proof that is not the dialler's first frame");
+        session.ProofReceived = true;
+        if (Handshake.IsValid(session, membership)) Handshake.SendHello(session);
+        else Drop(session, "another network");
+        return null;
+    }
+
     private Complaint? OnHello(Session session, V1.Hello hello, Instant now)
     {
-        if (!hello.NetworkId.Span.SequenceEqual(_records.Network.Hash.ToArray()))
+        if (!Handshake.IsOwnNetwork(hello))
         {
             Addresses.Forget(session.Remote);
             Drop(session, "another network");
@@ -287,6 +278,7 @@ internal sealed class GossipState
             Drop(session, $"protocol {hello.Protocol} is not spoken here");
             return null;
         }
+        Handshake.SendHello(session);
         if (!Settle(session)) return null;
         session.KeepsCatalogue = hello.KeepsCatalogue;
         _sessions.Greet(session);

@@ -31,6 +31,10 @@ internal sealed class Session(
     /// <summary>Last round trip, ms; -1 while unknown.</summary>
     public long RttMs { get; set; } = -1;
 
+    /// <summary>Whether this node has sent its hello.</summary>
+    public bool HelloSent { get; set; }
+    /// <summary>Whether the peer has sent a membership proof.</summary>
+    public bool ProofReceived { get; set; }
     /// <summary>The peer has said hello.</summary>
     public bool Greeted { get; set => field = links.Note(field, value); }
     /// <summary>Whether the peer keeps charters and entries after their lease; false for version 0.1.</summary>

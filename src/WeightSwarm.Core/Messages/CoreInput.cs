@@ -15,7 +15,11 @@ public abstract record CoreInput
     }
 
     /// <summary>A stream is open and its peer's key is proved.</summary>
-    public sealed record SessionOpened(SessionId Session, NodeId Peer, bool Outbound, IPEndPoint Remote) : CoreInput;
+    public sealed record SessionOpened(SessionId Session, NodeId Peer, bool Outbound, IPEndPoint Remote) : CoreInput
+    {
+        /// <summary>False for a dialled peer that would treat a membership proof as a protocol violation.</summary>
+        public bool PeerAcceptsProof { get; init; } = true;
+    }
 
     /// <summary>A stream ended, from whichever side.</summary>
     public sealed record SessionClosed(SessionId Session) : CoreInput;

@@ -147,11 +147,11 @@ public sealed class SwarmCore
     {
         _parts.Node.Describe(self);
         var port = self.GossipPortFor(IPAddress.Any);
-        if (port != _parts.Gossip.GossipPort) _parts.Gossip.Reachability.PortChanged(now);
-        _parts.Gossip.GossipPort = port;
-        _parts.Gossip.IPv6GossipPort = self.GossipPortFor(IPAddress.IPv6Any);
+        if (port != _parts.Gossip.Handshake.GossipPort) _parts.Gossip.Reachability.PortChanged(now);
+        _parts.Gossip.Handshake.GossipPort = port;
+        _parts.Gossip.Handshake.IPv6GossipPort = self.GossipPortFor(IPAddress.IPv6Any);
         _parts.Gossip.Addresses.SpeakIPv6(self.HasIPv6, now);
-        _parts.Gossip.Version = self.Version;
+        _parts.Gossip.Handshake.Version = self.Version;
         (_parts.Replication.Draining, _parts.Replication.Declines) = (self.Draining, new Declines(self.Declines));
     }
 
@@ -215,6 +215,8 @@ public sealed class SwarmCore
     public IEnumerable<Record> Records => _parts.Records.Records;
     /// <summary>The live record whose id begins with these eight bytes (big-endian), or null.</summary>
     public Record? RecordOf(ulong shortId) => _parts.Records.FindShort(shortId);
+    /// <summary>The owner's rules for models that this node must not store.</summary>
+    public Declines Declines => _parts.Replication.Declines;
     /// <summary>The live record in a register, or null.</summary>
     public Record? FindRecord(RecordKey key) => _parts.Records.Find(key);
     /// <summary>Every live record of an author.</summary>

@@ -74,8 +74,11 @@ internal sealed class NetworkVerbs(
     public Task<NetworkReply> ShowNetworkAsync(ShowNetworkRequest request, CancellationToken cancellation) =>
         NetworkReplyAsync(cancellation);
 
-    public async Task<InviteReply> InviteAsync(InviteRequest request, CancellationToken cancellation) =>
-        new InviteReply { Invite = (await network.InviteAsync(cancellation)).ToString() };
+    public async Task<InviteReply> InviteAsync(InviteRequest request, CancellationToken cancellation) => new()
+    {
+        Invite = (await network.InviteAsync(cancellation)).ToString(),
+        Secret = await inbox.IsPrivateAsync(cancellation),
+    };
 
     private static Policy Apply(CreateNetworkRequest request, Policy standard)
     {

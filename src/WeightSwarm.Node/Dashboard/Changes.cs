@@ -32,7 +32,7 @@ internal sealed class Changes(
         app.MapPost("/do/invite", context => PageResponse.SendAsync(context, async cancellation =>
         {
             Check(context.Request);
-            return InvitePage((await network.InviteAsync(new InviteRequest(), cancellation)).Invite);
+            return InvitePage(await network.InviteAsync(new InviteRequest(), cancellation));
         }));
     }
 
@@ -66,11 +66,13 @@ internal sealed class Changes(
         throw ControlException.Usage("bad-size", $"'{text}' is not a size: write such as 500 GB or 1.5 TB");
     }
 
-    private static Page InvitePage(string invite) => new("Invite", Html.Of($"""
+    private static Page InvitePage(InviteReply reply) => new("Invite", Html.Of($"""
         <section class="answer well"><h1>Your invite</h1>
-        <p class="lead">Send it to somebody who lives elsewhere. It holds the way to your network, and no secret of
-        yours.</p>
-        <textarea class="invite" readonly rows="5" aria-label="The invite">{invite}</textarea>
+        <p class="lead">{(reply.Secret
+            ? "This invite is a secret: whoever has it can join your private network and fetch every model, and it "
+                + "cannot be revoked. Send it privately, and only to people you trust."
+            : "Send it to somebody who lives elsewhere. Your network is public, so the invite is no secret.")}</p>
+        <textarea class="invite" readonly rows="5" aria-label="The invite">{reply.Invite}</textarea>
         <p>They type {Commands.In("`weightswarm network join '…'`")}, with the invite between the quotes.</p>
         <p><a href="/">Back to the overview</a></p></section>
         """));

@@ -14,6 +14,10 @@ namespace WeightSwarm.Node.Gossip;
 internal sealed class DialledCall(
     NodeId peer, GrpcChannel channel, AsyncDuplexStreamingCall<Frame, Frame> call) : IAsyncDisposable
 {
+    /// <summary>The response header by which a listener declares that it accepts a membership proof.</summary>
+    public const string ProofHeader = "weightswarm-membership";
+
+    public required bool AcceptsProof { get; init; }
     public NodeId Peer => peer;
     public IAsyncStreamReader<Frame> Incoming => call.ResponseStream;
     public IAsyncStreamWriter<Frame> Outgoing => call.RequestStream;
@@ -55,8 +59,12 @@ public sealed partial class GossipDialer(
         try
         {
             var call = new V1.Gossip.GossipClient(channel).Session(cancellationToken: cancellation);
-            await call.ResponseHeadersAsync.WaitAsync(ConnectWait, cancellation);
-            if (proved is { } peer) return new DialledCall(peer, channel, call);
+            var headers = await call.ResponseHeadersAsync.WaitAsync(ConnectWait, cancellation);
+            if (proved is { } peer)
+                return new DialledCall(peer, channel, call)
+                {
+                    AcceptsProof = headers.Get(DialledCall.ProofHeader) is not null,
+                };
         }
         catch (Exception e) when (e is RpcException or HttpRequestException or TimeoutException or IOException)
         {

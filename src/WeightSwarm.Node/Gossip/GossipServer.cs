@@ -67,9 +67,9 @@ public sealed class GossipServer(
                 throw new RpcException(
                     new Status(StatusCode.Unauthenticated, "a P-256 client certificate is required"));
             var remote = new IPEndPoint(Plain(connection.RemoteIpAddress), connection.RemotePort);
-            await context.WriteResponseHeadersAsync([]);
+            await context.WriteResponseHeadersAsync(new Metadata { { DialledCall.ProofHeader, "1" } });
             if (!gate.Refuses(peer))
-                await sessions.RunAsync(peer, outbound: false, remote, requestStream, responseStream);
+                await sessions.AcceptAsync(peer, remote, requestStream, responseStream);
             if (gate.Refuses(peer)) context.GetHttpContext().Features.Get<GossipConnection>()?.EndSoon();
         }
 

@@ -31,7 +31,7 @@ internal sealed class GossipStream(
         new BoundedChannelOptions(QueuedFrames) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
 
     private long _queued;
-    private volatile bool _closing, _slow;
+    private volatile bool _closing, _slow, _helloSent, _helloReceived;
 
     /// <summary>A peer that takes nothing for so long is dropped.</summary>
     internal TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(10);
@@ -41,11 +41,18 @@ internal sealed class GossipStream(
     public bool Outbound => outbound;
     public IPEndPoint Remote => remote;
 
+    /// <summary>Whether both sides have sent their hello. Until then the peer may be a stranger.</summary>
+    public bool IsEstablished => _helloSent && _helloReceived && !_closing;
+
     /// <summary>Queues a frame; a full queue ends the stream, and after its end nothing happens.</summary>
     public void Send(Frame frame)
     {
         var bytes = frame.CalculateSize();
-        if (Interlocked.Add(ref _queued, bytes) <= QueuedBytes && _outgoing.Writer.TryWrite((frame, bytes))) return;
+        if (Interlocked.Add(ref _queued, bytes) <= QueuedBytes && _outgoing.Writer.TryWrite((frame, bytes)))
+        {
+            if (frame.Hello is not null) _helloSent = true;
+            return;
+        }
         _slow = !_closing;
         End(TimeSpan.Zero);
     }
@@ -118,6 +125,7 @@ internal sealed class GossipStream(
             while (await reader.MoveNext(end) && !_closing)
             {
                 var bytes = reader.Current.CalculateSize();
+                if (reader.Current.Hello is not null) _helloReceived = true;
                 await _window.EnterAsync(bytes, end);
                 sink.Frame(reader.Current, () => Handled(bytes));
             }

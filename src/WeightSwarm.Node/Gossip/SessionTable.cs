@@ -18,18 +18,25 @@ public sealed partial class SessionTable(
     private readonly CancellationTokenSource _stopping = new();
     private long _last, _generation;
 
-    /// <summary>Runs a stream whose peer's key is proved, until it ends.</summary>
-    public async Task RunAsync(
-        NodeId peer, bool outbound, IPEndPoint remote, IAsyncStreamReader<Frame> reader,
-            IAsyncStreamWriter<Frame> writer)
+    private IEnumerable<GossipStream> Established => _streams.Values.Where(stream => stream.IsEstablished);
+
+    /// <summary>Runs an inbound stream whose peer's key is proved, until it ends.</summary>
+    public Task AcceptAsync(
+        NodeId peer, IPEndPoint remote, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer) =>
+        RunAsync(new CoreInput.SessionOpened(NextId(), peer, Outbound: false, remote), reader, writer);
+
+    private SessionId NextId() => new(Interlocked.Increment(ref _last));
+
+    private async Task RunAsync(
+        CoreInput.SessionOpened opened, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer)
     {
-        var id = new SessionId(Interlocked.Increment(ref _last));
+        var (id, peer, outbound, remote) = opened;
         using var stream = new GossipStream(id, peer, outbound, remote, reader, writer);
         _streams[id] = stream;
         try
         {
             LogOpened(outbound ? "to" : "from", peer.Brief, remote);
-            inbox.Post(new CoreInput.SessionOpened(id, peer, outbound, remote));
+            inbox.Post(opened);
             await stream.RunAsync(new StreamSink(
                 (frame, handled) => inbox.Post(new CoreInput.FrameArrived(id, frame), handled),
                 (offence, what) => Report(stream, offence, what)), _stopping.Token);
@@ -84,19 +91,19 @@ public sealed partial class SessionTable(
     internal void Report(GossipStream stream, Offence offence, string what) =>
         inbox.Post(new CoreInput.Offended(stream.Id, stream.Peer, stream.Remote.Address, offence, what));
 
-    /// <summary>Sends a frame to every open stream of these peers; answers to how many.</summary>
+    /// <summary>Sends a frame to a peer after the handshake; returns 1, or 0 if there is no such stream.</summary>
     public int SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
 
     /// <summary>The same with a frame that depends on the peer's address.</summary>
     public int SendTo(NodeId peer, Func<IPEndPoint, Frame> frame)
     {
-        var streams = _streams.Values.Where(s => s.Peer == peer).Take(1).ToList();
+        var streams = Established.Where(s => s.Peer == peer).Take(1).ToList();
         foreach (var stream in streams) stream.Send(frame(stream.Remote));
         return streams.Count;
     }
 
-    /// <summary>Peers with an open stream.</summary>
-    public IReadOnlyList<NodeId> Peers => [.. _streams.Values.Select(s => s.Peer).Distinct()];
+    /// <summary>Peers with a stream whose handshake is complete.</summary>
+    public IReadOnlyList<NodeId> Peers => [.. Established.Select(s => s.Peer).Distinct()];
 
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -129,7 +136,12 @@ public sealed partial class SessionTable(
             // The handshake would give the new network's id to a member of the old one.
             if (generation != Interlocked.Read(ref _generation)) return;
             if (call is null) inbox.Post(new CoreInput.DialFailed(address));
-            else await RunAsync(call.Peer, outbound: true, address, call.Incoming, call.Outgoing);
+            else await RunAsync(
+                new CoreInput.SessionOpened(NextId(), call.Peer, Outbound: true, address)
+                {
+                    PeerAcceptsProof = call.AcceptsProof,
+                },
+                call.Incoming, call.Outgoing);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

@@ -20,6 +20,8 @@ internal static class InviteCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.InviteAsync(new InviteRequest(), daemon.Unary());
         session.Print("invite", json => json.WriteString("invite", reply.Invite), text => text.Whole(reply.Invite));
+        if (reply.Secret && session.Terminal.ErrorIsTerminal)
+            session.Hint("Keep this invite secret: whoever has it can join the network and fetch every model");
         return ExitCode.Ok;
     }
 }

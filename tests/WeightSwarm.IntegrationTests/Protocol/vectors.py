@@ -3,6 +3,7 @@
     vectors.py FOLDER           exit code 0 when every file in the folder is what this script makes
     vectors.py FOLDER --write   makes them
 """
+import hmac
 import json
 import pathlib
 import struct
@@ -155,7 +156,9 @@ def frames(cast):
              ("neighbour", {"active": True, "urgent": True}), ("close", {"reason": "idle"}),
              ("challenge", {"nonce": bytes(16), "model": cast.model, "slice": 3, "leaves": 3}),
              ("answer", {"nonce": bytes(16), "state": 4}), ("reached", {"dialled": True}),
-             ("call", {"model": cast.model, "port": 6891})]
+             ("call", {"model": cast.model, "port": 6891}),
+             ("membership", {"proof": hmac.digest(
+                 cast.network, b"weightswarm/membership/1\0" + bytes([1]) * 32 + bytes([2]) * 32, "sha256")})]
     return {"frames": [{"kind": name, "fields": fields, "frame": wire.message("Frame", {name: fields})}
                        for name, fields in kinds],
             "short_id": {"id": cast.model, "value": int.from_bytes(cast.model[:8], "big"),

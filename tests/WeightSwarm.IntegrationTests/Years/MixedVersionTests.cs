@@ -68,6 +68,25 @@ public sealed class MixedVersionTests
         }
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task PrivateNetwork_AdmitsBothVersions_WhicheverFoundedIt(int oldNode)
+    {
+        await using var swarm = new Swarm();
+        foreach (var node in new[] { 0, 1, 2 })
+            await swarm.AddNodesAsync(1, node == oldNode ? new() { Program = ReleasedProgram.Find(Release) } : null);
+        await swarm[0].AskAsync(
+            "network", "create", "test", "--private", "--copies", "3", "--pace", "drill", "--domains", "node");
+        await swarm.JoinAsync(swarm.Nodes.Skip(1));
+
+        var original = await ReplicateAsync(swarm);
+
+        await swarm[1].AssertRestoresAsync(Model, original);
+        foreach (var node in swarm.Nodes)
+            Assert.Empty((await node.AskAsync("peers")).GetProperty("bans").EnumerateArray());
+    }
+
     private static async Task<string> ReplicateAsync(Swarm swarm)
     {
         var original = ModelFolder.Make(swarm.At("model"), seed: 1, shards: 2, ModelFolder.MiB);

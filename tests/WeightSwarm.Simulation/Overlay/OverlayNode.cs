@@ -55,7 +55,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
         (_tick, _broadcast) = (new Moment(2 * number, Tick), new Moment(2 * number + 1, Broadcast));
         _gossip = new GossipState(new GossipParts(Key.Id, Records, _outbox, random, secret, this,
             new LivenessState(Key.Id, startedMs: 0), new ClockWatch(), new Patience()))
-        { GossipPort = 7000 };
+        { Handshake = { GossipPort = 7000 } };
         foreach (var member in members) _gossip.Addresses.Learn(member, null, world.Now);
         foreach (var address in invited) _gossip.Addresses.Invited(address, world.Now);
         After(wakes: true);

@@ -1,0 +1,77 @@
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using Google.Protobuf;
+using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Records;
+
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>
+/// Decides when this node sends its hello. The hello contains the network id, which is all it takes to join, so in a
+/// private network it goes only to a peer that has shown that it knows the id.
+/// </summary>
+internal sealed class Handshake(NodeId self, RecordSet records, Outbox outbox)
+{
+    private const uint Protocol = 1;
+
+    /// <summary>The port where this node listens for gossip; 0: none.</summary>
+    public int GossipPort { get; set; }
+
+    /// <summary>The gossip port for IPv6 peers, where no router maps ports.</summary>
+    public int IPv6GossipPort { get; set; }
+
+    /// <summary>The program version for the hello.</summary>
+    public string Version { get; set; } = "";
+
+    // An invite does not say whether its network is private.
+    private bool IsIdSecret => records.Charter?.Policy.IsPrivate ?? true;
+
+    /// <summary>
+    /// Computes the proof that a dialler knows the network id. TLS has authenticated both node ids, so the listener can
+    /// neither pass the proof on to another member nor send it back.
+    /// </summary>
+    public static byte[] ComputeProof(NetworkId network, NodeId dialler, NodeId listener) => HMACSHA256.HashData(
+        network.Hash.ToArray(),
+        (byte[])[.. "weightswarm/membership/1\0"u8, .. dialler.Hash.ToArray(), .. listener.Hash.ToArray()]);
+
+    /// <summary>Sends the first frame of a new stream, if this node may send one.</summary>
+    public void Start(Session session, bool peerAcceptsProof)
+    {
+        if (!IsIdSecret) SendHello(session);
+        else if (session.Outbound && peerAcceptsProof)
+            outbox.Send(session.Id, new V1.Frame
+            {
+                Membership = new V1.Membership
+                {
+                    Proof = ByteString.CopyFrom(ComputeProof(records.Network, self, session.Peer)),
+                },
+            });
+    }
+
+    public bool IsValid(Session session, V1.Membership membership) => CryptographicOperations.FixedTimeEquals(
+        membership.Proof.Span, ComputeProof(records.Network, session.Peer, self));
+
+    public bool IsOwnNetwork(V1.Hello hello) =>
+        CryptographicOperations.FixedTimeEquals(hello.NetworkId.Span, records.Network.Hash.ToArray());
+
+    /// <summary>Sends the hello, unless it was sent on this stream before.</summary>
+    public void SendHello(Session session)
+    {
+        if (session.HelloSent) return;
+        session.HelloSent = true;
+        var isIPv6 = session.Remote.AddressFamily == AddressFamily.InterNetworkV6;
+        outbox.Send(session.Id, new V1.Frame
+        {
+            Hello = new V1.Hello
+            {
+                NetworkId = ByteString.CopyFrom(records.Network.Hash.ToArray()),
+                Protocol = Protocol,
+                GossipPort = (uint)(isIPv6 ? IPv6GossipPort : GossipPort),
+                ObservedIp = ByteString.CopyFrom(session.Remote.Address.GetAddressBytes()),
+                Version = Version,
+                KeepsCatalogue = true,
+            },
+        });
+    }
+}
