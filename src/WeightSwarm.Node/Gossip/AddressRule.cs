@@ -32,12 +32,15 @@ public sealed record AddressRule(bool Public, bool Private, bool Loopback)
 
     /// <summary>What a daemon may reach.</summary>
     /// <param name="listen">Where it listens; on loopback it stays on loopback.</param>
-    /// <param name="drill">The network's pace is drill: demonstrations and tests on one machine.</param>
+    /// <param name="drill">
+    /// The network's pace is drill. The founder chooses that, so it opens loopback only for a daemon whose peers are
+    /// all on this machine.
+    /// </param>
     /// <param name="local">The owner allows this machine and private networks.</param>
     public static AddressRule For(IPAddress listen, bool drill, bool local)
     {
         var stays = IPAddress.IsLoopback(listen);
-        return new AddressRule(!stays, local && !stays, drill || local);
+        return new AddressRule(!stays, local && !stays, drill && stays || local);
     }
 
     /// <summary>Whether a connection may be made to it.</summary>

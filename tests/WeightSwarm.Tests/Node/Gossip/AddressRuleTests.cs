@@ -54,11 +54,12 @@ public sealed class AddressRuleTests
     [InlineData("127.8.9.1")]
     [InlineData("::1")]
     [InlineData("::ffff:127.0.0.1")]
-    public void Allows_ThisMachine_InDrillsOrWhereTheOwnerSaysSo(string text)
+    public void Allows_ThisMachine_InDrillsOnLoopbackOrWhereTheOwnerSaysSo(string text)
     {
         var address = IPAddress.Parse(text);
         Assert.False(_real.Allows(address));
-        Assert.True(_drill.Allows(address));
+        Assert.False(_drill.Allows(address));
+        Assert.True(AddressRule.For(IPAddress.Loopback, drill: true, local: false).Allows(address));
         Assert.True(_local.Allows(address));
         Assert.True(_loopback.Allows(address));
         Assert.False(AddressRule.For(IPAddress.Loopback, drill: false, local: false).Allows(address));
