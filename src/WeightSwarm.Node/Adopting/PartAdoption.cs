@@ -34,7 +34,7 @@ internal sealed class PartAdoption(FetchQueue custody, NodeStore store, StateFol
             throw new ControlException(
                 ControlExit.Incomplete, "less-than-a-slice",
                 $"what is here of {entry.Model} is less than one of its {entry.Slices} parts, and cannot be shared: "
-                    + $"'weightswarm restore {entry.Model} {path}' brings the rest");
+                    + $"`weightswarm restore {ShellText.Word(entry.Model)} {ShellText.Word(path)}` brings the rest");
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
             throw new ControlException(
                 ControlExit.Refused, "donated", $"{entry.Model} is kept in a donation of this node already");

@@ -2,6 +2,7 @@ using Grpc.Core;
 using WeightSwarm.Core;
 using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Scrub;
 using WeightSwarm.Node.Store;
@@ -28,7 +29,7 @@ internal sealed class VerifyVerbs(
             throw new ControlException(
                 ControlExit.NotFound, "not-held",
                 $"this node holds nothing of {request.Model} that it could read; `weightswarm show " +
-                $"{request.Model}` lists who does");
+                $"{ShellText.Word(request.Model)}` lists who does");
         var result = new VerifyResult { Milliseconds = (ulong)clock.Now.Since(started) };
         foreach (var model in models) result.Models.Add(await ResultOfAsync(model, cancellation));
         await stream.FinishAsync(new VerifyEvent { Result = result });

@@ -211,7 +211,8 @@ internal sealed partial class FilesInPlace(
             Directory.Exists(key.Folder) && folder == key.Folder
                 ? "Put the files back as they were; or serve what is there now, and end this, with " +
                     $"`weightswarm add {ShellText.Word(folder)}`"
-                : $"Put the files back as they were; or end this with `weightswarm unshare {entry.Model}`",
+                : "Put the files back as they were; or end this with "
+                    + $"`weightswarm unshare {ShellText.Word(entry.Model)}`",
             key.Model);
         if (isNew) LogChanged(entry.Model, folder, what);
     }

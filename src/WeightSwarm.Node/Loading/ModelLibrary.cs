@@ -6,6 +6,7 @@ using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Commits;
 using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Models;
 
 namespace WeightSwarm.Node.Loading;
@@ -57,7 +58,8 @@ public sealed class ModelLibrary(
                 files.TryAdd(file.File.Path, file);
         }
         if (files.Count == 0)
-            throw LoadRefusal.NotNow($"{named.Model}: {why}; see `weightswarm why {named.Model}` for who holds it");
+            throw LoadRefusal.NotNow(
+                $"{named.Model}: {why}; see `weightswarm why {ShellText.Word(named.Model)}` for who holds it");
         var served = new ServedRevision(named, files, isWhole);
         if (isWhole) Keep(served);
         return served;

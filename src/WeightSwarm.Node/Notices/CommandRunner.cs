@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using WeightSwarm.Node.Linux;
 
 namespace WeightSwarm.Node.Notices;
 
@@ -17,7 +18,8 @@ internal static class CommandRunner
     {
         const UnixFileMode run = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
         if (!File.Exists(program)) return $"there is no file {program} that this node sees";
-        if ((File.GetUnixFileMode(program) & run) == 0) return $"{program} is no program: `chmod +x {program}`";
+        if ((File.GetUnixFileMode(program) & run) == 0)
+            return $"{program} is no program: `chmod +x {ShellText.Word(program)}`";
         return File.Exists(Shells) && File.ReadLines(Shells).Contains(program)
             ? $"{program} would take the message for commands: name a script of yours" : null;
     }

@@ -9,6 +9,7 @@ using WeightSwarm.Node.Adding.Hashing;
 using WeightSwarm.Node.Commits;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Origins;
 using WeightSwarm.Node.Runtime;
@@ -145,7 +146,7 @@ public sealed class ModelRestorer(
             if (clock.Now.MonotonicMs >= until)
                 throw new ControlException(
                     ControlExit.Incomplete, "no-metainfo",
-                    $"{entry.Model}: {problem}; see `weightswarm why {entry.Model}` for who holds it");
+                    $"{entry.Model}: {problem}; see `weightswarm why {ShellText.Word(entry.Model)}` for who holds it");
             await timer.WaitForNextTickAsync(cancellation);
         }
     }
@@ -233,7 +234,7 @@ public sealed class ModelRestorer(
         var why = missing.IsEmpty
             ? $"a node that has it is online for every part, but {WhyNot(fetch)}"
             : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +
-                $"(see `weightswarm why {entry.Model}`)";
+                $"(see `weightswarm why {ShellText.Word(entry.Model)}`)";
         if (origins.Describe(entry) is { Length: > 0 } origin) why += $"; the origin {entry.Origin} is {origin}";
         return new ControlException(
             ControlExit.Incomplete, "incomplete",

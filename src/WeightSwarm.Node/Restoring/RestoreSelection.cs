@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Names;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Runtime;
 
@@ -30,7 +31,7 @@ internal sealed record RestoreSelection(ModelContent Content, ImmutableArray<int
         throw new ControlException(
             ControlExit.NotFound, "no-such-file",
             $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
-            $"`weightswarm show {content.Entry.Model}` lists them");
+            $"`weightswarm show {ShellText.Word(content.Entry.Model)}` lists them");
     }
 
     /// <summary>Without the files that are not to be fetched.</summary>

@@ -110,7 +110,7 @@ public sealed class NodeKey : ISigner, IDisposable
         if ((mode & Others) == 0) return;
         var octal = Convert.ToString((int)mode, 8).PadLeft(4, '0');
         throw new SetupException(
-            $"the key {path} has mode {octal}: others than its owner can use it. Run: chmod 600 {path} " +
-            "(and if others may have read it, start with a new key)");
+            $"the key {path} has mode {octal}: others than its owner can use it. " +
+            $"Run: chmod 600 {ShellText.Word(path)} (and if others may have read it, start with a new key)");
     }
 }

@@ -6,6 +6,7 @@ using WeightSwarm.Core.Planning.Taking;
 using WeightSwarm.Core.Views;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Node.Troubles;
@@ -49,7 +50,7 @@ internal sealed class ModelTroubles(SwarmInbox inbox, DonationLedger ledger, Clo
         return new Trouble(
             TroubleKinds.ModelAtRisk, "", text,
             risk == Risk.Lost || why is null || NetworkTroubles.HasSpareNode(view, now)
-                ? $"See what is in the way: `weightswarm why {first.Model}`" : NetworkTroubles.Invite)
+                ? $"See what is in the way: `weightswarm why {ShellText.Word(first.Model)}`" : NetworkTroubles.Invite)
         {
             Things = [.. stuck.Select(m => m.Entry.Model)],
         };
@@ -65,7 +66,8 @@ internal sealed class ModelTroubles(SwarmInbox inbox, DonationLedger ledger, Clo
         return cut.Count == 0 ? null : new Trouble(
             TroubleKinds.ModelIncomplete, "",
             $"{Sentence.Some(cut)} {(cut.Count == 1 ? "lacks" : "lack")} files, and cannot run without them",
-            $"`weightswarm show {cut[0]}` names them: put them into its folder, and `weightswarm add` it again");
+            $"`weightswarm show {ShellText.Word(cut[0])}` names them: put them into its folder, and " +
+            "`weightswarm add` it again");
     }
 
     private static bool LacksFiles(Entry entry) =>

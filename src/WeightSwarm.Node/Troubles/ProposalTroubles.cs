@@ -1,5 +1,6 @@
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Linux;
 
 namespace WeightSwarm.Node.Troubles;
 
@@ -23,7 +24,8 @@ internal sealed class ProposalTroubles(SwarmInbox inbox, NetworkService network)
                 TroubleKinds.ProposalsWait, "",
                 $"{Sentence.Count(waiting.Count, "proposed model")} for you to accept or refuse: " +
                 Sentence.Some(waiting),
-                $"`weightswarm proposals` lists them; `weightswarm proposals accept {waiting[0]}` takes the first")
+                "`weightswarm proposals` lists them; " +
+                $"`weightswarm proposals accept {ShellText.Word(waiting[0])}` takes the first")
             {
                 Things = waiting,
             };

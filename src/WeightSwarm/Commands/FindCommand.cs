@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -48,7 +49,7 @@ internal static class FindCommand
         if (Directory.Exists(what) && (what.StartsWith('.') || Path.IsPathRooted(what)))
             throw new CliException(
                 ExitCode.Usage, "usage",
-                $"'{what}' is a folder: 'weightswarm adopt {what}' says what the network has of it");
+                $"'{what}' is a folder: `weightswarm adopt {ShellText.Word(what)}` says what the network has of it");
         if (!File.Exists(what)) return new FindRequest { Text = what };
         var sha256 = await ProgressDisplay.ShowAsync(
             session.Terminal, report => FileHash.OfAsync(what, report, session.Cancellation));

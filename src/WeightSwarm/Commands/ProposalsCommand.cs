@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -67,7 +68,8 @@ internal static class ProposalsCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.AcceptProposalAsync(
             new AcceptProposalRequest { Model = options.Model, Copies = options.Copies }, daemon.Unary());
-        session.Say($"{options.Model} is in the catalogue now; 'weightswarm health {options.Model}' shows its copies");
+        session.Say($"{options.Model} is in the catalogue now; "
+            + $"'weightswarm health {ShellText.Word(options.Model)}' shows its copies");
         return Print(session, reply);
     }
 

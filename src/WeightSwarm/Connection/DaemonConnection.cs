@@ -3,6 +3,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Control;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
 
@@ -91,7 +92,8 @@ internal sealed class DaemonConnection : IDisposable
         }
         var start = isSystem
             ? "'sudo systemctl start weightswarm'"
-            : $"'weightswarm --state {stateFolder} daemon', or reach the system's with --state {StateFolder.OfSystem}";
+            : $"'weightswarm --state {ShellText.Word(stateFolder)} daemon', "
+                + $"or reach the system's with --state {StateFolder.OfSystem}";
         return new CliException(ExitCode.DaemonUnreachable, "daemon-unreachable",
             $"no daemon answers on '{path}' ({Cause(error)}): start it with {start}");
     }

@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Exporting;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Exporting;
@@ -27,7 +28,7 @@ internal static class FileSelection
             throw new CliException(
                 ExitCode.Usage, "several-files",
                 $"Ollama takes one GGUF file, and here are {weights.Count}: choose one, as with --files "
-                    + $"'{weights[0].Path}'")
+                    + ShellText.Word(weights[0].Path))
             { Details = [.. weights.Select(file => file.Path)] };
         var projector = projectors.Count == 1 ? projectors[0] : null;
         CheckHere(model, projector is null ? weights : [weights[0], projector]);
@@ -60,7 +61,7 @@ internal static class FileSelection
         throw new CliException(
             ExitCode.NotFound, "no-such-file",
             $"{model.Model.Name} has no file that matches {string.Join(" or ", globs.Select(glob => $"'{glob}'"))}; "
-                + $"'weightswarm show {model.Model.Name}' lists its files");
+                + $"'weightswarm show {ShellText.Word(model.Model.Name)}' lists its files");
     }
 
     private static void CheckHere(LocateReply model, List<LocatedFileInfo> files)
@@ -71,7 +72,8 @@ internal static class FileSelection
         throw new CliException(
             ExitCode.Incomplete, "not-here",
             $"{lacking.Count} of {files.Count} files are not whole on this node: "
-                + $"{string.Join(", ", lacking.Take(MaxNamed))}{more}; 'weightswarm restore {model.Model.Name} DIR' "
+                + $"{string.Join(", ", lacking.Take(MaxNamed))}{more}; "
+                + $"'weightswarm restore {ShellText.Word(model.Model.Name)} DIR' "
                 + "fetches the model into a folder, and --files chooses those that are here");
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -35,5 +36,6 @@ internal static class NeededText
     };
 
     /// <summary>What to do about one that is missing: "nobody keeps it. Add it: 'weightswarm add ORG/MODEL'".</summary>
-    public static string Remedy(NeededInfo needed) => $"{State(needed)}. Add it: 'weightswarm add {needed.Model}'";
+    public static string Remedy(NeededInfo needed) =>
+        $"{State(needed)}. Add it: 'weightswarm add {ShellText.Word(needed.Model)}'";
 }

@@ -75,8 +75,8 @@ internal sealed class OwnerFolders(Machine machine, Action<string> say, Cancella
         if (!Path.Exists(machine.At(path)))
             throw new CliException(ExitCode.NotFound, "no-such-path", $"there is nothing at '{path}': check the path");
         if (await LockedFileAsync(path) is { } locked)
-            say($"'{locked}' is not readable for everybody, so perhaps not for the service: 'chmod -R o+rX {path}' "
-                + "mends it");
+            say($"'{locked}' is not readable for everybody, so perhaps not for the service: "
+                + $"`chmod -R o+rX {ShellText.Word(path)}` fixes that");
         if (!OwnerPaths.IsHome(path))
         {
             if (await CanAsync("-r", path)) return [];

@@ -1,5 +1,6 @@
 using System.Globalization;
 using WeightSwarm.Node.Dashboard.Markup;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Troubles;
 using WeightSwarm.V1;
 
@@ -23,7 +24,8 @@ internal static class NeedsSection
 
     private static Html Of(NeededInfo needed) => Html.Of($"""
         <li><bdi>{needed.Model}</bdi> <span class="small">({Parts(needed)}): {State(needed.State)}</span>
-        {(needed.State is "none" or "lost" ? Commands.Line($"weightswarm add {needed.Model}") : Html.None)}</li>
+        {(needed.State is "none" or "lost"
+            ? Commands.Line($"weightswarm add {ShellText.Word(needed.Model)}") : Html.None)}</li>
         """);
 
     private static string Parts(NeededInfo needed) =>

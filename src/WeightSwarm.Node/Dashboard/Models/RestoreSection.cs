@@ -1,4 +1,5 @@
 using WeightSwarm.Node.Dashboard.Markup;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Dashboard.Models;
@@ -12,7 +13,7 @@ internal static class RestoreSection
         <section class="card restore" aria-labelledby="restore">
         <h2 id="restore">Get it back</h2>
         <p>As plain files, each of them checked:</p>
-        {Commands.Line($"weightswarm restore {name} FOLDER")}
+        {Commands.Line($"weightswarm restore {ShellText.Word(name)} FOLDER")}
         {(show.Magnet.Length == 0 ? Html.None : Html.Of($"""
             <p class="small">Without WeightSwarm: <a href="{show.Magnet}">open it in another BitTorrent program</a></p>
             """))}
