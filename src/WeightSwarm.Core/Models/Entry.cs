@@ -12,6 +12,8 @@ public sealed record Entry
     public required string Model { get; init; }
     /// <summary>Commit, or a name derived from the content.</summary>
     public required string Revision { get; init; }
+    /// <summary>Whether the files are the whole commit or a selection, as recorded by the curator.</summary>
+    public Extent Extent { get; init; }
     /// <summary>20 bytes.</summary>
     public required ImmutableArray<byte> InfoHashV1 { get; init; }
     /// <summary>SHA-256 of the manifest as served.</summary>

@@ -27,6 +27,11 @@ public static class ModelSearch
         return OfRevision(named, address.Revision);
     }
 
+    /// <summary>Drops the selections from a commit of which the whole is among the entries, too.</summary>
+    public static ImmutableArray<Entry> PreferWholeCommits(ImmutableArray<Entry> found) => found.RemoveAll(entry =>
+        entry.Extent != Extent.Commit && found.Any(whole => whole.Extent == Extent.Commit && whole.Model == entry.Model
+            && entry.Revision.StartsWith(whole.Revision, StringComparison.Ordinal)));
+
     /// <summary>
     /// Up to three names that are spelled much like the text, the nearest first; where only the revision is another
     /// one, the name with those that there are.

@@ -1,17 +1,28 @@
 using Google.Protobuf;
 using WeightSwarm.Core.Models;
+using WeightSwarm.Core.Names;
 
 namespace WeightSwarm.Core.Records;
 
 /// <summary>From an entry to its body and back; proposals carry the same body.</summary>
 internal static class EntryBodies
 {
-    /// <summary>The entry of a sound body.</summary>
+    /// <summary>
+    /// The entry of a sound body. Names end up in paths and commands, so an invalid name or revision is replaced by one
+    /// derived from the content: a copy that an older version stored under it stays restorable.
+    /// </summary>
     public static Entry Entry(V1.Entry body) => new()
     {
         ModelId = new Hash256(body.InfoHashV2.Span),
-        Model = body.Model,
-        Revision = body.Revision,
+        Model = IsName(body.Model) ? body.Model : $"invalid-name/{Convert.ToHexStringLower(body.InfoHashV2.Span[..6])}",
+        Revision = IsRevision(body.Revision) ? body.Revision : Convert.ToHexStringLower(body.ManifestHash.Span[..8]),
+        Extent = body.Extent switch
+        {
+            V1.Extent.Commit => Extent.Commit,
+            V1.Extent.Selection => Extent.Selection,
+            V1.Extent.Unconfirmed => Extent.Unconfirmed,
+            _ => Extent.Unknown,
+        },
         InfoHashV1 = [.. body.InfoHashV1.Span],
         ManifestHash = new Hash256(body.ManifestHash.Span),
         MetainfoHash = new Hash256(body.MetainfoHash.Span),
@@ -39,6 +50,13 @@ internal static class EntryBodies
         {
             Model = entry.Model,
             Revision = entry.Revision,
+            Extent = entry.Extent switch
+            {
+                Extent.Commit => V1.Extent.Commit,
+                Extent.Selection => V1.Extent.Selection,
+                Extent.Unconfirmed => V1.Extent.Unconfirmed,
+                _ => V1.Extent.Unspecified,
+            },
             InfoHashV1 = ByteString.CopyFrom(entry.InfoHashV1.AsSpan()),
             InfoHashV2 = ByteString.CopyFrom(entry.ModelId.ToArray()),
             ManifestHash = ByteString.CopyFrom(entry.ManifestHash.ToArray()),
@@ -95,6 +113,16 @@ internal static class EntryBodies
         body.InfoHashV1.Length == 20 && body.ManifestHash.Length == 32 && body.MetainfoHash.Length == 32 &&
         subject.Length == 32 && subject.SequenceEqual(body.InfoHashV2.Span) && IsSoundGeometry(body) &&
         (body.Facts is null || FactsBodies.IsSound(body.Facts));
+
+    /// <summary>
+    /// Whether the name and revision are ones that <c>add</c> accepts. This is not part of <see cref="IsSound"/>,
+    /// because older daemons keep such records, and all nodes must keep the same ones.
+    /// </summary>
+    public static bool HasValidNames(V1.Entry body) => IsName(body.Model) && IsRevision(body.Revision);
+
+    private static bool IsName(string text) => ModelName.Parse(text, out _) is not null;
+
+    private static bool IsRevision(string text) => ModelName.RevisionFault(text) is null;
 
     private static bool IsSoundGeometry(V1.Entry body) =>
         body.PieceLength is >= 16 << 10 and <= 256 << 20 && ulong.IsPow2(body.PieceLength) &&

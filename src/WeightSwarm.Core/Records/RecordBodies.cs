@@ -113,6 +113,16 @@ public static class RecordBodies
         IsInherited = record.Parsed(V1.Entry.Parser) is { Inherited: true, State: not V1.EntryState.Active },
     };
 
+    /// <summary>Whether a record catalogues or proposes a model under an invalid name or revision.</summary>
+    public static bool IsMisnamed(Record record) => record.Kind switch
+    {
+        RecordKind.Entry => record.Parsed(V1.Entry.Parser) is { State: V1.EntryState.Active } entry
+            && !EntryBodies.HasValidNames(entry),
+        RecordKind.Proposal => !record.IsRetraction
+            && !EntryBodies.HasValidNames(record.Parsed(V1.Proposal.Parser).Entry),
+        _ => false,
+    };
+
     /// <summary>The dates of a well-formed entry record.</summary>
     public static EntryDates EntryDates(Record record) => EntryBodies.ReadDates(record);
 

@@ -252,7 +252,7 @@ public sealed class RecordSet
     private bool MayAuthor(Record record) => record.Kind switch
     {
         RecordKind.Charter => record.Author.Hash == Network.Hash,
-        RecordKind.Entry => MayCurate(record, RecordBodies.Entry(record).Model),
+        RecordKind.Entry => MayCurate(record, record.Parsed(V1.Entry.Parser).Model),
         RecordKind.Refusal => MayCurate(record, RecordBodies.Refusal(record).Model),
         _ => true,
     };

@@ -16,8 +16,8 @@ internal static class ProposalList
         var catalogued = new SortedSet<Hash256>(view?.Models.Select(m => m.Entry.ModelId) ?? []);
         return
         [
-            .. all.Where(r => r is { Kind: RecordKind.Proposal, IsRetraction: false }).Select(RecordBodies.Proposal)
-                .Where(p => !catalogued.Contains(p.Entry.ModelId))
+            .. all.Where(r => r is { Kind: RecordKind.Proposal, IsRetraction: false } && !RecordBodies.IsMisnamed(r))
+                .Select(RecordBodies.Proposal).Where(p => !catalogued.Contains(p.Entry.ModelId))
                 .Select(p => p with { Refusal = ReasonOf(refusals[(p.Entry.ModelId, p.Proposer)], p) })
                 .OrderBy(p => p.ProposedMs).ThenBy(p => p.Entry.ModelId),
         ];

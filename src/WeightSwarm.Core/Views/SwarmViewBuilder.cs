@@ -49,6 +49,7 @@ public sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
                 _version++;
                 break;
             case RecordKind.Node when record.IsRetraction:
+            case RecordKind.Entry when RecordBodies.IsMisnamed(record):
                 Ended(record, now);
                 break;
             case RecordKind.Node:
