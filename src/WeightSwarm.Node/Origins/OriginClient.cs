@@ -61,6 +61,12 @@ internal sealed class OriginClient : IDisposable
         {
             throw refused;
         }
+        catch (Exception e) when (e is not (HttpRequestException or IOException or OperationCanceledException
+            or ObjectDisposedException))
+        {
+            // The handler throws other types for some URLs and responses, both of which strangers choose.
+            throw new HttpRequestException($"the request failed: {e.Message}", e);
+        }
     }
 
     /// <inheritdoc/>

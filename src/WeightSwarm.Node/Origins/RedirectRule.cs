@@ -9,7 +9,7 @@ internal static class RedirectRule
     /// <summary>Most redirects for one request.</summary>
     public const int MaxHops = 5;
 
-    private const int LongestUrl = 8192;
+    private const int LongestUrl = 8192, LongestHost = 254;
 
     // A signed URL that is about to expire is not begun with: the signature must outlive the request.
     private const long MarginMs = 5 * 60_000, ShortestMs = 5_000, StandardMs = 10 * 60_000, LongestMs = 24 * 3600_000;
@@ -22,7 +22,8 @@ internal static class RedirectRule
     /// <summary>Where a redirect leads; null and why it is not followed.</summary>
     public static Uri? Next(Uri from, string location, out string fault)
     {
-        if (!Uri.TryCreate(from, location, out var to) || to.AbsoluteUri.Length > LongestUrl)
+        var to = Resolve(from, location);
+        if (to is null)
             fault = "it redirects to something that is no URL";
         else if (to.Scheme != Uri.UriSchemeHttps && to.Scheme != Uri.UriSchemeHttp)
             fault = $"it redirects to the scheme {to.Scheme}";
@@ -31,6 +32,21 @@ internal static class RedirectRule
         else if (to.UserInfo.Length > 0) fault = $"it redirects to {to.Host} with a user name or password";
         else fault = "";
         return fault.Length == 0 ? to : null;
+    }
+
+    /// <summary>Resolves a URL from a response header; null unless a request can be made with it.</summary>
+    public static Uri? Resolve(Uri from, string reference)
+    {
+        try
+        {
+            // Uri parses lazily: TryCreate accepts text that makes these properties throw.
+            return Uri.TryCreate(from, reference, out var to) && to.AbsoluteUri.Length <= LongestUrl
+                && to.IdnHost.Length <= LongestHost && to.GetLeftPart(UriPartial.Authority).Length > 0 ? to : null;
+        }
+        catch (Exception e) when (e is UriFormatException or ArgumentException or IndexOutOfRangeException)
+        {
+            return null;
+        }
     }
 
     /// <summary>

@@ -31,11 +31,6 @@ internal sealed class HubLook(OriginBook origins, Clock clock)
                 _ => OriginState.Unreachable,
             });
         }
-        catch (Exception e) when (e is InvalidOperationException or UriFormatException)
-        {
-            // JSON whose texts cannot be read. Whoever answers there must not be able to stop the daemon.
-            return new OriginSight(OriginState.Unreachable);
-        }
     }
 
     /// <summary>Compares what is preserved with the hub's main branch.</summary>

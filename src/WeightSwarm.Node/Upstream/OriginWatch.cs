@@ -73,8 +73,17 @@ internal sealed partial class OriginWatch(
         {
             return new OriginSight(OriginState.Unreachable);
         }
+        catch (Exception e) when (!stopping.IsCancellationRequested)
+        {
+            // Every holder checks the origin, so a reply that stopped this daemon would stop all of them.
+            LogUnexpected(place.Files.Host, e);
+            return new OriginSight(OriginState.Unreachable);
+        }
     }
 
     [LoggerMessage(2500, LogLevel.Information, "{Model} at its origin {Host}: {State} {Detail}")]
     private partial void LogChanged(string model, string host, OriginState state, string detail);
+
+    [LoggerMessage(2509, LogLevel.Error, "The check of the origin {Host} failed unexpectedly")]
+    private partial void LogUnexpected(string host, Exception problem);
 }

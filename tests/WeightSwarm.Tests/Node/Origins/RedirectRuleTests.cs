@@ -21,6 +21,7 @@ public sealed class RedirectRuleTests
     [InlineData("ftp://cdn.example/x", "the scheme ftp")]
     [InlineData("https://a:b@cdn.example/x", "user name or password")]
     [InlineData("https://:99999/", "no URL")]
+    [InlineData("https://xn--\u00fc.invalid/x", "no URL")]
     public void Next_BadLocation_IsNotFollowed(string location, string fault)
     {
         Assert.Null(RedirectRule.Next(_from, location, out var found));
