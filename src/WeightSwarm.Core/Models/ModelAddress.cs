@@ -12,7 +12,14 @@ public sealed record ModelAddress(string Name, string Revision)
     private static readonly string[] _schemes = ["hf://", "hf:"];
     private static readonly string[] _hosts = ["huggingface.co/", "www.huggingface.co/", "hf.co/"];
     // Behind these stands a revision, and then perhaps a file.
-    private static readonly string[] _pages = ["tree", "blob", "resolve", "raw", "commit", "commits"];
+    private static readonly string[] _pages = ["tree", "blob", "resolve", "raw", "blame", "edit", "commit", "commits"];
+
+    /// <summary>The file or folder in the repository that a URL points at, decoded; empty if there is none.</summary>
+    public string Path { get; init; } = "";
+
+    /// <summary>Whether a file of the repository is the one that <see cref="Path"/> names, or below it.</summary>
+    public static bool Selects(string path, string file) =>
+        path.Length == 0 || file == path || file.StartsWith(path + "/", StringComparison.Ordinal);
 
     /// <summary>Reads any text; what is no address is taken for a name.</summary>
     public static ModelAddress Of(string text)
@@ -26,7 +33,26 @@ public sealed record ModelAddress(string Name, string Revision)
         if (parts is ["models", _, ..]) parts = parts[1..];
         if (parts.Length < 2) return WithRevision(string.Join('/', parts));
         var name = WithRevision($"{parts[0]}/{WithoutGit(parts[1])}");
-        return parts.Length > 3 && _pages.Contains(parts[2]) ? name with { Revision = parts[3] } : name;
+        var rest = parts[2..];
+        if (rest.Length > 1 && _pages.Contains(rest[0]))
+        {
+            // Pull requests and conversions are refs/pr/N and refs/convert/NAME, escaped or not.
+            var pathAt = rest is [_, "refs", "pr" or "convert", _, ..] ? 4 : 2;
+            name = name with { Revision = Decode(rest[1..pathAt]), Path = Decode(rest[pathAt..]) };
+        }
+        // hf://ORG/MODEL[@REVISION]/PATH has no page name.
+        else if (text.StartsWith("hf:", StringComparison.OrdinalIgnoreCase)) name = name with { Path = Decode(rest) };
+        return end >= 0 && FileInQuery(path[end..]) is { } shown ? name with { Path = shown } : name;
+    }
+
+    private static string Decode(string[] segments) => Uri.UnescapeDataString(string.Join('/', segments));
+
+    // Hugging Face opens its viewer for one GGUF or safetensors file with this parameter.
+    private static string? FileInQuery(string query)
+    {
+        const string Key = "show_file_info=";
+        return query.Split('#')[0].Split('?', '&').Where(pair => pair.StartsWith(Key, StringComparison.Ordinal))
+            .Select(pair => Uri.UnescapeDataString(pair[Key.Length..].Replace('+', ' '))).FirstOrDefault();
     }
 
     // No name on a hub has "--".

@@ -13,6 +13,15 @@ internal sealed record HubChoice(Hub Hub, string Model, string Revision)
     private static readonly string[] _publicHosts = ["huggingface.co", "www.huggingface.co", "hf.co"];
     private static readonly string[] _otherKinds = ["datasets", "spaces", "kernels", "buckets"];
 
+    /// <summary>The file or folder that the model's URL points at; empty: the whole repository.</summary>
+    public string Path { get; init; } = "";
+
+    /// <summary>
+    /// Whether the user's token is meant for this hub: it is Hugging Face, HF_ENDPOINT or the value of --hub. The host
+    /// of a pasted URL is none of these.
+    /// </summary>
+    public bool IsTrusted { get; init; } = true;
+
     /// <summary>Reads what was asked for.</summary>
     /// <param name="model">ORG/MODEL[@REVISION], with or without "hf:", or the address of its page.</param>
     /// <param name="given">The hub that the owner named; empty: none.</param>
@@ -39,7 +48,11 @@ internal sealed record HubChoice(Hub Hub, string Model, string Revision)
                 ControlExit.Refused, "stays-on-loopback",
                 $"this daemon listens on {options.Listen} only, so it asks no other machine, and {hub} is one: start "
                     + "it without --listen, or name a hub on this machine with --hub URL");
-        return new HubChoice(hub, address.Name, address.Revision);
+        return new HubChoice(hub, address.Name, address.Revision)
+        {
+            Path = address.Path,
+            IsTrusted = given.Length > 0 || hub == Hub.Public || Origin.Parse(endpoint, out _)?.Server == hub.Server,
+        };
     }
 
     /// <summary>The same at a revision; empty: at the one that it has.</summary>
@@ -49,11 +62,9 @@ internal sealed record HubChoice(Hub Hub, string Model, string Revision)
         : throw ControlException.Usage(
             "two-revisions", $"{Model}@{Revision} names a revision, and --revision {revision} another: give one");
 
-    /// <summary>
-    /// A token as this hub may have it: over https, or on this machine; empty where anybody on the way could read it.
-    /// </summary>
+    /// <summary>Returns the token if this hub is trusted, and reached over https or loopback; else empty.</summary>
     public string Guard(string token) =>
-        Hub.Root.Scheme == Uri.UriSchemeHttps || IsLoopback(Hub) ? token : "";
+        IsTrusted && (Hub.Root.Scheme == Uri.UriSchemeHttps || IsLoopback(Hub)) ? token : "";
 
     /// <summary>Whether a hub is on this machine, by its address alone: no name is looked up.</summary>
     public static bool IsLoopback(Hub hub) => hub.Root.DnsSafeHost is var host
@@ -70,7 +81,7 @@ internal sealed record HubChoice(Hub Hub, string Model, string Revision)
     private static Hub? OfPage(string model) =>
         Uri.TryCreate(model, UriKind.Absolute, out var page) && page.Scheme is "http" or "https"
             ? _publicHosts.Contains(page.Host, StringComparer.OrdinalIgnoreCase)
-                ? Hub.Public : new Hub(new Uri(page.GetLeftPart(UriPartial.Authority) + "/"))
+                ? Hub.Public : Read(page.GetLeftPart(UriPartial.Authority), "the URL's server")
             : null;
 
     private static Hub Read(string url, string source)

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Hubs;
 /// </summary>
 internal sealed class HubClient : IDisposable
 {
-    private const int MaxAttempts = 5, MaxBytes = 64 << 20;
+    private const int MaxBytes = 64 << 20;
     private const long MaxWaitMs = 60_000;
 
     private readonly OriginClient _http;
@@ -37,6 +37,9 @@ internal sealed class HubClient : IDisposable
     /// <summary>For a hub that the owner has not named: it is asked only where the rule allows.</summary>
     public HubClient(HubChoice asked, string token, AddressRule rule, Func<Pace> pace, Clock clock) =>
         (_asked, _token, _pace, _clock, _http) = (asked, token, pace, clock, new OriginClient(() => rule));
+
+    /// <summary>How often a request is tried before the hub counts as unreachable.</summary>
+    public int MaxAttempts { get; init; } = 5;
 
     /// <summary>
     /// What a hub, and the places that it redirects to, are asked with. A hub that the owner names may be anywhere that
@@ -63,7 +66,7 @@ internal sealed class HubClient : IDisposable
     /// <summary>Asks for JSON; answers with it and the address of the next page, if there is one.</summary>
     /// <exception cref="ControlException">The hub refuses, or cannot be reached for now.</exception>
     public Task<(JsonDocument Json, Uri? Next)> JsonAsync(Uri url, CancellationToken cancellation) =>
-        AskAsync(url, body => JsonDocument.Parse(body), cancellation);
+        AskAsync(url, HubJson.Parse, cancellation);
 
     /// <summary>Asks for a small file.</summary>
     /// <exception cref="ControlException">The hub refuses, or cannot be reached for now.</exception>
@@ -138,7 +141,7 @@ internal sealed class HubClient : IDisposable
     }
 
     /// <summary>From a Link header (RFC 8288); it has to stay with the same server.</summary>
-    private static Uri? NextPage(HttpResponseMessage response, Uri url)
+    internal static Uri? NextPage(HttpResponseMessage response, Uri url)
     {
         if (!response.Headers.TryGetValues("Link", out var links)) return null;
         foreach (var link in links.SelectMany(value => value.Split(',')))
@@ -146,7 +149,7 @@ internal sealed class HubClient : IDisposable
             var open = link.IndexOf('<', StringComparison.Ordinal);
             var close = link.IndexOf('>', StringComparison.Ordinal);
             if (open < 0 || close < open || !link[close..].Contains("rel=\"next\"", StringComparison.Ordinal)) continue;
-            if (Uri.TryCreate(url, link[(open + 1)..close], out var next) &&
+            if (RedirectRule.Resolve(url, link[(open + 1)..close]) is { } next &&
                 next.GetLeftPart(UriPartial.Authority) == url.GetLeftPart(UriPartial.Authority)) return next;
             throw new JsonException("the next page of its list is on another server");
         }

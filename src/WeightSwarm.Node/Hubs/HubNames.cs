@@ -13,4 +13,7 @@ public static class HubNames
         _schemes.Any(scheme => text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase))
             || text is not ([] or ['/' or '.' or '~', ..])
                 && ModelName.Parse(ModelAddress.Of(text).Name, out _) is not null;
+
+    /// <summary>The file or folder of the repository that a URL points at; empty if there is none.</summary>
+    public static string GetPath(string text) => ModelAddress.Of(text).Path;
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Node.Hubs;
@@ -40,7 +41,9 @@ internal static class HubRefusal
     public static ControlException Gated(HubChoice asked, bool hasToken) => new(
         ControlExit.Refused, "gated",
         $"{asked.Model} is given only to those who accept its terms: accept them on {asked.Hub.PageOf(asked.Model)}"
-            + (hasToken ? " with the account of your token" : ", and give your token in HF_TOKEN")
+            + (hasToken ? " with the account of your token"
+                : asked.IsTrusted ? ", and give your token in HF_TOKEN (with HF_HUB_DISABLE_IMPLICIT_TOKEN unset)"
+                : $", set HF_TOKEN to a token for that site, name it with --hub {ShellText.Word(asked.Hub.ToString())}")
             + ", and add it again");
 
     /// <summary>The hub has taken it down.</summary>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using WeightSwarm.Node.Hubs;
 using System.CommandLine.Parsing;
 using WeightSwarm.Node.Runtime;
 
@@ -20,6 +21,10 @@ internal static class CommonOptions
         HelpName = "GLOB",
         Arity = ArgumentArity.OneOrMore,
     };
+
+    /// <summary>The globs of --files; without any, those of the file or folder in the model's URL.</summary>
+    public static string[] SelectFiles(string model, string[]? globs) =>
+        globs is { Length: > 0 } ? globs : HubNames.GetPath(model) is { Length: > 0 } path ? [$"{path}/**"] : [];
 
     /// <summary>A number of copies; 0 when it is not given.</summary>
     public static Option<uint> Copies(string description)

@@ -162,7 +162,9 @@ internal static class RestoreCommand
 
         public Options Read(ParseResult parsed) => new(
             parsed.GetValue(Model) ?? "", Absolute(parsed.GetValue(Folder) ?? parsed.GetValue(Into)),
-            parsed.GetValue(Files) ?? [], parsed.GetValue(Verify), parsed.GetValue(Drill), parsed.GetValue(From) ?? []);
+            parsed.GetValue(Drill) ? []
+                : CommonOptions.SelectFiles(parsed.GetValue(Model) ?? "", parsed.GetValue(Files)),
+            parsed.GetValue(Verify), parsed.GetValue(Drill), parsed.GetValue(From) ?? []);
 
         public string? Problem(CommandResult result)
         {

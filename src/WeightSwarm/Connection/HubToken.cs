@@ -10,6 +10,8 @@ internal static class HubToken
     /// <param name="isOtherHub">A hub was named: what was kept for the usual one is not for it.</param>
     public static string Find(Func<string, string?> environment, bool isOtherHub)
     {
+        if (environment("HF_HUB_DISABLE_IMPLICIT_TOKEN")?.ToUpperInvariant() is "1" or "ON" or "YES" or "TRUE")
+            return "";
         foreach (var name in new[] { "HF_TOKEN", "HUGGING_FACE_HUB_TOKEN" })
             if (environment(name)?.Trim() is { Length: > 0 } token)
                 return token;

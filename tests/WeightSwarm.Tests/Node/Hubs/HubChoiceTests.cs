@@ -29,6 +29,36 @@ public class HubChoiceTests
     }
 
     [Theory]
+    [InlineData("org/m", "", "", true)]
+    [InlineData("https://hf.co/org/m", "", "", true)]
+    [InlineData("org/m", "", "https://mirror.example", true)]
+    [InlineData("https://mirror.example/org/m", "", "https://mirror.example/", true)]
+    [InlineData("org/m", "https://hub.example", "", true)]
+    [InlineData("https://other.example/org/m", "", "", false)]
+    [InlineData("https://huggingface.co.example/org/m", "", "", false)]
+    [InlineData("https://mirror.example:8443/org/m", "", "https://mirror.example", false)]
+    [InlineData("http://127.0.0.1:81/org/m", "", "", false)]
+    [InlineData("org/m", "", "http://mirror.example", false)]
+    public void Token_GoesOnlyToAHubThatTheUserConfigured(string model, string given, string endpoint, bool isSent) =>
+        Assert.Equal(isSent ? "t" : "", HubChoice.Of(model, given, endpoint, _anywhere, OwnPort).Guard("t"));
+
+    [Theory]
+    [InlineData("https://huggingface.co/org/m/blob/main/w.gguf", "main", "w.gguf")]
+    [InlineData("https://huggingface.co/org/m/resolve/v1/q4/w%20a.gguf?download=true", "v1", "q4/w a.gguf")]
+    [InlineData("huggingface.co/org/m/raw/refs%2Fpr%2F2/w.gguf#L1", "refs/pr/2", "w.gguf")]
+    [InlineData("https://hf.co/org/m/blob/refs/pr/2/w.gguf", "refs/pr/2", "w.gguf")]
+    [InlineData("https://hf.co/org/m/tree/main/q4/", "main", "q4")]
+    [InlineData("https://hf.co/org/m?show_file_info=q4%2Fw.gguf", "", "q4/w.gguf")]
+    [InlineData("hf://org/m@v1/q4/w.gguf", "v1", "q4/w.gguf")]
+    [InlineData("https://hf.co/org/m/tree/main", "main", "")]
+    [InlineData("https://hf.co/org/m/discussions/3", "", "")]
+    public void Url_OfAFileOrFolder_SelectsIt(string url, string revision, string path)
+    {
+        var choice = HubChoice.Of(url, "", "", _anywhere, OwnPort);
+        Assert.Equal(("org/m", revision, path), (choice.Model, choice.Revision, choice.Path));
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData("http://10.0.0.1")]
     [InlineData("http://[fe80::1]:80")]
