@@ -28,10 +28,11 @@ internal sealed class LocateVerb(
         reply.Architecture = entry.Facts?.Architecture ?? "";
         var content = custody.ContentOf(entry.ModelId) ?? throw new ControlException(
             ControlExit.Incomplete, "not-here",
-            $"nothing of {entry.Model} is on this node: `weightswarm restore {entry.Model} DIR` fetches it into a "
-                + "folder, from which programs load it, too");
+            $"nothing of {entry.Model} is on this node: `weightswarm restore {ShellText.Word(entry.Model)} DIR` "
+                + "fetches it into a folder, from which programs load it, too");
         var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), cancellation);
         var placeOf = HeldFiles.Of(held, entry.ModelId);
+        var isDonated = custody.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };
         reply.Files.AddRange((await library.FilesOfAsync(content, holders, cancellation)).Select(file =>
             new LocatedFileInfo
             {
@@ -40,6 +41,7 @@ internal sealed class LocateVerb(
                 Sha256 = file.File.Sha256.ToString(),
                 Place = RealPath(placeOf(file.File)),
                 Blob = file.Tag,
+                Donated = isDonated,
             }));
         return reply;
     }

@@ -19,6 +19,7 @@ internal static class CustodyServices
         .AddSingleton<TwinTorrents>()
         .AddSingleton<ModelTorrents>()
         .AddSingleton<IdenticalFiles>()
+        .AddSingleton<ExportedFiles>()
         .AddSingleton<SharedDamage>()
         .AddSingleton<SliceSecurer>()
         .AddSingleton<StrayReader>()

@@ -7,7 +7,8 @@ namespace WeightSwarm.Node.Custody;
 /// </summary>
 internal sealed class EngineEvents(
     CustodyTable table, HoldingBook holdings, ModelTorrents torrents, SliceSecurer securer, FilesInPlace inPlace,
-    DiskRefusals refusals, SharedDamage shared)
+    DiskRefusals refusals, SharedDamage shared,
+    ExportedFiles exported)
 {
     /// <summary>Something happened to a torrent. What comes late, of one that was taken out since, says
     /// nothing.</summary>
@@ -47,6 +48,7 @@ internal sealed class EngineEvents(
         }
         holdings.Hold(custody, slice);
         await shared.MendedAsync(custody, slice, stopping);
+        exported.Protect(custody, slice);
         if (custody.Wanted.Count > 0) await torrents.ConnectAsync(custody, stopping);
     }
 

@@ -90,6 +90,7 @@ public static class SliceEraser
         var to = Math.Min(file.Pieces, first + count - file.FirstPiece) * metainfo.PieceLength;
         if (to <= from) return 0;
         var isShared = FileFacts.Of(path) is { Links: > 1 };
+        if (!isShared) WriteProtection.TryLift(path);
         return !isShared && Posix.PunchHole(path, from, to - from) ? 0 : Math.Min(to, file.Bytes) - from;
     }
 

@@ -104,6 +104,7 @@ internal sealed class SliceFetcher(
             custody.Unread = custody.Unread.With(slice);
             custody.Begun.Add(slice);
         }
+        ExportedFiles.Unprotect(custody, slice);
         custody.Move(slice, custody.Unread.Contains(slice) ? SliceState.Reading : SliceState.Fetching);
         holdings.PublishRoom();
         if (custody.Stopped) await torrents.RestartAsync(custody, stopping);

@@ -106,6 +106,7 @@ internal sealed class SliceImporter(
         {
             if (!table.Has(custody) || !Directory.Exists(custody.SaveFolder)) return;
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            WriteProtection.TryLift(path);
             using var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
             if (RandomAccess.GetLength(handle) < file.Bytes) RandomAccess.SetLength(handle, file.Bytes);
             RandomAccess.Write(handle, bytes, (piece - file.FirstPiece) * custody.Entry.PieceLength);

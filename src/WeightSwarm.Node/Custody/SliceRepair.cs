@@ -81,6 +81,7 @@ internal sealed partial class SliceRepair(
         var fetches = !custody.InPlace && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
             && (custody.IsShared || finding.Bad.IsEmpty);
         if (!fetches && !custody.IsShared) custody.Partial = custody.Partial.With(slice);
+        if (fetches) ExportedFiles.Unprotect(custody, slice);
         if (fetches) custody.Mend(slice);
         else holdings.PublishFailed(custody.Entry.ModelId, slice);
         if (!finding.Bad.IsEmpty) Warn(custody, finding, fetches);
@@ -108,7 +109,8 @@ internal sealed partial class SliceRepair(
             $"{custody.Entry.Model}: part {slice} is no longer shared from {folder}: {finding.Bad[0].Detail}",
             custody.InPlace
                 ? "Nothing is written to your files: put the right bytes back, for example with `weightswarm " +
-                    $"restore {custody.Entry.Model} DIR`, and then `weightswarm add {ShellText.Word(folder)}`"
+                    $"restore {ShellText.Word(custody.Entry.Model)} DIR`, and then " +
+                    $"`weightswarm add {ShellText.Word(folder)}`"
                 : custody.IsShared ? "Other nodes replace it"
                 : "The model is not in the catalogue, so no other node can repair it; the intact bytes are kept",
             custody.Entry.ModelId);

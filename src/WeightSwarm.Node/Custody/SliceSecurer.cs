@@ -27,7 +27,7 @@ internal sealed class SliceSecurer(EngineHost host, FetchQueue queue)
         try
         {
             if (custody.IsShared) await host.Engine.FlushAsync(custody.Key, stopping);
-            // An owner's files are not ours to open for writing, as a flush must.
+            // Nothing was written to an owner's files.
             if (custody.OnDisk() is { InPlace: false } model)
                 await Task.Run(() => SliceFiles.Sync(model, slice), stopping);
             return new FetchQueue.Secured(custody, slice, Problem: null);

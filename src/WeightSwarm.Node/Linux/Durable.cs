@@ -7,8 +7,10 @@ public static class Durable
     /// <exception cref="IOException">The system could not write them, or the file cannot be opened.</exception>
     public static void FlushFile(string path)
     {
-        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-        RandomAccess.FlushToDisk(file);
+        // Opened for reading, because an exported file is read-only.
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        var error = LinuxFiles.Flush(file);
+        if (error != 0) throw new IOException($"'{path}' cannot be flushed: {LinuxFiles.Describe(error)}", error);
     }
 
     /// <summary>Returns once the names in a folder are on the disk.</summary>

@@ -17,6 +17,12 @@ public static class FileOwner
     public static uint Of(string path) =>
         Libc.Statx(Libc.CurrentFolder, path, NoFollow, BasicStats, out var stat) == 0 ? stat.User : throw Failed(path);
 
+    /// <summary>The id of the user who owns an open file.</summary>
+    /// <exception cref="IOException">The file system fails.</exception>
+    public static uint Of(SafeHandle file) =>
+        Libc.Statx(Libc.CurrentFolder, LinuxFiles.PathOf(file), 0, BasicStats, out var stat) == 0
+            ? stat.User : throw Failed(LinuxFiles.PathOf(file));
+
     /// <summary>
     /// Gives a file or a folder of one user to another, and leaves its group. What belongs to anybody else stays as it
     /// is: since the open file is asked, no link and no rename meanwhile makes root give away something else. What

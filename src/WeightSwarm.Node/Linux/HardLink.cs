@@ -20,15 +20,29 @@ public enum LinkOutcome
 /// <summary>A second name for a file. Its bytes are there once, and stay until the last name is deleted.</summary>
 public static class HardLink
 {
-    private const int NotPermitted = 1;
+    private const int NotPermitted = 1, FollowLink = 0x400; // EPERM, AT_SYMLINK_FOLLOW
+    private const uint Clone = 0x40049409;                  // FICLONE
 
     /// <summary>Makes one; never replaces anything.</summary>
     /// <param name="file">Absolute, and no symbolic link.</param>
     /// <param name="name">Absolute; its folder exists.</param>
     /// <param name="reason">The system's words; empty where it was made.</param>
-    public static LinkOutcome Make(string file, string name, out string reason)
+    public static LinkOutcome Make(string file, string name, out string reason) =>
+        ToOutcome(Libc.Link(file, name), out reason);
+
+    /// <summary>Links an open file, whatever has become of the path that it was opened by.</summary>
+    public static LinkOutcome Make(SafeHandle file, string name, out string reason) => ToOutcome(
+        Libc.LinkAt(Libc.CurrentFolder, LinuxFiles.PathOf(file), Libc.CurrentFolder, name, FollowLink), out reason);
+
+    /// <summary>
+    /// Makes an empty file share another's blocks until either is written (a reflink). Returns false unless both are on
+    /// one file system that supports it, such as Btrfs or XFS.
+    /// </summary>
+    public static bool TryReflink(SafeHandle source, SafeHandle target) => Libc.Ioctl(target, Clone, source) == 0;
+
+    private static LinkOutcome ToOutcome(int result, out string reason)
     {
-        var error = Libc.Link(file, name) == 0 ? 0 : Marshal.GetLastPInvokeError();
+        var error = result == 0 ? 0 : Marshal.GetLastPInvokeError();
         reason = error == 0 ? "" : LinuxFiles.Describe(error);
         return error switch
         {

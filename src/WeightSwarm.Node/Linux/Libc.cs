@@ -52,6 +52,34 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "geteuid")]
     internal static extern uint EffectiveUser();
 
+    [DllImport("libc", EntryPoint = "setfsuid")]
+    internal static extern uint SetFileSystemUser(uint user);
+
+    [DllImport("libc", EntryPoint = "setfsgid")]
+    internal static extern uint SetFileSystemGroup(uint group);
+
+    [DllImport("libc", EntryPoint = "getgroups")]
+    internal static extern int GetGroups(int count, [Out] uint[] groups);
+
+    [DllImport("libc", EntryPoint = "getpwuid")]
+    internal static extern IntPtr GetAccount(uint user);
+
+    [DllImport("libc", EntryPoint = "getgrouplist")]
+    internal static extern int GetGroupList(IntPtr name, uint group, [Out] uint[] groups, ref int count);
+
+    [DllImport("libc", EntryPoint = "getxattr")]
+    internal static extern nint GetAttribute(
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string path, [MarshalAs(UnmanagedType.LPUTF8Str)] string name,
+        [Out] byte[] value, nint size);
+
+    [DllImport("libc", EntryPoint = "ioctl", SetLastError = true)]
+    internal static extern int Ioctl(SafeHandle file, nuint request, SafeHandle other);
+
+    [DllImport("libc", EntryPoint = "linkat", SetLastError = true)]
+    internal static extern int LinkAt(
+        int fromFolder, [MarshalAs(UnmanagedType.LPUTF8Str)] string from, int toFolder,
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string to, int flags);
+
     [DllImport("libc", EntryPoint = "link", SetLastError = true)]
     internal static extern int Link(
         [MarshalAs(UnmanagedType.LPUTF8Str)] string from, [MarshalAs(UnmanagedType.LPUTF8Str)] string to);
@@ -70,6 +98,9 @@ internal static class Libc
     [DllImport("libc", EntryPoint = "syscall")]
     internal static extern long Syscall(long number, long first, long second, long third);
 
+    [DllImport("libc", EntryPoint = "syscall")]
+    internal static extern long Syscall(long number, long count, uint[] values);
+
     [DllImport("libc", EntryPoint = "isatty")]
     internal static extern int IsTerminal(int descriptor);
 
@@ -84,6 +115,7 @@ internal struct StatxResult
     [FieldOffset(0)] internal uint Mask;
     [FieldOffset(16)] internal uint Links;
     [FieldOffset(20)] internal uint User;
+    [FieldOffset(24)] internal uint Group;
     [FieldOffset(28)] internal ushort Mode;
     [FieldOffset(32)] internal ulong Inode;
     [FieldOffset(40)] internal ulong Size;

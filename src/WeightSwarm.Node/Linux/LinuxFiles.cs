@@ -48,6 +48,9 @@ internal static class LinuxFiles
         }
     }
 
+    /// <summary>A path that leads to an open file or folder for as long as it stays open.</summary>
+    public static string PathOf(SafeHandle file) => $"/proc/self/fd/{file.DangerousGetHandle()}";
+
     /// <summary>Renames a file without ever replacing another; 0 or the error number.</summary>
     public static int RenameNoReplace(string from, string to)
     {
@@ -76,6 +79,13 @@ internal static class LinuxFiles
     /// <summary>A second name for a file, never replacing; 0 or the error number.</summary>
     private static int Link(string from, string to) =>
         Libc.Link(from, to) == 0 ? 0 : Marshal.GetLastPInvokeError();
+
+    /// <summary>fsync of a file; 0 or the error number. A file system that cannot do it reports no error.</summary>
+    public static int Flush(SafeHandle file)
+    {
+        var error = Libc.Fsync((int)file.DangerousGetHandle()) == 0 ? 0 : Marshal.GetLastPInvokeError();
+        return error is Invalid or NotSupported ? 0 : error;
+    }
 
     /// <summary>
     /// fsync of a folder; 0 or the error number. Some file systems of user space and of networks cannot do that, and

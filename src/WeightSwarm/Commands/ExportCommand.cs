@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Exporting;
 using WeightSwarm.Cli.Output;
@@ -10,7 +11,7 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Commands;
 
 /// <summary>
-/// <c>export MODEL --to TOOL</c>: another program finds the model in its own folder, without a second copy.
+/// <c>export MODEL --to TOOL</c>: another program finds the model in its own folder.
 /// </summary>
 internal static class ExportCommand
 {
@@ -34,7 +35,7 @@ internal static class ExportCommand
     /// <param name="To">The program.</param>
     /// <param name="Folder">Its folder, absolute; null: where it looks.</param>
     /// <param name="Files">Globs; empty: what the program needs.</param>
-    /// <param name="Copy">Copy what cannot be linked.</param>
+    /// <param name="Copy">Copy every file instead of linking it.</param>
     internal sealed record Options(string Model, string To, string? Folder, string[] Files, bool Copy);
 
     public static Command Create(CommandLine commandLine)
@@ -55,16 +56,17 @@ internal static class ExportCommand
         var files = CommonOptions.Files();
         var copy = new Option<bool>("--copy")
         {
-            Description = "Copy the files, each checked, where they cannot be linked, as on another file system",
+            Description = "Copy every file instead of linking it, as is necessary for another file system",
         };
-        var command = new Command("export", "Have another program find a model in its own folder, without a copy")
+        var command = new Command("export", "Link a model into Ollama, LM Studio or the Hugging Face cache")
         {
             model, folder, to, files, copy,
         };
         commandLine.Bind(command, parsed => new Options(
             parsed.GetRequiredValue(model), parsed.GetRequiredValue(to),
             parsed.GetValue(folder) is { Length: > 0 } path ? Path.GetFullPath(path) : null,
-            parsed.GetValue(files) ?? [], parsed.GetValue(copy)), RunAsync);
+            CommonOptions.SelectFiles(parsed.GetRequiredValue(model), parsed.GetValue(files)), parsed.GetValue(copy)),
+            RunAsync);
         return command;
     }
 
@@ -75,12 +77,18 @@ internal static class ExportCommand
         using var daemon = await session.ConnectAsync();
         var model = await daemon.Client.LocateAsync(new LocateRequest { Model = options.Model }, daemon.Unary());
         var layout = target.Layout(model, options.Files);
-        var made = new MadeThings(folder, session.Terminal.Environment);
         session.AfterInterrupt = "the same command goes on where it stopped";
-        var outcome = await WriteAsync(
-            new StoreWriter(folder, FileOwner.Of(daemon.SocketPath), options.Copy, made), layout, made, session);
-        Print(session, options.To, folder, model, layout, outcome, target.Use);
-        return ExitCode.Ok;
+        try
+        {
+            var outcome = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(
+                () => Write(layout, folder, options.Copy, FileOwner.Of(daemon.SocketPath), report, session)));
+            Print(session, options.To, folder, model, layout, outcome, target.Use);
+            return ExitCode.Ok;
+        }
+        catch (CliException e) when (e.Code == FileDigest.Corrupt)
+        {
+            throw new CliException(e.ExitCode, e.Code, $"{e.Message}; {await ReportDamageAsync(daemon, model.Model)}");
+        }
     }
 
     private static string FolderOf(string tool, Session session)
@@ -91,18 +99,31 @@ internal static class ExportCommand
                 ExitCode.Usage, "no-home", $"HOME is not set, so it is not known where {tool} looks: name the folder");
     }
 
-    private static async Task<StoreWriter.Outcome> WriteAsync(
-        StoreWriter writer, StoreLayout layout, MadeThings made, Session session)
+    private static StoreWriter.Outcome Write(
+        StoreLayout layout, string folder, bool copy, uint daemon, ProgressDisplay.Report report, Session session)
     {
+        using var tree = new TargetTree(Session.IsRoot ? RestoredFiles.Caller(session.Terminal.Environment) : 0);
+        var exporter = new FileExporter(daemon, copy, tree, new FileDigest(report, session.Cancellation));
+        return new StoreWriter(folder, tree, exporter).Write(layout, session.Cancellation);
+    }
+
+    /// <summary>Has the daemon verify the model, so that the damaged copy stops counting. Returns the remedy.</summary>
+    private static async Task<string> ReportDamageAsync(DaemonConnection daemon, ModelInfo model)
+    {
+        var name = ShellText.Word(model.InfoHashV2);
         try
         {
-            return await ProgressDisplay.ShowAsync(
-                session.Terminal, report => writer.WriteAsync(layout, report, session.Cancellation));
+            using var call = daemon.Client.Verify(new VerifyRequest { Model = model.InfoHashV2 }, daemon.Streaming());
+            while (await call.ResponseStream.MoveNext())
+            {
+            }
+            return model.InPlace
+                ? $"your own files are not repaired, but `weightswarm restore {name} DIR` fetches an intact copy"
+                : "the node repairs it from other nodes if any has it: run this command again in a moment";
         }
-        finally
+        catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
         {
-            made.RemoveEmpty();
-            made.Give();
+            return $"`weightswarm verify {name}` has it repaired";
         }
     }
 
@@ -129,10 +150,15 @@ internal static class ExportCommand
             },
             text =>
             {
-                var how = outcome.Copied > 0 ? $"{outcome.Copied} copied and checked"
+                var how = outcome.Copied > 0
+                    ? $"{outcome.Copied} copied" + (outcome.Linked > 0 ? $" and {outcome.Linked} linked" : "")
                     : outcome.Linked > 0 ? "no second copy was made" : "all there before";
                 text.Line($"{model.Model.Name} is in {folder}: {Words.Count((ulong)layout.Files.Length, "file")}, "
                     + $"{Everyday.Size(bytes)}, {how}");
+                if (outcome.OwnersFilesCopied > 0)
+                    text.Sentence(
+                        "Your own large files were copied, because an edit through a hard link would change the "
+                        + "originals. Files that belong to you and are read-only are linked instead.");
                 text.Line(use(revision.Length == 0 ? layout.Name : $"{layout.Name}, revision {revision}"));
             });
     }

@@ -1,154 +1,113 @@
-using WeightSwarm.Cli.Output;
+using System.Text;
 using WeightSwarm.Node.Exporting;
 using WeightSwarm.Node.Linux;
-using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Exporting;
 
-/// <summary>
-/// Puts a model into the folder of another program: each file under a second name, so that it takes no room, and
-/// that program may delete its name and never the node's. Nothing that is there is replaced.
-/// </summary>
-/// <param name="folder">That program's, absolute.</param>
-/// <param name="daemon">The user as whom the daemon runs.</param>
-/// <param name="copies">Copy what cannot be linked.</param>
-/// <param name="made">Notes what is made.</param>
-internal sealed class StoreWriter(string folder, uint daemon, bool copies, MadeThings made)
+/// <summary>Writes a model's layout into another program's folder. Nothing that is there is replaced.</summary>
+/// <param name="root">That program's folder, absolute.</param>
+/// <param name="tree">Opens the folders below it.</param>
+/// <param name="exporter">Exports single files.</param>
+internal sealed class StoreWriter(string root, TargetTree tree, FileExporter exporter)
 {
-    private const UnixFileMode ReadByAll = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+    private const int MaxTextBytes = 1 << 20;
 
-    /// <summary>How many files got a second name, were copied, and were there before.</summary>
+    /// <summary>The numbers of files that were linked, were copied, and were there before.</summary>
     public sealed record Outcome(int Linked, int Copied, int Kept)
     {
-        /// <summary>What was there and says something else, and is not needed.</summary>
+        /// <summary>Optional texts that exist with other content.</summary>
         public IReadOnlyList<StoredText> Others { get; init; } = [];
+
+        /// <inheritdoc cref="FileExporter.OwnersFilesCopied"/>
+        public int OwnersFilesCopied { get; init; }
     }
 
-    /// <summary>Does it; what is there already is left as it is.</summary>
-    /// <exception cref="CliException">Something else is in the way, or the system refuses.</exception>
-    public async Task<Outcome> WriteAsync(
-        StoreLayout layout, ProgressDisplay.Report report, CancellationToken cancellation)
+    /// <summary>Writes what is missing, and verifies what is there.</summary>
+    /// <exception cref="CliException">Another file is in the way, or a file cannot be exported.</exception>
+    public Outcome Write(StoreLayout layout, CancellationToken cancellation)
     {
         var texts = layout.Texts.Where(text => !IsThere(text)).ToList();
-        var files = layout.Files.Where(file => !IsThere(file)).ToList();
-        var others = texts.Where(text => Path.Exists(At(text.Path))).ToList();
+        var others = texts.Where(text => Exists(At(text.Path))).ToList();
         if (others.Find(text => text.IsNeeded) is { } other) throw InTheWay(At(other.Path));
+        var files = layout.Files.Where(file => !IsThere(file)).ToList();
         var copied = 0;
         foreach (var file in files)
         {
             cancellation.ThrowIfCancellationRequested();
-            if (!Path.Exists(At(file.Path)) && await PutAsync(file.Source, At(file.Path), report, cancellation))
-                copied++;
+            if (!Exists(At(file.Path)) && Put(file)) copied++;
             if (file.Link.Length > 0) Link(file);
         }
         foreach (var text in texts.Except(others)) Write(At(text.Path), text.Text);
-        return new Outcome(files.Count - copied, copied, layout.Files.Length - files.Count) { Others = others };
+        return new Outcome(files.Count - copied, copied, layout.Files.Length - files.Count)
+        {
+            Others = others,
+            OwnersFilesCopied = exporter.OwnersFilesCopied,
+        };
     }
 
-    private string At(string path) => Path.Combine(folder, path);
+    // A daemon of version 0.1 passes on whatever name a peer has sent.
+    private string At(string path) => path.Split('/').Any(segment => segment is "" or "." or "..")
+        ? throw new CliException(ExitCode.Refused, "bad-name", $"'{path}' would be outside '{root}'")
+        : Path.Combine(root, path);
 
     /// <exception cref="CliException">Another file has the name.</exception>
     private bool IsThere(StoredFile file)
     {
-        var (path, link) = (At(file.Path), At(file.Link));
-        var hasLink = file.Link.Length > 0 && HasName(link);
+        var path = At(file.Path);
+        var link = file.Link.Length > 0 && Exists(At(file.Link)) ? At(file.Link) : null;
         // The program may have the file already, under another hash.
-        if (hasLink && TargetOf(link) != path) return HasBytes(file, link);
-        return HasName(path) && HasBytes(file, path) && (hasLink || file.Link.Length == 0);
+        if (link is not null && TargetOf(link) != path) return Accept(file, link);
+        return Exists(path) && Accept(file, path) && (link is not null || file.Link.Length == 0);
     }
 
-    private static bool HasBytes(StoredFile file, string path) =>
-        FileStamp.Of(path) is { } stamp && (ulong)stamp.Bytes == file.Source.Bytes ? true : throw InTheWay(path);
+    private bool Accept(StoredFile file, string path)
+    {
+        var folder = tree.FindParent(path)!;
+        using var existing = folder.Run(Path.GetFileName(path), at => FileStamp.Of(at) is { Kind: FileKind.File }
+            ? File.OpenHandle(at, share: FileShare.ReadWrite | FileShare.Delete) : null);
+        return existing is not null && exporter.Accept(file.Source, existing, folder) ? true : throw InTheWay(path);
+    }
 
-    /// <summary>Also of a link that leads nowhere.</summary>
-    private static bool HasName(string path) => new System.IO.FileInfo(path) is not { Exists: false, LinkTarget: null };
+    private bool IsThere(StoredText text) => Inspect(At(text.Path), at =>
+        FileStamp.Of(at) is { Kind: FileKind.File, Bytes: <= MaxTextBytes }
+            && File.ReadAllText(at).Contains(text.Mark, StringComparison.Ordinal));
 
-    private static string TargetOf(string link) => new System.IO.FileInfo(link).LinkTarget is { } target
+    /// <summary>True for a dangling link, too.</summary>
+    private bool Exists(string path) => Inspect(path, at => FileFacts.Of(at) is not null);
+
+    private string TargetOf(string link) => Inspect(link, at => new FileInfo(at).LinkTarget) is { } target
         ? Path.GetFullPath(Path.Combine(Path.GetDirectoryName(link)!, target)) : link;
 
-    private bool IsThere(StoredText text)
-    {
-        var path = At(text.Path);
-        return File.Exists(path) && File.ReadAllText(path).Contains(text.Mark, StringComparison.Ordinal);
-    }
+    private T? Inspect<T>(string path, Func<string, T> read) =>
+        tree.FindParent(path) is { } folder ? folder.Run(Path.GetFileName(path), read) : default;
 
     /// <returns>Whether the file was copied.</returns>
-    private async Task<bool> PutAsync(
-        LocatedFileInfo file, string path, ProgressDisplay.Report report, CancellationToken cancellation)
+    private bool Put(StoredFile file)
     {
-        made.MakeFolderOf(path);
-        if (file.Bytes == 0)
-        {
-            Write(path, "");
-            return false;
-        }
-        var outcome = HardLink.Make(file.Place, path, out var reason);
-        if (outcome == LinkOutcome.Made)
-        {
-            CheckLinked(file.Place, path);
-            return false;
-        }
-        if (outcome == LinkOutcome.Exists) throw InTheWay(path);
-        if (!copies) throw Refused(outcome, file.Place, reason);
-        await CheckedCopy.MakeAsync(file, path, report, cancellation);
-        made.Add(path);
-        return true;
-    }
-
-    /// <summary>
-    /// With sudo any file could be linked: only those are that the daemon or the folder's owner has anyway. The
-    /// service's own are for its group alone, and the program has to read them.
-    /// </summary>
-    private void CheckLinked(string place, string path)
-    {
-        if (!Session.IsRoot) return;
-        var owner = FileOwner.Of(path);
-        if (owner != daemon && owner != made.Owner)
-        {
-            File.Delete(path);
-            throw new CliException(
-                ExitCode.Refused, "not-yours",
-                $"'{place}' belongs to another user, and is not given away; --copy copies it");
-        }
-        if (owner == daemon && owner != made.Owner)
-            File.SetUnixFileMode(path, File.GetUnixFileMode(path) | ReadByAll);
+        var path = At(file.Path);
+        if (file.Source.Bytes > 0) return exporter.Export(file.Source, tree.CreateParent(path), Path.GetFileName(path));
+        Write(path, "");
+        return false;
     }
 
     private void Link(StoredFile file)
     {
         var link = At(file.Link);
-        if (HasName(link)) return;
-        made.MakeFolderOf(link);
-        File.CreateSymbolicLink(link, Path.GetRelativePath(Path.GetDirectoryName(link)!, At(file.Path)));
-        made.Add(link);
+        if (Exists(link)) return;
+        var (folder, name) = (tree.CreateParent(link), Path.GetFileName(link));
+        var target = Path.GetRelativePath(Path.GetDirectoryName(link)!, At(file.Path));
+        folder.Run(name, at => File.CreateSymbolicLink(at, target));
+        tree.HandOver(folder, name);
     }
 
     private void Write(string path, string text)
     {
-        made.MakeFolderOf(path);
-        using (var file = new StreamWriter(new FileStream(path, FileMode.CreateNew, FileAccess.Write)))
-            file.Write(text);
-        made.Add(path);
+        var (folder, name) = (tree.CreateParent(path), Path.GetFileName(path));
+        using var file = folder.Run(name, at => File.OpenHandle(at, FileMode.CreateNew, FileAccess.Write));
+        RandomAccess.Write(file, Encoding.UTF8.GetBytes(text), 0);
+        tree.HandOver(folder, name);
     }
 
     private static CliException InTheWay(string path) => new(
         ExitCode.Refused, "exists", $"'{path}' is there and is another file; move it away, or name another folder");
-
-    private CliException Refused(LinkOutcome outcome, string place, string reason)
-    {
-        const string Others = "--copy copies the files, and 'weightswarm env' has programs load them from this node "
-            + "without a copy";
-        return outcome switch
-        {
-            LinkOutcome.OtherVolume => new CliException(
-                ExitCode.Refused, "other-volume",
-                $"'{folder}' is on another file system than '{place}', so a file cannot be in both; {Others}"),
-            LinkOutcome.NotPermitted when !Session.IsRoot => new CliException(
-                ExitCode.Refused, "not-permitted",
-                $"'{place}' belongs to another user, and may not be linked by you ({reason}): run the same command "
-                    + "with sudo; what it makes is yours all the same"),
-            _ => new CliException(
-                ExitCode.Refused, "no-link", $"'{place}' cannot be linked into '{folder}' ({reason}); {Others}"),
-        };
-    }
 }

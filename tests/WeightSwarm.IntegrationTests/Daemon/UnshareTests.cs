@@ -53,10 +53,15 @@ public sealed class UnshareTests
         {
             var cache = $"of-{node}";
             var made = await swarm[node].AskAsync("export", Model, "--to", "hf-cache", swarm.At(cache));
-            Assert.Equal(0, made.GetProperty("copied").GetInt32());
-            Assert.Equal(made.GetProperty("files").GetInt32(), made.GetProperty("linked").GetInt32());
+            Assert.Equal(
+                made.GetProperty("files").GetInt32(),
+                made.GetProperty("linked").GetInt32() + made.GetProperty("copied").GetInt32());
             ModelFolder.AssertSame(folder, Snapshot(swarm, cache));
-            Assert.All(BlobsOf(swarm.At(cache)), blob => Assert.Equal(2, blob.Links));
+            // Only large donated files are hard links, and none where the file system has reflinks.
+            var linksLargeFiles = node == 1 && made.GetProperty("copied").GetInt32() > 0;
+            Assert.All(
+                BlobsOf(swarm.At(cache)),
+                blob => Assert.Equal(linksLargeFiles && blob.Bytes >= ModelFolder.MiB ? 2 : 1, blob.Links));
         }
         Directory.Delete(swarm.At("of-0"), recursive: true);
         (await swarm[0].RunAsync("restore", Model, folder, "--verify")).Succeeded();

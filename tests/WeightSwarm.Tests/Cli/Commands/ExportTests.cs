@@ -15,6 +15,8 @@ public sealed class ExportTests : IDisposable
     private const string Name = "org/Tiny-GGUF", Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
     private const string Store = ".lmstudio/models", Weights = "q4/Tiny-Q4_K_M.gguf", Card = "README.md";
 
+    private static readonly byte[] _weights = [.. GgufWriter.Small(3, false), .. new byte[1 << 20]];
+
     private readonly TempFolder _folder = new();
     private readonly LocateReply _model = new()
     {
@@ -26,7 +28,7 @@ public sealed class ExportTests : IDisposable
 
     public ExportTests()
     {
-        Hold(Weights, GgufWriter.Small(3, false), isLarge: true);
+        Hold(Weights, _weights, isLarge: true);
         Hold(Card, "---\nlicense: mit\n---\n"u8.ToArray(), isLarge: false);
         _model.Files.Add(new LocatedFileInfo { Path = "notes/empty", Sha256 = ToolStores.Hash([]), Blob = "e69de29b" });
     }
@@ -38,7 +40,6 @@ public sealed class ExportTests : IDisposable
     {
         var result = await ExportAsync("hf-cache");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.Contains("no second copy was made", result.Out, StringComparison.Ordinal);
         var found = Assert.Single(Found("Hugging Face"));
         Assert.Equal((Name, Commit, "MIT"), (found.Name, found.Revision, found.Licence));
         Assert.Equal([Card, "notes/empty", Weights], found.Files.Select(file => file.Path).Order());
@@ -47,11 +48,11 @@ public sealed class ExportTests : IDisposable
         Assert.Equal(Commit, File.ReadAllText(Path.Combine(repository, "refs/main")));
         var link = new System.IO.FileInfo(Path.Combine(repository, "snapshots", Commit, Weights)).LinkTarget;
         Assert.Equal($"../../../blobs/{_model.Files[0].Sha256}", link);
-        Assert.Equal(2, FileFacts.Of(_folder.Path(Weights))!.Links);
+        Assert.Equal(LinksAfterExport(), FileFacts.Of(_folder.Path(Weights))!.Links);
 
         Directory.Delete(repository, recursive: true);
         Assert.Equal(1, FileFacts.Of(_folder.Path(Weights))!.Links);
-        Assert.Equal(GgufWriter.Small(3, false), File.ReadAllBytes(_folder.Path(Weights)));
+        Assert.Equal(_weights, File.ReadAllBytes(_folder.Path(Weights)));
     }
 
     [Theory]
@@ -68,7 +69,7 @@ public sealed class ExportTests : IDisposable
         Assert.Equal((0, ""), (again.Code, again.Error));
         Assert.Contains("all there before", again.Out, StringComparison.Ordinal);
         Assert.Equal(before, Entries());
-        Assert.Equal(2, FileFacts.Of(_folder.Path(Weights))!.Links);
+        Assert.Equal(LinksAfterExport(), FileFacts.Of(_folder.Path(Weights))!.Links);
     }
 
     [Fact]
@@ -117,13 +118,59 @@ public sealed class ExportTests : IDisposable
         Assert.Equal(0, (await ExportAsync("hf-cache", "--files", Card)).Code);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task EditOfAnExport_CannotChangeTheNodesFiles(bool isDonated)
+    {
+        foreach (var file in _model.Files) file.Donated = isDonated;
+        var mode = File.GetUnixFileMode(_folder.Path(Weights));
+        Assert.Equal(0, (await ExportAsync("lmstudio", "--files", "**")).Code);
+
+        foreach (var path in new[] { Card, Weights })
+        {
+            var (own, exported) = (_folder.Path(path), _folder.Path($"{Store}/{Name}/{path}"));
+            var isLinked = FileFacts.Of(own)!.Inode == FileFacts.Of(exported)!.Inode;
+            Assert.Equal(isDonated && path == Weights && LinksAfterExport() == 2, isLinked);
+            Assert.Equal(isLinked, !File.GetUnixFileMode(exported).HasFlag(UnixFileMode.UserWrite));
+        }
+        if (!isDonated) Assert.Equal(mode, File.GetUnixFileMode(_folder.Path(Weights)));
+    }
+
+    [Fact]
+    public async Task Copy_AlwaysCopies()
+    {
+        Assert.Contains("1 copied", (await ExportAsync("lmstudio", "--copy")).Out, StringComparison.Ordinal);
+        Assert.Equal(1, FileFacts.Of(_folder.Path(Weights))!.Links);
+    }
+
+    [Theory]
+    [InlineData(Weights)]
+    [InlineData(Card)]
+    public async Task DamagedFile_IsNotExported(string path)
+    {
+        using (var file = File.OpenWrite(_folder.Path(path))) file.WriteByte(0);
+        var result = await ExportAsync("lmstudio", "--files", path);
+        Assert.Equal(6, result.Code);
+        Assert.Contains("damaged", result.Error, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(_folder.Path(Store)));
+    }
+
+    [Fact]
+    public async Task Name_FromAnOldDaemon_CannotLeaveTheFolder()
+    {
+        _model.Model.Name = "../beside";
+        Assert.Equal(5, (await ExportAsync("lmstudio")).Code);
+        Assert.False(Directory.Exists(_folder.Path(".lmstudio")));
+    }
+
     /// <summary>/proc is another file system, from which nothing can be linked.</summary>
     [Fact]
     public async Task OnAnotherFileSystem_ACopyIsOffered_AndChecked()
     {
         const string Elsewhere = "/proc/self/status";
         _model.Files.Clear();
-        _model.Files.Add(new LocatedFileInfo { Path = "a.gguf", Bytes = 1, Sha256 = "00", Place = Elsewhere });
+        _model.Files.Add(new LocatedFileInfo { Path = "a.gguf", Bytes = 1 << 20, Sha256 = "00", Place = Elsewhere });
         var result = await ExportAsync("lmstudio");
         Assert.Equal(5, result.Code);
         Assert.Contains("--copy", result.Error, StringComparison.Ordinal);
@@ -148,6 +195,14 @@ public sealed class ExportTests : IDisposable
         Assert.All(result.Out.Split('\n'), line => Assert.InRange(Folding.WidthOf(line), 0, 40));
     }
 
+    /// <summary>A file system with reflinks needs no hard link.</summary>
+    private int LinksAfterExport()
+    {
+        using var source = File.OpenHandle(_folder.Write("probe", [1]));
+        using var target = File.OpenHandle(_folder.Write("clone", []), access: FileAccess.Write);
+        return HardLink.TryReflink(source, target) ? 1 : 2;
+    }
+
     private void Hold(string path, byte[] content, bool isLarge)
     {
         _folder.Write(path, content);
@@ -159,6 +214,7 @@ public sealed class ExportTests : IDisposable
             Sha256 = hash,
             Place = _folder.Path(path),
             Blob = isLarge ? hash : hash[..40],
+            Donated = true,
         });
     }
 

@@ -1,0 +1,66 @@
+using WeightSwarm.Node.Linux;
+
+namespace WeightSwarm.Cli.Exporting;
+
+/// <summary>The folders that an export opens and creates. Disposing of it removes those that stayed empty.</summary>
+/// <param name="caller">The user who gets what root creates in folders of root's own; 0: it stays root's.</param>
+internal sealed class TargetTree(uint caller) : IDisposable
+{
+    private readonly Dictionary<string, UserFolder> _open = new(StringComparer.Ordinal)
+    {
+        ["/"] = UserFolder.OpenRoot(),
+    };
+
+    private readonly Stack<(UserFolder Parent, string Name)> _created = [];
+
+    /// <summary>Opens the folder that contains an absolute path; null if it does not exist.</summary>
+    public UserFolder? FindParent(string path) => Open(Path.GetDirectoryName(path)!, create: false);
+
+    /// <summary>Opens the folder that contains an absolute path, and creates it if necessary.</summary>
+    public UserFolder CreateParent(string path) => Open(Path.GetDirectoryName(path)!, create: true)
+        ?? throw new IOException($"the folder of '{path}' was removed during the export");
+
+    /// <summary>The user who owns what is created in a folder.</summary>
+    public uint GetRecipient(UserFolder folder) => folder.User == 0 ? caller : folder.User;
+
+    /// <summary>Gives a new entry to the caller if root has created it as itself.</summary>
+    public void HandOver(UserFolder folder, string name)
+    {
+        if (folder.User == 0 && caller != 0) FileOwner.Change(folder.At(name), 0, caller);
+    }
+
+    public void Dispose()
+    {
+        foreach (var (parent, name) in _created)
+            try
+            {
+                parent.Run(name, path =>
+                {
+                    Directory.Delete(path);
+                    return true;
+                });
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                // It is not empty.
+            }
+        foreach (var folder in _open.Values) folder.Dispose();
+    }
+
+    private UserFolder? Open(string path, bool create)
+    {
+        path = Path.TrimEndingDirectorySeparator(path);
+        if (_open.TryGetValue(path, out var known)) return known;
+        if (Open(Path.GetDirectoryName(path)!, create) is not { } parent) return null;
+        var name = Path.GetFileName(path);
+        var folder = parent.Open(name);
+        if (folder is null && create)
+        {
+            parent.Create(name);
+            _created.Push((parent, name));
+            HandOver(parent, name);
+            folder = parent.Open(name);
+        }
+        return folder is null ? null : _open[path] = folder;
+    }
+}

@@ -1,0 +1,99 @@
+using WeightSwarm.IntegrationTests.Daemon.Support;
+using WeightSwarm.IntegrationTests.Donations;
+using WeightSwarm.Node.Linux;
+
+namespace WeightSwarm.IntegrationTests.Trust;
+
+/// <summary><c>sudo export</c> into the folders of other users.</summary>
+public sealed class ExportAsRootTests(LoneDonor donor) : IClassFixture<LoneDonor>
+{
+    private const uint User = 65534, Other = 65533;
+
+    private readonly Swarm _swarm = donor.Swarm;
+
+    [NamespaceFact]
+    public async Task UsersLinks_LeadOnlyWhereThatUserMayWrite()
+    {
+        await AddAsync(_swarm.At("links-model"), "org/links", seed: 1);
+        var home = CreateFolder("home", User);
+        foreach (var owner in new uint[] { 0, Other })
+        {
+            var victim = CreateFolder($"victim{owner}", owner);
+            foreach (var link in new[] { "store", "store/org", "store/org/links" })
+            {
+                var place = Path.Combine(home, $"{owner}-{link.Length}");
+                Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(place, link))!);
+                Directory.CreateSymbolicLink(Path.Combine(place, link), victim);
+                (await RunResult.OfAsync("chown", ["-hR", $"{User}", place])).Succeeded();
+
+                var result = await ExportAsync("org/links", Path.Combine(place, "store"));
+
+                Assert.NotEqual(0, result.ExitCode);
+                Assert.Contains($"user {User} has no access", result.Error, StringComparison.Ordinal);
+                Assert.Empty(Directory.GetFileSystemEntries(victim));
+            }
+        }
+
+        var disk = CreateFolder("disk", User);
+        Directory.CreateSymbolicLink(Path.Combine(home, "models"), "../disk");
+        (await ExportAsync("org/links", Path.Combine(home, "models"))).Succeeded();
+        AssertExported(_swarm.At("links-model"), disk, "org/links");
+    }
+
+    [NamespaceFact]
+    public async Task ThirdUsersModel_IsCopied_AndTheSudoUserGetsWhatRootCreates()
+    {
+        var model = await AddAsync(CreateFolder("third-model", Other), "org/third", seed: 2);
+        FileOwner.Change(model, 0, Other);
+
+        (await ExportAsync("org/third", _swarm.At("new", "store"), "--copy")).Succeeded();
+
+        Assert.Equal(User, FileOwner.Of(_swarm.At("new")));
+        AssertExported(_swarm.At("third-model"), _swarm.At("new", "store"), "org/third");
+        Assert.Equal((Other, 1), (FileOwner.Of(model), FileFacts.Of(model)!.Links));
+    }
+
+    [BtrfsFact]
+    public async Task OnBtrfs_FilesAreReflinked_AndEditsStayInTheExport()
+    {
+        using var volume = new BtrfsVolume(256L << 20);
+        var model = await AddAsync(volume.At("all", "model"), "org/reflink", seed: 3);
+        var hash = ModelFolder.HashOf(model);
+
+        var made = (await ExportAsync("org/reflink", volume.At("all", "store"))).Succeeded().Json;
+
+        Assert.Equal((1, 0), (made.GetProperty("linked").GetInt32(), made.GetProperty("copied").GetInt32()));
+        Damage.Spoil(volume.At("all", "store", "org/reflink/w.bin"));
+        Assert.Equal(hash, ModelFolder.HashOf(model));
+        await _swarm[0].AskAsync("unshare", "org/reflink");
+    }
+
+    private static void AssertExported(string original, string store, string name)
+    {
+        ModelFolder.AssertSame(original, Path.Combine(store, name));
+        Assert.All(
+            Directory.GetFileSystemEntries(store, "*", SearchOption.AllDirectories),
+            path => Assert.Equal(User, FileOwner.Of(path)));
+    }
+
+    private string CreateFolder(string name, uint owner)
+    {
+        File.SetUnixFileMode(_swarm.At(), (UnixFileMode)0b111_101_101);
+        var path = Directory.CreateDirectory(_swarm.At(name)).FullName;
+        FileOwner.Change(path, 0, owner);
+        return path;
+    }
+
+    private async Task<string> AddAsync(string folder, string name, int seed)
+    {
+        var file = ModelFolder.Write(folder, "w.bin", 2 * ModelFolder.MiB, seed);
+        await _swarm.AddAsync(0, folder, name);
+        return file;
+    }
+
+    private Task<RunResult> ExportAsync(string model, string folder, params string[] more) => RunResult.OfAsync(
+        "env", [
+            $"SUDO_UID={User}", ProgramUnderTest.Path, "--state", _swarm[0].State, "--json", "export", model, "--to",
+            "lmstudio", folder, .. more,
+        ]);
+}
