@@ -51,10 +51,9 @@ internal static class BenchList
             {Folder}
             {Json}
             """, IngestBench.Run),
-        ["loading"] = new("a file through the endpoint for tools, beside nginx with the same file", $"""
+        ["loading"] = new("a file through the endpoint for tools, beside openssl hashing the same file", $"""
               --bytes SIZE      of the file (1G)
               --rounds N        of each server (5)
-              --nginx PATH      the program (/usr/sbin/nginx)
             {Folder}
             {Json}
             """, LoadingBench.Run),

@@ -22,9 +22,10 @@ public sealed class HubEndpoint(ModelLibrary library, FileReplies files)
         {
             await RouteAsync(context);
         }
-        catch (LoadRefusal refusal) when (!context.Response.HasStarted)
+        catch (LoadRefusal refusal)
         {
-            await HubReply.RefuseAsync(context, refusal);
+            if (context.Response.HasStarted) context.Abort();
+            else await HubReply.RefuseAsync(context, refusal);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -40,6 +41,11 @@ public sealed class HubEndpoint(ModelLibrary library, FileReplies files)
     private async Task RouteAsync(HttpContext context)
     {
         var request = context.Request;
+        if (BrowserRequest.IsCrossSite(request))
+            throw new LoadRefusal(
+                StatusCodes.Status403Forbidden, "",
+                "web pages of other sites may not use this node; type the address yourself, or use a download tool");
+        context.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
         var sent = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         var target = HubTarget.Of(sent);
         var reads = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);

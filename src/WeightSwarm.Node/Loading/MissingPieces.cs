@@ -4,6 +4,7 @@ using WeightSwarm.Node.Adding;
 using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Donations;
 using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Origins;
 using WeightSwarm.Node.Runtime;
@@ -26,9 +27,10 @@ public sealed class MissingPieces(
 
     /// <summary>Starts to fetch what is missing of a range; null when nothing is. The model counts as wanted until the
     /// answer is disposed of.</summary>
-    /// <exception cref="LoadRefusal">Nobody has it now, or it has no room here.</exception>
-    internal async Task<IDisposable?> AskAsync(ServedFile file, ByteRange range, CancellationToken cancellation)
+    /// <exception cref="LoadRefusal">Nobody has it now, it has no room here, or it may not be fetched.</exception>
+    internal async Task<IDisposable?> AskAsync(ServedFile file, ByteRange range, HttpContext context)
     {
+        var cancellation = context.RequestAborted;
         var entry = file.Content.Entry;
         // The model may have been catalogued a moment ago.
         if (custody.FindShared(entry) is null) await queue.ReconcileAsync().WaitAsync(cancellation);
@@ -37,16 +39,21 @@ public sealed class MissingPieces(
         var missing = Enumerable.Range(first, last - first + 1)
             .Where(slice => here?[slice] != SliceState.Held).ToList();
         if (missing.Count == 0) return null;
+        if (BrowserRequest.HasUnknownSource(context.Request))
+            throw new LoadRefusal(
+                StatusCodes.Status403Forbidden, "",
+                $"{file.File.Path} is not complete on this node, and a browser cannot make it fetch the rest; use a "
+                    + "download tool such as curl");
         await CheckSourcesAsync(file, missing, cancellation);
         CheckRoom(file, here, missing.Where(slice => here?[slice] is null or SliceState.Missing));
         foreach (var slice in missing) queue.Start(entry.ModelId, slice);
         return wants.Want(entry.ModelId);
     }
 
-    /// <summary>Looks whether a slice can still come.</summary>
-    /// <exception cref="LoadRefusal">Nobody has it now.</exception>
-    internal Task CheckSourceAsync(ServedFile file, int piece, CancellationToken cancellation) =>
-        CheckSourcesAsync(file, [file.Content.Entry.SliceOf(piece)], cancellation);
+    /// <summary>Checks that a piece may still be fetched and, optionally, that somebody has it now.</summary>
+    /// <exception cref="LoadRefusal">Nobody has it, or the owner has declined the model.</exception>
+    internal Task CheckAsync(ServedFile file, int piece, bool needsSource, CancellationToken cancellation) =>
+        CheckSourcesAsync(file, needsSource ? [file.Content.Entry.SliceOf(piece)] : [], cancellation);
 
     /// <summary>Whether waiting is useless: the model is no longer shared, or an owner's file has changed.</summary>
     internal bool NeverComes(ServedFile file, int piece) =>
@@ -95,11 +102,19 @@ public sealed class MissingPieces(
     private async Task CheckSourcesAsync(ServedFile file, List<int> slices, CancellationToken cancellation)
     {
         var entry = file.Content.Entry;
-        var without = await inbox.AskAsync(core => SourcePeers.SlicesWithoutSource(core, entry.ModelId), cancellation);
+        var (without, isDeclined) = await inbox.AskAsync(
+            core => (
+                SourcePeers.SlicesWithoutSource(core, entry.ModelId), core?.Declines.RuleAgainst(entry) is not null),
+            cancellation);
+        if (isDeclined)
+            throw new LoadRefusal(
+                StatusCodes.Status403Forbidden, "",
+                $"the owner of this node has declined {entry.Model}, so it is not fetched; `weightswarm declined` "
+                    + "lists the rules");
         if (slices.Exists(without.Contains) && !origins.IsUsable(entry))
             throw LoadRefusal.NotNow(
                 $"{file.File.Path} of {entry.Model} is not whole here, and no node that is present has the rest; see " +
-                $"`weightswarm why {entry.Model}`");
+                $"`weightswarm why {ShellText.Word(entry.Model)}`");
     }
 
     private void CheckRoom(ServedFile file, ModelCustody? here, IEnumerable<int> slices)
@@ -119,6 +134,6 @@ public sealed class MissingPieces(
 
         LoadRefusal NoRoom(string why) => new(
             StatusCodes.Status507InsufficientStorage, "",
-            $"{why}; or fetch it into a folder with `weightswarm restore {entry.Model} DIR`");
+            $"{why}; or fetch it into a folder with `weightswarm restore {ShellText.Word(entry.Model)} DIR`");
     }
 }
