@@ -36,7 +36,7 @@ internal static class PageResponse
             await work(context.RequestAborted);
             Guard(context.Response);
             context.Response.StatusCode = StatusCodes.Status303SeeOther;
-            context.Response.Headers.Location = "/";
+            context.Response.Headers.Location = $"{context.Request.PathBase}/";
         }
         catch (ControlException e)
         {
@@ -51,8 +51,14 @@ internal static class PageResponse
         context.Response.StatusCode = status;
         context.Response.Headers.CacheControl = "no-store";
         context.Response.ContentType = "text/html; charset=utf-8";
-        return context.Response.WriteAsync(page.Whole().ToString(), context.RequestAborted);
+        return context.Response.WriteAsync(
+            KeepBelow(context.Request.PathBase, page.Whole().ToString()), context.RequestAborted);
     }
+
+    // The owner's cookie is sent only below its own path. Text from others cannot match: its quotes are escaped.
+    private static string KeepBelow(PathString scope, string html) => !scope.HasValue ? html : html
+        .Replace(" href=\"/", $" href=\"{scope}/", StringComparison.Ordinal)
+        .Replace(" action=\"/", $" action=\"{scope}/", StringComparison.Ordinal);
 
     /// <summary>The headers of everything that is sent to a browser.</summary>
     public static void Guard(HttpResponse response)

@@ -28,6 +28,11 @@ public abstract class WebServer(string name) : IHostedService, IAsyncDisposable
     {
     }
 
+    /// <summary>Adds middleware that runs before a route is chosen.</summary>
+    protected virtual void PrepareRouting(WebApplication app)
+    {
+    }
+
     /// <summary>Says what answers there.</summary>
     protected abstract void Map(WebApplication app);
 
@@ -52,6 +57,7 @@ public abstract class WebServer(string name) : IHostedService, IAsyncDisposable
         AddServices(builder.Services);
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = TimeSpan.FromSeconds(2));
         _app = builder.Build();
+        PrepareRouting(_app);
         _app.UseRouting();
         Map(_app);
         try

@@ -25,6 +25,13 @@ internal sealed class LocalWeb(
     }
 
     /// <inheritdoc/>
+    protected override void PrepareRouting(WebApplication app) => app.Use((context, next) =>
+    {
+        OwnerPass.SplitScope(context.Request);
+        return next(context);
+    });
+
+    /// <inheritdoc/>
     protected override void Map(WebApplication app)
     {
         app.Use((context, next) => OwnNames.Contains(context.Request.Host.Host) ? next(context) : RefuseAsync(context));

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Loading;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
 
@@ -12,13 +13,20 @@ namespace WeightSwarm.Node.Web;
 /// Who may change something through a browser: whoever was let in by a link that only those get who may command the
 /// daemon. A link opens once, within ten minutes, and leaves a cookie for half a day. Both say when they end, signed
 /// with a secret in the state folder. May be used from any thread.
+/// <para>
+/// Browsers send a cookie to every port of its host, and any local user can listen on one. So the cookie is limited to
+/// a random path, below which the same pages are served, and which no other server can guess.
+/// </para>
 /// </summary>
 internal sealed class OwnerPass(StateFolder state, LocalWebPort port, Clock clock)
 {
     /// <summary>What the key of a link is called in its address.</summary>
     public const string KeyName = "key";
 
-    private const int SecretBytes = 32;
+    private const int SecretBytes = 32, ScopeDigits = 32;
+
+    // No model name starts with a tilde.
+    private const string ScopePrefix = "/~", PassPurpose = "scoped-pass";
     private const long LinkMs = 10 * 60_000, PassMs = 12 * 3_600_000;
 
     private readonly Lazy<byte[]> _secret = new(() => ReadOrMake(Path.Combine(state.FolderPath, "web.key")));
@@ -35,23 +43,36 @@ internal sealed class OwnerPass(StateFolder state, LocalWebPort port, Clock cloc
         $"http://127.0.0.1:{port.Number}/?{KeyName}={Signed($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
 
     /// <summary>Lets in who comes with the key of a link.</summary>
-    /// <returns>Whether the key is right, in time, and was not used before.</returns>
-    public bool Admit(HttpContext context, string key)
+    /// <returns>The path below which the cookie is sent; null if the key is wrong, late or already used.</returns>
+    public string? Admit(HttpContext context, string key)
     {
-        if (!IsValid($"link-{_run}", key, LinkMs) || !IsFirstUse(key)) return false;
-        context.Response.Cookies.Append(Cookie, Signed("pass", clock.Now.UnixMs + PassMs), new CookieOptions
-        {
-            HttpOnly = true,
-            SameSite = SameSiteMode.Strict,
-            MaxAge = TimeSpan.FromMilliseconds(PassMs),
-            Path = "/",
-        });
-        return true;
+        if (!IsValid($"link-{_run}", key, LinkMs) || !IsFirstUse(key)) return null;
+        var scope = ScopePrefix + RandomNumberGenerator.GetHexString(ScopeDigits, lowercase: true);
+        var pass = Signed(PassPurpose, clock.Now.UnixMs + PassMs);
+        // Scripts post to /do/ directly, and no page can lead them to another port.
+        foreach (var path in BrowserRequest.IsBrowser(context.Request) ? [scope] : new[] { scope, "/do" })
+            context.Response.Cookies.Append(Cookie, pass, new CookieOptions
+            {
+                HttpOnly = true,
+                SameSite = SameSiteMode.Strict,
+                MaxAge = TimeSpan.FromMilliseconds(PassMs),
+                Path = path,
+            });
+        return scope;
+    }
+
+    /// <summary>Moves a cookie's path from the start of the request's path to its base, ahead of routing.</summary>
+    public static void SplitScope(HttpRequest request)
+    {
+        var (path, end) = (request.Path.Value ?? "", ScopePrefix.Length + ScopeDigits);
+        if (path.Length <= end || path[end] != '/' || !path.StartsWith(ScopePrefix, StringComparison.Ordinal)
+            || !path[ScopePrefix.Length..end].All(char.IsAsciiHexDigitLower)) return;
+        (request.PathBase, request.Path) = (new PathString(path[..end]), new PathString(path[end..]));
     }
 
     /// <summary>Whether a request comes from somebody who was let in.</summary>
     public bool IsOwner(HttpRequest request) =>
-        request.Cookies.TryGetValue(Cookie, out var pass) && IsValid("pass", pass, PassMs);
+        request.Cookies.TryGetValue(Cookie, out var pass) && IsValid(PassPurpose, pass, PassMs);
 
     private bool IsFirstUse(string key)
     {

@@ -52,6 +52,24 @@ public sealed class DoorTests(DoorTests.Fixture fixture) : IClassFixture<DoorTes
         Assert.Equal(HttpStatusCode.NotFound, (await GetAsync("weightswarm.v1.Control/Status", "127.0.0.1")).Status);
     }
 
+    [Theory]
+    [InlineData("invite")]
+    [InlineData("pause")]
+    public async Task Dashboard_WithoutALink_ChangesNothing(string action)
+    {
+        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        var own = $"http://127.0.0.1:{_daemon.HttpPort}";
+        client.DefaultRequestHeaders.Add("Origin", own);
+
+        using var response = await client.PostAsync($"{own}/do/{action}", new FormUrlEncodedContent([]));
+
+        Assert.False(response.IsSuccessStatusCode);
+        Assert.Contains("not let in", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            (await _daemon.AskAsync("status")).GetProperty("paused").EnumerateArray(),
+            pause => pause.GetProperty("reason").GetString() == "owner");
+    }
+
     [Fact]
     public void ControlSocket_IsOpen_ToOwnerAndGroupOnly()
     {

@@ -96,6 +96,22 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
     }
 
     [Fact]
+    public async Task AnotherPort_GetsNoCookie_AndItsPagesCannotUseTheEndpoint()
+    {
+        await using var other = await Hubs.HubUnderTest.StartAsync();
+        await using var tab = await OpenAsync(Owners, Look.Desk);
+        Assert.NotEmpty(await tab.Page.Context.CookiesAsync());
+        Assert.Empty(await tab.Page.Context.CookiesAsync([$"{other.Url}/", $"{other.Url}/do/pause"]));
+
+        var endpoint = $"http://127.0.0.1:{network.Node.HttpPort}/api/models";
+        Assert.Equal(200, (await tab.Page.GotoAsync(endpoint))!.Status);
+        await tab.Page.GotoAsync(other.Url);
+        var response = await tab.Page.RunAndWaitForResponseAsync(
+            () => tab.Page.EvaluateAsync("url => { location.href = url; }", endpoint), endpoint);
+        Assert.Equal(403, response.Status);
+    }
+
+    [Fact]
     public async Task Page_FollowsWhatHappens_WithoutBeingLoadedAgain()
     {
         await using var tab = await OpenAsync("/", Look.Phone);

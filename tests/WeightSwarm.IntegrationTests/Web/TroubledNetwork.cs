@@ -94,7 +94,7 @@ public sealed class TroubledNetwork : IAsyncLifetime, IDisposable
         if (!isDoor) return tab;
         // It leads to the overview by itself, and so soon that a wait for that event may begin after it.
         await Eventually.True(
-            () => new Uri(tab.Page.Url).PathAndQuery == "/", TimeSpan.FromSeconds(30), () => tab.Page.Url);
+            () => new Uri(tab.Page.Url).Query.Length == 0, TimeSpan.FromSeconds(30), () => tab.Page.Url);
         await Eventually.True(
             () => tab.Page.EvaluateAsync<bool>("document.readyState === 'complete'"), TimeSpan.FromSeconds(30),
             () => "the overview is still loading");

@@ -56,7 +56,7 @@ function hear(answers) {
 
 async function look() {
   // What a button has answered is there once.
-  if (document.hidden || location.pathname.startsWith("/do/")) return;
+  if (document.hidden || location.pathname.includes("/do/")) return;
   try {
     const answer = await fetch(location.pathname + location.search, { headers: { Accept: "text/html" } });
     if (!answer.ok) return;

@@ -39,13 +39,34 @@ public sealed class OwnerPassTests : IDisposable
     }
 
     [Fact]
+    public void Cookie_IsLimitedToAPath_ThatAnotherPortCannotGuess()
+    {
+        var context = new DefaultHttpContext();
+        context.Request.Headers["Sec-Fetch-Site"] = "none";
+        var scope = _pass.Admit(context, KeyOf(_pass.Link()));
+        Assert.Matches("^/~[0-9a-f]{32}$", scope);
+        Assert.Contains($"path={scope};", Assert.Single(context.Response.Headers.SetCookie), StringComparison.Ordinal);
+        Assert.NotEqual(scope, _pass.Admit(new DefaultHttpContext(), KeyOf(LaterLink())));
+
+        context.Request.Path = $"{scope}/do/pause";
+        OwnerPass.SplitScope(context.Request);
+        Assert.Equal((scope, "/do/pause"), (context.Request.PathBase.Value, context.Request.Path.Value));
+
+        string LaterLink()
+        {
+            _time.UnixMs++;
+            return _pass.Link();
+        }
+    }
+
+    [Fact]
     public void Link_IsVoid_AfterTenMinutes_AndAfterARestart()
     {
         var (late, earlier) = (KeyOf(_pass.Link()), KeyOf(_pass.Link()));
         _time.UnixMs += 10 * Minute;
         Assert.Equal("", Enter(late));
         _time.UnixMs -= 5 * Minute;
-        Assert.False(Pass().Admit(new DefaultHttpContext(), earlier));
+        Assert.Null(Pass().Admit(new DefaultHttpContext(), earlier));
     }
 
     [Fact]
@@ -97,7 +118,7 @@ public sealed class OwnerPassTests : IDisposable
     private string Enter(string key)
     {
         var context = new DefaultHttpContext();
-        return _pass.Admit(context, key) ? context.Response.Headers.SetCookie.ToString() : "";
+        return _pass.Admit(context, key) is not null ? context.Response.Headers.SetCookie.ToString() : "";
     }
 
     private static HttpRequest With(string cookie)
