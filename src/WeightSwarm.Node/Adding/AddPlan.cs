@@ -23,6 +23,9 @@ internal sealed record AddPlan(
     /// <summary>Which of its files count.</summary>
     public required FileChoice Choice { get; init; }
 
+    /// <summary>How much of its commit the folder has, if the folder supplied the revision.</summary>
+    public Extent Extent { get; init; }
+
     /// <summary>What the place calls it, though that is no whole name; may be empty.</summary>
     public string PartOfName { get; init; } = "";
 
@@ -60,8 +63,10 @@ internal sealed record AddPlan(
             notes.Add($"warning: the model card says {other}, and --licence says {given}, which is what is catalogued");
         var licence = given.Length > 0 ? given
             : (card is null ? FileLicence.Of(scan, cancellation) : card.Licence) ?? "";
-        return new AddPlan(name, RevisionOf(order, source, scan), licence, scan, notes)
+        var (revision, extent) = RevisionOf(order, source, scan);
+        return new AddPlan(name, revision, licence, scan, notes)
         {
+            Extent = extent,
             Path = source.Path,
             Choice = choice,
             CardProblem = card?.Reason ?? "",
@@ -95,12 +100,17 @@ internal sealed record AddPlan(
     /// A revision that was asked for goes first. One that the place tells belongs to the name that it tells: whoever
     /// gives another name, or files that were changed, has something else.
     /// </summary>
-    private static string RevisionOf(AddOrder order, ModelSource source, FolderScanResult scan)
+    private static (string Revision, Extent Extent) RevisionOf(
+        AddOrder order, ModelSource source, FolderScanResult scan)
     {
-        if (order.Revision.Length > 0 && !source.IsChosen) return order.Revision;
-        if (order.Name.Length > 0) return order.Revision.Length > 0 ? source.Commit : "";
+        if (order.Revision.Length > 0 && !source.IsChosen) return (order.Revision, Extent.Unknown);
+        if (order.Name.Length > 0) return (order.Revision.Length > 0 ? source.Commit : "", Extent.Unknown);
         var commit = source.Commit.Length > 0 ? source.Commit : HubDownload.CommitOf(scan) ?? GitClone.CommitOf(scan);
-        return commit is null ? "" : HubTree.Of(source.Path, commit)?.RevisionOf(scan) ?? commit;
+        if (commit is null) return ("", Extent.Unknown);
+        if (HubTree.Of(source.Path, commit)?.RevisionOf(scan) is { } revision)
+            return (revision, revision == commit ? Extent.Commit : Extent.Selection);
+        return (commit, GitClone.ListFiles(scan.Root) is not { } paths ? Extent.Unconfirmed
+            : scan.HasAll(paths) ? Extent.Commit : Extent.Selection);
     }
 
     internal static string GivenLicence(string text)

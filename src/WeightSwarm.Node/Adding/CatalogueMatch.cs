@@ -37,6 +37,25 @@ internal sealed class CatalogueMatch(SwarmInbox inbox, NodeStore store, ModelCon
         cancellation);
 
     /// <summary>
+    /// Drops the named entries that are other selections from the same commit: they lack a file of the folder, and
+    /// agree with it on the rest. The folder is then no damaged copy of them, and may be added beside them.
+    /// </summary>
+    public async Task<Candidates> ExceptSelectionsAsync(
+        Candidates candidates, FolderScanResult scan, CancellationToken cancellation)
+    {
+        var named = candidates.Named;
+        foreach (var entry in candidates.Named.Where(entry => entry.Extent != Extent.Commit).Take(MaxCompared))
+        {
+            if (await ContentAsync(entry, cancellation) is not ({ } content, _)) continue;
+            var sizes = content.Manifest.Files.ToDictionary(file => file.Path, file => file.Bytes);
+            if (scan.Files.Any(file => !sizes.ContainsKey(file.Path))
+                && scan.Files.All(file => sizes.GetValueOrDefault(file.Path, file.Bytes) == file.Bytes))
+                named = named.Remove(entry);
+        }
+        return candidates with { Named = named };
+    }
+
+    /// <summary>
     /// The entry of a folder that this node serves whole, when every file still is what was hashed, with what is served
     /// of the folder; else null. Files that are left out today may have been catalogued earlier.
     /// </summary>

@@ -37,6 +37,10 @@ internal static class GitClone
             : null;
     }
 
+    /// <summary>The paths in a clone's index, checked out or not; null for a folder that is no clone.</summary>
+    public static IEnumerable<string>? ListFiles(string folder) =>
+        Repository(folder) is { } git ? Index(Path.Combine(git, "index"))?.Keys : null;
+
     /// <summary>The folder with the objects of a clone; null for a folder that is none.</summary>
     public static string? Objects(string folder) =>
         Repository(folder) is { } git && Path.Combine(Shared(git), "objects") is var objects
@@ -71,9 +75,11 @@ internal static class GitClone
     private static string? Commit(string text) => Core.Names.ModelName.IsCommit(text.Trim()) ? text.Trim() : null;
 
     /// <summary>Size and time of change of each file when git last looked; null for a form not read here.</summary>
-    private static Dictionary<string, (uint Bytes, uint ModifiedSeconds)>? Index(string path)
+    private static Dictionary<string, (uint Bytes, uint ModifiedSeconds)>? Index(string path) =>
+        ParseIndex(SmallFile.Bytes(path));
+
+    internal static Dictionary<string, (uint Bytes, uint ModifiedSeconds)>? ParseIndex(byte[] bytes)
     {
-        var bytes = SmallFile.Bytes(path);
         if (bytes.Length < 12 || !bytes.AsSpan(0, 4).SequenceEqual("DIRC"u8) || Number(bytes, 4) is not (2 or 3))
             return null;
         var files = new Dictionary<string, (uint, uint)>(StringComparer.Ordinal);

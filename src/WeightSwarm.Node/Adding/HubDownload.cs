@@ -12,6 +12,9 @@ internal static class HubDownload
 {
     private static readonly string[] _folders = [".cache/huggingface/download", ".huggingface/download"];
 
+    /// <summary>Whether the Hugging Face client has downloaded into a folder.</summary>
+    public static bool IsOne(string folder) => _folders.Any(name => Directory.Exists(Path.Combine(folder, name)));
+
     /// <summary>The one commit that all of these files are of, unchanged since; else null.</summary>
     public static string? CommitOf(FolderScanResult scan)
     {

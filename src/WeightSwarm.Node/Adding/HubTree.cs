@@ -40,14 +40,8 @@ internal sealed record HubTree(string Commit, ImmutableArray<HubTreeFile> Files)
     /// <summary>
     /// The commit, where every file of it is here that `add` takes of any folder; else the name of this part of it.
     /// </summary>
-    public string RevisionOf(FolderScanResult scan)
-    {
-        var here = scan.Files.Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
-        var secret = scan.LeftOut.Where(item => item.Kind == LeftOutKind.Secret).Select(item => item.Path).ToHashSet();
-        var isWhole = Files.All(
-            file => here.Contains(file.Path) || FileChoice.IsForeign(file.Path) || secret.Contains(file.Path));
-        return isWhole ? Commit : PartOfCommit.Revision(Commit, here);
-    }
+    public string RevisionOf(FolderScanResult scan) => scan.HasAll(Files.Select(file => file.Path))
+        ? Commit : PartOfCommit.Revision(Commit, scan.Files.Select(file => file.Path));
 
     private static HubTree? Read(string path, string commit)
     {
@@ -56,7 +50,8 @@ internal sealed record HubTree(string Commit, ImmutableArray<HubTreeFile> Files)
         try
         {
             using var json = JsonDocument.Parse(bytes);
-            return new HubTree(commit, [.. json.RootElement.GetProperty("files").EnumerateObject().Select(FileOf)]);
+            var files = json.RootElement.GetProperty("files").EnumerateObject().Select(FileOf);
+            return new HubTree(commit, [.. files.DistinctBy(file => file.Path)]);
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException
             or FormatException)

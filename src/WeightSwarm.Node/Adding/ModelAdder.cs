@@ -11,6 +11,7 @@ using WeightSwarm.Node.Adding.Scanning;
 using WeightSwarm.Node.Curation;
 using WeightSwarm.Node.Custody;
 using WeightSwarm.Node.Gossip;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Models;
 using WeightSwarm.Node.Origins;
 using WeightSwarm.Node.Runtime;
@@ -36,6 +37,12 @@ public sealed record AddOrder(
 
     /// <summary>Patterns of files that are left out.</summary>
     public IReadOnlyCollection<string> Exclude { get; init; } = [];
+
+    /// <summary>The user who asked, and who must be able to read the files; null for a download.</summary>
+    public LocalUser? Caller { get; init; }
+
+    /// <summary>How much of its commit the model is, if a hub has said so; else the folder decides.</summary>
+    public Extent Extent { get; init; }
 
     /// <summary>Where a new model came from, in words; empty: a hub, under its name.</summary>
     public string Source { get; init; } = "";
@@ -76,7 +83,8 @@ public sealed record AddOutcome(Entry Entry, bool Existing, IReadOnlyList<string
 /// </summary>
 public sealed class ModelAdder(
     NetworkService network, SwarmInbox inbox, NodeStore store, FetchQueue custody, ModelContents contents,
-    OriginBook origins, CatalogueKeys keys, CatalogueService catalogue, ProposalService proposals, Clock clock)
+    OriginBook origins, CatalogueKeys keys, CatalogueService catalogue, ProposalService proposals,
+    SourceGuard guard, Clock clock)
 {
     private readonly FolderAtRest _rest = new(clock);
     private readonly CatalogueMatch _match = new(inbox, store, contents);
@@ -94,11 +102,15 @@ public sealed class ModelAdder(
         origins.Pace = charter.Policy.Pace;
         var origin = OriginOf(order);
         phase("scanning");
-        var plan = await Task.Run(() => AddPlan.Of(order, cancellation), cancellation);
+        var plan = await PlanAsync(order, cancellation);
         var scan = plan.Scan;
         if (await _match.ServedAsync(scan, cancellation) is { } served)
             return Existing(served.Entry, served.Scan, charter, order, origin, plan) with { Held = true };
         var candidates = await _match.CandidatesAsync(plan.Name, plan.Revision, scan, cancellation);
+        // A download was verified against its hub, so no catalogued entry can show it to be a damaged copy.
+        if (order.Extent != Extent.Unknown) candidates = candidates with { Named = [] };
+        else if (plan.Extent != Extent.Unknown)
+            candidates = await _match.ExceptSelectionsAsync(candidates, scan, cancellation);
         var name = plan.Name ?? LikelyName(candidates) ?? throw plan.Nameless();
         order = order with { Name = name.ToString(), Revision = plan.Revision };
         if (candidates.Alike.IsEmpty && await _match.WithSpareAsync(name, scan, cancellation) is { } earlier)
@@ -154,7 +166,11 @@ public sealed class ModelAdder(
         var entry = EntryOf(model, name, order, licence, charter.Policy);
         var proof = await _proofs.MakeAsync(order, scan.Root, entry.Revision, model, cancellation);
         if (proof.Note.Length > 0) notes.Add(proof.Note);
-        entry = entry with { Facts = facts.Facts, Origin = origin, ProofHash = proof.Hash };
+        var extent = order.Extent != Extent.Unknown ? order.Extent : plan.Extent;
+        entry = entry with { Facts = facts.Facts, Origin = origin, ProofHash = proof.Hash, Extent = extent };
+        if (extent == Extent.Unconfirmed)
+            notes.Add("these files may be only a part of the commit; this compares them with the hub, and adds the "
+                + $"rest: `weightswarm add {ShellText.Word($"{entry.Model}@{entry.Revision}")}`");
         using (await network.LockAsync(cancellation))
         {
             if (network.Network != startedIn) throw NetworkService.NetworkChanged(entry.Model);
@@ -179,7 +195,7 @@ public sealed class ModelAdder(
         {
             try
             {
-                var plan = await Task.Run(() => AddPlan.Of(one, cancellation), cancellation);
+                var plan = await PlanAsync(one, cancellation);
                 var served = await _match.ServedAsync(plan.Scan, cancellation);
                 var candidates = await _match.CandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
                 if (plan.Name is null && served is null && candidates.Alike.IsEmpty) throw plan.Nameless();
@@ -208,6 +224,15 @@ public sealed class ModelAdder(
         using var key = await keys.ForAsync(name.ToString(), cancellation);
         if (key is null) await proposals.RefuseTooManyAsync(cancellation);
     }
+
+    private Task<AddPlan> PlanAsync(AddOrder order, CancellationToken cancellation) => Task.Run(
+        () =>
+        {
+            var plan = AddPlan.Of(order, cancellation);
+            guard.Check(plan.Scan, order.Caller);
+            return plan;
+        },
+        cancellation);
 
     // Of a folder without a name; whether it is that model shows when it is hashed.
     private static ModelName? LikelyName(Candidates candidates) =>

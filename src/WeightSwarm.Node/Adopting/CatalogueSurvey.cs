@@ -51,6 +51,16 @@ internal sealed class CatalogueSurvey(
     public Task<bool> IsHeldAsync(Entry entry, CancellationToken cancellation) =>
         inbox.AskNetworkAsync(core => HeldOf(core, entry.ModelId) == entry.Slices, cancellation);
 
+    /// <summary>Whether the model's name and revision are catalogued with files that are known to differ.</summary>
+    public async Task<bool> HasOtherAsync(FoundModel model, CancellationToken cancellation)
+    {
+        foreach (var listed in await ListAsync(cancellation))
+            if (IsSameRevision(listed.Entry, model)
+                && (await CompareAsync(listed.Entry, model, cancellation))?.IsOf(model) == false)
+                return true;
+        return false;
+    }
+
     /// <summary>The catalogued model of which the most is here; null where there is none.</summary>
     public async Task<Coverage?> CoverAsync(FoundModel model, CancellationToken cancellation)
     {
@@ -72,37 +82,47 @@ internal sealed class CatalogueSurvey(
         FoundModel model, List<Listed> catalogue, ILookup<string, Entry> byHash, CancellationToken patience,
         CancellationToken cancellation)
     {
-        if (SameCommit(model, catalogue) is { } same) return new Match(same.Entry);
+        var same = SameCommit(model, catalogue)?.Entry;
+        if (same is { Extent: Extent.Commit } && model.IsWholeCommit) return new Match(same);
         try
         {
+            // Without a manifest no holder is reachable, and this may be the last copy.
+            if (same is not null && (await CompareAsync(same, model, patience))?.IsOf(model) != false)
+                return new Match(same);
             var cover = await CoverAsync(model, catalogue, byHash, patience);
             return new Match(cover?.Entry, cover is { IsWhole: false } ? cover : null);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return new Match(catalogue.Find(listed => IsAsLarge(listed.Entry, model))?.Entry);
+            return new Match(same);
         }
     }
 
     private async Task<Coverage?> CoverAsync(
         FoundModel model, List<Listed> catalogue, ILookup<string, Entry> byHash, CancellationToken cancellation)
     {
+        // Many revisions can have the same weights, so the likeliest come first.
         var candidates = LargestHashed(model).SelectMany(file => byHash[file.Sha256])
             .Concat(catalogue.Select(listed => listed.Entry)
                 .Where(entry => IsNamed(entry, model) || IsAsLarge(entry, model))
                 .OrderByDescending(entry => IsAsLarge(entry, model)).ThenBy(entry => entry.ModelId))
-            .Distinct().Take(MaxCompared).ToList();
+            .Distinct().OrderByDescending(entry => (IsSameRevision(entry, model), IsAsLarge(entry, model)))
+            .Take(MaxCompared).ToList();
         Coverage? best = null;
         foreach (var entry in candidates)
         {
-            var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), cancellation);
-            var (content, _) = await contents.GetAsync(entry, holders, cancellation);
-            if (content is null) continue;
-            var cover = Coverage.Of(content, model);
-            if (!cover.IsOf(model)) continue;
+            if (await CompareAsync(entry, model, cancellation) is not { } cover || !cover.IsOf(model)) continue;
             if (best is null || (cover.IsWhole, cover.Bytes).CompareTo((best.IsWhole, best.Bytes)) > 0) best = cover;
         }
         return best;
+    }
+
+    /// <summary>Null if the entry's manifest cannot be fetched.</summary>
+    private async Task<Coverage?> CompareAsync(Entry entry, FoundModel model, CancellationToken cancellation)
+    {
+        var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), cancellation);
+        var (content, _) = await contents.GetAsync(entry, holders, cancellation);
+        return content is null ? null : Coverage.Of(content, model);
     }
 
     /// <summary>The entries that have the largest file of one of these models, by its SHA-256.</summary>
@@ -123,26 +143,31 @@ internal sealed class CatalogueSurvey(
     }
 
     private static IEnumerable<FoundFile> LargestHashed(FoundModel model) =>
-        model.Files.Where(file => file.Sha256.Length > 0).OrderByDescending(file => file.Bytes).Take(1);
+        model.Files.OrderByDescending(file => file.Bytes).Take(1).Where(file => file.Sha256.Length > 0);
 
-    /// <summary>The same commit with as many bytes needs no look at its list of files.</summary>
-    private static Listed? SameCommit(FoundModel model, List<Listed> catalogue) => catalogue.Find(listed =>
-        listed.Entry.Revision == model.Revision && IsNamed(listed.Entry, model) && IsAsLarge(listed.Entry, model));
+    private static Listed? SameCommit(FoundModel model, List<Listed> catalogue) =>
+        catalogue.Find(listed => IsSameRevision(listed.Entry, model) && IsAsLarge(listed.Entry, model));
+
+    private static bool IsSameRevision(Entry entry, FoundModel model) =>
+        entry.Revision == model.Revision && IsNamed(entry, model);
 
     private ModelStanding Of(FoundModel model, Listed? listed, Coverage? part)
     {
         if (listed is null)
-            return new ModelStanding(IsServed(model) ? Standing.Proposed : Standing.Missing, null, 0, 0, false, false);
+            return new ModelStanding(
+                AreServed(model.Files) ? Standing.Proposed : Standing.Missing, null, 0, 0, false, false);
         var (copies, target) = (listed.Health?.Counted ?? 0, listed.Health?.Target ?? 0);
-        var isShared = listed.Held == listed.Entry.Slices || part is not null && IsServed(model);
+        var isShared = listed.Held == listed.Entry.Slices
+            || part is not null && AreServed([model.Files.MaxBy(file => file.Bytes)!]);
         var standing = isShared ? Standing.Shared : listed.Health is null ? Standing.Unknown
             : copies == 0 ? Standing.Missing : copies < target ? Standing.Few : Standing.Safe;
         return new ModelStanding(
             standing, listed.Entry, copies, target, part is not null, part is not null && part.Slices().IsEmpty);
     }
 
-    private bool IsServed(FoundModel model) => model.Files.MaxBy(file => file.Bytes) is { } largest &&
-        store.Models.List().Any(local => local.InPlace && PlacedFiles.Serves(state, local, largest.Place));
+    private bool AreServed(ImmutableArray<FoundFile> files) => !files.IsEmpty && store.Models.List().Any(local =>
+        local.InPlace && local.Files.Length >= files.Length
+        && PlacedFiles.ListPlaces(state, local).IsSupersetOf(files.Select(file => file.Place)));
 
     private static bool IsNamed(Entry entry, FoundModel model) =>
         entry.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using WeightSwarm.Core.Commits;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Node.Models;
 
@@ -18,10 +19,24 @@ internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<
     /// <summary>Every byte of it is here.</summary>
     public bool IsWhole => Bytes == Entry.Bytes;
 
-    /// <summary>
-    /// Whether the catalogued model has what was found, but for small files: a licence is in many others, too.
-    /// </summary>
-    public bool IsOf(FoundModel model) => 10 * Bytes >= 9 * model.Bytes;
+    /// <summary>Whether the catalogued model has every file that was found, so that sharing it loses nothing.</summary>
+    public bool IsOf(FoundModel model)
+    {
+        var (commit, entryCommit) = (CommitCheck.CommitOf(model.Revision), CommitCheck.CommitOf(Entry.Revision));
+        var isOtherCommit = commit is not null && entryCommit is not null && commit != entryCommit;
+        if (isOtherCommit && model.IsWholeCommit && !IsWhole) return false;
+        // A fine-tune has the paths and sizes of its base model, and so has many a later revision.
+        var needsHashes = isOtherCommit
+            || model.Name.Length > 0 && !model.Name.Equals(Entry.Model, StringComparison.OrdinalIgnoreCase);
+        // Ollama adds a template and parameters of its own to the GGUF files of a hub's model.
+        var skipsOllamasFiles = model.Source.Length > 0 && Entry.Source.Length == 0;
+        var hashes = Files.Values.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
+        return Files.Count > 0 && model.Files.Where(file => file.Bytes > 0)
+            .Where(file => !skipsOllamasFiles || !OllamaStore.IsMetadata(file))
+            .All(file => file.Sha256.Length == 0 ? !needsHashes && Files.ContainsKey(file.Path)
+                : isOtherCommit ? Files.GetValueOrDefault(file.Path)?.Sha256 == file.Sha256
+                : hashes.Contains(file.Sha256));
+    }
 
     /// <summary>The slices that lie wholly in files which are here, or in those of these paths.</summary>
     public SliceSet Slices(IEnumerable<string>? among = null)
@@ -44,7 +59,8 @@ internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<
         var files = ImmutableSortedDictionary.CreateBuilder<string, FoundFile>(StringComparer.Ordinal);
         foreach (var file in content.Manifest.Files.Where(file => file.Bytes > 0))
         {
-            var here = byHash[file.Sha256.ToString()].FirstOrDefault() ?? byPath.GetValueOrDefault(file.Path);
+            var here = byHash[file.Sha256.ToString()].OrderByDescending(same => same.Path == file.Path).FirstOrDefault()
+                ?? byPath.GetValueOrDefault(file.Path);
             if (here?.Bytes == file.Bytes) files[file.Path] = here;
         }
         return new Coverage(content, files.ToImmutable());

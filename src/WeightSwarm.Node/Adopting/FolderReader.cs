@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using WeightSwarm.Core;
+using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Names;
 using WeightSwarm.Node.Adding;
 using WeightSwarm.Node.Adding.Formats;
@@ -12,6 +13,9 @@ namespace WeightSwarm.Node.Adopting;
 /// <summary>Reads a model whose files lie in a folder by their own names, as `add` would take it.</summary>
 internal static class FolderReader
 {
+    // Hugging Face keeps files of up to 10 MB in git, and a cache knows no SHA-256 for those.
+    private const int MaxHashedBytes = 16 << 20;
+
     /// <summary>The model at a path; where it is not whole, or cannot be read, that says why.</summary>
     /// <param name="store">Who keeps it.</param>
     /// <param name="path">A folder, or one file.</param>
@@ -30,6 +34,8 @@ internal static class FolderReader
             {
                 Name = plan.Name?.ToString() ?? "",
                 Revision = plan.Revision,
+                IsWholeCommit = plan.Extent == Extent.Commit,
+                PrivateReason = HomeMade.Explain(plan),
                 Licence = plan.Licence,
                 Files = FilesOf(plan.Scan, source.Commit),
                 Missing = [.. facts.MissingShards.Union(HubCache.Unfinished(source.Path).Select(NameOf))],
@@ -54,7 +60,9 @@ internal static class FolderReader
         return
         [
             .. scan.Files.Select(file => new FoundFile(
-                file.Path, file.FullPath, file.Bytes, known.GetValueOrDefault(file.Path) ?? BlobHash(file.FullPath))),
+                file.Path, file.FullPath, file.Bytes, file.Bytes <= MaxHashedBytes
+                    ? Hash256.Of(SmallFile.Bytes(file.FullPath)).ToString()
+                    : known.GetValueOrDefault(file.Path) ?? BlobHash(file.FullPath))),
         ];
     }
 

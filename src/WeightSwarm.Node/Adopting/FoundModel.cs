@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using WeightSwarm.Core.Commits;
+using WeightSwarm.Core.Intake;
 using WeightSwarm.Core.Models;
 
 namespace WeightSwarm.Node.Adopting;
@@ -53,6 +55,12 @@ public sealed record FoundModel
     /// <summary>There are weights, and not only settings or a tokenizer.</summary>
     public bool HasWeights { get; init; }
 
+    /// <summary>Whether the files are known to be all those of the commit in <see cref="Revision"/>.</summary>
+    public bool IsWholeCommit { get; init; }
+
+    /// <summary>Why it may be the owner's private work, in words that follow its name; else empty.</summary>
+    public string PrivateReason { get; init; } = "";
+
     /// <summary>Sum of the files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 
@@ -67,7 +75,22 @@ public sealed record FoundModel
     {
         var address = ModelAddress.Of(text);
         return (IsSame(Name, address.Name) || IsSame(Name[(Name.LastIndexOf('/') + 1)..], address.Name))
-            && Revision.StartsWith(address.Revision, StringComparison.OrdinalIgnoreCase);
+            && (address.Revision is "main" || Revision.StartsWith(address.Revision, StringComparison.OrdinalIgnoreCase))
+            && (address.Path.Length == 0 || Files.Any(file => ModelAddress.Selects(address.Path, file.Path)));
+    }
+
+    /// <summary>The model with only the file or folder that a URL points at; itself if that is all it has.</summary>
+    public FoundModel Select(string path)
+    {
+        var files = Files.RemoveAll(file => !ModelAddress.Selects(path, file.Path));
+        return files.Length == Files.Length ? this : this with
+        {
+            Files = files,
+            IsPlain = false,
+            IsWholeCommit = false,
+            Revision = CommitCheck.CommitOf(Revision) is { } commit
+                ? PartOfCommit.Revision(commit, files.Select(file => file.Path)) : "",
+        };
     }
 
     private static bool IsSame(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);

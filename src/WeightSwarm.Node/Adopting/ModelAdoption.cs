@@ -1,7 +1,10 @@
 using System.Collections.Immutable;
+using System.Text;
+using WeightSwarm.Core;
 using WeightSwarm.Node.Adding;
 using WeightSwarm.Node.Adding.Hashing;
 using WeightSwarm.Node.Custody;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Runtime;
 using WeightSwarm.Node.Store;
 
@@ -17,12 +20,13 @@ internal sealed class ModelAdoption(
     /// <summary>Does it all; durable when it returns.</summary>
     /// <param name="model">As it was found.</param>
     /// <param name="licence">Goes before that of the model; may be empty.</param>
+    /// <param name="caller">The user who asked, and who must be able to read the files.</param>
     /// <param name="progress">Of the reading.</param>
     /// <param name="phase">Told what is done now.</param>
     /// <param name="cancellation">Ends it; nothing is shared then.</param>
     /// <exception cref="ControlException">It cannot be shared; nothing was changed.</exception>
     public async Task<AddOutcome> AdoptAsync(
-        FoundModel model, string licence, IProgress<WeightProgress> progress, Action<string> phase,
+        FoundModel model, string licence, LocalUser caller, IProgress<WeightProgress> progress, Action<string> phase,
         CancellationToken cancellation)
     {
         var cover = await survey.CoverAsync(model, cancellation);
@@ -33,26 +37,34 @@ internal sealed class ModelAdoption(
                 cover, model.IsPlain ? model.Path : "DIR", progress, phase, cancellation);
         if (cover is not null && !IsAsCatalogued(cover, model))
             return await PlacedAsync(
-                PathsOf(cover), new AddOrder("", cover.Entry.Model, "", cover.Entry.Revision, 0), progress, phase,
-                cancellation);
+                PathsOf(cover), new AddOrder("", cover.Entry.Model, "", cover.Entry.Revision, 0) { Caller = caller },
+                progress, phase, cancellation);
         // A folder of a commit that differs from the catalogued one is spoilt. One without a commit has files of its
         // own choice, and a licence makes that a revision of its own.
         if (licence.Length == 0 && (!model.IsPlain || model.Revision.Length == 0)) licence = model.Licence;
         if (model.IsPlain)
             return await adder.AddAsync(
-                new AddOrder(model.Path, "", licence, "", 0), progress, phase, cancellation);
+                new AddOrder(model.Path, "", licence, "", 0) { Caller = caller }, progress, phase, cancellation);
         if (model.Name.Length == 0)
             throw ControlException.Usage(
                 "no-name",
                 $"nothing says which model '{model.Path}' is: 'weightswarm add PATH --name ORG/MODEL' adds it");
-        var order = new AddOrder("", model.Name, licence, model.Revision, 0)
+        var revision = model.Revision;
+        // Ollama's revision names the weights only, and a tag can get another template for the same weights.
+        if (cover is null && model.Source.Length > 0 && await survey.HasOtherAsync(model, cancellation))
+            revision += $"-{ComputeMark(model)}";
+        var order = new AddOrder("", model.Name, licence, revision, 0)
         {
             Source = model.Source,
+            Caller = caller,
         };
         return await PlacedAsync(
             model.Files.ToImmutableSortedDictionary(file => file.Path, file => file.Place, StringComparer.Ordinal),
             order, progress, phase, cancellation);
     }
+
+    private static string ComputeMark(FoundModel model) =>
+        Hash256.Of(Encoding.ASCII.GetBytes(string.Concat(model.Files.Select(file => file.Sha256)))).ToString()[..8];
 
     /// <summary>Whether the files lie there as the catalogued model has them: their folder is shared then.</summary>
     private static bool IsAsCatalogued(Coverage cover, FoundModel model) => model.IsPlain

@@ -17,7 +17,7 @@ internal static class OllamaStore
     private const string Own = "registry.ollama.ai", Hub = "hf.co", OnlyTag = "latest";
     private const int LongestTag = 80;
 
-    private sealed record Layer(string Kind, string Name, string Sha256, long Bytes);
+    private sealed record Layer(string Kind, string Name, string Sha256, long Bytes, bool IsDerived);
 
     /// <summary>Whether Ollama keeps its models in that folder.</summary>
     public static bool IsOne(string folder) =>
@@ -37,6 +37,10 @@ internal static class OllamaStore
         var tag = string.Concat(rest.TrimStart('-', '.', '_').Where(IsOfTag).Take(LongestTag));
         return $"{Hub}/{model}:{(tag.Length > 0 ? tag : OnlyTag)}";
     }
+
+    /// <summary>Whether a file of a model is its template, parameters, licence or the like.</summary>
+    public static bool IsMetadata(FoundFile file) =>
+        Path.GetExtension(file.Path) is ".json" or ".txt" || file.Path.StartsWith("LICENSE", StringComparison.Ordinal);
 
     /// <summary>Where the manifest of such a name lies in the store.</summary>
     public static string ManifestAt(string name) => $"manifests/{name.Replace(':', '/')}";
@@ -63,6 +67,12 @@ internal static class OllamaStore
         var found = new FoundModel { Store = store, Name = name, Path = manifest, IsPlain = false };
         if (LayersOf(manifest) is not { } layers)
             return found with { Problem = $"'{manifest}' is no manifest that can be read", HasWeights = true };
+        found = found with
+        {
+            PrivateReason = layers.Exists(layer => layer.IsDerived) || WasCreatedHere(manifest)
+                ? "looks as if it was made with 'ollama create'"
+                : host != Own && !HomeMade.IsPublicHost(host) ? $"comes from the registry {host}" : "",
+        };
         var isFromHub = host != Own;
         // The other layers Ollama makes itself: the hub's files alone are what everybody has.
         if (isFromHub) layers.RemoveAll(layer => layer.Kind is not ("model" or "projector" or "adapter"));
@@ -88,6 +98,10 @@ internal static class OllamaStore
         var organisation = host != Own ? space : space == "library" ? "ollama" : $"ollama.{space}";
         return ModelName.Parse($"{organisation}/{model}", out _)?.ToString() ?? "";
     }
+
+    // Ollama ends the manifests that it creates with a newline, also where no layer names its source.
+    private static bool WasCreatedHere(string manifest) => SmallFile.Bytes(manifest) is var bytes
+        && bytes.AsSpan().StartsWith("{\"schemaVersion\":2,\"mediaType\""u8) && bytes.AsSpan().EndsWith("}]}\n"u8);
 
     private static bool IsOfTag(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.';
 
@@ -115,7 +129,7 @@ internal static class OllamaStore
         return new Layer(
             media.StartsWith(Media, StringComparison.Ordinal) ? media[Media.Length..] : media, name,
             (layer.GetProperty("digest").GetString() ?? "").Replace("sha256:", "", StringComparison.Ordinal),
-            layer.GetProperty("size").GetInt64());
+            layer.GetProperty("size").GetInt64(), layer.TryGetProperty("from", out _));
     }
 
     private static string PathOf(Layer layer, string weights) => layer.Kind switch

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using WeightSwarm.Core.Names;
 using WeightSwarm.Node.Adopting;
 using WeightSwarm.Node.Gossip;
 using WeightSwarm.Node.Jobs;
@@ -10,26 +11,32 @@ namespace WeightSwarm.Node.Control;
 
 /// <summary>adopt: how the network stands with models of this machine, and sharing them.</summary>
 internal sealed class AdoptVerbs(
-    CatalogueSurvey survey, ModelAdoption adoption, SwarmInbox inbox, HubJobs jobs, Clock clock)
+    CatalogueSurvey survey, ModelAdoption adoption, PrivacyCheck privacy, SwarmInbox inbox, HubJobs jobs, Clock clock)
 {
     public async Task<SurveyReply> SurveyAsync(SurveyRequest request, CancellationToken cancellation)
     {
         await inbox.AskAsync(core => ModelLookup.Known(core).Length, cancellation);
-        var standings = await survey.RunAsync([.. request.Models.Select(Found)], cancellation);
+        var models = request.Models.Select(Found).ToList();
+        var standings = await survey.RunAsync(models, cancellation);
+        var reasons = await privacy.ExplainAsync(
+            [.. models.Zip(standings, (model, standing) => standing.Entry is null ? model : null)], request.Endpoint,
+            request.Token, cancellation);
         var sandbox = ServiceSandbox.Look();
-        var reply = new SurveyReply();
-        reply.Models.AddRange(standings.Zip(request.Models, (standing, model) => Of(standing, WhyNot(sandbox, model))));
+        var reply = new SurveyReply { PrivateNetwork = await inbox.IsPrivateAsync(cancellation) };
+        reply.Models.AddRange(
+            standings.Select((standing, i) => Of(standing, WhyNot(sandbox, request.Models[i]), reasons[i])));
         return reply;
     }
 
     public async Task AdoptAsync(
-        AdoptRequest request, IServerStreamWriter<AddEvent> responseStream, CancellationToken cancellation)
+        AdoptRequest request, LocalUser caller, IServerStreamWriter<AddEvent> responseStream,
+        CancellationToken cancellation)
     {
         var model = Found(request.Model);
         if (WhyNot(ServiceSandbox.Look(), request.Model) is { } unseen) throw ControlException.NotReadable(unseen);
         await AddStream.RunAsync(
             responseStream, inbox, jobs, clock,
-            (progress, phase) => adoption.AdoptAsync(model, request.Licence, progress, phase, cancellation),
+            (progress, phase) => adoption.AdoptAsync(model, request.Licence, caller, progress, phase, cancellation),
             cancellation);
     }
 
@@ -45,6 +52,9 @@ internal sealed class AdoptVerbs(
         foreach (var path in model.Files.Select(file => file.Place).Append(model.Path))
             if (!Path.IsPathRooted(path))
                 throw ControlException.Usage("bad-path", $"'{path}' is not an absolute path");
+        foreach (var file in model.Files)
+            if (ModelPath.Fault(file.Path) is { } fault)
+                throw ControlException.Usage("bad-path", $"the file '{file.Path}' of {model.Path} {fault}");
         return new FoundModel
         {
             Store = new ModelStore("", model.Store),
@@ -54,6 +64,7 @@ internal sealed class AdoptVerbs(
             Source = model.Source,
             Path = model.Path,
             IsPlain = model.Plain,
+            IsWholeCommit = model.WholeCommit,
             Files =
             [
                 .. model.Files.Select(file => new FoundFile(file.Path, file.Place, (long)file.Bytes, file.Sha256)),
@@ -61,8 +72,9 @@ internal sealed class AdoptVerbs(
         };
     }
 
-    private static StandingInfo Of(ModelStanding standing, string? unreadable) => new()
+    private static StandingInfo Of(ModelStanding standing, string? unreadable, string privateReason) => new()
     {
+        PrivateReason = privateReason,
         Standing = standing.Standing.ToString().ToLowerInvariant(),
         Copies = (uint)standing.Copies,
         TargetCopies = (uint)standing.Target,

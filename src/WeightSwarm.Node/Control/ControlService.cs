@@ -1,4 +1,5 @@
 using Grpc.Core;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Control;
@@ -60,12 +61,12 @@ internal sealed class ControlService(
     public override Task Add(
         AddRequest request, IServerStreamWriter<AddEvent> responseStream, ServerCallContext context) =>
         request is { FromHub: null, FromTorrent: null }
-            ? models.AddAsync(request, responseStream, context.CancellationToken)
+            ? models.AddAsync(request, CallerOf(context), responseStream, context.CancellationToken)
             : hubs.AddAsync(request, responseStream, context.CancellationToken);
 
     public override Task<PreviewReply> Preview(AddRequest request, ServerCallContext context) =>
         request is { FromHub: null, FromTorrent: null }
-            ? models.PreviewAsync(request, context.CancellationToken)
+            ? models.PreviewAsync(request, CallerOf(context), context.CancellationToken)
             : hubs.PreviewAsync(request, context.CancellationToken);
 
     public override Task<SurveyReply> Survey(SurveyRequest request, ServerCallContext context) =>
@@ -73,7 +74,7 @@ internal sealed class ControlService(
 
     public override Task Adopt(
         AdoptRequest request, IServerStreamWriter<AddEvent> responseStream, ServerCallContext context) =>
-        adopting.AdoptAsync(request, responseStream, context.CancellationToken);
+        adopting.AdoptAsync(request, CallerOf(context), responseStream, context.CancellationToken);
 
     public override Task<JobsReply> Jobs(JobsRequest request, ServerCallContext context) => hubs.ListAsync();
 
@@ -167,7 +168,7 @@ internal sealed class ControlService(
         Task.FromResult(notifying.Show());
 
     public override Task<ReceiversReply> AddReceiver(AddReceiverRequest request, ServerCallContext context) =>
-        Task.FromResult(notifying.Add(request, PeerUser.Of(context)));
+        Task.FromResult(notifying.Add(request, PeerUser.Of(context)?.Id));
 
     public override Task<ReceiversReply> RemoveReceiver(RemoveReceiverRequest request, ServerCallContext context) =>
         Task.FromResult(notifying.Remove(request));
@@ -182,4 +183,6 @@ internal sealed class ControlService(
 
     public override Task<LabelsReply> SetLabels(SetLabelsRequest request, ServerCallContext context) =>
         labels.SetLabelsAsync(request, context.CancellationToken);
+
+    private static LocalUser CallerOf(ServerCallContext context) => PeerUser.Of(context) ?? LocalUser.Nobody;
 }

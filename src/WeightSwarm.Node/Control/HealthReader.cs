@@ -109,6 +109,7 @@ internal sealed class HealthReader(
         Risk = HealthReport.Word(health.Risk),
         SlicesBelowTarget = (uint)health.SlicesBelowTarget,
         Missing = FactsReplies.MissingOf(health.Entry),
+        Extent = ModelReplies.FormatExtent(health.Entry),
     };
 
     private static NextCopyInfo Of(NextCopy copy, Instant now) => new()

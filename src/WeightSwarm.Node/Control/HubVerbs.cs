@@ -11,7 +11,8 @@ using Entry = WeightSwarm.Core.Models.Entry;
 namespace WeightSwarm.Node.Control;
 
 /// <summary>add, of a model that a hub or a torrent has; and jobs.</summary>
-internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWebPort web, SwarmInbox inbox, Clock clock)
+internal sealed class HubVerbs(
+    HubJobs jobs, CommitEntries entries, LateProof proofs, LocalWebPort web, SwarmInbox inbox, Clock clock)
 {
     private static readonly TimeSpan _lookAgain = TimeSpan.FromMilliseconds(200);
 
@@ -23,6 +24,7 @@ internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWebPort web,
                 ? await PreviewAsync(OrderOf(request), cancellation)
                 : PreviewReplies.Of(await jobs.LookAsync(TorrentOf(request), cancellation)),
         },
+        PrivateNetwork = await inbox.AskAsync(core => core?.Charter?.Policy.IsPrivate == true, cancellation),
     };
 
     private async Task<PreviewInfo> PreviewAsync(HubOrder order, CancellationToken cancellation)
@@ -54,7 +56,7 @@ internal sealed class HubVerbs(HubJobs jobs, LateProof proofs, LocalWebPort web,
             return;
         }
         var order = OrderOf(request);
-        var plan = await jobs.LookAsync(order, web.Number, cancellation);
+        var plan = await entries.RecordAsync(await jobs.LookAsync(order, web.Number, cancellation), cancellation);
         if (plan is { IsPreserved: true, Known: { } known })
         {
             var proof = await proofs.AddAsync(plan, plan.Asked.Guard(order.Token), cancellation);

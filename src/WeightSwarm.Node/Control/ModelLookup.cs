@@ -21,14 +21,16 @@ internal static class ModelLookup
     public static ModelView Find(SwarmCore? core, string name)
     {
         var entries = Known(core).Select(m => m.Entry).ToList();
-        return core!.View!.Find(GetSingle(name, ModelSearch.Find(name, entries), entries).ModelId)!;
+        var found = ModelSearch.PreferWholeCommits(ModelSearch.Find(name, entries));
+        return core!.View!.Find(GetSingle(name, found, entries).ModelId)!;
     }
 
     /// <summary>Finds a model in the catalogue or among the local models, which need no network.</summary>
     /// <param name="core">Null without a network.</param>
     /// <param name="store">Has the entries of the local models.</param>
     /// <param name="name">See <see cref="ModelSearch"/>.</param>
-    /// <param name="prefersCatalogue">Whether a catalogued match wins over unlisted ones.</param>
+    /// <param name="prefersCatalogue">Whether a catalogued match wins over unlisted ones, and a whole commit over
+    /// its selections.</param>
     public static Entry FindEntry(SwarmCore? core, NodeStore store, string name, bool prefersCatalogue = true)
     {
         List<Entry> entries = [.. (core?.View?.Models ?? []).Select(m => m.Entry), .. ListUnlisted(core, store)];
@@ -36,7 +38,9 @@ internal static class ModelLookup
         // A missing network or charter explains more than "no such model".
         if (found.IsEmpty && (core is not null || entries.Count == 0)) _ = Known(core);
         var catalogued = found.RemoveAll(entry => core?.View?.Find(entry.ModelId) is null);
-        return GetSingle(name, prefersCatalogue && !catalogued.IsEmpty ? catalogued : found, entries);
+        return GetSingle(
+            name, prefersCatalogue && !catalogued.IsEmpty ? ModelSearch.PreferWholeCommits(catalogued) : found,
+            entries);
     }
 
     /// <summary>Finds a catalogued model, or else one that only a curator withdrew and that is still seeded.</summary>

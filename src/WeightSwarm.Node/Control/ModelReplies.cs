@@ -1,4 +1,5 @@
 using WeightSwarm.Core;
+using WeightSwarm.Core.Commits;
 using WeightSwarm.Core.Models;
 using WeightSwarm.Core.Planning.Counting;
 using WeightSwarm.Core.Swarm;
@@ -34,6 +35,16 @@ internal static class ModelReplies
         _ => "withdrawn",
     };
 
+    /// <summary>The value of <see cref="ModelInfo.Extent"/>.</summary>
+    public static string FormatExtent(Core.Models.Entry entry) => entry.Extent switch
+    {
+        Core.Models.Extent.Commit => "commit",
+        Core.Models.Extent.Selection => "selection",
+        Core.Models.Extent.Unconfirmed => "unconfirmed",
+        // Version 0.1 marked a selection in its revision only.
+        _ => CommitCheck.CommitOf(entry.Revision) is { } commit && commit != entry.Revision ? "selection" : "",
+    };
+
     public static ModelInfo Of(SwarmCore? core, Core.Models.Entry entry)
     {
         // For a moment after a change of the slice size, the core still has the old numbers.
@@ -63,6 +74,7 @@ internal static class ModelReplies
             InPlace = view?.Holders.Any(h => h.Node == core!.Self && h.InPlace) ?? false,
             AddedMs = (ulong)(view?.AddedMs ?? core?.GetEntries(entry.ModelId).Min(e => (long?)e.Dates.AddedMs) ?? 0),
             Missing = FactsReplies.MissingOf(entry),
+            Extent = FormatExtent(entry),
         };
     }
 

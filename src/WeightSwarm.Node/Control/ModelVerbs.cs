@@ -21,25 +21,28 @@ internal sealed class ModelVerbs(
     ClientLinks links, HubJobs jobs, CommitProofs proofs, NodeStore store, CustodyTable table)
 {
     public Task AddAsync(
-        AddRequest request, IServerStreamWriter<AddEvent> responseStream, CancellationToken cancellation)
+        AddRequest request, LocalUser caller, IServerStreamWriter<AddEvent> responseStream,
+        CancellationToken cancellation)
     {
-        var order = OrderOf(request);
+        var order = OrderOf(request, caller);
         return AddStream.RunAsync(
             responseStream, inbox, jobs, clock,
             (progress, phase) => adder.AddAsync(order, progress, phase, cancellation), cancellation);
     }
 
-    public async Task<PreviewReply> PreviewAsync(AddRequest request, CancellationToken cancellation)
+    public async Task<PreviewReply> PreviewAsync(AddRequest request, LocalUser caller, CancellationToken cancellation)
     {
-        var previews = await adder.PreviewAsync(OrderOf(request), cancellation);
-        return await inbox.AskAsync(
+        var previews = await adder.PreviewAsync(OrderOf(request, caller), cancellation);
+        var reply = await inbox.AskAsync(
             core => PreviewReplies.Of(
                 previews,
                 new NeededReplies(core!, jobs.Fetching, clock.Now, previews.Select(preview => preview.Related))),
             cancellation);
+        reply.PrivateNetwork = await inbox.IsPrivateAsync(cancellation);
+        return reply;
     }
 
-    private static AddOrder OrderOf(AddRequest request)
+    private static AddOrder OrderOf(AddRequest request, LocalUser caller)
     {
         if (!Path.IsPathRooted(request.Path))
             throw ControlException.Usage("bad-path", $"{request.Path} is not an absolute path");
@@ -48,7 +51,7 @@ internal sealed class ModelVerbs(
         return new AddOrder(
             request.Path, request.Name, request.Licence, request.Revision, (int)request.Copies, request.Force,
             request.Origin)
-        { Include = request.Include, Exclude = request.Exclude };
+        { Include = request.Include, Exclude = request.Exclude, Caller = caller };
     }
 
     public Task<ListReply> ListAsync(ListRequest request, CancellationToken cancellation) =>

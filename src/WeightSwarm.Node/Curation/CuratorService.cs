@@ -67,8 +67,8 @@ public sealed class CuratorService(CatalogueKeys keys, CatalogueService catalogu
         var (records, curation) = await inbox.AskNetworkAsync(
             core => (core.ListRecords(curator.Key), core.Curation), cancellation);
         var (takenOver, dropped) = (0, 0);
-        foreach (var old in records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodies.CuratedEntry)
-            .OrderBy(entry => entry.Dates.AddedMs))
+        foreach (var old in records.Where(r => r.Kind == RecordKind.Entry && !RecordBodies.IsMisnamed(r))
+            .Select(RecordBodies.CuratedEntry).OrderBy(entry => entry.Dates.AddedMs))
         {
             if (CuratorHandover.Decide(old, curation.Counts(old), sinceMs) is not { } kept)
             {

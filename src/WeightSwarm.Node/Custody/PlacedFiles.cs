@@ -49,15 +49,12 @@ internal static class PlacedFiles
         return Path.GetDirectoryName(target) ?? folder;
     }
 
-    /// <summary>Whether a file of the owner's is served, by its own name or by a link in such a folder.</summary>
-    /// <param name="state">Under which such folders lie.</param>
-    /// <param name="local">A model that is served in place.</param>
-    /// <param name="place">Of the file, absolute.</param>
-    public static bool Serves(StateFolder state, LocalModel local, string place)
+    /// <summary>The absolute paths of the owner's files from which a model is served in place.</summary>
+    public static HashSet<string> ListPlaces(StateFolder state, LocalModel local)
     {
         var isPlaced = IsOne(state, local.Key.Folder);
-        return local.Files.Select(file => Path.Combine(local.Key.Folder, file.Path))
-            .Any(path => path == place || isPlaced && new FileInfo(path).LinkTarget == place);
+        return [.. local.Files.Select(file => Path.Combine(local.Key.Folder, file.Path))
+            .Select(path => isPlaced ? new FileInfo(path).LinkTarget ?? path : path)];
     }
 
     private static bool IsOne(StateFolder state, string folder) => Path.GetDirectoryName(folder) == FolderOf(state);

@@ -94,7 +94,10 @@ internal static class DaemonServices
         .AddHosted<WebSeedShim>();
 
     public static IServiceCollection AddWeights(this IServiceCollection services) => services
+        .AddSingleton<SourceGuard>()
         .AddSingleton<ModelAdder>()
+        .AddSingleton<CommitEntries>()
+        .AddSingleton<PrivacyCheck>()
         .AddSingleton<CatalogueSurvey>()
         .AddSingleton<PartAdoption>()
         .AddSingleton<ModelAdoption>()

@@ -39,6 +39,7 @@ public sealed partial class HubJobs : BackgroundLoop
     private readonly DaemonOptions _options;
     private readonly OriginBook _origins;
     private readonly ModelAdder _adder;
+    private readonly CommitEntries _commits;
     private readonly TorrentDownload _torrents;
     private readonly DonationLedger _ledger;
     private readonly IdenticalFiles _identical;
@@ -52,12 +53,12 @@ public sealed partial class HubJobs : BackgroundLoop
     public HubJobs(
         DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, OriginBook origins,
         ModelAdder adder, SwarmInbox inbox, TorrentDownload torrents, IdenticalFiles identical, WorkGate gate,
-        Clock clock, HostFailure failure, ILoggerFactory logs) : base(failure)
+        CommitEntries commits, Clock clock, HostFailure failure, ILoggerFactory logs) : base(failure)
     {
         (_options, _origins, _adder, _ledger, _inbox, _clock) = (options, origins, adder, ledger, inbox, clock);
         _log = logs.CreateLogger<HubJobs>();
         _store = new JobStore(state, logs.CreateLogger<JobStore>());
-        (_torrents, _identical, _gate) = (torrents, identical, gate);
+        (_torrents, _identical, _gate, _commits) = (torrents, identical, gate, commits);
         _run = new JobRun(options, store, ledger, origins, adder, torrents, identical, clock);
     }
 
@@ -81,10 +82,7 @@ public sealed partial class HubJobs : BackgroundLoop
         var token = asked.Guard(order.Token);
         using var client = new HubClient(asked, token, _options, () => _origins.Pace, _clock);
         var model = await new HubReader(client, asked, token.Length > 0).ReadAsync(cancellation);
-        var plan = HubPlan.Of(order, asked, model);
-        var (known, isPreserved) = await _inbox.AskNetworkAsync(
-            core => KnownOf(core, plan.Name.ToString(), plan.Revision), cancellation);
-        plan = plan with { Known = known, IsPreserved = isPreserved };
+        var plan = await _commits.CompareAsync(HubPlan.Of(order, asked, model), cancellation);
         if (plan.Known is null)
             await _adder.CheckNewAsync(plan.Name, plan.Licence, plan.LicenceProblem, cancellation);
         if (!plan.IsPreserved) RoomFor(Wanted(plan, order), plan.Model.Files, earlier: null);
@@ -142,7 +140,7 @@ public sealed partial class HubJobs : BackgroundLoop
             ?? throw new ControlException(
                 ControlExit.NotFound, "no-such-job", $"there is no job '{name}'; `weightswarm jobs` lists them");
         job.Cancel();
-        await ((Task)job.Done).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!job.IsOver) await ((Task)job.Done).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _run.DiscardAsync(job.Stored);
         Forget(job);
     }
@@ -199,7 +197,8 @@ public sealed partial class HubJobs : BackgroundLoop
             var same = _jobs.Values.FirstOrDefault(job => job.Stored.IsSame(wanted));
             if (same is { IsOver: false })
             {
-                same.Give(token);
+                // A job that runs against another hub must not get this hub's token.
+                if (same.Stored.Hub == wanted.Hub) same.Give(token);
                 return same;
             }
             var donation = RoomFor(wanted, files, same?.Stored.Donation);
@@ -316,19 +315,33 @@ public sealed partial class HubJobs : BackgroundLoop
             Fail(job, e as ControlException ?? new ControlException(
                 DiskFaults.IsNoSpace(e) ? ControlExit.NoSpace : ControlExit.Failure, "disk", e.Message));
         }
+        catch (Exception e)
+        {
+            // A job works on what strangers send. If it stopped the daemon, it would do so again after every restart.
+            LogUnexpected(job.Stored.Model, e);
+            Fail(job, new ControlException(
+                ControlExit.Failure, "failure",
+                $"the download of {job.Stored.Model} failed unexpectedly: {e.Message}; the daemon's log has details"));
+        }
     }
 
     private void Fail(Job job, ControlException problem)
     {
         LogFailed(job.Stored.Model, problem.Message);
-        End(job, job.Stored with
+        try
         {
-            EndedMs = _clock.Now.UnixMs,
-            Problem = problem.Message,
-            Code = problem.Code,
-            Exit = (int)problem.Exit,
-        });
-        job.Fail(problem);
+            End(job, job.Stored with
+            {
+                EndedMs = _clock.Now.UnixMs,
+                Problem = problem.Message,
+                Code = problem.Code,
+                Exit = (int)problem.Exit,
+            });
+        }
+        finally
+        {
+            job.Fail(problem);
+        }
     }
 
     /// <summary>A pause stops it as the daemon's end does: it goes on where it was.</summary>
@@ -387,4 +400,7 @@ public sealed partial class HubJobs : BackgroundLoop
 
     [LoggerMessage(2302, LogLevel.Warning, "{Model} is not added: {Problem}")]
     private partial void LogFailed(string model, string problem);
+
+    [LoggerMessage(2309, LogLevel.Error, "The download of {Model} failed unexpectedly")]
+    private partial void LogUnexpected(string model, Exception problem);
 }

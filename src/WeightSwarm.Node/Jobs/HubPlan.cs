@@ -31,6 +31,12 @@ internal sealed record HubPlan(
     /// <summary>Somebody has all of the known entry, so that nothing needs to be fetched from the hub.</summary>
     public bool IsPreserved { get; init; }
 
+    /// <summary>Entries that have the commit as their revision, but not all of its files.</summary>
+    public ImmutableArray<Entry> Partial { get; init; } = [];
+
+    /// <summary>Whether every file of the commit is wanted.</summary>
+    public bool IsWholeCommit => Revision == Model.Commit;
+
     /// <summary>Chooses the files, and decides on name and licence.</summary>
     /// <exception cref="ControlException">No file is left, or the licence is none.</exception>
     public static HubPlan Of(HubOrder order, HubChoice asked, HubModel model)
@@ -40,7 +46,7 @@ internal sealed record HubPlan(
         var own = model.Files.Where(file => !FileChoice.IsForeign(file.Path)).ToImmutableArray();
         if (own.Length < model.Files.Length)
             notes.Add("left out, as of any folder: " + Named(model.Files.Except(own)));
-        var wanted = Chosen(order, own);
+        var wanted = order.Files.Count > 0 ? Chosen(order, own) : Selected(asked, own);
         var paths = new PathSet();
         foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
             if (paths.Add(file.Path) is { } collision)
@@ -55,6 +61,8 @@ internal sealed record HubPlan(
             notes.Add($"{asked.Model} is called {model.Name} now, and is added as that");
         if (model.IsGated)
             notes.Add("the hub gives it only to those who accept its terms; once added, everybody can have it");
+        if (order.Files.Count == 0 && wanted.Length < own.Length)
+            notes.Add($"the URL selects {wanted.Length} of {own.Length} files; for all of them, add {model.Name}");
         var revision = wanted.Length == own.Length ? model.Commit
             : PartOfCommit.Revision(model.Commit, wanted.Select(file => file.Path));
         return new HubPlan(
@@ -62,9 +70,15 @@ internal sealed record HubPlan(
         { LicenceProblem = card?.Reason ?? "" };
     }
 
+    private static ImmutableArray<HubFile> Selected(HubChoice asked, ImmutableArray<HubFile> files)
+    {
+        var selected = files.RemoveAll(file => !ModelAddress.Selects(asked.Path, file.Path));
+        return !selected.IsEmpty || asked.Path.Length == 0 ? selected : throw ControlException.Usage(
+            "no-such-file", $"the URL points at '{asked.Path}', which is not in {asked.Model}; it has {Named(files)}");
+    }
+
     private static ImmutableArray<HubFile> Chosen(HubOrder order, ImmutableArray<HubFile> files)
     {
-        if (order.Files.Count == 0) return files;
         var globs = order.Files.Select(GlobOf).ToList();
         if (globs.Find(glob => !files.Any(file => glob.Matches(file.Path))) is { } idle)
             throw ControlException.Usage(

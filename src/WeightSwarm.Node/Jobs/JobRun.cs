@@ -70,6 +70,7 @@ internal sealed class JobRun(
             model.IsGated || !IsForAll(place) ? "" : place)
         {
             Donation = donation.Id,
+            Extent = stored.Revision == model.Commit ? Extent.Commit : Extent.Selection,
             FetchProof = async (commit, paths, ended) => await _commits.FetchAsync(
                 new Hub(new Uri(stored.Hub + "/")), stored.Model, job.HasToken ? await job.Token : "", commit, paths,
                 folder.Git, job.Progress.Wait, ended),

@@ -117,7 +117,8 @@ internal static class AddCommand
         if (!needsPreview) return AddReport.Print(session, [await AddAsync(daemon, session, options, options.Path)]);
         var preview = await daemon.Client.PreviewAsync(Request(options, options.Path), daemon.Streaming());
         var needed = await NeededAsync(daemon, session, options, preview);
-        var shown = options.WithNeeded ? new PreviewReply { Models = { preview.Models, needed } } : preview;
+        var shown = preview.Clone();
+        if (options.WithNeeded) shown.Models.AddRange(needed);
         if (options.DryRun) return PreviewReport.Print(session, shown);
         if (asks && shown.Models.Any(model => !model.Held && model.Problem is null)) Confirm(session, shown);
         var withNeeded = options.WithNeeded || asks && NeededModels.AreWanted(session, needed);
@@ -168,7 +169,8 @@ internal static class AddCommand
     public static void Confirm(Session session, PreviewReply preview)
     {
         PreviewReport.Write(session.Terminal.Aside(), preview);
-        if (!IsYes(session, "Everybody in the network can have copies of this, for good. Publish it?"))
+        session.Say(PreviewReport.DescribeAudience(preview.PrivateNetwork));
+        if (!IsYes(session, "Publish it?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }
 

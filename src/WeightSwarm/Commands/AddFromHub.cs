@@ -58,7 +58,7 @@ internal static class AddFromHub
         {
             var preview = new PreviewReply();
             foreach (var request in requests)
-                preview.Models.AddRange((await daemon.Client.PreviewAsync(request, daemon.Streaming())).Models);
+                preview.MergeFrom(await daemon.Client.PreviewAsync(request, daemon.Streaming()));
             var needed = await AddCommand.NeededAsync(daemon, session, options, preview);
             if (options.WithNeeded) preview.Models.AddRange(needed);
             if (options.DryRun) return PreviewReport.Print(session, preview);

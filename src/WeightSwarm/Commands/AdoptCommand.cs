@@ -27,7 +27,7 @@ internal static class AdoptCommand
         var scan = new Option<bool>("--scan") { Description = "Only list what is here, and change nothing" };
         var yes = new Option<bool>("--yes", "-y")
         {
-            Description = "Ask nothing; without a MODEL, share all that the network lacks",
+            Description = "Ask nothing; without a MODEL, share all that the network lacks, except private work",
         };
         var licence = new Option<string>("--licence", "--license")
         {
@@ -50,14 +50,19 @@ internal static class AdoptCommand
     {
         string[] folders = [.. options.Models.Where(Path.Exists).Select(path => Path.GetFullPath(path))];
         var search = await Task.Run(() => MachineSearch.Run(StoresOf(session, folders), session.Cancellation));
-        using var daemon = search.Models.IsEmpty ? null : await session.ConnectAsync();
-        var rows = daemon is null ? [] : await SurveyAsync(daemon, search.Models);
-        rows = Choose(rows, options, folders);
+        var choice = AdoptChoice.Resolve(search.Models, options.Models, options.Scan);
+        using var daemon = choice.Models.IsEmpty ? null : await session.ConnectAsync();
+        var survey = daemon is null ? new SurveyReply() : await SurveyAsync(daemon, choice, options, session);
+        var rows = AdoptRow.Sorted(choice.Models.Zip(survey.Models, (model, found) => new AdoptRow(model, found)));
         if (options.Scan || rows.IsEmpty) return AdoptReport.Print(session, search, rows);
-        var wanted = WantedOf(rows, options, session);
+        var skipped = rows.RemoveAll(
+            row => !row.CanBeShared || row.PrivateReason.Length == 0 || choice.IsNamed(row.Model));
+        foreach (var row in skipped) session.Hint(row.SkipNotice);
+        var wanted = WantedOf(rows.RemoveRange(skipped), options, survey.PrivateNetwork, session);
         var refused = options.Models.Length > 0 ? Explain(session, rows.Where(row => !row.CanBeShared)) : ExitCode.Ok;
         if (wanted.IsEmpty && refused == ExitCode.Ok) session.Say("nothing new is shared");
-        var code = await AdoptAsync(daemon!, wanted, options, session);
+        var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
+        AddReport.PrintAdopted(session, results, skipped);
         return code == ExitCode.Ok ? refused : code;
     }
 
@@ -68,38 +73,23 @@ internal static class AdoptCommand
             .Concat(UsualStores.Of(environment, TypistHome.Of(environment, Session.IsRoot)));
     }
 
-    /// <summary>The neediest first.</summary>
-    private static async Task<ImmutableArray<AdoptRow>> SurveyAsync(
-        DaemonConnection daemon, ImmutableArray<FoundModel> models)
+    private static async Task<SurveyReply> SurveyAsync(
+        DaemonConnection daemon, AdoptChoice choice, Options options, Session session)
     {
-        var request = new SurveyRequest { Models = { models.Select(Message) } };
-        var reply = await daemon.Client.SurveyAsync(request, daemon.Streaming());
-        return AdoptRow.Sorted(models.Zip(reply.Models, (model, standing) => new AdoptRow(model, standing)));
-    }
-
-    /// <summary>Those that were named, or lie in a folder that was; all where nothing was.</summary>
-    /// <exception cref="CliException">A name is that of none.</exception>
-    private static ImmutableArray<AdoptRow> Choose(ImmutableArray<AdoptRow> rows, Options options, string[] folders)
-    {
-        var names = options.Models.Where(name => !Path.Exists(name)).ToList();
-        // A list has what lies in the usual places, too.
-        if (names.Count == 0 && (folders.Length == 0 || options.Scan)) return rows;
-        var chosen = rows.Where(row => folders.Contains(row.Model.Store.Path)).ToList();
-        foreach (var name in names)
+        var request = new SurveyRequest { Models = { choice.Models.Select(Message) } };
+        // The hub learns the models' names only when some are about to be published without having been named.
+        if (!options.Scan && !choice.Models.All(choice.IsNamed))
         {
-            var meant = rows.Where(row => row.Model.IsNamed(name)).ToList();
-            if (meant.Count == 0)
-                throw new CliException(
-                    ExitCode.NotFound, "no-such-model",
-                    $"no model '{name}' was found on this machine: 'weightswarm adopt --scan' lists those that are");
-            chosen.AddRange(meant);
+            request.Endpoint = session.Terminal.Environment("HF_ENDPOINT") ?? "";
+            request.Token = HubToken.Find(session.Terminal.Environment, isOtherHub: false);
         }
-        return AdoptRow.Sorted(chosen.Distinct());
+        return await daemon.Client.SurveyAsync(request, daemon.Streaming());
     }
 
     /// <summary>What is to be shared: on a terminal the owner says it.</summary>
     /// <exception cref="CliException">Nobody says it.</exception>
-    private static ImmutableArray<AdoptRow> WantedOf(ImmutableArray<AdoptRow> rows, Options options, Session session)
+    private static ImmutableArray<AdoptRow> WantedOf(
+        ImmutableArray<AdoptRow> rows, Options options, bool isPrivateNetwork, Session session)
     {
         var isNamed = options.Models.Length > 0;
         // What would be refused for lack of a name or a licence is left out, unless it is what was asked for.
@@ -111,10 +101,10 @@ internal static class AdoptCommand
                 ExitCode.Usage, "usage",
                 "say which models are to be shared, or --yes for all that the network lacks; 'weightswarm adopt "
                     + "--scan' lists them");
-        return asks && !able.IsEmpty ? AdoptQuestion.Ask(session, able) : able;
+        return asks && !able.IsEmpty ? AdoptQuestion.Ask(session, able, isPrivateNetwork) : able;
     }
 
-    private static async Task<ExitCode> AdoptAsync(
+    private static async Task<(List<AddResult> Results, ExitCode Worst)> AdoptAsync(
         DaemonConnection daemon, ImmutableArray<AdoptRow> rows, Options options, Session session)
     {
         var results = new List<AddResult>();
@@ -135,8 +125,7 @@ internal static class AdoptCommand
                 if (worst == ExitCode.Ok) worst = error.ExitCode;
             }
         }
-        AddReport.PrintAll(session, "adopt", results);
-        return worst;
+        return (results, worst);
     }
 
     /// <summary>Says of what was named why it is not shared; what is not whole makes the command fail.</summary>
@@ -159,6 +148,7 @@ internal static class AdoptCommand
         Source = model.Source,
         Path = model.Path,
         Plain = model.IsPlain,
+        WholeCommit = model.IsWholeCommit,
         Store = model.Store.Path,
         Files =
         {

@@ -9,11 +9,11 @@ internal static class AdoptQuestion
 {
     /// <summary>Shows them with numbers, and asks once.</summary>
     /// <exception cref="CliException">The answer is none of the numbers.</exception>
-    public static ImmutableArray<AdoptRow> Ask(Session session, ImmutableArray<AdoptRow> rows)
+    public static ImmutableArray<AdoptRow> Ask(Session session, ImmutableArray<AdoptRow> rows, bool isPrivateNetwork)
     {
         var error = session.Terminal.Error;
         AdoptReport.WriteNumbered(session.Terminal.Aside(), rows);
-        error.WriteLine("Everybody in the network can have copies of what you share, for good.");
+        session.Say(PreviewReport.DescribeAudience(isPrivateNetwork));
         error.Write(rows.Length == 1
             ? "Share it? [y/N] " : "Share which? [numbers such as 1,3-5, all, or Enter for none] ");
         error.Flush();

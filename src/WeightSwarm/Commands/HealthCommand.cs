@@ -63,6 +63,7 @@ internal static class HealthCommand
         json.WriteEndObject();
         json.WriteString("risk", model.Risk);
         MissingText.Write(json, model.Missing);
+        json.WriteOptional("extent", model.Extent);
         NeededText.Write(json, model.Needed);
         json.WriteOptional("wanted_by_nobody", model.WantedByNobody);
         if (model.HasLossWithinAYear) json.WriteNumber("loss_within_a_year", model.LossWithinAYear);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Control;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -137,6 +138,7 @@ internal static class ShowCommand
         text.Fact("ID, v1", model.InfoHashV1);
         text.Fact("Size", $"{Everyday.Size(model.Bytes)} in {Words.Count(model.Files, "file")}, kept in "
             + Words.Count(model.Slices, "part"));
+        if (MissingText.DescribeExtent(model.Extent) is { Length: > 0 } extent) text.Fact("Files", extent);
         text.Facts(reply.Facts);
         foreach (var needed in reply.Needed)
             text.Fact("Needs", $"{NeededText.Name(needed)}: "
@@ -149,8 +151,9 @@ internal static class ShowCommand
             + $"{Everyday.Size(model.BytesHeld)}{(model.InPlace ? ", in a folder of yours" : "")}");
         if (reply.Read is { } read) text.Fact("Last read", ReadReport.Text(read, now));
         if (reply.ProofKept)
-            text.Fact("Proof", $"'weightswarm show {model.Name} --proof' shows which commit the files are bound to");
-        text.Fact("Magnet", $"'weightswarm show {model.Name} --magnet' prints the link");
+            text.Fact("Proof",
+                $"'weightswarm show {ShellText.Word(model.Name)} --proof' shows which commit the files are bound to");
+        text.Fact("Magnet", $"'weightswarm show {ShellText.Word(model.Name)} --magnet' prints the link");
         text.Line();
         var files = new Table(">SIZE", "?SHA-256", "FILE");
         foreach (var file in reply.Files)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -21,9 +22,21 @@ internal static class AddReport
         return ExitCode.Ok;
     }
 
-    /// <summary>Prints any number of results as a list "models".</summary>
-    public static void PrintAll(Session session, string schema, IReadOnlyList<AddResult> results) => session.Print(
-        schema, json => json.WriteObjects("models", results, Write), text => WriteAll(text, results));
+    /// <summary>Prints what <c>adopt</c> shared as a list "models", and what it skipped as "skipped".</summary>
+    public static void PrintAdopted(
+        Session session, IReadOnlyList<AddResult> results, IReadOnlyList<AdoptRow> skipped) => session.Print(
+        "adopt",
+        json =>
+        {
+            json.WriteObjects("models", results, Write);
+            json.WriteObjects("skipped", skipped, (item, row) =>
+            {
+                item.WriteOptional("name", row.Model.Name);
+                item.WriteString("path", row.Model.Path);
+                item.WriteString("reason", row.PrivateReason);
+            });
+        },
+        text => WriteAll(text, results));
 
     private static void WriteAll(TextOutput text, IReadOnlyList<AddResult> results)
     {
@@ -59,7 +72,8 @@ internal static class AddReport
             + (result.Preserved && !result.Held ? "" : ", this one included"));
         text.Fact("Copies", result.Proposed
             ? $"{model.TargetCopies} wanted once a curator accepts it; 'weightswarm proposals' shows what became of it"
-            : $"{model.TargetCopies} wanted; 'weightswarm health {model.Name}' shows how many there are");
+            : $"{model.TargetCopies} wanted; "
+                + $"'weightswarm health {ShellText.Word(model.Name)}' shows how many there are");
         text.Notes(result.Notes);
     }
 

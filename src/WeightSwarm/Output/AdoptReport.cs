@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using WeightSwarm.Node.Adopting;
+using WeightSwarm.Node.Linux;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -37,7 +38,10 @@ internal static class AdoptReport
         foreach (var row in weights.Where(row => row.CanBeShared && (row.HasNoName || row.HasNoLicence)))
             text.Line(row.HasNoName
                 ? $"Nothing says which model {row.Title} is: 'weightswarm add PATH --name ORG/MODEL' adds it"
-                : $"Nothing says the licence of {row.Title}: 'weightswarm adopt {row.Title} --licence SPDX' shares it");
+                : $"Nothing says the licence of {row.Title}: "
+                    + $"`weightswarm adopt {ShellText.Word(row.Title)} --licence SPDX` shares it");
+        foreach (var row in weights.Where(row => row.CanBeShared && row.PrivateReason.Length > 0))
+            text.Line(row.SkipNotice);
         foreach (var unreadable in rows.Select(row => row.Standing.Unreadable).Where(why => why.Length > 0).Distinct())
             text.Line(unreadable);
         if (rows.Any(row => row.CanBeShared && row.IsLacking && !row.HasNoName))
@@ -88,5 +92,6 @@ internal static class AdoptReport
         json.WriteBoolean("is_part", standing.IsPart);
         json.WriteBoolean("is_too_small", standing.IsTooSmall);
         json.WriteOptional("unreadable", standing.Unreadable);
+        json.WriteOptional("private_reason", row.PrivateReason);
     }
 }

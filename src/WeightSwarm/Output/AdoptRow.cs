@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using WeightSwarm.Node.Adopting;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -25,6 +26,19 @@ internal sealed record AdoptRow(FoundModel Model, StandingInfo Standing)
     /// <summary>The same of its licence.</summary>
     public bool HasNoLicence => Standing.Model.Length == 0 && Model.Licence.Length == 0;
 
+    /// <summary>
+    /// Why it is shared only when named, in words that follow its name; else empty. Files whose hashes the catalogue
+    /// already lists give nothing away.
+    /// </summary>
+    public string PrivateReason =>
+        Standing.Model.Length > 0 && Model.Files.All(file => file.Sha256.Length > 0) ? ""
+        : Model.PrivateReason.Length > 0 ? Model.PrivateReason : Standing.PrivateReason;
+
+    /// <summary>The line that says why it is skipped, and how to share it anyway.</summary>
+    public string SkipNotice => $"{Title} {PrivateReason}, so it is shared only if you name it: `weightswarm adopt "
+        + ShellText.Word(Model.IsPlain || Model.Name.Length == 0 ? Model.Path
+            : Model.Revision.Length > 0 ? $"{Model.Name}@{Model.Revision}" : Model.Name) + "`";
+
     /// <summary>Why it cannot be shared as it is, in words that follow its name; empty where it can.</summary>
     public string Reason =>
         Model.Missing is [var first, .. var more]
@@ -32,8 +46,8 @@ internal sealed record AdoptRow(FoundModel Model, StandingInfo Standing)
         : Model.Problem.Length > 0 ? $"cannot be shared: {Model.Problem}"
         : !Model.HasWeights ? "has no weights here"
         : Standing.IsTooSmall
-            ? $"is less than one part of the catalogued {Standing.Model}: 'weightswarm restore {Standing.Model} "
-                + "DIR' brings the rest"
+            ? $"is less than one part of the catalogued {Standing.Model}: "
+                + $"'weightswarm restore {ShellText.Word(Standing.Model)} DIR' brings the rest"
         : "";
 
     /// <summary>How the network stands with it, in a few words.</summary>

@@ -1,3 +1,4 @@
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -116,9 +117,14 @@ internal sealed class HealthText
     private IEnumerable<string> RemarksOn(ModelHealth model)
     {
         if (RiskOf(model) != "safe") yield return Lacks(model);
+        if (MissingText.DescribeExtent(model.Extent) is { Length: > 0 } extent && !IsCompleted(model))
+            yield return extent;
         foreach (var needed in model.Needed.Where(NeededText.IsMissing))
             yield return $"cannot run without {NeededText.Name(needed)}: {NeededText.Remedy(needed)}";
     }
+
+    private bool IsCompleted(ModelHealth model) => _reply.Models.Any(whole => whole.Extent == "commit"
+        && whole.Name == model.Name && model.Revision.StartsWith(whole.Revision, StringComparison.Ordinal));
 
     private string Lacks(ModelHealth model)
     {
@@ -130,7 +136,8 @@ internal sealed class HealthText
             return $"{copies}, and nobody takes another: {model.WantedByNobody}. "
                 + $"More nodes help: {Invite}";
         if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
-        return model.Counted < model.TargetCopies ? $"{copies}; `weightswarm why {model.Name}` says what is next"
+        return model.Counted < model.TargetCopies
+            ? $"{copies}; `weightswarm why {ShellText.Word(model.Name)}` says what is next"
             : $"{copies}, which is few for a year; more can be wanted with `weightswarm add --copies`";
     }
 

@@ -6,6 +6,14 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>That a model lacks weight files, in the same words wherever models are listed.</summary>
 internal static class MissingText
 {
+    /// <summary>A remark on a model that is, or may be, only part of its commit; empty for any other.</summary>
+    public static string DescribeExtent(string extent) => extent switch
+    {
+        "selection" => "only some files of the commit are kept; `weightswarm add ORG/MODEL` adds the whole repository",
+        "unconfirmed" => "may lack files of the commit; `weightswarm add ORG/MODEL` checks that, and adds them",
+        _ => "",
+    };
+
     /// <summary>What stands beside a state or a risk.</summary>
     public const string Word = "incomplete";
 

@@ -28,6 +28,7 @@ internal static class ModelFields
         writer.WriteBoolean("in_place", model.InPlace);
         writer.WriteTime("added_at", model.AddedMs);
         MissingText.Write(writer, model.Missing);
+        writer.WriteOptional("extent", model.Extent);
     }
 
     /// <summary>The fields of one of its files.</summary>

@@ -37,6 +37,13 @@ internal static class PreviewReport
         }
     }
 
+    /// <summary>The sentence that says who can fetch what is about to be published.</summary>
+    public static string DescribeAudience(bool isPrivateNetwork) =>
+        (isPrivateNetwork
+            ? "Every member of this private network, now or later, can fetch what you publish"
+            : "This network is public: anyone on the internet can fetch what you publish")
+        + ", and copies cannot be recalled.";
+
     /// <summary>A problem with the path that it is about, which many problems name themselves.</summary>
     public static string Of(string path, string problem) =>
         problem.Contains(path, StringComparison.Ordinal) ? problem : $"{path}: {problem}";

@@ -166,13 +166,13 @@ internal sealed class FakeControl : Control.ControlBase
         lock (Requests) Requests.Add(request);
     }
 
-    /// <summary>What <c>Survey</c> answers with: it goes before another call of the same verb.</summary>
-    public SurveyReply Surveyed { get; set; } = new();
+    /// <summary>The reply of <c>Survey</c> for each model.</summary>
+    public Func<FoundModelInfo, StandingInfo> StandingOf { get; set; } = _ => new();
 
     public override Task<SurveyReply> Survey(SurveyRequest request, ServerCallContext context)
     {
         Note(request);
-        return Task.FromResult(Surveyed);
+        return Task.FromResult(new SurveyReply { Models = { request.Models.Select(StandingOf) } });
     }
 
     public override Task Adopt(

@@ -153,5 +153,6 @@ internal static class Samples
         "\"origin\": null",
         "\"target_copies\": 5", "\"state\": \"active\"", "\"slices_held\": 2", "\"bytes_held\": 2000000000",
         "\"in_place\": true", "\"added_at\": \"2024-05-06T07:08:09.010Z\"", "\"incomplete\": false", "\"missing\": []",
+        "\"extent\": null",
     ];
 }

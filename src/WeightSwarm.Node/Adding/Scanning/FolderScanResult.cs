@@ -61,6 +61,14 @@ public sealed record FolderScanResult(
     /// </summary>
     public ImmutableArray<ScannedFile> Spare { get; init; } = [];
 
+    /// <summary>Whether the model has every one of these files, apart from litter and secrets.</summary>
+    internal bool HasAll(IEnumerable<string> paths)
+    {
+        var here = Files.Select(file => file.Path)
+            .Concat(LeftOut.Where(item => item.Kind == LeftOutKind.Secret).Select(item => item.Path)).ToHashSet();
+        return paths.All(path => here.Contains(path) || FileChoice.IsForeign(path));
+    }
+
     /// <summary>The same folder, of which other files are the model: those of these paths that are there.</summary>
     internal FolderScanResult Of(IReadOnlySet<string> paths)
     {

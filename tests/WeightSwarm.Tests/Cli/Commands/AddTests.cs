@@ -37,6 +37,7 @@ public class AddTests
     {
         var (result, requests) = await RunAsync(answer, [Preview], "add", "/m", "--name", "org/model");
         Assert.Equal(1, result.Code);
+        Assert.Contains("anyone on the internet", result.Error, StringComparison.Ordinal);
         Assert.Contains("nothing was published", result.Error, StringComparison.Ordinal);
         Assert.Single(requests);
     }

@@ -56,7 +56,7 @@ public sealed class AdoptTests : IDisposable
     {
         var (result, requests) = await RunAsync(answer, "adopt");
         Assert.Equal(0, result.Code);
-        Assert.Contains("for good", result.Error, StringComparison.Ordinal);
+        Assert.Contains("anyone on the internet", result.Error, StringComparison.Ordinal);
         Assert.Equal(shared, requests.OfType<AdoptRequest>().Count());
     }
 
@@ -100,16 +100,11 @@ public sealed class AdoptTests : IDisposable
     private async Task<(CliResult Result, List<IMessage> Requests)> RunAsync(string? answers, params string[] args)
     {
         await using var daemon = await FakeDaemon.StartAsync();
-        // In the order in which they are found.
-        daemon.Control.Surveyed = new SurveyReply
+        daemon.Control.StandingOf = model => model.Name switch
         {
-            Models =
-            {
-                new StandingInfo { Standing = "missing" },
-                new StandingInfo { Standing = "few", Copies = 1, TargetCopies = 3, Model = "org/few" },
-                new StandingInfo { Standing = "safe", Copies = 3, TargetCopies = 3, Model = "org/safe" },
-                new StandingInfo { Standing = "missing" },
-            },
+            "org/few" => new StandingInfo { Standing = "few", Copies = 1, TargetCopies = 3, Model = "org/few" },
+            "org/safe" => new StandingInfo { Standing = "safe", Copies = 3, TargetCopies = 3, Model = "org/safe" },
+            _ => new StandingInfo { Standing = "missing" },
         };
         daemon.Answer(new AddEvent { Result = new AddResult { Model = Samples.Model() } });
         var run = new CliRun

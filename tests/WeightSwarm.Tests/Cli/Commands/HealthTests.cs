@@ -34,6 +34,7 @@ public class HealthTests
               "risk": "safe",
               "incomplete": false,
               "missing": [],
+              "extent": null,
               "needed": [
                 {
                   "name": "org/base",
