@@ -42,11 +42,32 @@ internal static class FuzzRun
         return 2;
     }
 
-    /// <summary>Runs one target; ends at its first crash.</summary>
+    /// <summary>Runs one target; ends at the first exception, hang or excessive allocation.</summary>
     /// <param name="target">What to feed.</param>
     /// <param name="inputs">How many inputs.</param>
     /// <param name="seed">Of the mutations.</param>
-    public static FuzzResult Of(FuzzTarget target, long inputs, ulong seed)
+    /// <param name="hangTimeout">An input that has not returned by then is reported; null: one minute.</param>
+    public static FuzzResult Of(FuzzTarget target, long inputs, ulong seed, TimeSpan? hangTimeout = null)
+    {
+        FuzzResult? result = null;
+        Tuple<long, byte[]>? current = null;
+        var worker = new Thread(() => result = Feed(target, inputs, seed, input => Volatile.Write(ref current, input)))
+        {
+            IsBackground = true,
+        };
+        worker.Start();
+        for (Tuple<long, byte[]>? seen = null; !worker.Join(hangTimeout ?? TimeSpan.FromMinutes(1));)
+        {
+            var now = Volatile.Read(ref current);
+            if (now is not null && ReferenceEquals(now, seen))
+                return new FuzzResult(
+                    target.Name, now.Item1, 0, 0, 0, 0, Describe(target, seed, now.Item1, now.Item2, "it hangs"));
+            seen = now;
+        }
+        return result!;
+    }
+
+    private static FuzzResult Feed(FuzzTarget target, long inputs, ulong seed, Action<Tuple<long, byte[]>> starting)
     {
         var mutator = new Mutator(new SplitMix64(seed));
         var watch = Stopwatch.StartNew();
@@ -54,7 +75,8 @@ internal static class FuzzRun
         string? crash = null;
         for (; done < inputs && crash is null; done++)
         {
-            var bytes = mutator.Mutate(target.Samples);
+            var bytes = mutator.Mutate(target.Samples, target.Tokens);
+            starting(Tuple.Create(done, bytes));
             var (allocated, began) = (GC.GetAllocatedBytesForCurrentThread(), watch.ElapsedMilliseconds);
             try
             {
@@ -65,6 +87,8 @@ internal static class FuzzRun
                 crash = Describe(target, seed, done, bytes, e.ToString());
             }
             worstBytes = Math.Max(worstBytes, GC.GetAllocatedBytesForCurrentThread() - allocated);
+            if (worstBytes >= target.MaxAllocatedBytes)
+                crash ??= Describe(target, seed, done, bytes, $"allocated {worstBytes} bytes");
             var tookMs = watch.ElapsedMilliseconds - began;
             worstMs = Math.Max(worstMs, tookMs);
             if (tookMs > MaxMilliseconds) crash ??= Describe(target, seed, done, bytes, $"took {tookMs} ms");

@@ -1,3 +1,4 @@
+using System.Text;
 using WeightSwarm.Core;
 
 namespace WeightSwarm.Simulation.Fuzz;
@@ -8,10 +9,13 @@ internal sealed class Mutator(SplitMix64 random)
     private const int MaxBytes = 64 * 1024;
 
     /// <summary>One of the samples, changed in one to four places.</summary>
-    public byte[] Mutate(IReadOnlyList<byte[]> samples)
+    public byte[] Mutate(IReadOnlyList<byte[]> samples, IReadOnlyList<string> tokens)
     {
         List<byte> bytes = [.. Pick(samples)];
-        for (var times = 1 + random.Below(4); times > 0; times--) Change(bytes, Pick(samples));
+        for (var times = 1 + random.Below(4); times > 0; times--)
+            if (tokens.Count > 0 && Below(2) == 0)
+                bytes.InsertRange(Below(bytes.Count + 1), Encoding.UTF8.GetBytes(tokens[Below(tokens.Count)]));
+            else Change(bytes, Pick(samples));
         if (bytes.Count > MaxBytes) bytes.RemoveRange(MaxBytes, bytes.Count - MaxBytes);
         return [.. bytes];
     }

@@ -43,6 +43,17 @@ public sealed class FuzzTests(ITestOutputHelper output)
         Assert.Equal(result.Crash, FuzzRun.Of(target, 1_000, 1).Crash);
     }
 
+    [Fact]
+    public void Target_ThatHangsOrAllocatesTooMuch_IsReported()
+    {
+        var release = new TaskCompletionSource();
+        var stuck = new FuzzTarget("stuck", [[1]], _ => release.Task.Wait(Timeout.Infinite));
+        Assert.EndsWith("it hangs", FuzzRun.Of(stuck, 1, 1, TimeSpan.FromMilliseconds(20)).Crash);
+        release.SetResult();
+        var greedy = new FuzzTarget("greedy", [[1]], _ => new byte[MaxBytesOfAnInput].ToList().Count > 0);
+        Assert.Contains("allocated", FuzzRun.Of(greedy, 1, 1).Crash, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("--inputs", "0")]
     [InlineData("--only", "nothing")]

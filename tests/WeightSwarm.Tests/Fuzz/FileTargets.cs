@@ -1,0 +1,124 @@
+using System.Formats.Tar;
+using System.IO.Compression;
+using System.Text;
+using WeightSwarm.Core;
+using WeightSwarm.Core.Commits;
+using WeightSwarm.Core.Intake;
+using WeightSwarm.Core.Models;
+using WeightSwarm.Core.Related;
+using WeightSwarm.Core.Torrents;
+using WeightSwarm.Node.Adding;
+using WeightSwarm.Node.Adding.Formats;
+using WeightSwarm.Node.Adding.Scanning;
+using WeightSwarm.Node.Adopting;
+using WeightSwarm.Simulation.Fuzz;
+using WeightSwarm.Tests.Core.Formats;
+using WeightSwarm.Tests.Protocol;
+using WeightSwarm.Tests.Support;
+
+namespace WeightSwarm.Tests.Fuzz;
+
+/// <summary>The parsers of git objects, model cards, weight files and other programs' stores.</summary>
+internal static class FileTargets
+{
+    private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
+
+    /// <param name="folder">Takes the inputs of the parsers that read files.</param>
+    public static IEnumerable<FuzzTarget> Create(string folder)
+    {
+        var vector = Vectors.Load("commits");
+        var (proof, manifest) = (CommitProof.Parse(vector.Bytes("proof"))!, Manifest.Parse(vector.Bytes("manifest")));
+        byte[] numpy = [0x93, .. "NUMPY"u8, 1, 0, 34, 0, .. "{'descr': '|O', 'shape': (2, 3), }"u8, .. "}."u8];
+        var sha256 = Hash256.Of([1]);
+        return
+        [
+            new("git-commit", [proof.Commit.ToArray()], bytes => GitCommit.Parse(bytes) is not null)
+            {
+                Tokens = ["99999999999999999999", "-", "\n", "<", ">", "gpgsig ", "parent "],
+            },
+            new("git-tree", [.. proof.Trees.Select(tree => tree.ToArray())], bytes => GitTree.Parse(bytes) is not null),
+            new("commit-proof", [proof.ToBytes()], bytes => CommitProof.Parse(bytes) is { } read
+                && CommitCheck.Run(read, GitObject.IdOf("commit", read.Commit.Span), manifest.Manifest!).Chain != null),
+            new("git-index", [[.. "DIRC"u8, 0, 0, 0, 2, 0, 0, 0, 1, .. new byte[62], .. "a.bin"u8, .. new byte[25]]],
+                bytes => GitClone.ParseIndex(bytes) is not null),
+            new("published-torrent", [new FuzzModel().Torrent], b => PublishedTorrent.Parse(b, out _) is not null),
+            Text("model-card", ReadCard,
+                "---\nlicense:\n  - other\nlicense_name: 'own'\nbase_model: [org/a, \"org/b\"] # x\n"
+                    + "tags:\n- lora\n---\n"),
+            Text("settings", bytes => ReadSettings("adapter_config.json", bytes) | ReadSettings("config.json", bytes),
+                """{"base_model_name_or_path":"org/a","auto_map":{"A":["org/c--x.Y",null]},"vision_tower":"org/d"}"""),
+            Text("ollama-manifest", bytes => ReadOllama(folder, bytes), $$"""
+                {"layers":[{"mediaType":"application/vnd.ollama.image.model","digest":"sha256:{{sha256}}","size":1},
+                 {"mediaType":"x","name":"a/b","digest":"sha256:{{sha256}}","size":2}]}
+                """),
+            Text("cache-tree", bytes => ReadCacheTree(folder, bytes),
+                $$"""{"files":{"w.bin":{"lfs_sha256":"{{sha256}}"},"w.bit":{"blob_id":"{{Commit}}"} } }"""),
+            Weights(folder, "w.safetensors", WeightBytes.SmallSafetensors()),
+            Weights(folder, "w.gguf", GgufWriter.Small(3, false), GgufWriter.Small(2, true)),
+            Weights(folder, "w.onnx", OnnxBytes.Model()),
+            Weights(folder, "w.pt", ZipBytes.Archive(false), ZipBytes.Archive(true), WeightBytes.OldTorch()),
+            Weights(folder, "w.npz", ZipBytes.Archive(true, ("a.npy", numpy)),
+                ZipBytes.Archive(false, ("a.npy", numpy))),
+            Weights(folder, "w.keras", ZipBytes.Archive(false, ("config.json", """{"class_name":"A"}"""u8.ToArray()))),
+            Weights(folder, "w.pth", Tar(WeightBytes.TorchPickle()), GZip(Tar(WeightBytes.TorchPickle()))),
+        ];
+    }
+
+    private static FuzzTarget Text(string name, Func<byte[], bool> read, string sample) =>
+        new(name, [Encoding.UTF8.GetBytes(sample)], read) { Tokens = HubTargets.JsonTokens };
+
+    private static FuzzTarget Weights(string folder, string name, params byte[][] samples) =>
+        new(name, samples, bytes => Inspect(Path.Combine(folder, name), bytes));
+
+    private static bool Inspect(string path, byte[] bytes)
+    {
+        ToolStores.Write(path, bytes);
+        return FolderScan.Run(path) is { Outcome: ScanOutcome.Complete } scan
+            && ModelInspector.Inspect(scan).Faults.IsEmpty;
+    }
+
+    private static bool ReadCard(byte[] bytes) => ModelCard.Read(bytes) is { Licences.IsEmpty: false } card
+        && LicenceSpellings.OfCard(card.Licences, card.LicenceName).Licence is not null
+        && new RelatedReader("org/m", []).Result(card) is not null;
+
+    private static bool ReadSettings(string name, byte[] bytes)
+    {
+        var reader = new RelatedReader("org/m", [name]);
+        reader.Read(name, bytes);
+        return !reader.Result(null).Needed.IsEmpty;
+    }
+
+    private static bool ReadOllama(string folder, byte[] bytes)
+    {
+        ToolStores.Write(Path.Combine(folder, "manifests/registry.ollama.ai/library/m/latest"), bytes);
+        return OllamaStore.Read(new ModelStore("Ollama", folder), folder).Single() is { Problem: "", Bytes: >= 0 };
+    }
+
+    private static bool ReadCacheTree(string folder, byte[] bytes)
+    {
+        var (repository, weights) = (Path.Combine(folder, "models--org--m"), $"snapshots/{Commit}/w.bin");
+        if (!File.Exists(Path.Combine(repository, weights))) ToolStores.Write(Path.Combine(repository, weights), [1]);
+        ToolStores.Write(Path.Combine(repository, "trees", $"{Commit}.json"), bytes);
+        return FolderReader.Read(new ModelStore("", folder), Path.Combine(repository, "snapshots", Commit), default)
+            .Revision != Commit;
+    }
+
+    private static byte[] Tar(byte[] pickle)
+    {
+        using var bytes = new MemoryStream();
+        using (var tar = new TarWriter(bytes, TarEntryFormat.Ustar, leaveOpen: true))
+            tar.WriteEntry(new UstarTarEntry(TarEntryType.RegularFile, "pickle")
+            {
+                DataStream = new MemoryStream(pickle),
+                ModificationTime = DateTimeOffset.UnixEpoch,
+            });
+        return bytes.ToArray();
+    }
+
+    private static byte[] GZip(byte[] content)
+    {
+        using var bytes = new MemoryStream();
+        using (var zip = new GZipStream(bytes, CompressionLevel.Fastest, leaveOpen: true)) zip.Write(content);
+        return bytes.ToArray();
+    }
+}

@@ -1,0 +1,124 @@
+using System.Net;
+using System.Text;
+using System.Text.Json;
+using WeightSwarm.Core.Models;
+using WeightSwarm.Core.Torrents;
+using WeightSwarm.Node.Hubs;
+using WeightSwarm.Node.Jobs;
+using WeightSwarm.Node.Loading;
+using WeightSwarm.Node.Origins;
+using WeightSwarm.Node.Runtime;
+using WeightSwarm.Simulation.Fuzz;
+
+namespace WeightSwarm.Tests.Fuzz;
+
+/// <summary>The parsers of URLs, and of what hubs, origins and HTTP clients send.</summary>
+internal static class HubTargets
+{
+    private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
+
+    public static readonly string[] JsonTokens =
+    [
+        "\\ud800", "\\u0000", "9223372036854775807", "99999999999", "-", "e999", "null", "[", "{", "\"\":", "../", "\"",
+        "\"private\":true,", "\"lfs\":7,",
+    ];
+
+    private static readonly string[] _urlTokens =
+    [
+        "xn--", "\u00fc", "\u200d", "\u3002", "\uff0f", "%", "%00", "%2F", "%ff", "@", ":", "[", "]", "::1", "//", "\\",
+        "..", "?", "#", " ", "99999", "file:", "refs/pr/", new('a', 70),
+    ];
+
+    private static readonly Uri _from = new("https://hub.example/org/m/resolve/main/w.bin");
+    private static readonly HubChoice _asked = new(Hub.Public, "org/m", "");
+    private static readonly DaemonOptions _options = new() { StateFolder = "/nowhere" };
+    private static readonly HubOrder _order = new("org/m", "", "", "", [], "", 0, false, "");
+
+    public static IEnumerable<FuzzTarget> Create() =>
+    [
+        Url("model-url", ReadModelUrl, "https://huggingface.co/org/m/blob/main/q/w%20a.gguf?download=true",
+            "hf://org/m@v1/w.bin", "http://hub.example:8080/org/m/tree/refs/pr/1", "git@hf.co:org/m.git"),
+        Url("origin-url", ReadOrigin, "https://hub.example/org/m/resolve/main/", "http://[::1]:80/a"),
+        Url("redirect", ReadRedirect, "https://cdn.example/a?X-Amz-Expires=3600&Expires=1", "/b?se=2030-01-01", "//c"),
+        Url("magnet", text => MagnetLink.Parse(text) is not null,
+            $"magnet:?xt=urn:btih:{Commit}&tr=http%3A%2F%2Ft.example%2Fa&x.pe=10.0.0.1:6881&x.pe=[::1]:1"),
+        Url("endpoint-request", text => HubTarget.Of(text) is not null,
+            "/org/m/resolve/refs%2Fpr%2F1/a/b.bin?x=1", "/api/models/org/m/tree/main/a"),
+        Url("range-request", text => ByteRange.Asked(text, 1000) is not null, "bytes=0-99", "bytes=-5", "bytes=9-"),
+        Url("origin-headers", ReadHeaders,
+            "Content-Range: bytes 0-99/1000\nContent-Length: 100\nContent-Type: a/b\nContent-Encoding: identity\n"
+                + "Retry-After: 5\nRateLimit: \"api\";r=0;t=5\nLink: <https://hub.example/a?cursor=1>; rel=\"next\""),
+        Json("hub-model", ReadModel, $$"""
+            {"id":"org/m","sha":"{{Commit}}","gated":"auto","tags":["license:mit"],
+             "cardData":{"license":["other"],"license_name":"own","base_model":"org/b","tags":["x"]} }
+            """),
+        Json("hub-files", ReadFiles, $$"""
+            [{"type":"file","path":"a/w.bin","size":9,"oid":"{{Commit}}","lfs":{"oid":"ab","size":9} },
+             {"type":"file","path":"c.json","size":1},{"type":"directory","path":"a"}]
+            """),
+    ];
+
+    private static FuzzTarget Url(string name, Func<string, bool> read, params string[] samples) =>
+        new(name, [.. samples.Select(Encoding.UTF8.GetBytes)], bytes => read(Encoding.UTF8.GetString(bytes)))
+        {
+            Tokens = _urlTokens,
+        };
+
+    private static FuzzTarget Json(string name, Action<JsonElement> read, string sample) =>
+        new(name, [Encoding.UTF8.GetBytes(sample)], bytes => Accepts(() =>
+        {
+            using var json = HubJson.Parse(bytes);
+            read(json.RootElement);
+        }))
+        {
+            Tokens = JsonTokens,
+        };
+
+    /// <summary>These two exceptions are the documented rejections.</summary>
+    private static bool Accepts(Action read)
+    {
+        try
+        {
+            read();
+            return true;
+        }
+        catch (Exception e) when (e is ControlException or JsonException)
+        {
+            return false;
+        }
+    }
+
+    private static bool ReadModelUrl(string text) => Accepts(() =>
+    {
+        _ = HubNames.IsOne(text);
+        var choice = HubChoice.Of(text, "", "", _options, ownPort: 1);
+        _ = choice.Hub.InfoOf(choice.Model, choice.Revision).IdnHost;
+        _ = choice.Guard("token");
+    });
+
+    private static bool ReadOrigin(string text) => Origin.Parse(text, out _) is { } origin
+        && (origin.UrlOf("a b/c").IdnHost + origin.Host + origin.Server + origin.Above("main")).Length > 0;
+
+    private static bool ReadRedirect(string text) => RedirectRule.Next(_from, text, out _) is { } to
+        && (to.IdnHost + to.PathAndQuery + to.GetLeftPart(UriPartial.Authority)).Length > 0
+        && RedirectRule.LifetimeMs(to, 0) > 0;
+
+    private static bool ReadHeaders(string text)
+    {
+        using var response = new HttpResponseMessage(HttpStatusCode.PartialContent);
+        foreach (var header in text.Split('\n').Select(line => line.Split(": ", 2)).Where(parts => parts.Length == 2))
+            _ = response.Headers.TryAddWithoutValidation(header[0], header[1])
+                || response.Content.Headers.TryAddWithoutValidation(header[0], header[1]);
+        _ = RetryAfter.Ms(response.Headers, DateTimeOffset.UnixEpoch);
+        var range = new ByteRange(0, 99);
+        return Accepts(() => HubClient.NextPage(response, _from))
+            && AnswerRule.Judge(response, range, "w.bin", 1000, DateTimeOffset.UnixEpoch) is null
+            && AnswerRule.Last(response, range) <= range.Last;
+    }
+
+    private static void ReadModel(JsonElement json) => HubPlan.Of(
+        _order, _asked, HubJson.ReadModel(json, _asked, hasToken: true) with { Files = [new("w.bin", 1, "", "")] });
+
+    private static void ReadFiles(JsonElement json) =>
+        HubPlan.Of(_order, _asked, new HubModel("org/m", Commit, [], "", false, HubJson.ReadFiles(json, _asked)));
+}
