@@ -38,7 +38,7 @@ internal static class ForeignNames
         _secrets.Contains(name) || Begins(name, ".env") || EndsWithAny(name, _secretEndings) || IsSshKey(name);
 
     private static bool IsLitter(string name) =>
-        name[0] == '.' ? !_models.Contains(name)
+        name.StartsWith('.') ? !_models.Contains(name)
         : _litter.Contains(name) || EndsWithAny(name, _litterEndings) ||
             Begins(name, "~$") || Begins(name, "_____padding_file_") ||
             (name.Length > 2 && name[0] == '#' && name[^1] == '#');

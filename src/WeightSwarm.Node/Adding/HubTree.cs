@@ -50,8 +50,10 @@ internal sealed record HubTree(string Commit, ImmutableArray<HubTreeFile> Files)
         try
         {
             using var json = JsonDocument.Parse(bytes);
-            var files = json.RootElement.GetProperty("files").EnumerateObject().Select(FileOf);
-            return new HubTree(commit, [.. files.DistinctBy(file => file.Path)]);
+            var files = json.RootElement.GetProperty("files").EnumerateObject().Select(FileOf).ToList();
+            // Git has no empty names, so such a list is damaged.
+            return files.Exists(file => file.Path.Split('/').Contains("")) ? null
+                : new HubTree(commit, [.. files.DistinctBy(file => file.Path)]);
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException
             or FormatException)
