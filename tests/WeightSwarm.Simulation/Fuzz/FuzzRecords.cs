@@ -30,6 +30,17 @@ internal sealed class FuzzRecords(FuzzModel model)
         yield return (RecordKind.ReleaseIntent, slice, new V1.ReleaseIntent { TicketMs = 1, Reason = "r" });
         yield return (RecordKind.Observation, about, new V1.Observation { Down = true, SinceMs = 1 });
         yield return (RecordKind.Renewal, [], Renewals.Write([1, 1UL << 63]));
+        yield return (RecordKind.AuditReport, [], new V1.AuditReport
+        {
+            Passes = { new V1.AuditPass { Copy = 1, Slices = ByteString.CopyFrom(1), Ago = 2 } },
+        });
+        yield return (RecordKind.Proposal, about, RecordBodies.Proposal(model.Entry, "note"));
+        yield return (
+            RecordKind.Refusal, RecordBodies.RefusalSubject(model.Entry.ModelId, Founder.Id),
+            new V1.Refusal { Model = model.Entry.Model, Reason = "r" });
+        yield return (
+            RecordKind.OriginReport, about,
+            new V1.OriginReport { State = V1.OriginState.Moved, Detail = "org/new", SinceMs = 1, LookedMs = 2 });
         yield return ((RecordKind)99, about, new V1.Observation { Down = true, SinceMs = 1 });
     }
 
@@ -52,6 +63,9 @@ internal sealed class FuzzRecords(FuzzModel model)
             case RecordKind.ReleaseIntent: return RecordBodies.ReleaseIntent(record) is not null;
             case RecordKind.Observation: return RecordBodies.Observation(record) is not null;
             case RecordKind.Renewal: return Renewals.Listed(record).Length >= 0;
+            case RecordKind.Proposal: return RecordBodies.Proposal(record) is not null;
+            case RecordKind.Refusal: return RecordBodies.Refusal(record) is not null;
+            case RecordKind.OriginReport: return OriginReports.Read(record) is not null;
             default: return true;
         }
     }

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Records;
 using WeightSwarm.Simulation.Fuzz;
 using WeightSwarm.Simulation.Reports;
 using WeightSwarm.Tests.Support;
@@ -17,6 +18,9 @@ public sealed class FuzzTests(ITestOutputHelper output)
         var seed = ulong.Parse(Environment.GetEnvironmentVariable("WEIGHTSWARM_SEED") ?? "20270501");
         output.WriteLine($"seed {seed} (set WEIGHTSWARM_SEED to replay another)");
         var targets = FuzzTargets.Make();
+        Assert.All(
+            Enum.GetNames<RecordKind>().Except([nameof(RecordKind.None)]),
+            kind => Assert.Contains(targets, target => target.Name == $"body-{kind}"));
         foreach (var target in targets)
             Assert.All(target.Samples, sample => Assert.True(target.Read(sample), $"{target.Name} refuses a sample"));
         var before = GC.GetTotalMemory(forceFullCollection: true);
