@@ -138,7 +138,8 @@ internal static class ShowCommand
         text.Fact("ID, v1", model.InfoHashV1);
         text.Fact("Size", $"{Everyday.Size(model.Bytes)} in {Words.Count(model.Files, "file")}, kept in "
             + Words.Count(model.Slices, "part"));
-        if (MissingText.DescribeExtent(model.Extent) is { Length: > 0 } extent) text.Fact("Files", extent);
+        if (MissingText.DescribeExtent(model.Extent, model.Name, model.Revision) is { Length: > 0 } extent)
+            text.Fact("Files", extent);
         text.Facts(reply.Facts);
         foreach (var needed in reply.Needed)
             text.Fact("Needs", $"{NeededText.Name(needed)}: "

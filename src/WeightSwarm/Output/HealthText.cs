@@ -6,6 +6,8 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>What <c>health</c> tells people: which models are safe, and what the others lack.</summary>
 internal sealed class HealthText
 {
+    private const int ShortList = 10;
+
     // With more than that nobody would call a model safe, however many copies are wanted.
     private const double MaxLossOfSafe = 0.05;
     private const int MaxOriginsTold = 5;
@@ -117,7 +119,9 @@ internal sealed class HealthText
     private IEnumerable<string> RemarksOn(ModelHealth model)
     {
         if (RiskOf(model) != "safe") yield return Lacks(model);
-        if (MissingText.DescribeExtent(model.Extent) is { Length: > 0 } extent && !IsCompleted(model))
+        // In a long list, one remark with a placeholder stands for all such models.
+        var (name, revision) = _reply.Models.Count > ShortList ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);
+        if (MissingText.DescribeExtent(model.Extent, name, revision) is { Length: > 0 } extent && !IsCompleted(model))
             yield return extent;
         foreach (var needed in model.Needed.Where(NeededText.IsMissing))
             yield return $"cannot run without {NeededText.Name(needed)}: {NeededText.Remedy(needed)}";

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Node.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -7,12 +8,17 @@ namespace WeightSwarm.Cli.Output;
 internal static class MissingText
 {
     /// <summary>A remark on a model that is, or may be, only part of its commit; empty for any other.</summary>
-    public static string DescribeExtent(string extent) => extent switch
+    public static string DescribeExtent(string extent, string name, string revision)
     {
-        "selection" => "only some files of the commit are kept; `weightswarm add ORG/MODEL` adds the whole repository",
-        "unconfirmed" => "may lack files of the commit; `weightswarm add ORG/MODEL` checks that, and adds them",
-        _ => "",
-    };
+        // A selection's revision is its commit, a plus sign and a suffix.
+        var add = $"`weightswarm add {ShellText.Word($"{name}@{revision.Split('+')[0]}")}`";
+        return extent switch
+        {
+            "selection" => $"only some files of the commit are kept; {add} adds the whole repository",
+            "unconfirmed" => $"may lack files of the commit; {add} checks that, and adds them",
+            _ => "",
+        };
+    }
 
     /// <summary>What stands beside a state or a risk.</summary>
     public const string Word = "incomplete";

@@ -43,8 +43,10 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
         Assert.Equal((2, "unconfirmed"), Describe(adopted));
         var health = await CommandLineUnderTest.RunAsync(["--state", _swarm[0].State, "health", "org/part"]);
         Assert.Contains("may lack files", health.Output, StringComparison.Ordinal);
+        var commit = $"org/part@{repository.Commit}";
+        Assert.Contains($"weightswarm add {commit}", health.Output, StringComparison.Ordinal);
 
-        var added = await _swarm[0].AskAsync("add", "org/part", "--hub", hub.Url);
+        var added = await _swarm[0].AskAsync("add", commit, "--hub", hub.Url);
 
         Assert.Equal((3, "commit"), Describe(added));
         Assert.False(added.GetProperty("preserved").GetBoolean());
