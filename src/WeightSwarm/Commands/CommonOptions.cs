@@ -1,6 +1,6 @@
 using System.CommandLine;
-using WeightSwarm.Node.Hubs;
 using System.CommandLine.Parsing;
+using WeightSwarm.Node.Hubs;
 using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Cli.Commands;
