@@ -29,7 +29,7 @@ internal static class ToolStores
             var isLarge = Path.GetExtension(path) is ".safetensors" or ".gguf" or ".bin";
             var blob = isLarge ? Hash(content) : Hash(content)[..40];
             listed.Add(Listed(path, blob));
-            Write(Path.Combine(repository, "blobs", blob), content);
+            WriteBlob(Path.Combine(repository, "blobs", blob), content);
             var up = string.Concat(Enumerable.Repeat("../", 2 + path.Count(c => c == '/')));
             Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(snapshot, path))!);
             File.CreateSymbolicLink(Path.Combine(snapshot, path), $"{up}blobs/{blob}");
@@ -47,7 +47,7 @@ internal static class ToolStores
     /// <param name="layers">Kind, such as "model" or "license", and content.</param>
     public static void Ollama(string folder, string name, params (string Kind, byte[] Content)[] layers)
     {
-        foreach (var (_, content) in layers) Write(OllamaBlob(folder, content), content);
+        foreach (var (_, content) in layers) WriteBlob(OllamaBlob(folder, content), content);
         var listed = layers.Select(layer => string.Create(CultureInfo.InvariantCulture,
             $$"""{"mediaType":"application/vnd.ollama.image.{{layer.Kind}}","size":{{layer.Content.Length}},"""
                 + $$""" "digest":"sha256:{{Hash(layer.Content)}}"}"""));
@@ -68,6 +68,12 @@ internal static class ToolStores
 
     /// <summary>SHA-256 in hex.</summary>
     public static string Hash(byte[] content) => Convert.ToHexStringLower(SHA256.HashData(content));
+
+    // Real clients leave an existing blob alone. Rewriting it would make a daemon that serves it withdraw its copy.
+    private static void WriteBlob(string path, byte[] content)
+    {
+        if (!File.Exists(path)) Write(path, content);
+    }
 
     private static string Listed(string path, string blob) => blob.Length == 64
         ? $$""" "{{path}}":{"size":1,"blob_id":"{{blob[..40]}}","lfs_sha256":"{{blob}}"}"""
