@@ -39,6 +39,11 @@ internal sealed class Session(
     /// <summary>What a person may do after Ctrl-C; empty: nothing is left to be done.</summary>
     public string AfterInterrupt { get; set; } = "";
 
+    /// <summary>Makes Ctrl-C report that the request about to be sent may still take effect.</summary>
+    /// <param name="check">The full command line that shows whether it did.</param>
+    public void BeginChange(string check) =>
+        AfterInterrupt = $"the daemon may still apply the change; check with '{check}'";
+
     /// <summary>Connects to the daemon that is meant.</summary>
     /// <exception cref="CliException">None answers.</exception>
     public Task<DaemonConnection> ConnectAsync() =>

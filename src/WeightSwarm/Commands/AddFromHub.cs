@@ -90,14 +90,40 @@ internal static class AddFromHub
                 request => AddAsync(daemon, request, job => Report(report, jobs, request.Path, job)))));
             return Print(session, requests, ends, earlier);
         }
-        catch (Exception) when (session.Cancellation.IsCancellationRequested && !jobs.IsEmpty)
+        catch (Exception) when (session.Cancellation.IsCancellationRequested)
         {
-            throw new CliException(
-                ExitCode.Interrupted, "interrupted",
-                $"the daemon goes on with {string.Join(", ", jobs.Values.Select(job => job.Model))}: 'weightswarm "
-                    + $"jobs' shows how far it is, and 'weightswarm jobs cancel {jobs.Values.First().Number}' ends it");
+            throw CreateInterruptError(await GetUnfinishedJobsAsync(daemon));
         }
     }
+
+    // Progress events are not enough: a job starts before its first event arrives. Empty if the daemon does not reply.
+    private static async Task<JobInfo[]> GetUnfinishedJobsAsync(DaemonConnection daemon)
+    {
+        try
+        {
+            var reply = await daemon.Client.JobsAsync(new JobsRequest(), daemon.UnaryAfterInterrupt());
+            return [.. reply.Jobs.Where(job => job.EndedMs == 0)];
+        }
+        catch (RpcException)
+        {
+            return [];
+        }
+    }
+
+    private static CliException CreateInterruptError(JobInfo[] unfinished) => new(
+        ExitCode.Interrupted, "interrupted", unfinished switch
+        {
+            [] => "interrupted: a download that has already started is still published; check with 'weightswarm jobs'",
+            [var job] => $"the daemon keeps downloading {job.Model} and will publish it: 'weightswarm jobs' shows "
+                + $"progress, and 'weightswarm jobs cancel {job.Number}' cancels it",
+            _ => "the daemon keeps downloading these models and will publish them; 'weightswarm jobs' shows progress. "
+                + "To cancel one:",
+        })
+    {
+        Details = unfinished.Length > 1
+            ? [.. unfinished.Select(job => $"{job.Model}: weightswarm jobs cancel {job.Number}")]
+            : [],
+    };
 
     private static IEnumerable<string> Lines(string file)
     {

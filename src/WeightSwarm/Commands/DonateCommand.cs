@@ -68,6 +68,7 @@ internal static class DonateCommand
             DeadlineS = options.DeadlineS,
             TakeOver = options.TakeOver,
         };
+        session.BeginChange("weightswarm donations");
         // Importing the metadata of a large disk can take longer than the usual timeout.
         var call = options.TakeOver ? daemon.Streaming() : daemon.Unary();
         DonationReport.Print("donate", session, await daemon.Client.DonateAsync(request, call));

@@ -48,6 +48,7 @@ internal static class NetworkCommand
         };
         var left = options.FromCurrent
             ? await NetworkLeaveCommand.ConfirmAsync(daemon, session, options.Yes, GetSuccessorWarnings) : null;
+        session.BeginChange("weightswarm network");
         var reply = await daemon.Client.CreateNetworkAsync(request, daemon.Streaming());
         Print(session, reply, left);
         if (reply.HasLocalModels) await NetworkOfferCommand.FollowUpAsync(daemon, session, mayAsk: !options.Yes);
@@ -60,6 +61,7 @@ internal static class NetworkCommand
         var request = new JoinNetworkRequest { Invite = options.Invite, Offer = options.Offer };
         NetworkReply reply;
         LeavePreview? left = null;
+        session.BeginChange("weightswarm network");
         try
         {
             reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());

@@ -48,6 +48,7 @@ internal static class NetworkLeaveCommand
     {
         using var daemon = await session.ConnectAsync();
         var left = await ConfirmAsync(daemon, session, options.Yes, _ => []);
+        session.BeginChange("weightswarm network");
         var reply = await daemon.Client.LeaveNetworkAsync(new LeaveNetworkRequest(), daemon.Streaming());
         return NetworkCommand.Print(session, reply, left);
     }

@@ -73,7 +73,7 @@ internal static class NetworkOfferCommand
         var asks = selection is null && session.CanAsk;
         var reply = asks
             ? await AskAsync(daemon, session)
-            : await daemon.Client.OfferModelsAsync(selection ?? new OfferSelection(), daemon.Streaming());
+            : selection is null ? await ListAsync(daemon) : await OfferAsync(daemon, session, selection);
         var network = await GetNetworkAsync(daemon);
         session.Print("offers", json => OfferReport.WriteFields(json, reply), text =>
         {
@@ -102,8 +102,15 @@ internal static class NetworkOfferCommand
         if (restricted > 0
             && !AddCommand.IsYes(session, $"Really publish {Words.Count(restricted, "private or withdrawn model")}?"))
             chosen = chosen.RemoveAll(model => model.Restriction.Length > 0);
-        return await daemon.Client.OfferModelsAsync(
-            new OfferSelection { Models = { chosen.Select(model => model.InfoHashV2) } }, daemon.Streaming());
+        return await OfferAsync(
+            daemon, session, new OfferSelection { Models = { chosen.Select(model => model.InfoHashV2) } });
+    }
+
+    private static async Task<OffersReply> OfferAsync(
+        DaemonConnection daemon, Session session, OfferSelection selection)
+    {
+        session.BeginChange("weightswarm network offer");
+        return await daemon.Client.OfferModelsAsync(selection, daemon.Streaming());
     }
 
     private static async Task<OffersReply> WaitForCatalogueAsync(DaemonConnection daemon, Session session)

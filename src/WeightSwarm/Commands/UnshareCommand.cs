@@ -35,6 +35,7 @@ internal static class UnshareCommand
     {
         using var daemon = await session.ConnectAsync();
         var model = options.Now ? await ConfirmAsync(options, session, daemon) : options.Model;
+        session.BeginChange("weightswarm ls");
         // No timeout: deleting terabytes can take minutes.
         var reply = await daemon.Client.UnshareAsync(
             new UnshareRequest { Model = model, Now = options.Now }, daemon.Streaming());

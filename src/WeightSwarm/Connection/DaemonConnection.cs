@@ -62,6 +62,10 @@ internal sealed class DaemonConnection : IDisposable
     public CallOptions Unary(TimeSpan patience) =>
         new(deadline: _clock.GetUtcNow().UtcDateTime + patience, cancellationToken: _cancellation);
 
+    /// <summary>Options for a call made after Ctrl-C: it ignores the cancellation and times out after 10 s.</summary>
+    public CallOptions UnaryAfterInterrupt() =>
+        Unary(TimeSpan.FromSeconds(10)).WithCancellationToken(CancellationToken.None);
+
     /// <summary>The options of a call that streams its progress: as long as it takes.</summary>
     public CallOptions Streaming() => new(cancellationToken: _cancellation);
 

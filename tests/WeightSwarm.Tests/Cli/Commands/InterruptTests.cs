@@ -1,0 +1,111 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Google.Protobuf;
+using Grpc.Core;
+using WeightSwarm.Tests.Support;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Tests.Cli.Commands;
+
+/// <summary>Ctrl-C after the daemon has received a request, but before the command has received any reply.</summary>
+public class InterruptTests
+{
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    public async Task Add_ReportsTheDownload_ThatTheDaemonHasStarted()
+    {
+        var jobs = new JobsReply
+        {
+            Jobs =
+            {
+                new JobInfo { Number = 6, Model = "org/earlier", State = "done", EndedMs = 1 },
+                new JobInfo { Number = 7, Model = "org/model", State = "running" },
+            },
+        };
+
+        var (message, details) = await InterruptAsync(["add", "org/model"], calls: 1, () => jobs);
+
+        Assert.Contains("org/model", message, StringComparison.Ordinal);
+        Assert.Contains("'weightswarm jobs cancel 7'", message, StringComparison.Ordinal);
+        Assert.DoesNotContain("org/earlier", message, StringComparison.Ordinal);
+        Assert.Empty(details);
+    }
+
+    [Fact]
+    public async Task AddOfSeveralModels_GivesACancelCommand_ForEachDownload()
+    {
+        var jobs = new JobsReply
+        {
+            Jobs =
+            {
+                new JobInfo { Number = 1, Model = "org/one", State = "running" },
+                new JobInfo { Number = 2, Model = "org/two", State = "waiting" },
+            },
+        };
+
+        var (_, details) = await InterruptAsync(["add", "org/one", "org/two"], calls: 2, () => jobs);
+
+        Assert.Equal(["org/one: weightswarm jobs cancel 1", "org/two: weightswarm jobs cancel 2"], details);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Add_PointsToTheJobList_WhenNoDownloadIsKnown(bool daemonReplies)
+    {
+        var (message, _) = await InterruptAsync(
+            ["add", "org/model"], calls: 1,
+            () => daemonReplies ? new JobsReply() : throw new RpcException(new Status(StatusCode.Unavailable, "")));
+
+        Assert.Contains("'weightswarm jobs'", message, StringComparison.Ordinal);
+        Assert.DoesNotContain("jobs cancel", message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("unshare org/model", "ls")]
+    [InlineData("donate 500GB /mnt/disk", "donations")]
+    [InlineData("network create friends", "network")]
+    [InlineData("network join INVITE", "network")]
+    [InlineData("network offer --all", "network offer")]
+    public async Task Change_MayStillBeApplied_AndTheErrorSaysHowToCheck(string command, string check)
+    {
+        var (message, _) = await InterruptAsync(
+            command.Split(' '), calls: 1, () => throw new InvalidOperationException("no second call is expected"));
+
+        Assert.Contains($"'weightswarm {check}'", message, StringComparison.Ordinal);
+    }
+
+    /// <summary>Leaves the first <paramref name="calls"/> calls unanswered, then interrupts the command.</summary>
+    private static async Task<(string Message, string[] Details)> InterruptAsync(
+        string[] arguments, int calls, Func<IMessage> laterReply)
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        var received = 0;
+        daemon.Control.Answer = token => Interlocked.Increment(ref received) <= calls
+            ? WaitForCancellation(token)
+            : new[] { laterReply() }.ToAsyncEnumerable();
+        using var interrupt = new CancellationTokenSource();
+        var run = daemon.RunAsync(new CliRun(), ["--json", .. arguments], interrupt.Token);
+        await Eventually.True(
+            () => Volatile.Read(ref received) == calls, _timeout, () => $"{received} of {calls} calls arrived");
+
+        await interrupt.CancelAsync();
+
+        var result = await Eventually.Ends(run, _timeout, () => "the command is still running");
+        var error = JsonElement.Parse(result.Error).GetProperty("error");
+        Assert.Equal((130, "interrupted"), (result.Code, error.GetProperty("code").GetString()));
+        return (
+            error.GetProperty("message").GetString()!,
+            error.TryGetProperty("details", out var details)
+                ? [.. details.EnumerateArray().Select(detail => detail.GetString()!)]
+                : []);
+    }
+
+    private static async IAsyncEnumerable<IMessage> WaitForCancellation(
+        [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await new TaskCompletionSource().Task.WaitAsync(cancellation);
+        yield break;
+    }
+}
