@@ -4,7 +4,7 @@ namespace WeightSwarm.Core.Records;
 
 /// <summary>
 /// Buckets part the models of a large network, so that a node need not hear of all of them. Pure functions, the same
-/// on every node: docs/protocol-buckets.md.
+/// on every node: docs/internals/protocol-buckets.md.
 /// </summary>
 public static class Bucket
 {

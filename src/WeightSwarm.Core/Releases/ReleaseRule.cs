@@ -33,7 +33,7 @@ public sealed record ReleaseStep(Release Release, ReleaseAct Act);
 
 /// <summary>
 /// The release rule: ticketed intent, wait, fresh receipts. The only way on which this node gives up a verified slice.
-/// Pure: the same release, facts, time and draws give the same step. Why it is safe stands in docs/releases.md.
+/// Pure: the same release, facts, time and draws give the same step. Why it is safe stands in docs/internals/releases.md.
 /// </summary>
 /// <param name="self">This node.</param>
 /// <param name="pace">All timers.</param>

@@ -56,7 +56,7 @@ public sealed record Pace
     public required long PlanMs { get; init; }
     /// <summary>A release waits this long between intent and receipts (W in the trim theorem).</summary>
     public required long ReleaseWaitMs { get; init; }
-    /// <summary>How long answers to the challenges of a release count (R in docs/releases.md).</summary>
+    /// <summary>How long answers to the challenges of a release count (R in docs/internals/releases.md).</summary>
     public required long ReceiptMs { get; init; }
     /// <summary>An intent lives this long; longer than the wait, the answers and the skew together.</summary>
     public required long IntentTtlMs { get; init; }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Durability;
 
 /// <summary>
 /// The chance that a model is lost within a year: that of its groups of slices, which are placed together and so fail
-/// together, each from the copies that its worst slice has now. docs/durability.md says what it does not cover. Serves
+/// together, each from the copies that its worst slice has now. docs/internals/durability.md says what it does not cover. Serves
 /// one view at one moment, and one thread.
 /// </summary>
 public sealed class LossEstimate(SwarmView view, Instant now, double lifetimeDays)

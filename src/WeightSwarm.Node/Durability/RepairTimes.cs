@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Durability;
 
 /// <summary>
 /// How long it takes on average until the next copy is there, at the pace real: the fewer are left, the more hurried.
-/// Counted in the simulator with the planner's rules and three to six wanted copies; docs/durability.md has the figures
+/// Counted in the simulator with the planner's rules and three to six wanted copies; docs/internals/durability.md has the figures
 /// and what they rest on.
 /// </summary>
 public static class RepairTimes

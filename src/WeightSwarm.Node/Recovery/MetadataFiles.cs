@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Recovery;
 /// <summary>A model's signed entry, and the network that it was signed for.</summary>
 internal sealed record SignedEntry(Record Record, NetworkId Network, bool IsPrivate);
 
-/// <summary>The names and contents of the files in a model's metadata folder; see docs/recovery.md.</summary>
+/// <summary>The names and contents of the files in a model's metadata folder; see docs/guides/recovery.md.</summary>
 internal static class MetadataFiles
 {
     public const string Torrent = DonationFolder.TorrentFile, Manifest = "manifest.pb", Entry = "entry.pb",

@@ -23,7 +23,7 @@ internal static class LossText
     /// <summary>What the chances rest on.</summary>
     public static string Basis(LifetimeInfo lifetime) => lifetime.Days == 0
         ? $"Chance of loss: {lifetime.Words}"
-        : $"Chance of loss: {lifetime.Words}, independently of others; see docs/durability.md";
+        : $"Chance of loss: {lifetime.Words}, independently of others; see docs/internals/durability.md";
 
     /// <summary>The same for programs; nothing when a daemon did not say.</summary>
     public static void WriteLifetime(Utf8JsonWriter json, LifetimeInfo? lifetime)

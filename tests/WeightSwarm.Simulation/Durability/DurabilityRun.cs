@@ -9,7 +9,7 @@ internal static class DurabilityRun
 {
     /// <summary>
     /// What was counted may be so many times, or one part in so many, of what the chain says with the days that repairs
-    /// took; docs/durability.md says why.
+    /// took; docs/internals/durability.md says why.
     /// </summary>
     public const double MaxOff = 2;
 

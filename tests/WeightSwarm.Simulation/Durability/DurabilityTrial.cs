@@ -31,7 +31,7 @@ internal sealed record DurabilitySetting(int Copies, int LifeDays, int Days, int
 internal sealed record DurabilityResult(
     double Counted, double PlusMinus, double ByTable, double ByStays, ChurnStays Stays)
 {
-    /// <summary>What was counted is what the chain says, within the factor that docs/durability.md argues.</summary>
+    /// <summary>What was counted is what the chain says, within the factor that docs/internals/durability.md argues.</summary>
     public bool IsNear => Counted / ByStays is >= 1 / DurabilityRun.MaxOff and <= DurabilityRun.MaxOff;
 }
 

@@ -12,7 +12,7 @@ using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.Tests.Protocol;
 
-/// <summary>docs/protocol.md and its parts speak of everything that is in the code, with the code's
+/// <summary>docs/internals/protocol.md and its parts speak of everything that is in the code, with the code's
 /// numbers.</summary>
 public sealed class ProtocolDocumentTests
 {

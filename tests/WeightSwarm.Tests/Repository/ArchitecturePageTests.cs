@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>What docs/architecture.md names is there: a page that leads newcomers astray is worse than none.</summary>
+/// <summary>What docs/internals/architecture.md names is there: a page that leads newcomers astray is worse than none.</summary>
 public class ArchitecturePageTests
 {
-    private const string Page = "docs/architecture.md";
+    private const string Page = "docs/internals/architecture.md";
 
     private static readonly (string File, string Method)[] _places = [.. Regex.Matches(
             RepositoryFiles.Text(Page), @"^\| [^|]+ \| `([^`]+\.cs)` \| (.+) \|$", RegexOptions.Multiline)

@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Repository;
 /// <summary>The page of the settings says what the program's own table says.</summary>
 public class ConfigurationPageTests
 {
-    private const string Page = "docs/configuration.md";
+    private const string Page = "docs/reference/configuration.md";
 
     [Fact]
     public void Page_HasTheTable_OfAllSettings() => AssertOnPage(string.Join('\n', [

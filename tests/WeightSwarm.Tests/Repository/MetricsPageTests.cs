@@ -6,7 +6,7 @@ namespace WeightSwarm.Tests.Repository;
 /// <summary>The page of the metrics, the rules for alerts and the program know the same names.</summary>
 public class MetricsPageTests
 {
-    private const string Page = "docs/metrics.md", Rules = "deploy/alerts.yml";
+    private const string Page = "docs/reference/metrics.md", Rules = "deploy/alerts.yml";
 
     /// <summary>Of the first released version: rules and dashboards of users are made of them.</summary>
     private static readonly string[] _released =

@@ -35,7 +35,7 @@ public class LossTextTests
         Assert.DoesNotContain("180 days", text.Out, StringComparison.Ordinal);
         var wide = await FakeDaemon.Run(reply, "health", "--wide");
         Assert.Contains(
-            "\nChance of loss: a node stays 180 days, independently of others; see docs/durability.md\n",
+            "\nChance of loss: a node stays 180 days, independently of others; see docs/internals/durability.md\n",
             wide.Out, StringComparison.Ordinal);
         var json = await FakeDaemon.Run(reply, "health", "--json");
         Assert.Contains("\"loss_within_a_year\": 2.5E-05,\n", json.Out, StringComparison.Ordinal);

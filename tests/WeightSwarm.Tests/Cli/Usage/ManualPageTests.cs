@@ -20,7 +20,7 @@ public sealed class ManualPageTests
     public async Task Page_HasTheExitCodes_OfTheDocs()
     {
         var page = Regex.Replace(await ReadAsync((await CliRun.Of("manual")).Out), @"\s+", " ");
-        var rows = Regex.Matches(RepositoryFiles.Text("docs/cli.md"), @"(?m)^\| (\d+) \| (.+) \|$");
+        var rows = Regex.Matches(RepositoryFiles.Text("docs/reference/cli.md"), @"(?m)^\| (\d+) \| (.+) \|$");
         Assert.InRange(rows.Count, 10, 20);
         foreach (Match row in rows)
             Assert.Contains(

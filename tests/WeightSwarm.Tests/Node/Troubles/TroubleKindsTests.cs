@@ -8,7 +8,7 @@ namespace WeightSwarm.Tests.Node.Troubles;
 /// <summary>The manual and the program know the same troubles.</summary>
 public sealed class TroubleKindsTests
 {
-    private const string Page = "docs/troubleshooting.md";
+    private const string Page = "docs/guides/troubleshooting.md";
 
     private static readonly TroubleKind[] _all = [.. typeof(TroubleKinds)
         .GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (TroubleKind)field.GetValue(null)!)
