@@ -1,5 +1,5 @@
 # Rules for Prometheus: it tells you when the node is down, which no node can do itself. The job is called weightswarm;
-# docs/metrics.md shows the lines for prometheus.yml.
+# docs/reference/metrics.md shows the lines for prometheus.yml.
 groups:
   - name: weightswarm
     rules:

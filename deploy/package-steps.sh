@@ -108,5 +108,5 @@ make_apt() {
     gpg --batch --yes --armor --export "$key" >weightswarm.asc
     rm "$out/Release"
   )
-  say "Built the repository in $folder: let a web server hand it out, and follow docs/install.md on each machine"
+  say "Built the repository in $folder: let a web server hand it out, and follow docs/guides/install.md on each machine"
 }

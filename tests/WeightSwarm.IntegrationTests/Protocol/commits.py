@@ -1,5 +1,5 @@
 """A commit as git makes it, and the proof that leads from it to a model's files: section 11 of
-docs/protocol-content.md."""
+docs/internals/protocol-content.md."""
 import hashlib
 
 import wire

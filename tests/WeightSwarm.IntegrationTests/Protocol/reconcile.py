@@ -1,4 +1,5 @@
-"""Range-based set reconciliation, from docs/protocol.md alone. An item is (day, id); a bound is an item or None."""
+"""Range-based set reconciliation, from docs/internals/protocol.md alone. An item is (day, id); a bound is an item or
+None."""
 import bisect
 import struct
 

@@ -1,4 +1,5 @@
-"""Makes the test vectors of docs/protocol.md without the product's code: compares them with those kept, or writes them.
+"""Makes the test vectors of docs/internals/protocol.md without the product's code: compares them with those kept, or
+writes them.
 
     vectors.py FOLDER           exit code 0 when every file in the folder is what this script makes
     vectors.py FOLDER --write   makes them

@@ -1,4 +1,5 @@
-"""Bytes of the protocol, from docs/protocol.md alone: protobuf, keys, signatures, base32. Standard library only."""
+"""Bytes of the protocol, from docs/internals/protocol.md alone: protobuf, keys, signatures, base32. Standard library
+only."""
 import hashlib
 import hmac
 import struct
