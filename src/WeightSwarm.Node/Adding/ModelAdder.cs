@@ -281,7 +281,7 @@ public sealed class ModelAdder(
 
     private async Task<Charter> CharterAsync(CancellationToken cancellation)
     {
-        if (network.Network is null) throw NetworkService.NoNetwork();
+        if (network.Network is null) throw SwarmInbox.NoNetwork();
         return await inbox.AskAsync(core => core?.Charter, cancellation) ?? throw NetworkService.NoCharter();
     }
 

@@ -57,7 +57,7 @@ internal sealed class DonationVerbs(
 
     public async Task<DrainReply> DrainAsync(DrainRequest request, CancellationToken cancellation)
     {
-        if (network.Network is null) throw NetworkService.NoNetwork();
+        if (network.Network is null) throw SwarmInbox.NoNetwork();
         var known = store.Drain.Get();
         if (request.Action == DrainAction.Start)
             network.Drain(new DrainOrder(known?.SinceMs ?? clock.Now.UnixMs, DeadlineIn(request.DeadlineS)));

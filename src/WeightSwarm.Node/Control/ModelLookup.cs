@@ -75,7 +75,7 @@ internal static class ModelLookup
     /// <summary>Every catalogued model, from a node that can know.</summary>
     public static ImmutableArray<ModelView> Known(SwarmCore? core)
     {
-        if (core is null) throw NetworkService.NoNetwork();
+        if (core is null) throw SwarmInbox.NoNetwork();
         if (core.Charter is not null) return Models(core);
         throw new ControlException(
             ControlExit.Incomplete, "no-charter",

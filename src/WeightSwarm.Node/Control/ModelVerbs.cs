@@ -58,7 +58,7 @@ internal sealed class ModelVerbs(
         inbox.AskAsync(core =>
     {
         var unlisted = ModelLookup.ListUnlisted(core, store).ToList();
-        if (core is null && unlisted.Count == 0) throw NetworkService.NoNetwork();
+        if (core is null && unlisted.Count == 0) throw SwarmInbox.NoNetwork();
         var reply = new ListReply();
         reply.Models.AddRange((core?.View?.Models ?? []).Select(m => m.Entry).Concat(unlisted)
             .Select(entry => ModelReplies.Describe(core, entry, table))

@@ -122,7 +122,7 @@ internal sealed class NetworkVerbs(
 
     private async Task<NetworkReply> NetworkReplyAsync(CancellationToken cancellation) => new()
     {
-        Network = await InfoAsync(cancellation) ?? throw NetworkService.NoNetwork(),
+        Network = await InfoAsync(cancellation) ?? throw SwarmInbox.NoNetwork(),
         Notes = { await inbox.AskAsync(core => CompanyNotes.Of(core?.View), cancellation) },
     };
 

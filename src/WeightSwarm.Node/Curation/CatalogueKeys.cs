@@ -43,7 +43,7 @@ public sealed class CatalogueKeys(
     /// <exception cref="ControlException">This node does not have it.</exception>
     public CatalogueKey Founder()
     {
-        if (network.Network is not { } id) throw NetworkService.NoNetwork();
+        if (network.Network is not { } id) throw SwarmInbox.NoNetwork();
         if (!network.IsFounder) throw new ControlException(
             ControlExit.Refused, "no-founder",
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +

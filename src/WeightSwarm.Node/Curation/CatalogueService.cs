@@ -43,7 +43,7 @@ public sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clock
     public Task ChangeCharterAsync(
         CatalogueKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
         founder, RecordKind.Charter, [],
-        core => RecordBodies.Charter(change(core.Charter ?? throw NetworkService.NoNetwork())), cancellation);
+        core => RecordBodies.Charter(change(core.Charter ?? throw SwarmInbox.NoNetwork())), cancellation);
 
     /// <summary>Gives a charter or entry a new lease, unless it was replaced or the clock is suspect by now.</summary>
     internal Task RenewAsync(CatalogueKey key, Record record, CancellationToken cancellation) => PublishAsync(

@@ -99,7 +99,7 @@ public sealed class CuratorService(CatalogueKeys keys, CatalogueService catalogu
         return RecordBodies.Entry(shared?.Entry ?? kept.Entry, kept.Dates);
     }
 
-    private static Charter CharterOf(SwarmCore? core) => core?.Charter ?? throw NetworkService.NoNetwork();
+    private static Charter CharterOf(SwarmCore? core) => core?.Charter ?? throw SwarmInbox.NoNetwork();
 
     private static Curator CuratorOf(Charter charter, string text)
     {

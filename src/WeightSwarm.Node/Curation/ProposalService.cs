@@ -80,7 +80,7 @@ public sealed class ProposalService(
         var (found, near) = await inbox.AskAsync(
             core =>
             {
-                var proposals = core?.Proposals ?? throw NetworkService.NoNetwork();
+                var proposals = core?.Proposals ?? throw SwarmInbox.NoNetwork();
                 List<Entry> entries = [.. proposals.Select(p => p.Entry)];
                 var meant = ModelSearch.Find(model, entries);
                 return (proposals.Where(p => meant.Contains(p.Entry)).ToList(), ModelSearch.Near(model, entries));

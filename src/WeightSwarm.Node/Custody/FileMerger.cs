@@ -6,12 +6,6 @@ using WeightSwarm.Node.Scrub;
 
 namespace WeightSwarm.Node.Custody;
 
-/// <summary>Two files that were read, and have the same bytes.</summary>
-/// <param name="Spare">Becomes another name of the other.</param>
-/// <param name="Kept">Stays.</param>
-/// <param name="KeptWas">That one before it was read.</param>
-internal sealed record Duplicate(DonatedFile Spare, DonatedFile Kept, FileFacts KeptWas);
-
 /// <summary>
 /// Makes one file of identical ones that lie in a donation twice: they were fetched side by side, or by an earlier
 /// version. Both are read from the disk first, so that a good one never gives way to one that has rotted; and a name

@@ -113,6 +113,3 @@ internal sealed class SliceImporter(
         }
     }
 }
-
-/// <summary>A save folder of a model that is served from another one.</summary>
-internal sealed record ImportSource(Guid Donation, string Folder);

@@ -5,9 +5,6 @@ using WeightSwarm.Node.Models;
 
 namespace WeightSwarm.Node.Custody;
 
-/// <summary>Slices that the owner wants back, and that wait for an explicit order.</summary>
-internal sealed record BlockedRelease(ReleaseReason Reason, SliceSet Slices);
-
 /// <summary>
 /// Handles demands for the space of models that the catalogue does not list. No node copies those, so the release rule
 /// cannot apply: they stay until the owner deletes them or a deadline that the owner gave has passed.

@@ -97,16 +97,10 @@ public sealed class NetworkService(
         var addresses = await inbox.AskAsync(
             core => core?.Nodes.Keys.OrderBy(n => n != core.Self).SelectMany(n => PeerAddresses.Of(core, n)).ToList(),
                 cancellation);
-        if (Network is not { } network || addresses is null) throw NoNetwork();
+        if (Network is not { } network || addresses is null) throw SwarmInbox.NoNetwork();
         if (!options.IsEverywhere) addresses.Insert(0, new IPEndPoint(options.Listen, server.Port));
         return new Invite(network, [.. addresses.Distinct().Take(4)]);
     }
-
-    /// <summary>For verbs that need a network.</summary>
-    public static ControlException NoNetwork() => new(
-        ControlExit.Refused, "no-network",
-        "this node belongs to no network yet: found one with `weightswarm network create NAME`, or join one with " +
-        "`weightswarm network join INVITE`");
 
     /// <summary>The error for a command that needs the rules before they have arrived.</summary>
     public static ControlException NoCharter() => new(

@@ -29,6 +29,12 @@ public sealed class SwarmInbox
 
     internal ChannelReader<Work> Reader => _work.Reader;
 
+    /// <summary>For verbs that need a network.</summary>
+    public static ControlException NoNetwork() => new(
+        ControlExit.Refused, "no-network",
+        "this node belongs to no network yet: found one with `weightswarm network create NAME`, or join one with " +
+        "`weightswarm network join INVITE`");
+
     /// <summary>Queues an input. What comes before the node has a network is dropped.</summary>
     /// <param name="input">What happened.</param>
     /// <param name="handled">Called on the core's thread once that is done.</param>
@@ -52,7 +58,7 @@ public sealed class SwarmInbox
     /// <summary>The same, of a node that has a network.</summary>
     /// <exception cref="ControlException">It has none.</exception>
     public Task<T> AskNetworkAsync<T>(Func<SwarmCore, T> question, CancellationToken cancellation) =>
-        AskAsync(core => question(core ?? throw NetworkService.NoNetwork()), cancellation);
+        AskAsync(core => question(core ?? throw NoNetwork()), cancellation);
 
     /// <summary>Whether the network keeps its torrents to itself; until its rules are known they stay here.</summary>
     public Task<bool> IsPrivateAsync(CancellationToken cancellation) =>

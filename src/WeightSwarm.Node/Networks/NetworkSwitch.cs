@@ -70,7 +70,7 @@ internal sealed class NetworkSwitch(
     public async Task LeaveAsync(CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
-        if (network.Network is null) throw NetworkService.NoNetwork();
+        if (network.Network is null) throw SwarmInbox.NoNetwork();
         await SwitchAsync(new MembershipChange(Network: null), offer: null, cancellation);
     }
 

@@ -12,6 +12,9 @@ public sealed class StateFolder : IDisposable
     /// <summary>Where the system service keeps its state.</summary>
     public const string OfSystem = "/var/lib/weightswarm";
 
+    /// <summary>The user and group that own the system service's state.</summary>
+    public const string SystemUser = "weightswarm";
+
     /// <summary>Longest path of a Unix socket in bytes (sockaddr_un has 108 with the final zero).</summary>
     public const int LongestSocketPath = 107;
 

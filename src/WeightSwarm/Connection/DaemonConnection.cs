@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Net.Client;
-using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Control;
 using WeightSwarm.Node.Linux;
 using WeightSwarm.Node.Runtime;
@@ -89,7 +88,7 @@ internal sealed class DaemonConnection : IDisposable
         var isSystem = stateFolder == StateFolder.OfSystem;
         if (error == SocketError.AccessDenied)
         {
-            var join = $"sudo usermod -aG {ServiceInstaller.User} {Environment.UserName}";
+            var join = $"sudo usermod -aG {StateFolder.SystemUser} {Environment.UserName}";
             return new CliException(ExitCode.DaemonUnreachable, NotPermitted,
                 $"you may not command the daemon of '{stateFolder}': use sudo, or "
                 + (isSystem ? $"join its group with '{join}' and log in again" : $"be the user who owns '{path}'"));

@@ -1,5 +1,6 @@
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Node.Settings;
+using WeightSwarm.Node.Store;
 
 namespace WeightSwarm.Cli.Service;
 
@@ -10,7 +11,7 @@ namespace WeightSwarm.Cli.Service;
 internal sealed class ServiceInstaller(Machine machine, Action<string> say, CancellationToken cancellation)
 {
     /// <summary>The system user and group that the daemon runs as.</summary>
-    public const string User = "weightswarm";
+    public const string User = StateFolder.SystemUser;
 
     private readonly ProgramFiles _program = new(machine, say);
     private readonly OwnerFolders _folders = new(machine, say, cancellation);

@@ -51,12 +51,25 @@ public class ArchitectureTests
     public void Core_ReferencesFrameworks_None() => Assert.Empty(Items("WeightSwarm.Core", "FrameworkReference"));
 
     [Theory]
-    [InlineData("WeightSwarm.Core")]
-    [InlineData("WeightSwarm.Node")]
-    public void Folders_UseEachOther_InNoCircle(string project) => RepositoryFiles.AssertNone(
-        "folders that use each other can only be understood all at once: let the lower one return what it finds, or "
-        + "move the type that both need to where neither knows the other",
-        new FolderUses(project).Circles());
+    [InlineData("WeightSwarm", "WeightSwarm.Cli")]
+    [InlineData("WeightSwarm.Core", "WeightSwarm.Core")]
+    [InlineData("WeightSwarm.Node", "WeightSwarm.Node")]
+    [InlineData("WeightSwarm.Torrent", "WeightSwarm.Torrent")]
+    public void SiblingFolders_HaveNoDependencyCycle(string project, string rootNamespace) =>
+        RepositoryFiles.AssertNone(
+            "folders must not depend on each other: return a result from the lower one, or move the shared type down",
+            FolderDependencies.Read(project, rootNamespace).FindCycles());
+
+    [Theory]
+    [InlineData("A/X.cs", "using P.B;", "B/Y.cs", "using P.A;", "A uses B in X.cs, B uses A in Y.cs")]
+    [InlineData("L/A/X.cs", "using P.L.B;", "L/B/Y.cs", "A.X x;", "L/A uses L/B in X.cs, L/B uses L/A in Y.cs")]
+    [InlineData("L/A/X.cs", "using P.M.B;", "M/B/Y.cs", "P.L.A.X x;", "L uses M in X.cs, M uses L in Y.cs")]
+    [InlineData("L/X.cs", "using P.L.B;", "L/B/Y.cs", "P.L.X x;", "")]
+    [InlineData("A/X.cs", "using P.B;", "B/Y.cs", "// P.A.X", "")]
+    public void CycleDetection_CoversNestedFolders_ButNotParentAndChild(
+        string firstPath, string firstCode, string secondPath, string secondCode, string expected) => Assert.Equal(
+        expected,
+        string.Concat(new FolderDependencies("P", [(firstPath, firstCode), (secondPath, secondCode)]).FindCycles()));
 
     [Fact]
     public void Types_AreWritten_InOneFileEach() => RepositoryFiles.AssertNone(
