@@ -266,7 +266,7 @@ public sealed record PieceFailed(string Key, int Piece) : TorrentEvent(Key);
 public sealed record TorrentChecked(string Key) : TorrentEvent(Key);
 
 /// <summary>Every wanted piece is here.</summary>
-public sealed record TorrentFinished(string Key) : TorrentEvent(Key);
+internal sealed record TorrentFinished(string Key) : TorrentEvent(Key);
 
 /// <summary>
 /// Reading or writing a file failed; the torrent has stopped: it requests nothing, and after a failed read it serves

@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli;
 

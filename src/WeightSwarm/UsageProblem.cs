@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using WeightSwarm.Node.Control;
+using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Cli;
 
@@ -18,7 +18,7 @@ internal static class UsageProblem
             .Where(token => token.Type == TokenType.Argument && token.Value is ['-', _, ..])
             .Select(token => token.Value)).FirstOrDefault();
         if (unknown is not null)
-            return $"unknown command or option '{unknown}': {MeantWords.Question(Meant(unknown, command))}{help}";
+            return $"unknown command or option '{unknown}': {Nearness.Question(Meant(unknown, command))}{help}";
         if (parsed.Errors.Count == 0) return null;
         var words = parsed.Errors[0].Message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         return $"{string.Join(' ', words).TrimEnd('.')}: {help}";
@@ -26,7 +26,7 @@ internal static class UsageProblem
 
     private static IReadOnlyList<string> Meant(string typed, CommandResult at)
     {
-        if (typed.StartsWith('-')) return MeantWords.Of(typed.Split('=')[0], Options(at));
+        if (typed.StartsWith('-')) return Nearness.Of(typed.Split('=')[0], Options(at));
         if (at.Command.Subcommands.Count == 0) return [];
         var here = Verbs(at.Command, Path(at), isDeep: false).ToList();
         var everywhere = Verbs(Ancestry(at).Last().Command, [], isDeep: true).ToList();
@@ -42,7 +42,7 @@ internal static class UsageProblem
     private static IReadOnlyList<string> Meant(string typed, IEnumerable<(string Word, string Whole)> verbs)
     {
         var byWord = verbs.ToLookup(verb => verb.Word, verb => verb.Whole);
-        return [.. MeantWords.Of(typed, byWord.Select(verb => verb.Key)).SelectMany(word => byWord[word]).Distinct()];
+        return [.. Nearness.Of(typed, byWord.Select(verb => verb.Key)).SelectMany(word => byWord[word]).Distinct()];
     }
 
     /// <summary>Every word that a verb below a command answers to, and how that verb is typed in full.</summary>

@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip;
 

@@ -1,8 +1,9 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Buckets;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 

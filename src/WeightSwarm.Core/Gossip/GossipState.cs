@@ -1,11 +1,12 @@
 using System.Net;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
 using WeightSwarm.Core.Gossip.Buckets;
 using WeightSwarm.Core.Gossip.Dialling;
 using WeightSwarm.Core.Gossip.Exchange;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 

@@ -1,8 +1,9 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Buckets;
 using WeightSwarm.Core.Gossip.Dialling;
 using WeightSwarm.Core.Gossip.Exchange;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 

@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Gossip;
 

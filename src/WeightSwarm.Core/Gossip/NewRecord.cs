@@ -1,5 +1,5 @@
 using System.Net;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 

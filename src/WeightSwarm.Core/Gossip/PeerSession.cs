@@ -1,5 +1,5 @@
 using System.Net;
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Gossip;
 

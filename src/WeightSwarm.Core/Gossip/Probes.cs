@@ -1,6 +1,7 @@
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 

@@ -1,6 +1,7 @@
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 

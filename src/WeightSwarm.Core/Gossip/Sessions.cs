@@ -1,6 +1,7 @@
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Tables;
+using WeightSwarm.Core.Common.Collections;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip;
 

@@ -1,3 +1,5 @@
+using WeightSwarm.Core.Common.Values;
+
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>When to do things again; what was never done has the time <see cref="long.MinValue"/>.</summary>

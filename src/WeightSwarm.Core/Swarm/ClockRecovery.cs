@@ -1,4 +1,5 @@
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 

@@ -1,6 +1,7 @@
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 

@@ -1,5 +1,5 @@
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 

@@ -1,7 +1,7 @@
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Monitoring;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Swarm;
 

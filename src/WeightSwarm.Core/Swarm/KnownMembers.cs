@@ -1,7 +1,8 @@
+using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Monitoring;
-using WeightSwarm.Core.Views;
 
 namespace WeightSwarm.Core.Swarm;
 

@@ -1,13 +1,14 @@
 using System.Collections.Immutable;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip;
 using WeightSwarm.Core.Gossip.Buckets;
-using WeightSwarm.Core.Holdings;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Publishing;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Gossip.Publishing;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Holdings;
 
 namespace WeightSwarm.Core.Swarm;
 
@@ -54,7 +55,7 @@ internal sealed class ModelBuckets(
             return "this node has just begun to hear of it, and does not know yet who holds it";
         var others = views.Members.Nodes.Values.Count(n => n.Buckets.Count == 0 || n.Buckets.Contains((uint)bucket));
         return "others watch it: the network has more nodes than all can hear of, and this model is in bucket " +
-            $"{bucket}, of which {Words.Count(others, "node hears", "nodes hear")}";
+            $"{bucket}, of which {Plural.Format(others, "node hears", "nodes hear")}";
     }
 
     /// <summary>Subscribes to what there is a reason for, and looks for others who do.</summary>

@@ -1,7 +1,8 @@
-using WeightSwarm.Core.Holdings;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Publishing;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Publishing;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Holdings;
 
 namespace WeightSwarm.Core.Swarm;
 

@@ -1,11 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Buckets;
 using WeightSwarm.Core.Gossip.Dialling;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Publishing;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Gossip.Publishing;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 

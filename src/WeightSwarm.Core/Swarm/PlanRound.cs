@@ -1,9 +1,10 @@
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Planning;
-using WeightSwarm.Core.Releases;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning;
 
 namespace WeightSwarm.Core.Swarm;
 

@@ -1,7 +1,8 @@
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Monitoring;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 

@@ -1,15 +1,16 @@
 using System.Collections.Immutable;
 using System.Net;
-using WeightSwarm.Core.Audits;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Core.Gossip;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Planning;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Releases;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Audits;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning;
 
 namespace WeightSwarm.Core.Swarm;
 

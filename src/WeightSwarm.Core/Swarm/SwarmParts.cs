@@ -1,17 +1,17 @@
 using System.Buffers.Binary;
-using WeightSwarm.Core.Audits;
+using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip;
 using WeightSwarm.Core.Gossip.Buckets;
-using WeightSwarm.Core.Holdings;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Monitoring;
-using WeightSwarm.Core.Publishing;
-using WeightSwarm.Core.Reconciliation;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Releases;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Gossip.Publishing;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Reconciliation;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Audits;
+using WeightSwarm.Core.Replication.Holdings;
 
 namespace WeightSwarm.Core.Swarm;
 

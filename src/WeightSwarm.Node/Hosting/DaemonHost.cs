@@ -2,10 +2,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
-using WeightSwarm.Node.Recovery;
-using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Settings;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Hosting;

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Node.Gossip;
-using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Hosting;
 

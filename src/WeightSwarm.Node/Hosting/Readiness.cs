@@ -1,13 +1,14 @@
-using WeightSwarm.Node.Gossip;
-using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Store;
-using WeightSwarm.Node.Torrents;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Hosting;
 
 /// <summary>Starts last: says which ports the daemon has, tells systemd that it is ready, and keeps its watchdog
 /// quiet.</summary>
-public sealed class Readiness(
+internal sealed class Readiness(
     DaemonOptions options, StateFolder state, NodeKey key, GossipServer gossip, EngineHost engine, LocalWebPort web,
     SwarmInbox inbox, Clock clock, HostFailure failure, SystemdNotifier systemd) : BackgroundLoop(failure)
 {

@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Hosting;
-using WeightSwarm.Node.Linux;
-using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Settings;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Hosting;
 

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Node.Gossip;
-using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Hosting;
 
@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.Hosting;
 /// Keeps a copy of the database, for the day on which that is damaged: a new one soon after each change that only this
 /// machine knows of, and every few hours. Once the owner was told for long enough of such a day, it is forgotten.
 /// </summary>
-public sealed partial class StoreUpkeep(
+internal sealed partial class StoreUpkeep(
     NodeStore store, SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<StoreUpkeep> log)
     : BackgroundLoop(failure)
 {

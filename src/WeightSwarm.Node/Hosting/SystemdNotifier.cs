@@ -5,7 +5,7 @@ using System.Text;
 namespace WeightSwarm.Node.Hosting;
 
 /// <summary>How a notification ended.</summary>
-public enum NotifyOutcome
+internal enum NotifyOutcome
 {
     /// <summary>The service manager's socket took it.</summary>
     Sent,
@@ -19,7 +19,7 @@ public enum NotifyOutcome
 /// Tells systemd how the daemon is: the protocol of sd_notify(3), one datagram of NAME=VALUE lines to $NOTIFY_SOCKET.
 /// May be called from any thread.
 /// </summary>
-public sealed class SystemdNotifier
+internal sealed class SystemdNotifier
 {
     private readonly string _socket;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -37,7 +38,7 @@ internal static class AcceptCommand
         var reply = await daemon.Client.AcceptAsync(new AcceptRequest { Number = options.Number }, daemon.Unary());
         DeclineReport.Print("accept", session, reply, text =>
         {
-            text.Line($"Rule {reply.Number} is taken back; {Words.Count((ulong)reply.Rules.Count, "rule")} left.");
+            text.Line($"Rule {reply.Number} is taken back; {Plural.Format(reply.Rules.Count, "rule")} left.");
             if (reply.Rules.Count > 0) DeclineReport.WriteList(text, reply);
         });
         return ExitCode.Ok;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Hubs;
+using WeightSwarm.Node.Networking.HuggingFace;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

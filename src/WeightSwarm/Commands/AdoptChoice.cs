@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using WeightSwarm.Node.Adopting;
-using WeightSwarm.Node.Hubs;
+using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.Node.Networking.HuggingFace;
 
 namespace WeightSwarm.Cli.Commands;
 

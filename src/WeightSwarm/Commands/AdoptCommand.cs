@@ -3,7 +3,7 @@ using System.CommandLine;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Adopting;
+using WeightSwarm.Node.Import.Adopt;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

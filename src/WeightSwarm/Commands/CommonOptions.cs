@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using WeightSwarm.Node.Hubs;
-using WeightSwarm.Node.Runtime;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Networking.HuggingFace;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -70,7 +70,7 @@ internal static class CommonOptions
     public static ulong ParseSize(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        if (SizeText.TryParse(text, out var bytes)) return bytes;
+        if (ByteSize.TryParseUnsigned(text, out var bytes)) return bytes;
         result.AddError($"'{text}' is not a size: write a number with a unit, such as 500GB or 64MiB");
         return 0;
     }

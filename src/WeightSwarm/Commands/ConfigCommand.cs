@@ -1,8 +1,8 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Control;
-using WeightSwarm.Node.Settings;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -118,7 +119,8 @@ internal static class CuratorCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.RemoveCuratorAsync(
             new RemoveCuratorRequest { Node = options.Node, SinceMs = options.SinceMs }, daemon.Unary());
-        session.Say($"{Words.Count(reply.TakenOver, "model")} of it taken over by the founder, {reply.Dropped} dropped "
+        session.Say(
+            $"{Plural.Format(reply.TakenOver, "model")} of it taken over by the founder, {reply.Dropped} dropped "
             + "from the catalogue; no copy of any is deleted");
         return Print(session, reply);
     }
@@ -156,7 +158,8 @@ internal static class CuratorCommand
                 Words.Brief(curator.NodeId) + (curator.Founder ? " (founder)" : "")
                     + (curator.Self ? " (this node)" : ""),
                 curator.Scope.Length == 0 ? "all" : curator.Scope + "*", Cell.Of(curator.Entries),
-                Everyday.Size(curator.Bytes), curator.BudgetBytes == 0 ? "-" : Everyday.Size(curator.BudgetBytes),
+                ByteSize.FormatCompact(curator.Bytes), curator.BudgetBytes == 0
+                    ? "-" : ByteSize.FormatCompact(curator.BudgetBytes),
                 Cell.Of(curator.OverBudget), Until(curator, clock));
         text.Table(table);
     }

@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Net;
-using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Settings;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Commands;
 

@@ -2,10 +2,10 @@ using System.CommandLine;
 using Grpc.Core;
 using WeightSwarm.Cli.Output;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.Control;
-using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Settings;
-using WeightSwarm.Node.Troubles;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

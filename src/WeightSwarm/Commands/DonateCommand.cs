@@ -1,7 +1,7 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using WeightSwarm.Node.Runtime;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -29,7 +29,7 @@ internal sealed record DonationSize(ulong Bytes, uint Share, string Path)
         var isBare = size.Length > 0 && char.IsAsciiDigit(size[^1]);
         if (isBare && size != "0" && second is not null && IsUnit(second))
             (size, second, third) = (size + second, third, null);
-        else if (isBare && SizeText.TryParse(size, out var bare) && bare is > 0 and < FewestBareBytes)
+        else if (isBare && ByteSize.TryParseUnsigned(size, out var bare) && bare is > 0 and < FewestBareBytes)
         {
             problem = $"'{size}' has no unit: write {size}GB or {size}MB";
             return _none;
@@ -38,14 +38,14 @@ internal sealed record DonationSize(ulong Bytes, uint Share, string Path)
         var path = second ?? "";
         // A daemon that does not know shares refuses so many bytes, where it would take 0 for giving back.
         if (ShareOf(size) is { } share) return new DonationSize(ulong.MaxValue, share, path);
-        if (SizeText.TryParse(size, out var bytes)) return new DonationSize(bytes, 0, path);
+        if (ByteSize.TryParseUnsigned(size, out var bytes)) return new DonationSize(bytes, 0, path);
         problem = $"'{size}' is not a size: write a number with a unit, such as 500GB or 64MiB, or 50%, or all";
         return _none;
     }
 
     /// <summary>Of two letters or more: a folder may well be called "g".</summary>
     private static bool IsUnit(string word) => word == "%" ||
-        word.Length > 1 && char.IsAsciiLetter(word[0]) && SizeText.TryParse("1" + word, out _);
+        word.Length > 1 && char.IsAsciiLetter(word[0]) && ByteSize.TryParseUnsigned("1" + word, out _);
 
     private static uint? ShareOf(string size)
     {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -65,7 +66,8 @@ internal static class DrainCommand
         var text = session.Terminal.Aside();
         text.Line(now.SlicesLeft == 0
             ? "This node keeps nothing for others now. While it drains, it takes nothing either."
-            : $"This hands over to other nodes all that this one keeps for others, {Everyday.Size(now.BytesLeft)}, "
+            : $"This hands over to other nodes all that this one keeps for others, " +
+                $"{ByteSize.FormatCompact(now.BytesLeft)}, "
                 + "and then deletes it here. That takes as long as they need to copy it; nothing new comes meanwhile.");
         if (now.SlicesInPlace > 0) text.Line("Your own files stay, and stay shared.");
         text.Line("You can stop at any time with: weightswarm drain cancel");

@@ -3,9 +3,10 @@ using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Exporting;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Adopting;
-using WeightSwarm.Node.Exporting;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Export.ToolCaches;
+using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -153,8 +154,8 @@ internal static class ExportCommand
                 var how = outcome.Copied > 0
                     ? $"{outcome.Copied} copied" + (outcome.Linked > 0 ? $" and {outcome.Linked} linked" : "")
                     : outcome.Linked > 0 ? "no second copy was made" : "all there before";
-                text.Line($"{model.Model.Name} is in {folder}: {Words.Count((ulong)layout.Files.Length, "file")}, "
-                    + $"{Everyday.Size(bytes)}, {how}");
+                text.Line($"{model.Model.Name} is in {folder}: {Plural.Format(layout.Files.Length, "file")}, "
+                    + $"{ByteSize.FormatCompact(bytes)}, {how}");
                 if (outcome.OwnersFilesCopied > 0)
                     text.Sentence(
                         "Your own large files were copied, because an edit through a hard link would change the "

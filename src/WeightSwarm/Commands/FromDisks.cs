@@ -1,12 +1,12 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Control;
-using WeightSwarm.Node.Linux;
-using WeightSwarm.Node.Recovery;
-using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.V1;
-using RestoreProgress = WeightSwarm.Node.Restoring.RestoreProgress;
+using RestoreProgress = WeightSwarm.Node.Export.Restore.RestoreProgress;
 
 namespace WeightSwarm.Cli.Commands;
 

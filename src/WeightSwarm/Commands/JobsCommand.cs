@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -73,7 +74,7 @@ internal static class JobsCommand
         foreach (var job in reply.Jobs)
             table.Add(
                 FormattableString.Invariant($"{job.Number}"), job.Model, Words.Brief(job.Revision),
-                Everyday.Size(job.Bytes), State(job));
+                ByteSize.FormatCompact(job.Bytes), State(job));
         text.Table(table);
     }
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Runtime;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -93,7 +93,7 @@ internal static class LimitsCommand
         var text = result.Tokens[0].Value;
         if (text.Equals("unlimited", StringComparison.OrdinalIgnoreCase)) return 0;
         var size = text.EndsWith("/s", StringComparison.OrdinalIgnoreCase) ? text[..^2] : text;
-        if (SizeText.TryParse(size, out var bytes) && bytes > 0) return bytes;
+        if (ByteSize.TryParseUnsigned(size, out var bytes) && bytes > 0) return bytes;
         result.AddError($"'{text}' is not a rate: write a size per second, such as 2MB or 500kB, or unlimited");
         return null;
     }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -51,7 +52,7 @@ internal static class LsCommand
         foreach (var model in reply.Models)
         {
             table.Add(
-                model.Name, Words.Brief(model.Revision), Everyday.Size(model.Bytes), Here(model),
+                model.Name, Words.Brief(model.Revision), ByteSize.FormatCompact(model.Bytes), Here(model),
                 MissingText.Beside(model.State, model.Missing));
         }
         text.Table(table);

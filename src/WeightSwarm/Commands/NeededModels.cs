@@ -1,6 +1,7 @@
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -41,7 +42,7 @@ internal static class NeededModels
         var text = session.Terminal.Aside();
         foreach (var model in needed)
             text.Line(
-                $"To run, it also needs {model.Name}, which nobody keeps: {Everyday.Size(model.Bytes)}, "
+                $"To run, it also needs {model.Name}, which nobody keeps: {ByteSize.FormatCompact(model.Bytes)}, "
                     + Words.OrDash(model.Licence));
         return AddCommand.IsYes(session, needed.Count == 1 ? "Publish that, too?" : "Publish those, too?");
     }

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -59,7 +59,8 @@ internal static class NetworkLeaveCommand
             + "All files stay on this node.";
         if (preview.LastCopies is { Count: > 0 and var count } last)
         {
-            yield return $"Warning: this node has the last copy online of {Words.Count((ulong)count, "model")}, which "
+            yield return $"Warning: this node has the last copy online of {Plural.Format((ulong)count, "model")}, " +
+                $"which "
                 + "that network will be unable to restore:";
             foreach (var model in last.Take(maxListed)) yield return $"  {model}";
             if (count > maxListed) yield return $"  and {count - maxListed} more, which --wide lists";

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -100,7 +101,7 @@ internal static class NetworkOfferCommand
             $"'{answer}' names none of them, so nothing was offered; 'weightswarm network offer' asks again");
         var restricted = (ulong)chosen.Count(model => model.Restriction.Length > 0);
         if (restricted > 0
-            && !AddCommand.IsYes(session, $"Really publish {Words.Count(restricted, "private or withdrawn model")}?"))
+            && !AddCommand.IsYes(session, $"Really publish {Plural.Format(restricted, "private or withdrawn model")}?"))
             chosen = chosen.RemoveAll(model => model.Restriction.Length > 0);
         return await OfferAsync(
             daemon, session, new OfferSelection { Models = { chosen.Select(model => model.InfoHashV2) } });

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -74,9 +75,9 @@ internal static class PeersCommand
             "NODE", "SEEN", ">GIVES", "?>FREE", "?>PARTS", "?ADDRESS", "?LINK", "?>DELAY", "?>SCORE", "?VERSION");
         foreach (var peer in reply.Peers)
             table.Add(
-                Words.Brief(peer.NodeId), Seen(peer), Everyday.Size(peer.DonatedBytes),
-                Everyday.Size(peer.FreeBytes), Cell.Of(peer.SlicesHeld), Words.OrDash(peer.Address), Link(peer),
-                peer.Connected ? $"{peer.RttMs} ms" : "-", Text(peer.Score), Words.OrDash(peer.Version));
+                Words.Brief(peer.NodeId), Seen(peer), ByteSize.FormatCompact(peer.DonatedBytes),
+                ByteSize.FormatCompact(peer.FreeBytes), Cell.Of(peer.SlicesHeld), Words.OrDash(peer.Address),
+                Link(peer), peer.Connected ? $"{peer.RttMs} ms" : "-", Text(peer.Score), Words.OrDash(peer.Version));
         return table;
     }
 
@@ -86,7 +87,7 @@ internal static class PeersCommand
         var table = new Table("REFUSED", "ADDRESS", ">FOR", ">TIMES", "WHY");
         foreach (var ban in reply.Bans)
             table.Add(
-                Words.Brief(ban.NodeId), ban.Address, Words.Span(TimeSpan.FromSeconds(ban.SecondsLeft)),
+                Words.Brief(ban.NodeId), ban.Address, DurationText.Format(TimeSpan.FromSeconds(ban.SecondsLeft)),
                 Cell.Of(ban.Times), ban.Reason);
         text.Line();
         text.Table(table);
@@ -98,5 +99,5 @@ internal static class PeersCommand
 
     private static string Seen(PeerInfo peer) => peer.Liveness == "online"
         ? peer.Liveness
-        : $"{peer.Liveness}, {Words.Span(TimeSpan.FromSeconds(peer.AbsentS))}";
+        : $"{peer.Liveness}, {DurationText.Format(TimeSpan.FromSeconds(peer.AbsentS))}";
 }

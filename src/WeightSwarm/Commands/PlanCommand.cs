@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Control;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -86,8 +87,8 @@ internal static class PlanCommand
         foreach (var line in reply.Lines)
         {
             table.Add(
-                names.Of(line.Model, line.Revision), Parts(line), Everyday.Size(line.Bytes), Hurry(line.Urgency),
-                line.Action, Due(line), line.Reason);
+                names.Of(line.Model, line.Revision), Parts(line), ByteSize.FormatCompact(line.Bytes),
+                Hurry(line.Urgency), line.Action, Due(line), line.Reason);
         }
         text.Table(table);
     }
@@ -109,6 +110,6 @@ internal static class PlanCommand
     {
         < 0 => "-",
         0 => "now",
-        _ => $"in {Words.Span(TimeSpan.FromMilliseconds(line.DueInMs))}",
+        _ => $"in {DurationText.Format(TimeSpan.FromMilliseconds(line.DueInMs))}",
     };
 }

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -117,7 +118,7 @@ internal static class ProposalsCommand
         var table = new Table("MODEL", "?REVISION", ">SIZE", "?LICENCE", "?PROPOSED BY", "?WHEN", "STATE");
         foreach (var proposal in reply.Proposals)
             table.Add(
-                proposal.Name, Words.Brief(proposal.Revision), Everyday.Size(proposal.Bytes),
+                proposal.Name, Words.Brief(proposal.Revision), ByteSize.FormatCompact(proposal.Bytes),
                 Words.OrDash(proposal.Licence), proposal.Own ? "this node" : Words.Brief(proposal.Proposer),
                 Words.Ago(proposal.ProposedMs, now), State(proposal));
         text.Table(table);

@@ -3,7 +3,8 @@ using System.CommandLine.Parsing;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -90,7 +91,8 @@ internal static class RestoreCommand
         text =>
         {
             text.Line($"Restored {result.Model.Name}@{result.Model.Revision}: "
-                + $"{Words.Count(result.Files, "file")}, {Everyday.Size(result.Bytes)}, every one checked, in "
+                + $"{Plural.Format(result.Files, "file")}, {ByteSize.FormatCompact(result.Bytes)}, every one " +
+                $"checked, in "
                 + result.Folder + (result.FilesKept == 0 ? "" : $"; {result.FilesKept} there before, and kept"));
             if (ProofReport.Sentence("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
         });
@@ -105,7 +107,7 @@ internal static class RestoreCommand
                 DrillReport.WriteObject(json, "drill", drill);
             },
             text => text.Line($"Trial restore of {result.Model.Name}@{result.Model.Revision}: "
-                + $"{DrillReport.Text(drill)}, {Everyday.Size(drill.Bytes)} checked and removed again"));
+                + $"{DrillReport.Text(drill)}, {ByteSize.FormatCompact(drill.Bytes)} checked and removed again"));
     }
 
     private static async Task<RestoreResult> RestoreAsync(
@@ -122,7 +124,7 @@ internal static class RestoreCommand
     }
 
     private static string Phase(RestoreProgress at) => at.Phase == "fetching"
-        ? $"fetching from {Words.Count(at.Sources, "node")}"
+        ? $"fetching from {Plural.Format(at.Sources, "node")}"
         : $"{at.Phase} {Path.GetFileName(at.File)}".TrimEnd();
 
     /// <summary>The words that the verb takes, and which of them go together.</summary>

@@ -1,8 +1,9 @@
 using System.CommandLine;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Control;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -136,8 +137,8 @@ internal static class ShowCommand
             : $"{MissingText.Beside(model.State, model.Missing)}; added {Words.Ago(model.AddedMs, now)}");
         text.Fact("ID", model.InfoHashV2);
         text.Fact("ID, v1", model.InfoHashV1);
-        text.Fact("Size", $"{Everyday.Size(model.Bytes)} in {Words.Count(model.Files, "file")}, kept in "
-            + Words.Count(model.Slices, "part"));
+        text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, kept in "
+            + Plural.Format(model.Slices, "part"));
         if (MissingText.DescribeExtent(model.Extent, model.Name, model.Revision) is { Length: > 0 } extent)
             text.Fact("Files", extent);
         text.Facts(reply.Facts);
@@ -148,8 +149,8 @@ internal static class ShowCommand
         text.Fact("Source", Words.OrDash(model.Source));
         if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not a copy)");
         text.Fact("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
-        text.Fact("Kept here", $"{model.SlicesHeld} of {Words.Count(model.Slices, "part")}, "
-            + $"{Everyday.Size(model.BytesHeld)}{(model.InPlace ? ", in a folder of yours" : "")}");
+        text.Fact("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, "
+            + $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in a folder of yours" : "")}");
         if (reply.Read is { } read) text.Fact("Last read", ReadReport.Text(read, now));
         if (reply.ProofKept)
             text.Fact("Proof",
@@ -158,7 +159,7 @@ internal static class ShowCommand
         text.Line();
         var files = new Table(">SIZE", "?SHA-256", "FILE");
         foreach (var file in reply.Files)
-            files.Add(Everyday.Size(file.Bytes), Words.OrDash(Words.Brief(file.Sha256)), file.Path);
+            files.Add(ByteSize.FormatCompact(file.Bytes), Words.OrDash(Words.Brief(file.Sha256)), file.Path);
         text.Table(files);
         text.Line();
         if (unlisted.Length == 0) WriteHolders(text, reply);
@@ -173,7 +174,7 @@ internal static class ShowCommand
             table.Add(
                 $"{Words.Brief(holder.NodeId)}{(holder.InPlace ? " (own folder)" : "")}", Cell.Of(holder.Slices),
                 Cell.Of(holder.SlicesVerified), holder.Counted ? "yes" : "no",
-                holder.Online ? "online" : $"{Words.Span(TimeSpan.FromSeconds(holder.AbsentS))} ago");
+                holder.Online ? "online" : $"{DurationText.Format(TimeSpan.FromSeconds(holder.AbsentS))} ago");
         }
         text.Table(table);
     }

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using WeightSwarm.Node.Torrents;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.V1;
 using FileInfo = System.IO.FileInfo;
 

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -93,17 +94,17 @@ internal static class VerifyCommand
 
     private static void WriteModel(TextOutput text, VerifiedModel model)
     {
-        var read = $"{model.Model.Name}@{model.Model.Revision}: {Words.Count(model.Slices, "part")}, "
-            + Everyday.Size(model.Bytes) + " read";
+        var read = $"{model.Model.Name}@{model.Model.Revision}: {Plural.Format(model.Slices, "part")}, "
+            + ByteSize.FormatCompact(model.Bytes) + " read";
         if (model.SlicesDoubted > 0)
-            text.Line($"{model.Model.Name}@{model.Model.Revision}: {Words.Count(model.SlicesDoubted, "part")} "
+            text.Line($"{model.Model.Name}@{model.Model.Revision}: {Plural.Format(model.SlicesDoubted, "part")} "
                 + "in doubt from before, being read and mended");
         if (model.Bad.Count == 0)
         {
             text.Line($"{read}, all of it right");
             return;
         }
-        text.Line($"{read}, {Words.Count((ulong)model.Bad.Count, "bad piece")} in {model.Folder}");
+        text.Line($"{read}, {Plural.Format(model.Bad.Count, "bad piece")} in {model.Folder}");
         foreach (var bad in model.Bad.Take(MaxShown)) text.Line($"  {bad.Fault,-10}  part {bad.Slice}: {bad.Detail}");
         if (model.Bad.Count > MaxShown) text.Line($"  and {model.Bad.Count - MaxShown} more");
         text.Line(model.Bad.All(bad => bad.Mending)

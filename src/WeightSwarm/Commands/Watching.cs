@@ -2,6 +2,7 @@ using System.CommandLine;
 using Grpc.Core;
 using WeightSwarm.Cli.Connection;
 using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Cli.Commands;
 
@@ -87,7 +88,7 @@ internal static class Watching
     {
         var lines = text.TrimEnd('\n').Split('\n');
         var room = Math.Max(1, terminal.Height() - 2);
-        var more = lines.Length > room ? $"{Words.Count((ulong)(lines.Length - room), "line")} more below; " : "";
+        var more = lines.Length > room ? $"{Plural.Format((ulong)(lines.Length - room), "line")} more below; " : "";
         var footer = more + Footer + Rest;
         if (footer.Length > terminal.Columns) footer = more + Footer;
         terminal.Out.Write(

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
@@ -30,7 +30,7 @@ internal static class WithdrawCommand
             json.WriteString("revision", reply.Revision);
             json.WriteNumber("other_curators", reply.Others);
         }, text => text.Line(reply.Others > 0
-            ? $"{reply.Name}@{reply.Revision} stays in the catalogue: {Words.Count(reply.Others, "other curator")} "
+            ? $"{reply.Name}@{reply.Revision} stays in the catalogue: {Plural.Format(reply.Others, "other curator")} "
                 + "added it, too"
             : $"{reply.Name}@{reply.Revision} is withdrawn: no more copies are made of it, and those that exist stay "
                 + "where they are. A holder frees the space with "

@@ -1,10 +1,10 @@
 using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Net.Client;
-using WeightSwarm.Node.Control;
-using WeightSwarm.Node.Linux;
-using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Connection;
 

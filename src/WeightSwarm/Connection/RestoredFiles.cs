@@ -1,5 +1,5 @@
 using System.Globalization;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Connection;
 

@@ -1,6 +1,6 @@
 using Microsoft.Win32.SafeHandles;
-using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Exporting;
@@ -118,7 +118,8 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
         if (free < file.Bytes)
             throw new CliException(
                 ExitCode.NoSpace, "no-space",
-                $"'{file.Path}' has {Everyday.Size(file.Bytes)}, and '{folder.Path}' has room for {Everyday.Size(free)}"
+                $"'{file.Path}' has {ByteSize.FormatCompact(file.Bytes)}, and '{folder.Path}' has room for " +
+                $"{ByteSize.FormatCompact(free)}"
                     + (reserve == 0 ? "" : "; a file of your own is linked instead of copied if it is read-only: "
                         + $"`chmod a-w {ShellText.Word(file.Place)}`"));
         digest.Verify(file, source, target);

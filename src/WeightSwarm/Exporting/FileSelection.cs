@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Exporting;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Export.ToolCaches;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Exporting;

@@ -1,6 +1,6 @@
 using System.Text;
-using WeightSwarm.Node.Exporting;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Export.ToolCaches;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Exporting;
 

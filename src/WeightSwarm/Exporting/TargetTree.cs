@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Exporting;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -65,10 +66,10 @@ internal static class AddReport
         var model = result.Model;
         text.Line($"{Headline(result)} {model.Name}@{Words.Brief(model.Revision)}");
         text.Fact("ID", model.InfoHashV2);
-        text.Fact("Size", $"{Everyday.Size(model.Bytes)} in {Words.Count(model.Files, "file")}, "
-            + Words.Count(model.Slices, "part"));
+        text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, "
+            + Plural.Format(model.Slices, "part"));
         text.Facts(result.Facts);
-        text.Fact("Holders", $"{Words.Count(result.Holders, "node")} online with all of it"
+        text.Fact("Holders", $"{Plural.Format(result.Holders, "node")} online with all of it"
             + (result.Preserved && !result.Held ? "" : ", this one included"));
         text.Fact("Copies", result.Proposed
             ? $"{model.TargetCopies} wanted once a curator accepts it; 'weightswarm proposals' shows what became of it"

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
-using WeightSwarm.Node.Adopting;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -56,7 +57,7 @@ internal static class AdoptReport
             var isAlone = row.Model.Revision.Length == 0 || rows.Count(other => other.Title == row.Title) == 1;
             table.Add(
                 titleOf(row, isAlone ? row.Title : $"{row.Title}@{Words.Brief(row.Model.Revision)}"),
-                row.Model.Store.Tool, Everyday.Size((ulong)row.Model.Bytes), row.StandingText);
+                row.Model.Store.Tool, ByteSize.FormatCompact(row.Model.Bytes), row.StandingText);
         }
         return table;
     }

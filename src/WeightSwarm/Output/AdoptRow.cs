@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using WeightSwarm.Node.Adopting;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Import.Adopt;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

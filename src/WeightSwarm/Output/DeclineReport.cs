@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Google.Protobuf.Collections;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -24,13 +25,13 @@ internal static class DeclineReport
         text.Line($"Rule {made.Number}: this node takes nothing of this kind: {made.Words}{Because(made)}.");
         text.Line(made.Models.Count == 0
             ? "Nothing that is catalogued now falls under it."
-            : $"It covers {Words.Count((ulong)made.Models.Count, "catalogued model")}: {Some(made.Models)}");
+            : $"It covers {Plural.Format(made.Models.Count, "catalogued model")}: {Some(made.Models)}");
         if (made.Held.Count == 0) return;
         text.Line();
         text.Line("This node holds some of that already, which stays, counts and is served:");
         foreach (var held in made.Held)
-            text.Line($"  {held.Model}@{Words.Brief(held.Revision)}: {Words.Count(held.Slices, "part")}, "
-                + Everyday.Size(held.Bytes) + (held.InPlace ? ", your own files in their place" : ""));
+            text.Line($"  {held.Model}@{Words.Brief(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
+                + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files in their place" : ""));
         if (made.Held.Any(held => !held.InPlace))
             text.Line("To hand a donated folder over, when others have proved their copies: weightswarm donate 0 PATH");
     }

@@ -1,5 +1,6 @@
 using System.Text.Json;
-using WeightSwarm.Node.Recovery;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Lifecycle.Recovery;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -28,8 +29,9 @@ internal static class DiskReport
     public static CliException ExplainMissing(
         RestoreResult result, IReadOnlyList<MissingRange> missing, IEnumerable<string> warnings) => new(
         ExitCode.Incomplete, "incomplete",
-        $"{result.Model.Name} is incomplete on these disks: {Everyday.Size((ulong)missing.Sum(r => r.Bytes))} in " +
-        $"{Words.Count((ulong)missing.DistinctBy(r => r.Path).Count(), "file")} is missing or damaged. The rest is " +
+        $"{result.Model.Name} is incomplete on these disks: " +
+        $"{ByteSize.FormatCompact((ulong)missing.Sum(r => r.Bytes))} in " +
+        $"{Plural.Format((ulong)missing.DistinctBy(r => r.Path).Count(), "file")} is missing or damaged. The rest is " +
         $"kept in a hidden folder in {result.Folder}: run the command again with other disks to complete it, or " +
         "choose complete files with --files")
         { Details = [.. missing.Select(Describe), .. warnings] };
@@ -67,7 +69,7 @@ internal static class DiskReport
         }
     }
 
-    private static string FormatSize(long? bytes) => bytes is null ? "-" : Everyday.Size((ulong)bytes);
+    private static string FormatSize(long? bytes) => bytes is null ? "-" : ByteSize.FormatCompact((ulong)bytes);
 
     private static void WriteJson(Utf8JsonWriter json, DiskListing model, bool verified)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -52,9 +53,9 @@ internal static class DonationReport
         foreach (var donation in donations)
         {
             table.Add(
-                donation.Path, Everyday.Size(donation.QuotaBytes), Everyday.Size(donation.UsedBytes),
-                Cell.Of(donation.SlicesHeld), Everyday.Size(donation.TrashBytes),
-                Everyday.Size(donation.ReserveBytes), Everyday.Size(donation.VolumeFreeBytes),
+                donation.Path, ByteSize.FormatCompact(donation.QuotaBytes), ByteSize.FormatCompact(donation.UsedBytes),
+                Cell.Of(donation.SlicesHeld), ByteSize.FormatCompact(donation.TrashBytes),
+                ByteSize.FormatCompact(donation.ReserveBytes), ByteSize.FormatCompact(donation.VolumeFreeBytes),
                 donation.Reason.Length == 0 ? donation.State : $"{donation.State}: {donation.Reason}");
         }
         text.Table(table);

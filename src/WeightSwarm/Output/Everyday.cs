@@ -1,21 +1,10 @@
 using System.Globalization;
-using WeightSwarm.Node.Runtime;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Sizes and times as people say them, for sentences.</summary>
+/// <summary>Times as people say them, for sentences.</summary>
 internal static class Everyday
 {
-    /// <summary>"500 GB", "1.6 TB": no more figures than matter.</summary>
-    public static string Size(ulong bytes)
-    {
-        var text = SizeText.Format(bytes);
-        var point = text.IndexOf('.', StringComparison.Ordinal);
-        if (point < 0) return text;
-        var unit = text[(point + 2)..];
-        return point >= 3 || text[point + 1] == '0' ? Rounded(text[..(point + 2)]) + unit : text;
-    }
-
     /// <summary>A moment in the time zone of this machine: "14:05", "tomorrow 14:05", "Tuesday 14:05", "3 May
     /// 2027".</summary>
     /// <param name="unixMs">Milliseconds since 1970 UTC.</param>
@@ -34,8 +23,4 @@ internal static class Everyday
         };
         return at.ToString(form, CultureInfo.InvariantCulture);
     }
-
-    private static string Rounded(string number) => Math.Round(
-        decimal.Parse(number, CultureInfo.InvariantCulture), MidpointRounding.AwayFromZero)
-        .ToString(CultureInfo.InvariantCulture);
 }

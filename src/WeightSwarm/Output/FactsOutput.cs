@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -48,12 +49,13 @@ internal static class FactsOutput
         text.Fact("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{Missing(facts)}");
         text.Fact("Hazards", string.Join(", ", facts.Hazards));
         if (facts.BrokenFiles > 0)
-            text.Fact("Broken", $"{Words.Count(facts.BrokenFiles, "weight file")}, preserved as added");
+            text.Fact("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")}, preserved as added");
         if (facts.MadeFrom.Count > 0) text.Fact("Made from", string.Join(", ", facts.MadeFrom));
     }
 
     private static string Dtype(DtypeInfo dtype) =>
-        $"{dtype.Dtype} {Grouped(dtype.Parameters)}{(dtype.Bytes == 0 ? "" : $" ({Everyday.Size(dtype.Bytes)})")}";
+        $"{dtype.Dtype} " +
+        $"{Grouped(dtype.Parameters)}{(dtype.Bytes == 0 ? "" : $" ({ByteSize.FormatCompact(dtype.Bytes)})")}";
 
     private static string Missing(ModelFactsInfo facts)
     {

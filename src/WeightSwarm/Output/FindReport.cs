@@ -1,4 +1,5 @@
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -12,12 +13,13 @@ internal static class FindReport
         foreach (var found in reply.Found)
         {
             var model = found.Model;
-            text.Line($"{model.Name}@{Words.Brief(model.Revision)}, {Everyday.Size(model.Bytes)}: {State(found)}");
-            foreach (var file in found.Files) text.Line($"  has {file.Path}, {Everyday.Size(file.Bytes)}");
+            text.Line(
+                $"{model.Name}@{Words.Brief(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: {State(found)}");
+            foreach (var file in found.Files) text.Line($"  has {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
             if (!found.Watched || found.Copies > 0) text.Line($"  {Command(found)}");
         }
         if (reply.Unread > 0)
-            text.Line($"Not looked into: {Words.Count(reply.Unread, "model")} whose list of files no node gave now");
+            text.Line($"Not looked into: {Plural.Format(reply.Unread, "model")} whose list of files no node gave now");
     }
 
     private static string Reason(string by) => by switch

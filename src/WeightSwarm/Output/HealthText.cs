@@ -1,4 +1,5 @@
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -49,7 +50,7 @@ internal sealed class HealthText
             text.Sentence($"{NameOf(model)}: last trial restore {Words.Ago(model.LastDrill.AtMs, now)}: "
                 + DrillReport.Text(model.LastDrill));
         if (_reply.WatchedByOthers > 0)
-            text.Sentence($"Other nodes watch {Words.Count(_reply.WatchedByOthers, "more model")}.");
+            text.Sentence($"Other nodes watch {Plural.Format(_reply.WatchedByOthers, "more model")}.");
         if (text.IsWide) WriteBasis(text);
     }
 
@@ -101,11 +102,11 @@ internal sealed class HealthText
             Cell[] rest = isWide
                 ?
                 [
-                    Everyday.Size(model.Bytes), Cell.Of(model.Verified),
+                    ByteSize.FormatCompact(model.Bytes), Cell.Of(model.Verified),
                     Cell.Of(model.Counted - Math.Min(model.Counted, model.Verified)), Cell.Of(model.Online),
                     Cell.Of(model.Fetching), Words.Brief(model.Revision),
                 ]
-                : [Everyday.Size(model.Bytes)];
+                : [ByteSize.FormatCompact(model.Bytes)];
             table.Add(
             [
                 NameOf(model), $"{model.Counted} of {model.TargetCopies}", Cell.Risk(RiskOf(model), model.Missing),
@@ -150,7 +151,8 @@ internal sealed class HealthText
         if (next.BeginsMs > 0)
             return $"the next one begins by {Everyday.Time(next.BeginsMs, _clock)}, as {next.WaitsFor}";
         if (next.BytesDone == 0) return isBegun ? "the next is on its way" : "the next is about to be made";
-        return $"the next is on its way, {Everyday.Size(next.BytesDone)} of {Everyday.Size(next.Bytes)}"
+        return $"the next is on its way, {ByteSize.FormatCompact(next.BytesDone)} of " +
+            $"{ByteSize.FormatCompact(next.Bytes)}"
             + (next.ExpectedMs == 0 ? "" : $", and there at about {Everyday.Time(next.ExpectedMs, _clock)}");
     }
 

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -38,5 +39,5 @@ internal static class LabelsReport
     }
 
     private static string With(string label, uint others) => label.Length == 0 ? "-"
-        : others == 0 ? label : $"{label} (as {Words.Count(others, "other node")})";
+        : others == 0 ? label : $"{label} (as {Plural.Format(others, "other node")})";
 }

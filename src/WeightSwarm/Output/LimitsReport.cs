@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -67,7 +68,7 @@ internal static class LimitsReport
     /// <summary>Who set a rule: `limits clear` lifts those of commands alone.</summary>
     private static string From(LimitRuleInfo rule) => rule.IsConfigured ? "configuration" : "command";
 
-    private static string Rate(ulong rate) => rate == 0 ? "unlimited" : $"{Everyday.Size(rate)}/s";
+    private static string Rate(ulong rate) => rate == 0 ? "unlimited" : $"{ByteSize.FormatCompact(rate)}/s";
 
     /// <summary>0 is unlimited, null leaves it to the next rule.</summary>
     private static void WriteRate(Utf8JsonWriter json, string name, bool said, ulong rate)

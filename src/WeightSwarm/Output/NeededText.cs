@@ -1,5 +1,5 @@
 using System.Text.Json;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

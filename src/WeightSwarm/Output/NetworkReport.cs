@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -55,7 +56,7 @@ internal static class NetworkReport
         text.Fact("Network", $"{network.Name} ({network.NetworkId}){Role(network)}");
         text.Fact("Rules", $"{network.Copies} copies of each model, "
             + (network.Domains == "subnet" ? "one in each home or with each provider" : "one on each node")
-            + $"; parts of {Everyday.Size(network.SliceBytes)}"
+            + $"; parts of {ByteSize.FormatCompact(network.SliceBytes)}"
             + (network.Pace == "drill" ? "; all waits are cut short, to try it out" : ""));
         text.Fact("Models", network.Private
             ? "private: kept off the public DHT, peer exchange and local discovery"

@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -19,13 +20,13 @@ internal static class NodeText
                 : $"{endpoint.Ip}: no other node can dial it there");
         if (reply.Reach is { } reach)
         {
-            text.Fact("DHT", $"{Words.Count(reach.DhtNodes, "node")}, {reach.DhtFound} addresses found");
+            text.Fact("DHT", $"{Plural.Format(reach.DhtNodes, "node")}, {reach.DhtFound} addresses found");
             if (reach.Announced > 0) text.Fact("Announced", AnnouncedText(reach));
             text.Fact("Router", RouterText(reach));
         }
         NetworkReport.WriteText(text, reply.Network);
-        text.Fact("Holds", $"{Words.Count(reply.SlicesHeld, "part")} of {Words.Count(reply.ModelsHeld, "model")}, "
-            + $"{Everyday.Size(reply.BytesHeld)}; {Words.Count(reply.SlicesFetching, "part")} on the way");
+        text.Fact("Holds", $"{Plural.Format(reply.SlicesHeld, "part")} of {Plural.Format(reply.ModelsHeld, "model")}, "
+            + $"{ByteSize.FormatCompact(reply.BytesHeld)}; {Plural.Format(reply.SlicesFetching, "part")} on the way");
         if (reply.Audits is { } audits)
             text.Fact("Checks", $"of copies on other nodes {audits.CopiesPassed} passed lately, "
                 + $"{audits.CopiesFailed} failed, {audits.CopiesSlow} slow");
@@ -37,7 +38,8 @@ internal static class NodeText
 
     // Nodes of the DHT forget an announcement after 32 to 45 minutes.
     private static string AnnouncedText(ReachInfo reach) =>
-        $"{Words.Count(reach.Announced, "torrent")}, each every {Words.Span(TimeSpan.FromSeconds(reach.AnnounceS))}"
+        $"{Plural.Format(reach.Announced, "torrent")}, each every " +
+        $"{DurationText.Format(TimeSpan.FromSeconds(reach.AnnounceS))}"
         + (reach.AnnounceS > 1900 ? ": too seldom for all to be found in the DHT at all times" : "");
 
     private static string RouterText(ReachInfo reach) => (reach.OutsidePort, reach.OutsideTorrentPort) switch

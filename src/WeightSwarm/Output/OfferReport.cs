@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -27,8 +28,9 @@ internal static class OfferReport
         var table = new Table(">#", "MODEL", "?REVISION", ">SIZE", "HERE", "STATE");
         foreach (var (index, model) in models.Index())
             table.Add(
-                $"{index + 1}", model.Name, Words.Brief(model.Revision), Everyday.Size(model.Bytes),
-                model.SlicesHeld == model.Slices ? "all" : $"{model.SlicesHeld} of {Words.Count(model.Slices, "part")}",
+                $"{index + 1}", model.Name, Words.Brief(model.Revision), ByteSize.FormatCompact(model.Bytes),
+                model.SlicesHeld == model.Slices
+                    ? "all" : $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}",
                 model.State.Replace('-', ' ') + (model.Restriction.Length > 0 ? $" (was {model.Restriction})" : ""));
         text.Table(table);
     }
@@ -47,7 +49,7 @@ internal static class OfferReport
 
         void Write(string state, string words)
         {
-            if (byState.Contains(state)) text.Line($"{Words.Count((ulong)byState[state].Count(), "model")} {words}");
+            if (byState.Contains(state)) text.Line($"{Plural.Format((ulong)byState[state].Count(), "model")} {words}");
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -34,7 +35,7 @@ internal static class PauseReport
         foreach (var reason in reply.Reasons) text.Line($"Paused {reason.Text}: {reason.Remedy}.");
         text.Line("Nothing is sent, fetched or checked meanwhile. What this node holds stays held, and counts.");
         if (reply.ModelsOnlyHere > 0)
-            text.Line($"Nobody else who is online has all of {Words.Count(reply.ModelsOnlyHere, "model")} that this "
+            text.Line($"Nobody else who is online has all of {Plural.Format(reply.ModelsOnlyHere, "model")} that this "
                 + "node holds: whoever wants those has to wait.");
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -27,9 +28,9 @@ internal static class PreviewReport
             if (model.Problem is not null) continue;
             text.Fact(model.Path.Contains("://", StringComparison.Ordinal) ? "Page" : "Folder", model.Path);
             text.Fact("Licence", Words.OrDash(model.Licence));
-            text.Fact("Size", $"{Everyday.Size(model.Bytes)} in {Words.Count(model.Files, "file")}");
+            text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}");
             foreach (var file in model.Largest.Take(MaxFiles))
-                text.Hanging($"  {Everyday.Size(file.Bytes),10}  ", file.Path);
+                text.Hanging($"  {ByteSize.FormatCompact(file.Bytes),10}  ", file.Path);
             if (model.Files > MaxFiles) text.Line($"  and {model.Files - MaxFiles} smaller");
             foreach (var needed in model.Needed)
                 text.Fact("Needs", $"{NeededText.Name(needed)}: {NeededText.State(needed)}");

@@ -1,5 +1,6 @@
 using Spectre.Console;
 using Spectre.Console.Rendering;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -46,12 +47,13 @@ internal static class ProgressDisplay
     private sealed class BytesColumn : ProgressColumn
     {
         public override IRenderable Render(RenderOptions options, ProgressTask task, TimeSpan deltaTime) =>
-            new Text($"{Everyday.Size((ulong)task.Value)} of {Everyday.Size((ulong)task.MaxValue)}");
+            new Text($"{ByteSize.FormatCompact((ulong)task.Value)} of {ByteSize.FormatCompact((ulong)task.MaxValue)}");
     }
 
     private sealed class RateColumn : ProgressColumn
     {
         public override IRenderable Render(RenderOptions options, ProgressTask task, TimeSpan deltaTime) =>
-            new Text(task.Speed is { } speed && double.IsFinite(speed) ? $"{Everyday.Size((ulong)speed)}/s" : "-");
+            new Text(
+                task.Speed is { } speed && double.IsFinite(speed) ? $"{ByteSize.FormatCompact((ulong)speed)}/s" : "-");
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -43,7 +44,7 @@ internal static class ProofReport
         text.Fact("Committed", By(proof.Committer, proof.CommittedMs));
         if (proof.Author != proof.Committer) text.Fact("Written", By(proof.Author, proof.AuthoredMs));
         text.Fact("Signature", proof.Signed ? "there is one; git can check it with the signer's key" : "none");
-        text.Fact("Binds", $"{Words.Count(proof.Files, "file")}, {Everyday.Size(proof.Bytes)}: "
+        text.Fact("Binds", $"{Plural.Format(proof.Files, "file")}, {ByteSize.FormatCompact(proof.Bytes)}: "
             + $"{proof.FilesBySha256} by SHA-256, {proof.Files - proof.FilesBySha256} by git's own hash");
         text.Fact("Compared", Compared(proof));
         text.Line();
@@ -68,7 +69,8 @@ internal static class ProofReport
     {
         var small = proof.Files - proof.FilesBySha256;
         var now = proof.FilesCompared == 0 ? "no bytes now"
-            : $"now, the bytes of {Words.Count(proof.FilesCompared, "file")}, {Everyday.Size(proof.BytesCompared)}";
+            : $"now, the bytes of {Plural.Format(proof.FilesCompared, "file")}, " +
+                $"{ByteSize.FormatCompact(proof.BytesCompared)}";
         if (proof.FilesCompared < small) now += $"; not here whole: {small - proof.FilesCompared}";
         return proof.FilesBySha256 == 0 ? now
             : $"{now}; those with a SHA-256 are compared by every 'restore', and by 'restore --verify'";

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -34,7 +35,7 @@ internal static class ReadReport
     public static string Text(ModelReadInfo read, DateTimeOffset now)
     {
         var doubted = read.SlicesDoubted == 0 ? ""
-            : $"; {Words.Count(read.SlicesDoubted, "part")} in doubt, being read and mended";
+            : $"; {Plural.Format(read.SlicesDoubted, "part")} in doubt, being read and mended";
         return Words.Ago(read.ReadMs, now) + doubted;
     }
 

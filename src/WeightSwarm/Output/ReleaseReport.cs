@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -24,7 +25,8 @@ internal static class ReleaseReport
         var table = new Table("TRASH OF", ">?PARTS", ">SIZE", "?WHY", "COPIES ELSEWHERE", "DELETED");
         foreach (var item in trash)
             table.Add(
-                NameOf(item.Model, item.Revision), Cell.Of(item.Slices), Everyday.Size(item.Bytes), item.Reason,
+                NameOf(item.Model, item.Revision), Cell.Of(item.Slices), ByteSize.FormatCompact(item.Bytes),
+                item.Reason,
                 item.Unproven > 0 ? $"{item.FewestCopies} known, not proven" : $"{item.FewestCopies} proven",
                 In(item.EmptiedMs, now));
         text.Table(table);
@@ -47,14 +49,14 @@ internal static class ReleaseReport
     {
         text.Line(!reply.Draining ? "Not draining."
             : reply.SlicesLeft == 0 ? "Drained: this node keeps nothing for others any more."
-            : $"Draining: {Words.Count(reply.SlicesLeft, "part")}, {Everyday.Size(reply.BytesLeft)}, "
+            : $"Draining: {Plural.Format(reply.SlicesLeft, "part")}, {ByteSize.FormatCompact(reply.BytesLeft)}, "
                 + "left to hand over.");
         if (reply.SlicesBack > 0)
-            text.Line($"{Words.Count(reply.SlicesBack, "part")} came back from the trash, to count as copies again.");
+            text.Line($"{Plural.Format(reply.SlicesBack, "part")} came back from the trash, to count as copies again.");
         if (reply.DeadlineMs > 0)
             text.Line($"Deadline {In(reply.DeadlineMs, now)}: then it goes without waiting for copies elsewhere.");
         if (reply is { Draining: true, SlicesInPlace: > 0 })
-            text.Line($"{Words.Count(reply.SlicesInPlace, "part")} of your own files are shared in place as before.");
+            text.Line($"{Plural.Format(reply.SlicesInPlace, "part")} of your own files are shared in place as before.");
         text.Line();
         DonationReport.WriteText(text, reply.Donations);
         WriteText(text, reply.Releases, reply.Trash, now);
@@ -66,7 +68,7 @@ internal static class ReleaseReport
         foreach (var release in releases)
             table.Add(
                 NameOf(release.Model, release.Revision), Words.SliceRange(release.FirstSlice, release.LastSlice),
-                Everyday.Size(release.Bytes), release.Reason, $"{release.Copies} of {release.Needed}",
+                ByteSize.FormatCompact(release.Bytes), release.Reason, $"{release.Copies} of {release.Needed}",
                 release.Phase, release.WaitsFor);
         return table;
     }
@@ -77,7 +79,7 @@ internal static class ReleaseReport
     private static string In(ulong unixMs, DateTimeOffset now)
     {
         var span = DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs) - now;
-        return span <= TimeSpan.Zero ? "now" : $"in {Words.Span(span)}";
+        return span <= TimeSpan.Zero ? "now" : $"in {DurationText.Format(span)}";
     }
 
     private static void WriteRelease(Utf8JsonWriter writer, ReleaseInfo release)

@@ -1,5 +1,5 @@
 using System.Text;
-using WeightSwarm.Node.Settings;
+using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Cli.Output;
 

@@ -1,4 +1,5 @@
-using WeightSwarm.Node.Control;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -40,7 +41,8 @@ internal static class StatusText
         if (reply.ModelsHeld == 0)
             return (reply.Unlisted.Count == 0 ? "You keep no model yet." : "You keep no catalogued model.")
                 + (reply.Donations.Count == 0 ? "" : " This node takes copies by itself when some are missing.");
-        var kept = $"You keep {Words.Count(reply.ModelsHeld, "model")} alive, {Everyday.Size(reply.BytesHeld)}.";
+        var kept =
+            $"You keep {Plural.Format(reply.ModelsHeld, "model")} alive, {ByteSize.FormatCompact(reply.BytesHeld)}.";
         return $"{kept} {LastCopyWords.Of(reply)}".TrimEnd();
     }
 
@@ -52,10 +54,12 @@ internal static class StatusText
         var given = Sum(donation => donation.QuotaBytes);
         var used = Sum(donation => donation.UsedBytes);
         var lacking = reply.Donations.Count(donation => donation.State != "present");
-        if (lacking == reply.Donations.Count) return $"{Everyday.Size(given)} given, which take nothing new now";
+        if (lacking == reply.Donations.Count)
+            return $"{ByteSize.FormatCompact(given)} given, which take nothing new now";
         // An empty donation has a few files of its own.
-        return $"{Everyday.Size(given)} given, {(used < 1_000_000 ? "nothing" : Everyday.Size(used))} used, "
-            + $"{Everyday.Size(Sum(Free))} free"
+        return $"{ByteSize.FormatCompact(given)} given, " +
+            $"{(used < 1_000_000 ? "nothing" : ByteSize.FormatCompact(used))} used, "
+            + $"{ByteSize.FormatCompact(Sum(Free))} free"
             + (reply.Donations.Count == 1 ? "" : $", in {reply.Donations.Count} folders");
 
         ulong Sum(Func<DonationInfo, ulong> bytes) =>
@@ -74,9 +78,9 @@ internal static class StatusText
         var (up, down) = (reply.Traffic?.Up ?? 0, reply.Traffic?.Down ?? 0);
         return (up >= LeastBytesPerSecond, down >= LeastBytesPerSecond) switch
         {
-            (true, true) => $"sending {Everyday.Size(up)}/s, receiving {Everyday.Size(down)}/s",
-            (true, false) => $"sending {Everyday.Size(up)}/s",
-            (false, true) => $"receiving {Everyday.Size(down)}/s",
+            (true, true) => $"sending {ByteSize.FormatCompact(up)}/s, receiving {ByteSize.FormatCompact(down)}/s",
+            (true, false) => $"sending {ByteSize.FormatCompact(up)}/s",
+            (false, true) => $"receiving {ByteSize.FormatCompact(down)}/s",
             _ => "nothing is being copied",
         };
     }
@@ -84,7 +88,7 @@ internal static class StatusText
     private static string Fetch(FetchInfo fetch, TimeProvider clock)
     {
         var share = fetch.Bytes == 0 ? ""
-            : $", {Everyday.Size(fetch.BytesDone)} of {Everyday.Size(fetch.Bytes)}";
+            : $", {ByteSize.FormatCompact(fetch.BytesDone)} of {ByteSize.FormatCompact(fetch.Bytes)}";
         var end = fetch.WaitsFor.Length > 0 ? $", waits: {fetch.WaitsFor}"
             : fetch.ExpectedMs > 0 ? $", here at about {Everyday.Time(fetch.ExpectedMs, clock)}" : "";
         return fetch.Name + share + end;
@@ -95,7 +99,7 @@ internal static class StatusText
         null => "none yet",
         { CharterKnown: false } => "joining; its rules are not here yet",
         { Name: var name } when reply.NodesKnown == 0 => $"{name}, and nobody else is there yet",
-        var network => $"{network.Name}, {Words.Count(reply.NodesKnown, "other node")}, "
+        var network => $"{network.Name}, {Plural.Format(reply.NodesKnown, "other node")}, "
             + (reply.Troubles.Any(trouble => trouble.Name == "nobody-online") ? "out of reach"
                 : reply.NodesOnline < reply.NodesKnown ? $"{reply.NodesOnline} online"
                 : reply.NodesKnown == 1 ? "online" : "all online"),

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Spectre.Console;
-using WeightSwarm.Node.Control;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Linux;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;

@@ -1,4 +1,5 @@
-using WeightSwarm.Node.Control;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -8,7 +9,7 @@ internal static class UnlistedText
 {
     /// <summary>Returns a sentence about that many models.</summary>
     public static string Summarise(uint count) =>
-        $"{Words.Count(count, "model")} on this node {(count == 1 ? "is" : "are")} not in the catalogue, so no "
+        $"{Plural.Format(count, "model")} on this node {(count == 1 ? "is" : "are")} not in the catalogue, so no "
         + "copies are tracked or repaired: `weightswarm ls`";
 
     /// <summary>Explains the states in a list of models; writes nothing if all are catalogued.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -31,9 +32,9 @@ internal static class UnshareReport
             { HasOtherCopies: false } =>
                 "This node cannot tell whether others have it. If this is the last copy, the model is lost.",
             { OtherCopies: 0 } =>
-                $"Yours is the last copy online of {Words.Count(preview.SlicesOnlyHere, "part")}. "
+                $"Yours is the last copy online of {Plural.Format(preview.SlicesOnlyHere, "part")}. "
                 + "Unless another turns up, the model is lost to the network.",
-            _ => $"Every part is also on at least {Words.Count(preview.OtherCopies, "other node")}, "
+            _ => $"Every part is also on at least {Plural.Format(preview.OtherCopies, "other node")}, "
                 + "by their last reports.",
         });
     }
@@ -59,7 +60,8 @@ internal static class UnshareReport
     private static void WriteWaiting(TextOutput text, UnshareReply reply)
     {
         if (reply.SlicesLeft > 0)
-            text.Line($"{Words.Count(reply.SlicesLeft, "part")} in donated folders, {Everyday.Size(reply.BytesLeft)}, "
+            text.Line($"{Plural.Format(reply.SlicesLeft, "part")} in donated folders, " +
+                $"{ByteSize.FormatCompact(reply.BytesLeft)}, "
                 + (reply.State is "local" or "proposed"
                     ? "will stay: no node copies a model that is not in the catalogue, and this may be the last copy"
                     : "will go once other nodes have proved their copies: `weightswarm donations` shows how far "
@@ -69,5 +71,5 @@ internal static class UnshareReport
     }
 
     private static string FormatAmount(UnshareReply reply) => reply.SlicesDeleted == 0 ? "the unverified parts"
-        : $"{Words.Count(reply.SlicesDeleted, "part")} ({Everyday.Size(reply.BytesDeleted)})";
+        : $"{Plural.Format(reply.SlicesDeleted, "part")} ({ByteSize.FormatCompact(reply.BytesDeleted)})";
 }

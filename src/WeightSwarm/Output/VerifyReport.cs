@@ -1,3 +1,4 @@
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -39,7 +40,7 @@ internal static class VerifyReport
         text.Line();
         text.Line($"{result.Model.Name}@{result.Model.Revision} in {result.Folder}: "
             + string.Join(", ", _states.Where(state => Count(result, state) > 0)
-                .Select(state => $"{Words.Count((ulong)Count(result, state), "file")} {state}")));
+                .Select(state => $"{Plural.Format((ulong)Count(result, state), "file")} {state}")));
         if (ProofReport.Sentence("The intact ones", result.Proof) is { Length: > 0 } proof) text.Line(proof);
     }
 

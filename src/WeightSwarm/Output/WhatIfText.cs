@@ -1,4 +1,5 @@
 using System.Text.Json;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
@@ -95,9 +96,10 @@ internal static class WhatIfText
 
     private static string Total(WhatIfTotals totals) =>
         $"{totals.Thin} thin, {totals.Endangered} endangered, {totals.Critical} critical, {totals.Lost} lost; "
-        + (totals.BytesToCopy == 0 ? "nothing to copy" : $"{Everyday.Size(totals.BytesToCopy)} to copy")
-        + (totals.BytesUnplaced > 0 ? $"; {Everyday.Size(totals.BytesUnplaced)} wanted that nobody can take or give"
+        + (totals.BytesToCopy == 0 ? "nothing to copy" : $"{ByteSize.FormatCompact(totals.BytesToCopy)} to copy")
+        + (totals.BytesUnplaced > 0
+            ? $"; {ByteSize.FormatCompact(totals.BytesUnplaced)} wanted that nobody can take or give"
             : totals.BytesToCopy > 0 ? ", for which there is room" : "");
 
-    private static string Size(ulong bytes) => bytes == 0 ? "-" : Everyday.Size(bytes);
+    private static string Size(ulong bytes) => bytes == 0 ? "-" : ByteSize.FormatCompact(bytes);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Cli.Output;
 
@@ -17,10 +18,6 @@ internal static class Words
     /// <summary>A dash where there is nothing to say.</summary>
     public static string OrDash(string text) => text.Length == 0 ? "-" : text;
 
-    /// <summary>"1 slice", "2 slices".</summary>
-    public static string Count(ulong count, string noun) =>
-        string.Create(CultureInfo.InvariantCulture, $"{count} {noun}{(count == 1 ? "" : "s")}");
-
     /// <summary>Unix milliseconds as ISO 8601 in UTC.</summary>
     public static string IsoTime(ulong unixMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs)
@@ -31,16 +28,7 @@ internal static class Words
     {
         if (unixMs == 0) return "-";
         var span = now - DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs);
-        return span < TimeSpan.FromSeconds(1) ? "just now" : $"{Span(span)} ago";
-    }
-
-    /// <summary>A span in its largest unit: "3 days", "1 minute".</summary>
-    public static string Span(TimeSpan span)
-    {
-        if (span.TotalDays >= 1) return Count((ulong)span.TotalDays, "day");
-        if (span.TotalHours >= 1) return Count((ulong)span.TotalHours, "hour");
-        if (span.TotalMinutes >= 1) return Count((ulong)span.TotalMinutes, "minute");
-        return Count((ulong)Math.Max(0, span.TotalSeconds), "second");
+        return DurationText.FormatAge(span, TimeSpan.FromSeconds(1));
     }
 
     /// <summary>"part 3" or "parts 3-7", numbered from 0 as in JSON.</summary>

@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Donations;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Cli.Service;
 

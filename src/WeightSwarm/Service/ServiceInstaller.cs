@@ -1,6 +1,6 @@
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Settings;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Service;
 

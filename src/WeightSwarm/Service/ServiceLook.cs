@@ -1,7 +1,7 @@
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.Node.Linux;
-using WeightSwarm.Node.Store;
-using WeightSwarm.Node.Troubles;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Service;
 

@@ -14,7 +14,7 @@ internal static class ServiceUnit
     public const string PackagedPath = "/usr/lib/systemd/system/" + Name;
 
     /// <summary>Where the service keeps its state; also root's default, so that root's commands find it.</summary>
-    public const string StateFolder = Node.Store.StateFolder.OfSystem;
+    public const string StateFolder = Node.State.Store.StateFolder.OfSystem;
 
     private const string PackagedProgram = "/usr/bin/weightswarm";
 

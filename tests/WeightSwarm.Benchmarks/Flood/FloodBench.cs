@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Google.Protobuf;
 using WeightSwarm.Benchmarks.Models;
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Daemon.Hostile;
 using WeightSwarm.V1;
 

@@ -5,13 +5,11 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Node.Gossip;
-using WeightSwarm.Node.Hosting;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Benchmarks.Flood;
@@ -73,7 +71,8 @@ internal sealed class HonestPeer : IDisposable
         var now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         _seq = Math.Max(_seq + 1, (ulong)now);
         var record = EnvelopeCodec.Write(
-            _key, _network, Core.Records.RecordKind.Holding, Hash256.Of(BitConverter.GetBytes(number)).ToArray(),
+            _key, _network, Core.Protocol.Records.RecordKind.Holding,
+            Hash256.Of(BitConverter.GetBytes(number)).ToArray(),
             new Holding { Verified = ByteString.CopyFrom(1) }, _seq, now, TtlMs);
         return ByteString.CopyFrom(record.Bytes.Span);
     }

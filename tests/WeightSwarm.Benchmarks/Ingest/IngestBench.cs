@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using WeightSwarm.Core.Torrents;
-using WeightSwarm.Node.Adding.Hashing;
-using WeightSwarm.Node.Adding.Scanning;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Benchmarks.Ingest;
 

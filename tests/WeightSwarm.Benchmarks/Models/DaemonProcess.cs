@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Grpc.Net.Client;
 using WeightSwarm.Benchmarks.Speed;
-using WeightSwarm.Node.Control;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Benchmarks.Models;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Grpc.Core;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Benchmarks.Models;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using BenchmarkDotNet.Attributes;
-using WeightSwarm.Core.Planning.Ranking;
+using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Benchmarks;
 

@@ -1,15 +1,14 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using BenchmarkDotNet.Attributes;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Planning;
-using WeightSwarm.Core.Planning.Counting;
-using WeightSwarm.Core.Planning.Taking;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Core.Torrents;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Benchmarks;
 

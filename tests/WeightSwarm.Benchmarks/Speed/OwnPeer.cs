@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
-using WeightSwarm.Core.Torrents;
-using WeightSwarm.Node.Torrents;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Benchmarks.Speed;

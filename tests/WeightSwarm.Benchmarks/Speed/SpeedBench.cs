@@ -1,6 +1,5 @@
-
-using WeightSwarm.Node.Adding.Hashing;
-using WeightSwarm.Node.Adding.Scanning;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Benchmarks.Speed;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.Tests.Support;
 

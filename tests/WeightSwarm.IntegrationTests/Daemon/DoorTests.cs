@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.V1;
 

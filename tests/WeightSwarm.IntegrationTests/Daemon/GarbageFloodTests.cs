@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Daemon.Hostile;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.Tests.Support;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.Tests.Support;
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;

@@ -2,7 +2,9 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>The steps of docs/guides/install.md that keep a node: its keys in a safe place, a move, a lost disk.</summary>
+/// <summary>
+/// The steps of docs/guides/install.md that keep a node: its keys in a safe place, a move, a lost disk.
+/// </summary>
 public sealed class KeptNodeTests
 {
     private const string Model = "org/model";

@@ -129,5 +129,5 @@ public sealed class StockClientTests(StockClientTests.Fixture fixture) : IClassF
             .EndsWith("e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855", StringComparison.Ordinal);
 
     private static string NameIn(string torrent) =>
-        WeightSwarm.Core.Torrents.Metainfo.Parse(File.ReadAllBytes(torrent)).Metainfo!.Name;
+        WeightSwarm.Core.Content.Torrents.Metainfo.Parse(File.ReadAllBytes(torrent)).Metainfo!.Name;
 }

@@ -1,5 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.Node.Donations;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 

@@ -1,11 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
-using WeightSwarm.Core.Models;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.IntegrationTests.Daemon.Faults;
 using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.Node.Gossip;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 

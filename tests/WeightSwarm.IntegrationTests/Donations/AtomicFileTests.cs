@@ -1,6 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.Node.Linux;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 

@@ -1,7 +1,7 @@
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.Node.Donations;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 

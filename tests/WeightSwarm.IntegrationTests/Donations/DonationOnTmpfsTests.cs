@@ -1,6 +1,6 @@
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Node.Donations;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 

@@ -1,6 +1,6 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Hubs;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 

@@ -1,6 +1,5 @@
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Node.Hosting;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.IntegrationTests.Donations;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using WeightSwarm.Node.Control;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Tests.Grpc;
 using WeightSwarm.Tests.Grpc.V1;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
-using WeightSwarm.Core.Torrents;
+using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.IntegrationTests.Hubs;
 

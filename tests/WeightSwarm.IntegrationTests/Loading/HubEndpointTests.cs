@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using WeightSwarm.Core.Commits;
+using WeightSwarm.Core.Content.Provenance;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Loading;

@@ -7,13 +7,14 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.IntegrationTests.Daemon;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Protocol;
 
-/// <summary>A daemon and a peer that was written from docs/internals/protocol.md, in Python and on Debian's grpcio.</summary>
+/// <summary>
+/// A daemon and a peer that was written from docs/internals/protocol.md, in Python and on Debian's grpcio.
+/// </summary>
 public sealed class ForeignPeerTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("weightswarm-test-").FullName;

@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace WeightSwarm.IntegrationTests.Protocol;
 
 /// <summary>
-/// A second implementation of docs/internals/protocol.md, in Python's standard library alone, makes the same vectors byte for
-/// byte as those that the unit tests hold true of this one.
+/// A second implementation of docs/internals/protocol.md, in Python's standard library alone, makes the same vectors
+/// byte for byte as those that the unit tests hold true of this one.
 /// </summary>
 public sealed class VectorScriptTests : IDisposable
 {

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Net;
-using WeightSwarm.Core.Torrents;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.Tests.Torrent;
 using WeightSwarm.Torrent;

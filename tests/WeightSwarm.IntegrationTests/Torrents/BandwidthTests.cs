@@ -1,11 +1,10 @@
 using System.Diagnostics;
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
-using WeightSwarm.Node.Hosting;
-using WeightSwarm.Node.Runtime;
-using WeightSwarm.Node.Settings;
-using WeightSwarm.Node.Store;
-using WeightSwarm.Node.Torrents;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.Tests.Torrent;
 using WeightSwarm.Torrent;

@@ -1,6 +1,6 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Donations;
-using WeightSwarm.Node.Linux;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Trust;
 

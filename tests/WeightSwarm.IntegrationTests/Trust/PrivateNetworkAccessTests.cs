@@ -4,9 +4,8 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Years;
-using WeightSwarm.Node.Gossip;
-using WeightSwarm.Node.Hosting;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.IntegrationTests.Trust;

@@ -1,8 +1,7 @@
 using System.Net;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Hubs;
-using WeightSwarm.Node.Linux;
-using WeightSwarm.Tests.Support;
+using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Trust;
 

@@ -1,5 +1,4 @@
-using WeightSwarm.Core.Releases;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Replication.Holdings;
 
 namespace WeightSwarm.IntegrationTests.Twins;
 

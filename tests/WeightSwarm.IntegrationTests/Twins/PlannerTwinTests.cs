@@ -1,6 +1,6 @@
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Releases;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Holdings;
 using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Twins;

@@ -3,10 +3,10 @@ using System.Globalization;
 using System.Net;
 using Grpc.Core;
 using Grpc.Net.Client;
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.IntegrationTests.Daemon.Hostile;
 using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.Node.Control;
+using WeightSwarm.Node.Api.Control;
 using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 

@@ -1,9 +1,7 @@
 using System.Collections.Immutable;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Gossip;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Planning;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Simulation.Hostile;
 using WeightSwarm.Simulation.World;
 
@@ -16,7 +14,7 @@ internal sealed class SimulatedStage : IPlannerStage
 
     private readonly SimWorld _world;
     private readonly int _stranger;
-    private Core.Models.Entry? _entry;
+    private Core.Content.Models.Entry? _entry;
 
     public SimulatedStage(int nodes, ulong seed)
         : this(nodes, seed, TwinSetting.Slices, TwinLinks.Bad)

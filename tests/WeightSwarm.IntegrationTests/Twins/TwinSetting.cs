@@ -1,5 +1,5 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.IntegrationTests.Twins;
 

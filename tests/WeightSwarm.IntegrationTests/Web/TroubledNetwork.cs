@@ -1,7 +1,7 @@
 using Microsoft.Data.Sqlite;
 using WeightSwarm.IntegrationTests.Daemon.Support;
 using WeightSwarm.IntegrationTests.Donations;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Web;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using WeightSwarm.Core.Torrents;
-using WeightSwarm.Node.Adding.Hashing;
-using WeightSwarm.Node.Adding.Scanning;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.IntegrationTests.Weights;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using WeightSwarm.Core.Formats;
-using WeightSwarm.Node.Adding.Formats;
-using WeightSwarm.Node.Adding.Scanning;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Node.Import.Add.Formats;
+using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.IntegrationTests.Weights;
 

@@ -1,5 +1,5 @@
 using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.Tests.Node.Store.Released;
+using WeightSwarm.Tests.Node.State.Store.Released;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Years;

@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Simulation.Churn;
 

@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Planning.Ranking;
-using WeightSwarm.Core.Torrents;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Simulation.Churn;
 

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Planning.Counting;
-using WeightSwarm.Core.Planning.Ranking;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Simulation.Churn;
 

@@ -1,5 +1,5 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Planning.Ranking;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Simulation.Churn;
 

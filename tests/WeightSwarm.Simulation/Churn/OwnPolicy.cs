@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Planning;
-using WeightSwarm.Core.Planning.Counting;
-using WeightSwarm.Core.Planning.Ranking;
-using WeightSwarm.Core.Planning.Taking;
-using WeightSwarm.Core.Releases;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Simulation.Churn;
 
@@ -356,7 +356,7 @@ internal sealed class OwnPolicy : ChurnPolicy
         Self = node.Id,
         Policy = World.Setting.Policy,
         EpochSalt = ChurnCatalogue.Salt,
-        Nodes = ImmutableSortedDictionary<Core.Identity.NodeId, NodeView>.Empty,
+        Nodes = ImmutableSortedDictionary<Core.Common.Identity.NodeId, NodeView>.Empty,
         Models = [],
     };
 

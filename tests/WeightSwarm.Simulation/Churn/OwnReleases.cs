@@ -1,8 +1,8 @@
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Planning.Ranking;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Releases;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Holdings;
+using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Simulation.Churn;
 

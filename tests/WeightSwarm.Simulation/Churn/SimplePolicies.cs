@@ -1,6 +1,6 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Planning.Ranking;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Simulation.Churn;
 

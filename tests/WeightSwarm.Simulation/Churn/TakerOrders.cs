@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Planning.Ranking;
+using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Simulation.Churn;
 

@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Simulation.Churn;
 
 namespace WeightSwarm.Simulation.Durability;
@@ -31,7 +31,9 @@ internal sealed record DurabilitySetting(int Copies, int LifeDays, int Days, int
 internal sealed record DurabilityResult(
     double Counted, double PlusMinus, double ByTable, double ByStays, ChurnStays Stays)
 {
-    /// <summary>What was counted is what the chain says, within the factor that docs/internals/durability.md argues.</summary>
+    /// <summary>
+    /// What was counted is what the chain says, within the factor that docs/internals/durability.md argues.
+    /// </summary>
     public bool IsNear => Counted / ByStays is >= 1 / DurabilityRun.MaxOff and <= DurabilityRun.MaxOff;
 }
 

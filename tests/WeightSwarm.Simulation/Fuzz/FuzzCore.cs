@@ -1,9 +1,8 @@
 using System.Net;
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Reconciliation;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Reconciliation;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Simulation.World;
 

@@ -1,8 +1,8 @@
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Fuzz;

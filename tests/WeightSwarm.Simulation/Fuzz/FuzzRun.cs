@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using WeightSwarm.Core;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Simulation.Fuzz;
 

@@ -14,7 +14,7 @@ internal sealed record FuzzTarget(string Name, IReadOnlyList<byte[]> Samples, Fu
 }
 
 /// <summary>Every signature is right: what lies behind the check is what is to be reached.</summary>
-internal sealed class GullibleVerifier : Core.Identity.ISignatureVerifier
+internal sealed class GullibleVerifier : Core.Common.Identity.ISignatureVerifier
 {
     public bool Verify(ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature) => true;
 }

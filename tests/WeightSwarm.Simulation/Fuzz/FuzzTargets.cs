@@ -1,12 +1,12 @@
 using System.Net;
 using System.Text;
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Reconciliation;
-using WeightSwarm.Core.Torrents;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Reconciliation;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Fuzz;

@@ -1,5 +1,5 @@
 using System.Text;
-using WeightSwarm.Core;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Simulation.Fuzz;
 

@@ -1,8 +1,7 @@
 using System.Net;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Monitoring;
+using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Hostile;

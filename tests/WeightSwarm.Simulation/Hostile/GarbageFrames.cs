@@ -1,9 +1,8 @@
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Proofs;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.V1;
-using RecordKind = WeightSwarm.Core.Records.RecordKind;
+using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 
 namespace WeightSwarm.Simulation.Hostile;
 

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.V1;
 

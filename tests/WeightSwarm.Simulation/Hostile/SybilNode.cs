@@ -1,12 +1,10 @@
-using System.Net;
 using Google.Protobuf;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.V1;
-using RecordKind = WeightSwarm.Core.Records.RecordKind;
+using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 
 namespace WeightSwarm.Simulation.Hostile;
 
@@ -21,7 +19,7 @@ internal sealed class SybilNode : IHostile
     private readonly SimWorld _world;
     private readonly SimKey _key;
     private readonly SortedDictionary<SessionId, bool> _open = [];
-    private readonly SortedDictionary<RecordKey, Core.Records.Record> _said = [];
+    private readonly SortedDictionary<RecordKey, Core.Protocol.Records.Record> _said = [];
     private ulong _seq;
 
     public SybilNode(SimWorld world, int number)
@@ -31,7 +29,7 @@ internal sealed class SybilNode : IHostile
     }
 
     public int Number { get; }
-    public Core.Identity.NodeId Id => _key.Id;
+    public Core.Common.Identity.NodeId Id => _key.Id;
     private long UnixMs => SimWorld.EpochUnixMs + _world.NowMs;
 
     /// <summary>Connects to an honest node.</summary>
@@ -73,7 +71,7 @@ internal sealed class SybilNode : IHostile
     }, _world.Pace.LeaseTtlMs);
 
     /// <summary>Says that it holds the whole model; and so it does, until it vanishes.</summary>
-    public void SayHolding(Core.Models.Entry entry)
+    public void SayHolding(Core.Content.Models.Entry entry)
     {
         var disk = _world.Nodes[Number].Disk;
         disk.QuotaBytes = 1L << 50;
@@ -86,7 +84,7 @@ internal sealed class SybilNode : IHostile
     }
 
     /// <summary>Says that it is fetching a slice, and comes before everybody.</summary>
-    public void SayClaim(Core.Models.Entry entry, int slice, int percent, PartMap? parts = null) => Say(
+    public void SayClaim(Core.Content.Models.Entry entry, int slice, int percent, PartMap? parts = null) => Say(
         RecordKind.Claim, RecordBodies.SliceSubject(entry.ModelId, slice), new Claim
         {
             Score = (ulong)Number,
@@ -96,7 +94,7 @@ internal sealed class SybilNode : IHostile
         }, _world.Pace.U2.ClaimTtlMs);
 
     /// <summary>Says that a node is down, whatever that node does.</summary>
-    public void SayDown(Core.Identity.NodeId subject) => Say(
+    public void SayDown(Core.Common.Identity.NodeId subject) => Say(
         RecordKind.Observation, subject.Hash.ToArray(), new Observation { Down = true, SinceMs = (ulong)UnixMs },
         24 * 3_600_000);
 
@@ -140,7 +138,7 @@ internal sealed class SybilNode : IHostile
         Send(session, new Frame { Neighbour = new Neighbour { Active = true, Urgent = true } });
     }
 
-    private void Push(SessionId session, IEnumerable<Core.Records.Record> records)
+    private void Push(SessionId session, IEnumerable<Core.Protocol.Records.Record> records)
     {
         foreach (var chunk in records.Chunk(RecordsPerPush))
         {

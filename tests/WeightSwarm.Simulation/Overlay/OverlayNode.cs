@@ -1,10 +1,10 @@
 using System.Net;
-using WeightSwarm.Core;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Simulation.World;
 using Frame = WeightSwarm.V1.Frame;

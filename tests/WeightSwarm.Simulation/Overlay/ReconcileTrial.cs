@@ -1,6 +1,5 @@
-using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Reconciliation;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Reconciliation;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Overlay;

@@ -1,5 +1,5 @@
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.Overlay;
 

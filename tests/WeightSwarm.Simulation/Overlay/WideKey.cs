@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Simulation.Overlay;
 

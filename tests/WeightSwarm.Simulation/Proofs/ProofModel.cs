@@ -1,7 +1,7 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Torrents;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Proofs;

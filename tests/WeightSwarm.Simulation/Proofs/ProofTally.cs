@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Audits;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Core.Torrents;
-using WeightSwarm.Simulation.World;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Audits;
 
 namespace WeightSwarm.Simulation.Proofs;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;

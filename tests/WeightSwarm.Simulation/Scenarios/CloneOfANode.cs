@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
@@ -63,7 +63,7 @@ internal sealed class CloneOfANode : RealScenario
             if (node == original || node == clone)
                 throw new ScenarioFailedException($"n{node.Number} takes on a slice beside its clone");
         };
-        SortedSet<Core.Hash256> words = [];
+        SortedSet<Core.Common.Values.Hash256> words = [];
         for (var model = Models; model < 3 * Models; model++)
             world.AddModel(0, model, Slices, 128 * MiB);
         for (var minute = 0; minute < 24 * 60; minute++)

@@ -1,6 +1,6 @@
 using System.Globalization;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;

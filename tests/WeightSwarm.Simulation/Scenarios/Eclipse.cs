@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Simulation.Hostile;
 using WeightSwarm.Simulation.World;
 

@@ -1,5 +1,5 @@
-using WeightSwarm.Core.Planning.Counting;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Planning.Counting;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;

@@ -13,7 +13,7 @@ internal sealed class FlappingFour : RealScenario
     {
         Fill(world, figures);
         var sides = world.Nodes.Select(_ => (int)world.Random.Below(4)).ToArray();
-        var begun = new SortedDictionary<(int Side, Core.Hash256 Model, int Slice), int>();
+        var begun = new SortedDictionary<(int Side, Core.Common.Values.Hash256 Model, int Slice), int>();
         world.FetchBegan = (node, model, slice) =>
         {
             var key = (sides[node.Number], model, slice);

@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Simulation.Hostile;
 using WeightSwarm.Simulation.World;
 

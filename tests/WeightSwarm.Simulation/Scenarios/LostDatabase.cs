@@ -46,7 +46,7 @@ internal sealed class LostDatabase : RealScenario
                 $"n{b.Key} {b.Value.Count(k => Holds(world.Nodes[b.Key], k))} of {b.Value.Count}")));
     }
 
-    private static bool Holds(SimNode node, (Core.Hash256 Model, int Slice) key)
+    private static bool Holds(SimNode node, (Core.Common.Values.Hash256 Model, int Slice) key)
     {
         if (!node.Disk.Has(key.Model, key.Slice))
             throw new ScenarioFailedException($"n{node.Number} has deleted slice {key.Slice} without its database");

@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
@@ -58,7 +58,8 @@ internal sealed class Mounts : RealScenario
         {
             var said = other.Core.Records.FirstOrDefault(r => r.Author == node.Id && r.Kind == RecordKind.Holding &&
                 RecordBodies.ModelOf(r) == model.Key) is { } record
-                ? Core.Models.SliceSet.FromBitmap(RecordBodies.Holding(record).Verified.Span, 1 << 16).Count : 0;
+                ? Core.Content.Models.SliceSet.FromBitmap(RecordBodies.Holding(record).Verified.Span, 1 << 16).Count
+                : 0;
             if (said < model.Count() && !node.Disk.Mounted)
                 throw new ScenarioFailedException(
                     $"n{node.Number} says that it holds {said} slices; {model.Count()} are on a volume that is away");

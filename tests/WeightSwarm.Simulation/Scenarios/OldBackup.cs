@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;

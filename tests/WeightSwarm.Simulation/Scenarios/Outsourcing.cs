@@ -1,8 +1,8 @@
 using System.Net;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Releases;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
@@ -66,7 +66,8 @@ internal sealed class Outsourcing : Scenario
         {
             for (var slice = 0; slice < entry.Slices; slice++) liar.Faults.Hide(entry.ModelId, slice);
             liar.Handle(
-                new Core.Messages.CoreInput.SlicesHeld(entry.ModelId, SliceSet.All(entry.Slices), InPlace: true),
+                new Core.Protocol.Messages.CoreInput.SlicesHeld(
+                    entry.ModelId, SliceSet.All(entry.Slices), InPlace: true),
                 EventKind.Verified);
         }
     }
@@ -94,7 +95,7 @@ internal sealed class Outsourcing : Scenario
             () => leaving.All(n => n.Disk.Intact.Keys.All(k => n.Disk.Intact[k] == 0)), world.CopiesInWords) / Second;
     }
 
-    private static int Fewest(SimWorld world, int floor, Predicate<Core.Hash256> of)
+    private static int Fewest(SimWorld world, int floor, Predicate<Core.Common.Values.Hash256> of)
     {
         var fewest = world.Entries.Where(e => of(e.ModelId)).Min(
             e => Enumerable.Range(0, e.Slices).Min(slice => world.Oracle.Copies(e.ModelId, slice)));

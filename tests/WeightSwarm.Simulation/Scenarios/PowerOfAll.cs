@@ -59,7 +59,7 @@ internal sealed class PowerOfAll : RealScenario
         return inDoubt;
     }
 
-    private static int AllIsHeld(SimNode node, List<(Core.Hash256 Model, int Slice)> slices)
+    private static int AllIsHeld(SimNode node, List<(Core.Common.Values.Hash256 Model, int Slice)> slices)
     {
         foreach (var (model, slice) in slices)
             if (!node.Core.Held.TryGetValue(model, out var held) || !held.Contains(slice))

@@ -1,6 +1,6 @@
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
@@ -79,9 +79,10 @@ internal abstract class RealScenario : Scenario
     }
 
     /// <summary>Copies of every slice on some nodes' disks.</summary>
-    protected static SortedDictionary<(Core.Hash256, int), int> CopiesOn(SimWorld world, Func<int, bool> which)
+    protected static SortedDictionary<(Core.Common.Values.Hash256, int), int> CopiesOn(
+        SimWorld world, Func<int, bool> which)
     {
-        var copies = new SortedDictionary<(Core.Hash256, int), int>();
+        var copies = new SortedDictionary<(Core.Common.Values.Hash256, int), int>();
         foreach (var entry in world.Entries)
             for (var slice = 0; slice < entry.Slices; slice++)
                 copies.Add((entry.ModelId, slice), world.Oracle.Holders(entry.ModelId, slice).Count(which));

@@ -1,6 +1,6 @@
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.Hostile;
 using WeightSwarm.Simulation.World;
 using WeightSwarm.V1;

@@ -32,7 +32,8 @@ internal sealed class SplitDay : RealScenario
     }
 
     private static void HalvesKeep(
-        SortedDictionary<(Core.Hash256, int), int>[] before, SortedDictionary<(Core.Hash256, int), int>[] now)
+        SortedDictionary<(Core.Common.Values.Hash256, int), int>[] before,
+        SortedDictionary<(Core.Common.Values.Hash256, int), int>[] now)
     {
         for (var side = 0; side < 2; side++)
             foreach (var (key, copies) in before[side])

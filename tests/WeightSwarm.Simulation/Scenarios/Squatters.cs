@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Proofs;
+using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Simulation.Hostile;
 using WeightSwarm.Simulation.World;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;

@@ -1,5 +1,5 @@
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
@@ -50,12 +50,13 @@ internal sealed class StolenKey : Scenario
             throw new ScenarioFailedException($"slices were given up for the thief: {world.Releases.Given}");
     }
 
-    private static SortedSet<Core.Hash256> Steal(SimWorld world, SimKey key, Entry founders, Entry curators)
+    private static SortedSet<Core.Common.Values.Hash256> Steal(
+        SimWorld world, SimKey key, Entry founders, Entry curators)
     {
         world.Catalogue(1, key, founders with { Copies = 1 });
         world.Catalogue(1, key, founders with { Active = false });
         world.Catalogue(1, key, curators with { Copies = 1 });
-        SortedSet<Core.Hash256> junk = [];
+        SortedSet<Core.Common.Values.Hash256> junk = [];
         for (var number = 0; number < Junk; number++)
             junk.Add(world.AddModel(1, key, 100 + number, Slices, SliceBytes, copies: 64).ModelId);
         world.Catalogue(1, key, curators with { Active = false });

@@ -1,6 +1,6 @@
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Releases;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Holdings;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;

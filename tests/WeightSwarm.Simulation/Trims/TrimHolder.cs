@@ -1,7 +1,7 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Releases;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Replication.Holdings;
 
 namespace WeightSwarm.Simulation.Trims;
 

@@ -45,7 +45,7 @@ internal static class TrimRun
         ("naive", new TrimSetting { Rule = TrimRule.Naive }),
         ("naive, all within a minute", new TrimSetting
         {
-            Rule = TrimRule.Naive, Pace = Core.Rules.Pace.Real with { ReleaseJitterMs = 60_000 },
+            Rule = TrimRule.Naive, Pace = Core.Common.Policies.Pace.Real with { ReleaseJitterMs = 60_000 },
         }),
         ("naive, fresh views, nobody dead", new TrimSetting
         {
@@ -89,7 +89,8 @@ internal static class TrimRun
     private static string Share(long part, long whole) =>
         string.Create(CultureInfo.InvariantCulture, $"{100 * part / (decimal)whole:F4} %");
 
-    private static Core.Rules.Pace Waiting(long waitMs) => Core.Rules.Pace.Real with { ReleaseWaitMs = waitMs };
+    private static Core.Common.Policies.Pace Waiting(long waitMs) =>
+        Core.Common.Policies.Pace.Real with { ReleaseWaitMs = waitMs };
 
     private static int Complain(TextWriter errors, string option)
     {

@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Simulation.Trims;
 

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Releases;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Holdings;
 
 namespace WeightSwarm.Simulation.Trims;
 

@@ -1,6 +1,6 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Proofs;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Simulation.World;
 
@@ -70,7 +70,7 @@ internal sealed class Audits(SimWorld world)
     public SortedSet<int> Outsourcers { get; } = [];
 
     /// <summary>What one of them shows: any holder has it for them, the one who asks not excepted.</summary>
-    public ReceiptOutcome Fetched(SimNode outsourcer, Core.Hash256 model, int slice) =>
+    public ReceiptOutcome Fetched(SimNode outsourcer, Core.Common.Values.Hash256 model, int slice) =>
         world.Oracle.Holders(model, slice).Any(n => world.Nodes[n].Awake && world.Net.Reaches(n, outsourcer.Number))
             ? ReceiptOutcome.Proven : ReceiptOutcome.NotHeld;
 

@@ -1,5 +1,4 @@
-using WeightSwarm.Core.Gossip.Buckets;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.World;
 

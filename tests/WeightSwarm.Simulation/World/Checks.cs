@@ -1,7 +1,7 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Planning.Counting;
-using WeightSwarm.Core.Planning.Taking;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Simulation.World;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using WeightSwarm.Core;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Simulation.World;
 

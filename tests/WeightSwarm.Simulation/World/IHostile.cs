@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Simulation.World;

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.World;
 

@@ -1,7 +1,7 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.V1;
-using RecordKind = WeightSwarm.Core.Records.RecordKind;
+using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 
 namespace WeightSwarm.Simulation.World;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Simulation.World;

@@ -1,5 +1,5 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.World;
 

@@ -1,7 +1,7 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.World;
 

@@ -1,6 +1,6 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Models;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Simulation.World;
 

@@ -1,8 +1,8 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Simulation.World;
 

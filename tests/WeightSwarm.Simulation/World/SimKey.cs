@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Simulation.World;
 

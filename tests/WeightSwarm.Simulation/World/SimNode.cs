@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Net;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.V1;
 
@@ -367,7 +367,7 @@ internal sealed class SimNode
         _world.Oracle.Accepted(this, record);
         _world.Metrics.Accepted(this, record);
         Disk.Keep(record);
-        if (record.Kind == WeightSwarm.Core.Records.RecordKind.Node && _world.IsOpen)
+        if (record.Kind == WeightSwarm.Core.Protocol.Records.RecordKind.Node && _world.IsOpen)
             Disk.Meet(record.Author, Now.UnixMs);
     }
 

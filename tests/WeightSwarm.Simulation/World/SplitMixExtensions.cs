@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using WeightSwarm.Core;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Simulation.World;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Models;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Simulation.World;
 

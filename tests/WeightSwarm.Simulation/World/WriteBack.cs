@@ -1,4 +1,4 @@
-using WeightSwarm.Core;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Simulation.World;
 

@@ -1,7 +1,6 @@
 using WeightSwarm.Cli;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.Hosting;
-using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Cli;
 

@@ -1,7 +1,7 @@
 using WeightSwarm.Cli;
 using WeightSwarm.Cli.Connection;
-using WeightSwarm.Node.Linux;
-using WeightSwarm.Tests.Node.Store;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Cli;
 

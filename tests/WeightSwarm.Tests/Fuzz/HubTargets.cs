@@ -1,13 +1,13 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Torrents;
-using WeightSwarm.Node.Hubs;
-using WeightSwarm.Node.Jobs;
-using WeightSwarm.Node.Loading;
-using WeightSwarm.Node.Origins;
-using WeightSwarm.Node.Runtime;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Export.Endpoint;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Simulation.Fuzz;
 
 namespace WeightSwarm.Tests.Fuzz;

@@ -6,8 +6,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using WeightSwarm.Node.Runtime;
-using WeightSwarm.Tests.Grpc.V1;
+using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Grpc;
 

@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Audits;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Audits;
 
 namespace WeightSwarm.Tests.Protocol;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Protocol;
 

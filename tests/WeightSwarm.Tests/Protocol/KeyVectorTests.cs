@@ -1,7 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text.Json;
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Tests.Protocol;
 

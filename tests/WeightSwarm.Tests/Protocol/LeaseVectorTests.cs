@@ -1,7 +1,7 @@
 using System.Text.Json;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Protocol;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Torrents;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Tests.Protocol;
 

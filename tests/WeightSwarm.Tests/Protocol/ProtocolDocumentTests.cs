@@ -1,13 +1,13 @@
 using System.Globalization;
+using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Core.Gossip.Admission;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Monitoring;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Reconciliation;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Core.Torrents;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Reconciliation;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.Tests.Protocol;

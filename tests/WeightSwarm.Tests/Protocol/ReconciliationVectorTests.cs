@@ -2,9 +2,9 @@ using System.Buffers.Binary;
 using System.Text;
 using System.Text.Json;
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Reconciliation;
-using WeightSwarm.Tests.Core.Reconciliation;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Reconciliation;
+using WeightSwarm.Tests.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Tests.Protocol;
 

@@ -1,12 +1,12 @@
 using System.Text.Json;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Monitoring;
-using WeightSwarm.Core.Planning.Ranking;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Core.Views;
-using WeightSwarm.Tests.Core.Records;
+using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Ranking;
+using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Protocol;
 

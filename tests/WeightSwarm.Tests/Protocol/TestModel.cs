@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Text.Json;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Torrents;
-using WeightSwarm.Tests.Core.Models;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Tests.Core.Content.Models;
 
 namespace WeightSwarm.Tests.Protocol;
 

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Torrents;
-using WeightSwarm.Tests.Core.Planning;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Tests.Core.Replication.Planning;
 
 namespace WeightSwarm.Tests.Protocol;
 
@@ -68,7 +68,7 @@ public sealed class TimedVectorTests
             Sha256 = ByteString.CopyFrom(new byte[Hash256.Size]),
             PiecesRoot = ByteString.CopyFrom(new byte[Hash256.Size]),
         }));
-        return SliceLeaves.Of(Manifest.Parse(manifest.ToByteArray()).Manifest!, Swarm.Model(0, 1) with
+        return SliceLeaves.Of(Manifest.Parse(manifest.ToByteArray()).Manifest!, SwarmFixture.Model(0, 1) with
         {
             PieceLength = _file.Int("piece_length"),
             PiecesPerSlice = _file.Int("pieces_per_slice"),

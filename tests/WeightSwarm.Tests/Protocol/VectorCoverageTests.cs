@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.Tests.Protocol;

@@ -1,13 +1,13 @@
 using System.Globalization;
 using System.Text.Json;
-using WeightSwarm.Core;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.Tests.Protocol;
 
 /// <summary>
-/// The test vectors of docs/internals/protocol.md. They are frozen: another implementation is built against them. Bytes are
-/// hexadecimal, in several strings where they are long; numbers above 2^53 are strings.
+/// The test vectors of docs/internals/protocol.md. They are frozen: another implementation is built against them. Bytes
+/// are hexadecimal, in several strings where they are long; numbers above 2^53 are strings.
 /// </summary>
 internal static class Vectors
 {

@@ -2,7 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Tests.Repository;
 
-/// <summary>What docs/internals/architecture.md names is there: a page that leads newcomers astray is worse than none.</summary>
+/// <summary>
+/// What docs/internals/architecture.md names is there: a page that leads newcomers astray is worse than none.
+/// </summary>
 public class ArchitecturePageTests
 {
     private const string Page = "docs/internals/architecture.md";

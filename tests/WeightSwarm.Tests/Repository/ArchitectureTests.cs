@@ -9,7 +9,8 @@ public class ArchitectureTests
 {
     private static readonly Dictionary<string, (string[] References, string Why)> _arrows = new()
     {
-        ["WeightSwarm"] = (["WeightSwarm.Node"], "the program is a thin shell around Node"),
+        ["WeightSwarm"] = (["WeightSwarm.Core", "WeightSwarm.Node"],
+            "the CLI is a thin shell around Node, and shares value types and formatters with Core"),
         ["WeightSwarm.Node"] = (["WeightSwarm.Core", "WeightSwarm.Torrent"],
             "Node is the one place where decisions, BitTorrent and gRPC meet"),
         ["WeightSwarm.Core"] = ([], "decisions are pure: they know neither transport nor engine nor disk"),
@@ -108,7 +109,7 @@ public class ArchitectureTests
         "SQL and its rows stay in Node/Store: give the store a method that says what is wanted",
         RepositoryFiles.Matches(
             RepositoryFiles.Below("src", ".cs").Where(path =>
-                !path.StartsWith("src/WeightSwarm.Node/Store/", StringComparison.Ordinal)),
+                !path.StartsWith("src/WeightSwarm.Node/State/Store/", StringComparison.Ordinal)),
             new Regex(@"\bSqlite(Command|Connection|DataReader|Transaction)\b")));
 
     /// <summary>The full names of the types that a file says to be partial: tools may write the rest of them.</summary>

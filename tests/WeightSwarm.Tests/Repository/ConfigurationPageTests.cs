@@ -1,5 +1,5 @@
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Settings;
+using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Tests.Repository;
 

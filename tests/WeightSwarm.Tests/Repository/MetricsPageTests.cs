@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using WeightSwarm.Node.Web;
+using WeightSwarm.Node.Api.Http;
 
 namespace WeightSwarm.Tests.Repository;
 

@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Planning.Counting;
-using WeightSwarm.Core.Planning.Taking;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
 using WeightSwarm.Simulation.Churn;
 
 namespace WeightSwarm.Tests.Simulation;

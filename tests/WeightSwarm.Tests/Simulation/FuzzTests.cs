@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.Fuzz;
 using WeightSwarm.Simulation.Reports;
 using WeightSwarm.Tests.Support;

@@ -1,6 +1,6 @@
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Models;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Simulation.Reports;
 using WeightSwarm.Simulation.Scenarios;
 using WeightSwarm.Simulation.World;

@@ -1,5 +1,5 @@
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Proofs;
 using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Tests.Simulation;

@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Torrents;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text;
-using WeightSwarm.Node.Runtime;
+using WeightSwarm.Node.Platform.Runtime;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;

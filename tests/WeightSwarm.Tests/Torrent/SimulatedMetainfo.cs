@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using WeightSwarm.Core.Torrents;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;

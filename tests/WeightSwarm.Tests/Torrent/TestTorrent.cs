@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using WeightSwarm.Core.Torrents;
+using WeightSwarm.Core.Content.Torrents;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;

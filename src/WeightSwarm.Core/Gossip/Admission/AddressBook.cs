@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
-using WeightSwarm.Core.Membership;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 

@@ -1,5 +1,5 @@
-using WeightSwarm.Core.Reconciliation;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 

@@ -1,6 +1,6 @@
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Tables;
+using WeightSwarm.Core.Common.Collections;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 

@@ -1,7 +1,7 @@
 using System.Net;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 

@@ -1,5 +1,6 @@
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 

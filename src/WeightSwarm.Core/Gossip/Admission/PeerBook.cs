@@ -1,5 +1,5 @@
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 

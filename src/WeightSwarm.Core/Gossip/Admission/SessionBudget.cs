@@ -1,4 +1,4 @@
-using WeightSwarm.Core.Reconciliation;
+using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 

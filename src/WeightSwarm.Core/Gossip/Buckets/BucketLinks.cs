@@ -1,6 +1,7 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Dialling;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Buckets;
 

@@ -1,6 +1,7 @@
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Views;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Buckets;
 

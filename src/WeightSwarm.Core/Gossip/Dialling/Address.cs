@@ -1,6 +1,6 @@
 using System.Net;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Gossip.Admission;
-using WeightSwarm.Core.Identity;
 
 namespace WeightSwarm.Core.Gossip.Dialling;
 

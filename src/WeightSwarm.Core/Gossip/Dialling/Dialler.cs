@@ -1,7 +1,8 @@
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Dialling;
 

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip.Dialling;
 

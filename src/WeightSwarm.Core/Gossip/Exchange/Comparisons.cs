@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Reconciliation;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Reconciliation;
+using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Exchange;
 

@@ -1,5 +1,6 @@
-using WeightSwarm.Core.Reconciliation;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Gossip.Exchange;
 

@@ -1,9 +1,6 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.IntegrationTests.Daemon.Support;
-using WeightSwarm.Node.Hosting;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 

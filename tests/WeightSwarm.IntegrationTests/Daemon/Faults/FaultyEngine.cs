@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
-using WeightSwarm.Core.Torrents;
-using WeightSwarm.Node.Torrents;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Torrents;
 using WeightSwarm.Torrent;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;

@@ -1,4 +1,4 @@
-using WeightSwarm.Node.Scrub;
+using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
-using WeightSwarm.Core.Identity;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Hostile;

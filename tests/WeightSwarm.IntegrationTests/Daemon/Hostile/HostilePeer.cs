@@ -3,10 +3,9 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Node.Gossip;
-using WeightSwarm.Node.Hosting;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Hostile;
 

@@ -1,5 +1,5 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Torrents;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 

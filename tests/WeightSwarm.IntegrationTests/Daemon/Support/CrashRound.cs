@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
@@ -116,7 +115,7 @@ internal sealed class CrashRound : IAsyncDisposable
         var model = _models[slice.Model];
         _spoiled.Add(slice);
         model.Flip(
-            Node.Donations.DonationFolder.OfModel(Swarm.DonationOf(1), model.Id), slice.Slice, _random);
+            Node.Storage.Donations.DonationFolder.OfModel(Swarm.DonationOf(1), model.Id), slice.Slice, _random);
     }
 
     /// <summary>The victim takes slices again, whatever it was told before.</summary>

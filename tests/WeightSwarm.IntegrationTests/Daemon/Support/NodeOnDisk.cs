@@ -1,5 +1,5 @@
-using WeightSwarm.Node.Donations;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 

@@ -1,5 +1,5 @@
 using WeightSwarm.Cli.Output;
-using WeightSwarm.Node.Settings;
+using WeightSwarm.Node.State.Settings;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;

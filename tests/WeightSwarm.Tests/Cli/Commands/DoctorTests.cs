@@ -2,7 +2,7 @@ using System.Text.Json;
 using Grpc.Core;
 using WeightSwarm.Cli;
 using WeightSwarm.Cli.Service;
-using WeightSwarm.Node.Store;
+using WeightSwarm.Node.State.Store;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;

@@ -1,6 +1,6 @@
 using System.Reflection;
-using WeightSwarm.Node.Control;
-using WeightSwarm.Node.Troubles;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Monitoring.Diagnostics;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;

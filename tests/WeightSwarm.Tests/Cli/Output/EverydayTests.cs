@@ -5,16 +5,6 @@ namespace WeightSwarm.Tests.Cli.Output;
 public sealed class EverydayTests
 {
     [Theory]
-    [InlineData(0, "0 B")]
-    [InlineData(999, "999 B")]
-    [InlineData(3_000_000_000, "3 GB")]
-    [InlineData(1_640_000_000_000, "1.6 TB")]
-    [InlineData(16_260_000_000, "16.3 GB")]
-    [InlineData(216_700_000, "217 MB")]
-    public void Size_HasNoMoreFiguresThanMatter(ulong bytes, string words) =>
-        Assert.Equal(words, Everyday.Size(bytes));
-
-    [Theory]
     [InlineData(0, "14:05")]
     [InlineData(9, "23:05")]
     [InlineData(10, "tomorrow 00:05")]

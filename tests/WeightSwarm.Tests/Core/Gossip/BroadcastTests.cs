@@ -1,9 +1,8 @@
 using Google.Protobuf;
-using WeightSwarm.Core.Gossip;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Reconciliation;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Tests.Core.Records;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Reconciliation;
+using WeightSwarm.Tests.Core.Protocol.Records;
 using static WeightSwarm.Tests.Core.Gossip.CoreBench;
 
 namespace WeightSwarm.Tests.Core.Gossip;
@@ -34,7 +33,7 @@ public sealed class BroadcastTests
         Assert.Single(To(_bench.Frame(from, Push(_bench.NodeRecord(9))), lazy));
         Assert.Equal(long.MaxValue, _bench.Core.NextBroadcastMs);
         var sent = _bench.Now;
-        WeightSwarm.Core.Records.Record[] later = [_bench.NodeRecord(10), _bench.NodeRecord(11)];
+        WeightSwarm.Core.Protocol.Records.Record[] later = [_bench.NodeRecord(10), _bench.NodeRecord(11)];
         _bench.Wait(10);
         foreach (var record in later) Assert.Empty(To(_bench.Frame(from, Push(record)), lazy));
         Assert.Equal(sent.MonotonicMs + Pace.Drill.AnnounceMs, _bench.Core.NextBroadcastMs);
@@ -100,7 +99,7 @@ public sealed class BroadcastTests
     [Fact]
     public void Push_OfOldNews_GoesOnByIdToEagerLinksToo()
     {
-        WeightSwarm.Core.Records.Record[] records = [_bench.NodeRecord(9), _bench.NodeRecord(10)];
+        WeightSwarm.Core.Protocol.Records.Record[] records = [_bench.NodeRecord(9), _bench.NodeRecord(10)];
         _bench.Wait(Pace.Drill.ClockSkewMs - 2_400);
         var (from, eager) = SettledLinks();
         Assert.NotNull(Assert.Single(To(_bench.Frame(from, Push(records[0])), eager)).Push);
@@ -248,7 +247,7 @@ public sealed class BroadcastTests
     public void Push_OfTheLosingHalfOfAnEquivocation_GoesNowhere()
     {
         var (from, to) = (_bench.Linked(2), _bench.Linked(3));
-        WeightSwarm.Core.Records.Record[] halves =
+        WeightSwarm.Core.Protocol.Records.Record[] halves =
         [
             TestRecords.NodeRecord(TestRecords.Bob, 5, _bench.Now.UnixMs, 30_000, free: 1),
             TestRecords.NodeRecord(TestRecords.Bob, 5, _bench.Now.UnixMs, 30_000, free: 2),

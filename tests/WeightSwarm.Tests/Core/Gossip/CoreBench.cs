@@ -1,13 +1,12 @@
 using System.Net;
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Gossip;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Simulation.World;
-using WeightSwarm.Tests.Core.Records;
+using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
@@ -91,14 +90,14 @@ internal sealed class CoreBench
         },
     };
 
-    public static V1.Frame Push(params WeightSwarm.Core.Records.Record[] records)
+    public static V1.Frame Push(params WeightSwarm.Core.Protocol.Records.Record[] records)
     {
         var push = new V1.Push();
         push.Envelopes.AddRange(records.Select(r => ByteString.CopyFrom(r.Bytes.Span)));
         return new V1.Frame { Push = push };
     }
 
-    public static V1.Frame IHave(WeightSwarm.Core.Records.Record record) =>
+    public static V1.Frame IHave(WeightSwarm.Core.Protocol.Records.Record record) =>
         new() { IHave = new V1.IHave { Ids = { record.Id.Prefix } } };
 
     public static List<V1.Frame> To(IEnumerable<CoreOutput> outputs, SessionId session) =>
@@ -107,7 +106,7 @@ internal sealed class CoreBench
     public static string? CloseOf(IEnumerable<CoreOutput> outputs, SessionId session) =>
         outputs.OfType<CoreOutput.Close>().FirstOrDefault(c => c.Session == session)?.Reason;
 
-    public WeightSwarm.Core.Records.Record NodeRecord(int key, ulong seq = 1, params IPEndPoint[] addresses)
+    public WeightSwarm.Core.Protocol.Records.Record NodeRecord(int key, ulong seq = 1, params IPEndPoint[] addresses)
     {
         var body = new V1.Node { FreeBytes = seq };
         foreach (var address in addresses)

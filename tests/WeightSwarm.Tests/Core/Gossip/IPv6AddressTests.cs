@@ -1,8 +1,8 @@
 using System.Net;
 using Google.Protobuf;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Tests.Core.Records;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 

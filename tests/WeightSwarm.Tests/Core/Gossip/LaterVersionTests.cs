@@ -1,11 +1,10 @@
 using Google.Protobuf;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Tests.Core.Records;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Tests.Core.Protocol.Records;
 using static WeightSwarm.Tests.Core.Gossip.CoreBench;
-using Record = WeightSwarm.Core.Records.Record;
+using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 

@@ -1,10 +1,9 @@
-using WeightSwarm.Core;
-using WeightSwarm.Core.Gossip;
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Core.Swarm;
 using WeightSwarm.Simulation.World;
-using WeightSwarm.Tests.Core.Records;
-using Record = WeightSwarm.Core.Records.Record;
+using WeightSwarm.Tests.Core.Protocol.Records;
+using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 

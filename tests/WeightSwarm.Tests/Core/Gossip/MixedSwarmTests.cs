@@ -1,8 +1,8 @@
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
-using WeightSwarm.Tests.Core.Records;
-using Record = WeightSwarm.Core.Records.Record;
+using WeightSwarm.Tests.Core.Protocol.Records;
+using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 

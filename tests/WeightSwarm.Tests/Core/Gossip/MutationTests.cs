@@ -1,11 +1,10 @@
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Proofs;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
-using WeightSwarm.Tests.Core.Records;
+using WeightSwarm.Tests.Core.Protocol.Records;
 using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Core.Gossip;
@@ -169,7 +168,7 @@ public sealed class MutationTests
     {
         var entry = TestRecords.Entry(TestRecords.Founder, "a/b");
         var node = bench.NodeRecord(9, 1, CoreBench.AddressOf(9));
-        var reconciler = new WeightSwarm.Core.Reconciliation.Reconciler(new());
+        var reconciler = new WeightSwarm.Core.Protocol.Reconciliation.Reconciler(new());
         V1.Frame[] frames =
         [
             CoreBench.Hello(), CoreBench.Push(node, entry), CoreBench.IHave(node),

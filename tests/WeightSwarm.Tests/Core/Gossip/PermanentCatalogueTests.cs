@@ -1,8 +1,8 @@
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Reconciliation;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
-using static WeightSwarm.Tests.Core.Records.TestRecords;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Reconciliation;
+using WeightSwarm.Core.Protocol.Records;
+using static WeightSwarm.Tests.Core.Protocol.Records.TestRecords;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 

@@ -1,10 +1,10 @@
 using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Gossip;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Simulation.World;
-using WeightSwarm.Tests.Core.Records;
+using WeightSwarm.Tests.Core.Protocol.Records;
 using WeightSwarm.Tests.Protocol;
 using static WeightSwarm.Tests.Core.Gossip.CoreBench;
 using Kind = WeightSwarm.V1.Frame.KindOneofCase;

@@ -1,13 +1,13 @@
 using Google.Protobuf;
-using WeightSwarm.Core;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Reconciliation;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Reconciliation;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
-using WeightSwarm.Tests.Core.Records;
+using WeightSwarm.Tests.Core.Protocol.Records;
 using static WeightSwarm.Tests.Core.Gossip.CoreBench;
-using Record = WeightSwarm.Core.Records.Record;
+using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 

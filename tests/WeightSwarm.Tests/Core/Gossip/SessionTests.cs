@@ -1,5 +1,5 @@
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Tests.Core.Records;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Tests.Core.Protocol.Records;
 using static WeightSwarm.Tests.Core.Gossip.CoreBench;
 
 namespace WeightSwarm.Tests.Core.Gossip;

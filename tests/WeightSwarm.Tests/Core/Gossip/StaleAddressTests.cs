@@ -1,6 +1,6 @@
 using System.Net;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 

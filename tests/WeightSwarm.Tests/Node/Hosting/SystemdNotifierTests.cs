@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using WeightSwarm.Node.Hosting;
-using WeightSwarm.Tests.Node.Store;
+using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Hosting;
 

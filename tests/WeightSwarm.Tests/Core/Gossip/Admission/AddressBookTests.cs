@@ -1,5 +1,5 @@
 using System.Net;
-using WeightSwarm.Core;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
 
 namespace WeightSwarm.Tests.Core.Gossip.Admission;

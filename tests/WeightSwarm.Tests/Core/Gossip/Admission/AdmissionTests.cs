@@ -1,12 +1,12 @@
 using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Gossip.Admission;
-using WeightSwarm.Core.Identity;
-using WeightSwarm.Core.Messages;
-using WeightSwarm.Core.Records;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
 using WeightSwarm.Simulation.World;
-using WeightSwarm.Tests.Core.Records;
+using WeightSwarm.Tests.Core.Protocol.Records;
 using static WeightSwarm.Tests.Core.Gossip.CoreBench;
-using Record = WeightSwarm.Core.Records.Record;
+using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip.Admission;
 
@@ -227,7 +227,7 @@ public sealed class AdmissionTests
     [Fact]
     public void Strangers_AreCountedWhenTheyAreAccepted_AndNotByForgeries()
     {
-        var (budget, limits) = (new AuthorBudget(), AdmissionLimits.Of(WeightSwarm.Core.Rules.Pace.Real));
+        var (budget, limits) = (new AuthorBudget(), AdmissionLimits.Of(WeightSwarm.Core.Common.Policies.Pace.Real));
         var now = _bench.Now.MonotonicMs;
         var record = NodeRecord(1);
         for (var i = 0; i < 1 << 19; i++) Assert.True(budget.Allows(record, known: false, limits, now));

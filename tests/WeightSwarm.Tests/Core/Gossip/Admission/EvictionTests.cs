@@ -1,8 +1,8 @@
 using System.Net;
-using WeightSwarm.Core;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
-using WeightSwarm.Core.Membership;
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Tests.Core.Gossip.Admission;
 

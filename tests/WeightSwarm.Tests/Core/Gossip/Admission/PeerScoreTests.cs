@@ -1,5 +1,5 @@
 using WeightSwarm.Core.Gossip.Admission;
-using WeightSwarm.Core.Messages;
+using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Tests.Core.Gossip.Admission;
 

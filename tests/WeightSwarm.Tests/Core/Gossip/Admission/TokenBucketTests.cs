@@ -1,4 +1,4 @@
-using WeightSwarm.Core;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Admission;
 
 namespace WeightSwarm.Tests.Core.Gossip.Admission;

@@ -1,8 +1,8 @@
-using WeightSwarm.Core;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Gossip.Buckets;
-using WeightSwarm.Core.Records;
-using WeightSwarm.Core.Rules;
-using WeightSwarm.Tests.Core.Records;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Gossip.Buckets;
 

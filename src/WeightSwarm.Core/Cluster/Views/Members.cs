@@ -1,0 +1,181 @@
+using System.Collections.Immutable;
+using System.Net;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Collections;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>
+/// The members of the network: every node of which a node record is live, what it says of itself, and its part of the
+/// view. The view of a node is made anew only when something about it has changed.
+/// </summary>
+/// <param name="self">This node.</param>
+/// <param name="salt">Of its table; those who make keys must not know it.</param>
+internal sealed class Members(NodeId self, ulong salt)
+{
+    private readonly SortedDictionary<NodeId, V1.Node> _nodes = [];
+    private readonly List<Arrival> _arrivals = [];
+    // The same nodes, for those who ask for one, with the view that each has while it is present.
+    private readonly FlatMap<NodeId, (V1.Node Body, NodeView View)> _known = new(salt);
+    private SortedSet<NodeId> _reachable = [];
+    private ImmutableSortedDictionary<NodeId, NodeView> _views = ImmutableSortedDictionary<NodeId, NodeView>.Empty;
+    // Whose view is to be made anew, and who is absent in the newest one.
+    private readonly SortedSet<NodeId> _changed = [], _absent = [];
+
+    /// <summary>Since when each member is known, and who is admitted.</summary>
+    public Census Census { get; } = new(self);
+
+    /// <summary>The node records by author, as last accepted.</summary>
+    public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _nodes;
+
+    /// <summary>The admitted members that give an address: those who can be monitors.</summary>
+    public IReadOnlyCollection<NodeId> Reachable => _reachable;
+
+    /// <summary>Grows whenever a member comes, goes, or gains or loses its address.</summary>
+    public long Version { get; private set; }
+
+    /// <summary>Grows whenever a member goes or loses its address.</summary>
+    public long Departures { get; private set; }
+
+    /// <summary>Those who came or gained an address, in order, since one last went or lost its own.</summary>
+    public IReadOnlyList<Arrival> Arrivals => _arrivals;
+
+    /// <summary>How many members subscribe to some buckets only.</summary>
+    internal int OfSomeBuckets { get; private set; }
+
+    /// <summary>Whether a node is a member.</summary>
+    public bool Knows(NodeId node) => _known.TryGetValue(node, out _);
+
+    /// <summary>What a member says of itself, or null.</summary>
+    internal V1.Node? BodyOf(NodeId node) => _known.Find(node).Body;
+
+    /// <summary>A charter has come: who is admitted is decided anew.</summary>
+    internal void Rule(Policy policy)
+    {
+        Census.Rule(policy);
+        Census.AdmitExisting(_nodes);
+        (_views, _reachable) = (ImmutableSortedDictionary<NodeId, NodeView>.Empty, FindReachable());
+        _changed.UnionWith(_nodes.Keys);
+        Depart();
+    }
+
+    /// <summary>Takes in a node record.</summary>
+    /// <returns>Whether it says anything that the one before it did not.</returns>
+    internal bool Take(Record record, Instant now)
+    {
+        var (author, node) = (record.Author, RecordBodies.Node(record));
+        Census.Came(author, [.. node.Endpoints.Select(e => new IPAddress(e.Ip.Span))], now);
+        var known = _known.Find(author).Body;
+        if (known?.Equals(node) == true) return false;
+        CountBuckets(known, node);
+        if (known is not null) _views = _views.Remove(author);
+        _changed.Add(author);
+        var reachable = IsReachable(author, node);
+        var moved = reachable ? _reachable.Add(author) : _reachable.Remove(author);
+        if (moved && !reachable) Depart();
+        else if (moved || known is null)
+        {
+            Version++;
+            _arrivals.Add(new Arrival(author, known is null, moved));
+        }
+        _nodes[author] = node;
+        _known.At(author) = (node, record.Derived(PresentView));
+        return true;
+    }
+
+    /// <summary>The lease of a node record is over.</summary>
+    internal void End(NodeId node)
+    {
+        CountBuckets(BodyOf(node), null);
+        _nodes.Remove(node);
+        _known.Remove(node);
+        _views = _views.Remove(node);
+        _absent.Remove(node);
+        _reachable.Remove(node);
+        var inItsPlace = Census.Left(node);
+        if (inItsPlace.Count > 0)
+        {
+            _changed.UnionWith(inItsPlace);
+            _reachable = FindReachable();
+        }
+        Depart();
+    }
+
+    /// <summary>Something else about a member has changed, such as whether it keeps its claims.</summary>
+    internal void Changed(NodeId node) => _changed.Add(node);
+
+    /// <summary>The views of all admitted members now.</summary>
+    /// <param name="absentSinceMs">Since when (monotonic) a node is absent, or null.</param>
+    /// <param name="doubted">All others are present.</param>
+    /// <param name="claims">Who makes good what it claims.</param>
+    internal ImmutableSortedDictionary<NodeId, NodeView> Views(
+        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> doubted, ClaimBook claims)
+    {
+        _changed.UnionWith(doubted);
+        _changed.UnionWith(_absent);
+        if (_changed.Count == 0) return _views;
+        var views = _views.ToBuilder();
+        foreach (var id in _changed)
+        {
+            if (!_known.TryGetValue(id, out var node) || !Census.IsAdmitted(id)) continue;
+            var since = absentSinceMs(id);
+            if (since is null) _absent.Remove(id);
+            else _absent.Add(id);
+            var young = Census.YoungUntilMs(id);
+            var unreliable = claims.IsUnreliable(id);
+            views[id] = since is null && young is null && !unreliable ? node.View
+                : node.View with { AbsentSinceMs = since, YoungUntilMs = young, BreaksClaims = unreliable };
+        }
+        _changed.Clear();
+        return _views = views.ToImmutable();
+    }
+
+    private void CountBuckets(V1.Node? before, V1.Node? after) =>
+        OfSomeBuckets += (after?.Buckets.Count > 0 ? 1 : 0) - (before?.Buckets.Count > 0 ? 1 : 0);
+
+    private void Depart()
+    {
+        Version++;
+        Departures++;
+        _arrivals.Clear();
+    }
+
+    private bool IsReachable(NodeId author, V1.Node node) =>
+        node.Endpoints.Any(e => e.GossipPort > 0) && Census.IsAdmitted(author);
+
+    private SortedSet<NodeId> FindReachable() =>
+        [.. _nodes.Where(n => IsReachable(n.Key, n.Value)).Select(n => n.Key)];
+
+    private static NodeView PresentView(Record record) => PresentView(record.Author, RecordBodies.Node(record));
+
+    private static NodeView PresentView(NodeId id, V1.Node node) => new()
+    {
+        Id = id,
+        DonatedBytes = (long)node.DonatedBytes,
+        FreeBytes = (long)node.FreeBytes,
+        Operator = node.Operator,
+        Site = node.Site,
+        Asn = node.Asn,
+        Country = node.Country,
+        Subnets = [.. node.Endpoints.Select(e => SubnetOf(e.Ip.Span)).Distinct().Order(StringComparer.Ordinal)],
+        Draining = node.Draining,
+        AcceptsNothingNew = node.AcceptsNothingNew,
+        Buckets = [.. node.Buckets.Select(b => (int)b)],
+        Declines = DeclineBodies.Declines(node),
+        StartedMs = (long)Math.Min(node.StartedMs, 1UL << 53),
+    };
+
+    /// <summary>The /24 of an IPv4 address or the /48 of an IPv6 one, as text.</summary>
+    internal static string SubnetOf(ReadOnlySpan<byte> ip)
+    {
+        Span<byte> masked = stackalloc byte[16];
+        ip.CopyTo(masked);
+        masked = masked[..ip.Length];
+        masked[(ip.Length == 4 ? 3 : 6)..].Clear();
+        return $"{(ip.Length == 4 ? "v4" : "v6")}:{new IPAddress(masked)}/{(ip.Length == 4 ? 24 : 48)}";
+    }
+}

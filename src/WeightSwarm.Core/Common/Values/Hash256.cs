@@ -1,0 +1,112 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+
+namespace WeightSwarm.Core.Common.Values;
+
+/// <summary>A SHA-256 value: 32 bytes, compared and ordered as unsigned big-endian.</summary>
+public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
+{
+    /// <summary>Length in bytes.</summary>
+    public const int Size = 32;
+
+    private readonly ulong _a, _b, _c, _d;
+
+    /// <summary>Reads exactly 32 bytes.</summary>
+    /// <exception cref="ArgumentException">The length is not 32.</exception>
+    public Hash256(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length != Size) throw new ArgumentException($"a hash has 32 bytes, not {bytes.Length}",
+            nameof(bytes));
+        _a = BinaryPrimitives.ReadUInt64BigEndian(bytes);
+        _b = BinaryPrimitives.ReadUInt64BigEndian(bytes[8..]);
+        _c = BinaryPrimitives.ReadUInt64BigEndian(bytes[16..]);
+        _d = BinaryPrimitives.ReadUInt64BigEndian(bytes[24..]);
+    }
+
+    /// <summary>SHA-256 of the data.</summary>
+    public static Hash256 Of(ReadOnlySpan<byte> data)
+    {
+        Span<byte> digest = stackalloc byte[Size];
+        SHA256.HashData(data, digest);
+        return new Hash256(digest);
+    }
+
+    /// <summary>Reads 32 bytes, or says no.</summary>
+    public static bool TryRead(ReadOnlySpan<byte> bytes, out Hash256 hash)
+    {
+        hash = bytes.Length == Size ? new Hash256(bytes) : default;
+        return bytes.Length == Size;
+    }
+
+    /// <summary>Reads 64 hexadecimal digits, or says no.</summary>
+    public static bool TryParseHex(string hex, out Hash256 hash)
+    {
+        Span<byte> bytes = stackalloc byte[Size];
+        hash = default;
+        if (hex.Length != 2 * Size) return false;
+        if (Convert.FromHexString(hex, bytes, out _, out _) != System.Buffers.OperationStatus.Done) return false;
+        hash = new Hash256(bytes);
+        return true;
+    }
+
+    /// <summary>The first eight bytes, big-endian: enough to scatter and to sort coarsely.</summary>
+    public ulong Prefix => _a;
+
+    /// <summary>The first sixteen bytes, big-endian.</summary>
+    public UInt128 High => new(_a, _b);
+
+    /// <summary>The last sixteen bytes, big-endian.</summary>
+    public UInt128 Low => new(_c, _d);
+
+    /// <summary>True for 32 zero bytes, which stand for "none".</summary>
+    public bool IsZero => (_a | _b | _c | _d) == 0;
+
+    /// <summary>Writes the 32 bytes.</summary>
+    public void CopyTo(Span<byte> destination)
+    {
+        BinaryPrimitives.WriteUInt64BigEndian(destination, _a);
+        BinaryPrimitives.WriteUInt64BigEndian(destination[8..], _b);
+        BinaryPrimitives.WriteUInt64BigEndian(destination[16..], _c);
+        BinaryPrimitives.WriteUInt64BigEndian(destination[24..], _d);
+    }
+
+    /// <summary>The 32 bytes in an array of their own.</summary>
+    public byte[] ToArray()
+    {
+        var bytes = new byte[Size];
+        CopyTo(bytes);
+        return bytes;
+    }
+
+    /// <inheritdoc/>
+    public bool Equals(Hash256 other) => _a == other._a && _b == other._b && _c == other._c && _d == other._d;
+
+    /// <inheritdoc/>
+    public override bool Equals(object? obj) => obj is Hash256 other && Equals(other);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => unchecked((int)_a ^ (int)(_a >> 32));
+
+    /// <inheritdoc/>
+    public int CompareTo(Hash256 other)
+    {
+        if (_a != other._a) return _a.CompareTo(other._a);
+        if (_b != other._b) return _b.CompareTo(other._b);
+        if (_c != other._c) return _c.CompareTo(other._c);
+        return _d.CompareTo(other._d);
+    }
+
+    /// <summary>Equality of all 32 bytes.</summary>
+    public static bool operator ==(Hash256 left, Hash256 right) => left.Equals(right);
+
+    /// <summary>Inequality.</summary>
+    public static bool operator !=(Hash256 left, Hash256 right) => !left.Equals(right);
+
+    /// <summary>64 lower-case hexadecimal digits.</summary>
+    public override string ToString()
+    {
+        Span<byte> bytes = stackalloc byte[Size];
+        CopyTo(bytes);
+        return Convert.ToHexStringLower(bytes);
+    }
+}

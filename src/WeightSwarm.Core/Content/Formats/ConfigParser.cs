@@ -1,0 +1,85 @@
+using System.Text;
+using System.Text.Json;
+
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>What config.json, tokenizer_config.json or model_index.json says at its top level.</summary>
+public sealed class ConfigParser(string file) : JsonChunkParser(file)
+{
+    /// <summary>The largest such file that is read, bytes.</summary>
+    public const long LargestFile = 64 << 20;
+
+    private Key _key;
+
+    private enum Key { Other, Architectures, ModelType, ClassName, AutoMap }
+
+    /// <summary>
+    /// First of "architectures", or "_class_name"; else "model_type"; empty for none. See <see cref="Facts"/>.
+    /// </summary>
+    public string Architecture => _architecture.Length > 0 ? _architecture : _modelType;
+
+    /// <summary>"auto_map" names classes in Python files, which loaders run when they are told to trust them.</summary>
+    public bool HasAutoMap { get; private set; }
+
+    /// <summary>What "quantization_config" says, in the model's own part or in that of its text.</summary>
+    public Quantisation Quantisation { get; private set; } = new();
+
+    private int _quantisationDepth;
+    private string _field = "";
+    private string _architecture = "";
+    private string _modelType = "";
+
+    private protected override void Token(ref Utf8JsonReader reader, long at)
+    {
+        var token = reader.TokenType;
+        Packing(ref reader, at);
+        if (reader.CurrentDepth == 1 && token == JsonTokenType.PropertyName) Open(ref reader);
+        else if (_key == Key.AutoMap) HasAutoMap |= token is JsonTokenType.String;
+        else if (token == JsonTokenType.String && reader.CurrentDepth is 1 or 2) Value(ref reader, at);
+    }
+
+    /// <inheritdoc/>
+    protected override void Ended() => Done();
+
+    private void Open(ref Utf8JsonReader reader) =>
+        _key = reader.ValueTextEquals("architectures"u8) ? Key.Architectures
+            : reader.ValueTextEquals("model_type"u8) ? Key.ModelType
+            : reader.ValueTextEquals("_class_name"u8) ? Key.ClassName
+            : reader.ValueTextEquals("auto_map"u8) ? Key.AutoMap : Key.Other;
+
+    private void Value(ref Utf8JsonReader reader, long at)
+    {
+        if (_key == Key.ModelType && reader.CurrentDepth == 1) _modelType = Name(Text(ref reader, at));
+        else if (_key is Key.Architectures or Key.ClassName && _architecture.Length == 0)
+            _architecture = Name(Text(ref reader, at));
+    }
+
+    /// <summary>Of each field the first value counts, at whatever depth within "quantization_config".</summary>
+    private void Packing(ref Utf8JsonReader reader, long at)
+    {
+        if (reader.TokenType == JsonTokenType.PropertyName)
+        {
+            var name = Text(ref reader, at);
+            _field = name.Length <= 32 ? Encoding.UTF8.GetString(name) : "";
+            if (_field == "quantization_config" && reader.CurrentDepth is 1 or 2 && _quantisationDepth == 0)
+                _quantisationDepth = reader.CurrentDepth;
+            return;
+        }
+        if (reader.TokenType == JsonTokenType.EndObject && reader.CurrentDepth == _quantisationDepth)
+            _quantisationDepth = 0;
+        var known = Quantisation;
+        if (reader.CurrentDepth is 1 or 2 && _field == "expert_dtype" && reader.TokenType == JsonTokenType.String)
+            Quantisation = known with { ExpertDtype = Name(Text(ref reader, at)) };
+        if (_quantisationDepth == 0) return;
+        if (reader.TokenType == JsonTokenType.True && _field is "load_in_4bit" or "_load_in_4bit")
+            Quantisation = known with { IsIn4Bit = reader.TokenType == JsonTokenType.True || known.IsIn4Bit };
+        else if (reader.TokenType == JsonTokenType.Number && _field is "bits" or "num_bits" && known.Bits == 0)
+            Quantisation = known with { Bits = reader.TryGetInt32(out var bits) ? Math.Clamp(bits, 0, 64) : 0 };
+        else if (reader.TokenType == JsonTokenType.String && _field == "quant_method" && known.Method.Length == 0)
+            Quantisation = known with { Method = Name(Text(ref reader, at)).ToLowerInvariant() };
+        else if (reader.TokenType == JsonTokenType.String && _field == "format" && known.Format.Length == 0)
+            Quantisation = known with { Format = Name(Text(ref reader, at)).ToLowerInvariant() };
+    }
+
+    private static string Name(ReadOnlySpan<byte> text) => Facts.ArchitectureOf(text);
+}

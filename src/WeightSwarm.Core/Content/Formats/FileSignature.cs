@@ -1,0 +1,116 @@
+using System.Buffers.Binary;
+
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>What a file is by its first bytes, whatever its name.</summary>
+public static class FileSignature
+{
+    /// <summary>So many bytes from the front say what a file is.</summary>
+    public const int HeadBytes = 4096;
+
+    private const int TarMagicAt = 257;
+
+    // Pictures, sound, films, documents, fonts and tables, and the weights of ggml before GGUF.
+    private static readonly byte[][] _harmless =
+    [
+        [0x89, .. "PNG"u8], [0xFF, 0xD8, 0xFF], [.. "GIF8"u8], [.. "RIFF"u8], [.. "%PDF"u8], [.. "OggS"u8],
+        [.. "fLaC"u8], [.. "ID3"u8], [0x1A, 0x45, 0xDF, 0xA3], [0, 1, 0, 0], [.. "OTTO"u8], [.. "wOFF"u8],
+        [.. "wOF2"u8], [.. "PAR1"u8], [.. "ARROW1"u8], [0, 0, 1, 0], [.. "SQLite format 3"u8], [0xFF, 0xFE],
+        [0xFE, 0xFF], [.. "lmgg"u8], [.. "fmgg"u8], [.. "tjgg"u8], [.. "algg"u8],
+    ];
+
+    /// <summary>The form of weights and archives; null for all else.</summary>
+    /// <param name="head">The first <see cref="HeadBytes"/> of the file, or all.</param>
+    /// <param name="isPickled">By its name it holds pickles, which may be compressed without much of a sign.</param>
+    public static FileForm? Form(ReadOnlySpan<byte> head, bool isPickled)
+    {
+        if (head.StartsWith("GGUF"u8)) return FileForm.Gguf;
+        if (IsZip(head)) return FileForm.Archive;
+        if (IsPickle(head)) return FileForm.Pickle;
+        if (Hdf5Header.IsHdf5(head)) return FileForm.Hdf5;
+        if (NumpyHeader.IsNumpy(head)) return FileForm.Numpy;
+        if (head.Length > TarMagicAt && head[TarMagicAt..].StartsWith("ustar"u8)) return FileForm.Tar;
+        if (Compression(head) is not PackedBy.Nothing and not PackedBy.Zlib) return FileForm.Packed;
+        if (isPickled && Compression(head) == PackedBy.Zlib) return FileForm.Packed;
+        return IsSafetensors(head) ? FileForm.Safetensors : null;
+    }
+
+    /// <summary>Whether a loader would obey nothing in it: text, media, and known forms of numbers.</summary>
+    /// <param name="path">Relative.</param>
+    /// <param name="head">The first <see cref="HeadBytes"/> of the file, or all.</param>
+    public static bool IsHarmless(string path, ReadOnlySpan<byte> head)
+    {
+        if (PlainText.IsOfAnyEncoding(head)) return true;
+        foreach (var magic in _harmless)
+            if (head.StartsWith(magic))
+                return true;
+        // MP4 and AVIF; TensorFlow Lite.
+        if (head.Length > 8 && (head[4..].StartsWith("ftyp"u8) || head[4..].StartsWith("TFL3"u8))) return true;
+        var name = path[(path.LastIndexOf('/') + 1)..];
+        // SentencePiece's vocabulary is a message whose first field is a piece; TensorBoard's logs have no sign.
+        return head[0] == 0x0A && (name.EndsWith(".model", StringComparison.OrdinalIgnoreCase)
+                || name.EndsWith(".spm", StringComparison.OrdinalIgnoreCase))
+            || name.Contains("tfevents", StringComparison.Ordinal);
+    }
+
+    /// <summary>By what a file is compressed.</summary>
+    public static PackedBy Compression(ReadOnlySpan<byte> head)
+    {
+        if (head.StartsWith((ReadOnlySpan<byte>)[0x1F, 0x8B, 8])) return PackedBy.Gzip;
+        if (head.Length > 1 && head[0] == 0x78 && (head[0] << 8 | head[1]) % 31 == 0) return PackedBy.Zlib;
+        return head.StartsWith("BZh"u8) || head.StartsWith((ReadOnlySpan<byte>)[0xFD, .. "7zXZ"u8])
+            || head.StartsWith((ReadOnlySpan<byte>)[0x5D, 0, 0])
+            || head.StartsWith((ReadOnlySpan<byte>)[.. "7z"u8, 0xBC])
+            || head.StartsWith("Rar!"u8) || head.StartsWith((ReadOnlySpan<byte>)[0x04, 0x22, 0x4D, 0x18])
+            || head.StartsWith((ReadOnlySpan<byte>)[0x28, 0xB5, 0x2F, 0xFD])
+            ? PackedBy.Other
+            : PackedBy.Nothing;
+    }
+
+    /// <summary>"a Windows program" and such; null for what is no program.</summary>
+    public static string? Program(ReadOnlySpan<byte> head)
+    {
+        if (head.StartsWith("MZqFpD"u8)) return "a program for any system (llamafile)";
+        if (head.StartsWith("\u007fELF"u8)) return "a Linux program or library";
+        if (head.StartsWith("#!/"u8) || head.StartsWith("#! /"u8)) return "a script";
+        if (IsPortableExecutable(head)) return "a Windows program or library";
+        if (head.Length < 4) return null;
+        return BinaryPrimitives.ReadUInt32BigEndian(head) is 0xFEEDFACE or 0xFEEDFACF or 0xCEFAEDFE or 0xCFFAEDFE
+            ? "a macOS program or library"
+            : null;
+    }
+
+    /// <summary>ONNX Runtime's own form of a model, which has the name of ONNX at times.</summary>
+    public static bool IsOrt(ReadOnlySpan<byte> head) => head.Length > 8 && head[4..].StartsWith("ORTM"u8);
+
+    /// <summary>A zip archive with at least one member.</summary>
+    public static bool IsZip(ReadOnlySpan<byte> head) => head.StartsWith("PK\u0003\u0004"u8);
+
+    /// <summary>A pickle of protocol 2 or newer.</summary>
+    public static bool IsPickle(ReadOnlySpan<byte> head) =>
+        head.Length >= 2 && head[0] == 0x80 && head[1] is >= 2 and <= 5;
+
+    private static bool IsSafetensors(ReadOnlySpan<byte> head) => head.Length > 9
+        && BinaryPrimitives.ReadUInt64LittleEndian(head) is >= 2 and <= SafetensorsParser.LargestHeader
+        && head[8] == '{' && head[9] is (byte)'"' or (byte)' ' or (byte)'}';
+
+    private static bool IsPortableExecutable(ReadOnlySpan<byte> head)
+    {
+        if (head.Length < 64 || !head.StartsWith("MZ"u8)) return false;
+        var at = BinaryPrimitives.ReadUInt32LittleEndian(head[60..]);
+        return at <= (uint)head.Length - 4 && head[(int)at..].StartsWith("PE\0\0"u8);
+    }
+}
+
+/// <summary>How one file is compressed.</summary>
+public enum PackedBy
+{
+    /// <summary>It is not.</summary>
+    Nothing,
+    /// <summary>RFC 1952.</summary>
+    Gzip,
+    /// <summary>RFC 1950.</summary>
+    Zlib,
+    /// <summary>By a method that is not read here.</summary>
+    Other,
+}

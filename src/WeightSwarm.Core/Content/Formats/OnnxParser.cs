@@ -1,0 +1,143 @@
+using System.Collections.Immutable;
+using System.Text;
+using WeightSwarm.Core.Common.Names;
+
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>
+/// Walks an ONNX file (onnx/onnx.proto), which is one protobuf message, for the files in which its tensors lie. The
+/// numbers themselves are skipped. A file that ends within one of its fields is truncated.
+/// </summary>
+/// <param name="file">Relative path, for faults.</param>
+/// <param name="fileBytes">The file's size.</param>
+public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, LongestItem)
+{
+    /// <summary>The most files that are told apart.</summary>
+    public const int MaxFiles = 10_000;
+
+    private const int LongestItem = 1 << 16;
+    private const int LongestText = 4096;
+    private const int Deepest = 64;
+
+    private readonly Stack<(Kind Kind, long End)> _open = new([(Kind.Model, fileBytes)]);
+    private readonly SortedDictionary<string, long> _files = new(StringComparer.Ordinal);
+    private string _key = "", _location = "";
+    private long _offset, _length;
+
+    /// <summary>Messages of ONNX that lead to tensors.</summary>
+    private enum Kind { None, Model, Graph, Node, Attribute, Function, Sparse, Tensor, Entry, Key, Value }
+
+    /// <summary>Files with tensors, relative to the folder of this one, and how long each has to be at least.</summary>
+    public ImmutableArray<NeededFile> Needed => [.. _files.Select(f => new NeededFile(f.Key, f.Value))];
+
+    /// <inheritdoc/>
+    protected override int Consume(ReadOnlySpan<byte> window, bool isLast)
+    {
+        while (_open.Count > 1 && Position >= _open.Peek().End) Close();
+        if (Position >= fileBytes)
+        {
+            Done();
+            return 0;
+        }
+        var at = 0;
+        if (!Number(window, ref at, out var tag)) return 0;
+        switch (tag & 7)
+        {
+            case 0: return Number(window, ref at, out _) ? at : 0;
+            case 1 or 5:
+                Jump((tag & 7) == 1 ? 8 : 4, at);
+                return at;
+            case 2: return Number(window, ref at, out var length) ? Field(window, (int)(tag >> 3), length, at) : 0;
+            default:
+                Fail(Position, "it is no ONNX: a field has a type that protobuf does not have");
+                return 0;
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override void Ended()
+    {
+        while (_open.Count > 1) Close();
+        if (Position >= fileBytes) Done();
+        else Fail(fileBytes, "the file ends within a field of its ONNX");
+    }
+
+    private int Field(ReadOnlySpan<byte> window, int field, ulong length, int at)
+    {
+        var end = Position + at + (long)Math.Min(length, 1UL << 60);
+        if (end > _open.Peek().End)
+        {
+            Fail(end > fileBytes ? fileBytes : Position, end > fileBytes
+                ? $"the file is truncated: it ends here, and one of its fields reaches to {end}"
+                : "it is no ONNX: a field reaches beyond the message that it is in");
+            return 0;
+        }
+        var kind = Below(_open.Peek().Kind, field);
+        if (kind is Kind.Key or Kind.Value && length <= LongestText)
+        {
+            if (window.Length - at < (int)length) return 0;
+            Text(kind, Encoding.UTF8.GetString(window.Slice(at, (int)length)));
+            return at + (int)length;
+        }
+        if (kind is Kind.None or Kind.Key or Kind.Value || _open.Count == Deepest) Jump((long)length, at);
+        else _open.Push((kind, end));
+        return at;
+    }
+
+    private void Jump(long bytes, int at)
+    {
+        if (Position + at + bytes > fileBytes) Fail(fileBytes, "the file ends within a field of its ONNX");
+        else Skip(bytes);
+    }
+
+    private void Text(Kind kind, string text)
+    {
+        if (kind == Kind.Key) _key = text;
+        else if (_key == "location") _location = text;
+        else if (long.TryParse(text, out var number) && number >= 0)
+        {
+            if (_key == "offset") _offset = number;
+            else if (_key == "length") _length = number;
+        }
+    }
+
+    private void Close()
+    {
+        if (_open.Pop().Kind != Kind.Tensor) return;
+        if (_location.StartsWith("./", StringComparison.Ordinal)) _location = _location[2..];
+        if (_location.Length > 0 && ModelPath.Fault(_location) is null
+            && (_files.Count < MaxFiles || _files.ContainsKey(_location)))
+            _files[_location] = Math.Max(
+                _files.GetValueOrDefault(_location), (long)UInt128.Min((UInt128)_offset + (ulong)_length, 1UL << 60));
+        (_location, _offset, _length) = ("", 0, 0);
+    }
+
+    private static Kind Below(Kind kind, int field) => (kind, field) switch
+    {
+        (Kind.Model, 7) or (Kind.Attribute, 6 or 11) => Kind.Graph,
+        (Kind.Model, 25) => Kind.Function,
+        (Kind.Graph, 1) or (Kind.Function, 7) => Kind.Node,
+        (Kind.Node, 5) => Kind.Attribute,
+        (Kind.Graph, 5) or (Kind.Attribute, 5 or 10) or (Kind.Sparse, 1 or 2) => Kind.Tensor,
+        (Kind.Graph, 15) or (Kind.Attribute, 22 or 23) => Kind.Sparse,
+        (Kind.Tensor, 13) => Kind.Entry,
+        (Kind.Entry, 1) => Kind.Key,
+        (Kind.Entry, 2) => Kind.Value,
+        _ => Kind.None,
+    };
+
+    /// <summary>A number of protobuf, 7 bits in a byte, the lowest first; false when it has not all come.</summary>
+    private bool Number(ReadOnlySpan<byte> window, ref int at, out ulong number)
+    {
+        number = 0;
+        for (var shift = 0; shift < 64; shift += 7)
+        {
+            if (at == window.Length) return false;
+            var octet = window[at++];
+            number |= (ulong)(octet & 0x7F) << shift;
+            if (octet < 0x80) return true;
+        }
+        Fail(Position, "it is no ONNX: a number of protobuf has more than ten bytes");
+        return false;
+    }
+}

@@ -1,0 +1,85 @@
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>
+/// How a model's weights are packed, as "quantization_config" of its config.json says. Parameters are counted by it as
+/// the hub counts them (huggingface.js, parse-safetensors-metadata.ts): several in one element where they are packed,
+/// and none in the scales and tables beside them. Immutable.
+/// </summary>
+public sealed record Quantisation
+{
+    private static readonly SortedSet<string> _scales = new(StringComparer.Ordinal)
+    {
+        "weight_scale", "weight_scale_inv", "weight_scale_2", "weight_global_scale", "weight_zero_point", "input_scale",
+        "input_global_scale", "input_zero_point", "zero_point", "weight_shape", "weight_g_idx",
+    };
+
+    /// <summary>"quant_method", such as gptq; empty: the weights are not packed.</summary>
+    public string Method { get; init; } = "";
+    /// <summary>"bits" or "num_bits"; 0 where it does not say.</summary>
+    public int Bits { get; init; }
+    /// <summary>"load_in_4bit" of bitsandbytes.</summary>
+    public bool IsIn4Bit { get; init; }
+    /// <summary>"format" of compressed-tensors, such as pack-quantized.</summary>
+    public string Format { get; init; } = "";
+    /// <summary>"expert_dtype": experts are packed more tightly than the rest.</summary>
+    public string ExpertDtype { get; init; } = "";
+
+    /// <summary>The parameters that a tensor holds.</summary>
+    /// <param name="name">Of the tensor.</param>
+    /// <param name="dtype">As safetensors spells it.</param>
+    /// <param name="elements">Of the tensor as stored.</param>
+    public long Parameters(ReadOnlySpan<char> name, string dtype, long elements)
+    {
+        if (dtype == "F8_E8M0") return 0;
+        if (Method.Length == 0) return elements;
+        var ending = name[(name.LastIndexOf('.') + 1)..];
+        if (IsBookkeeping(ending, dtype)) return 0;
+        var (container, bits) = Packing(name, ending, dtype);
+        return bits == 0 || bits >= container ? elements
+            : (long)UInt128.Min(((UInt128)(ulong)elements * (uint)container + (uint)bits / 2) / (uint)bits, 1UL << 60);
+    }
+
+    private bool IsBookkeeping(ReadOnlySpan<char> ending, string dtype) =>
+        _scales.Contains(ending.ToString()) || Method switch
+        {
+            "mxfp4" => dtype == "U8" && ending.EndsWith("_scales", StringComparison.Ordinal),
+            "gptq" or "awq" => ending is "qzeros" or "g_idx" or "scales",
+            "bitsandbytes" => ending is "absmax" or "quant_map" or "nested_absmax" or "nested_quant_map"
+                || ending.StartsWith("bitsandbytes__", StringComparison.Ordinal),
+            _ => false,
+        };
+
+    /// <summary>Bits of an element, and of a parameter in it; 0 for one parameter in each element.</summary>
+    private (int Container, int Bits) Packing(ReadOnlySpan<char> name, ReadOnlySpan<char> ending, string dtype)
+    {
+        var container = dtype switch
+        {
+            "U8" or "I8" => 8,
+            "U16" or "I16" => 16,
+            "U32" or "I32" => 32,
+            _ => 0,
+        };
+        if (container == 0) return (0, 0);
+        return Method switch
+        {
+            "mxfp4" => (container, dtype == "U8" && ending.EndsWith("_blocks", StringComparison.Ordinal) ? 4 : 0),
+            // Whole parameters fit into 32 bits: ten of three bits.
+            "gptq" or "awq" when ending is "qweight" => (32 / BitsOr4 * BitsOr4, BitsOr4),
+            "compressed-tensors" => (container, Format.EndsWith("pack-quantized", StringComparison.Ordinal)
+                ? Bits > 0 ? Bits : BitsIn(Format, 4) : 0),
+            "fp8" => (container, IsRoutedExpert(name) ? BitsIn(ExpertDtype, 0) : 0),
+            _ => (container, dtype == "U8" && (IsIn4Bit || Bits == 4) ? 4 : 0),
+        };
+    }
+
+    private int BitsOr4 => Bits is > 0 and <= 32 ? Bits : 4;
+
+    private static bool IsRoutedExpert(ReadOnlySpan<char> name) =>
+        name.Contains(".experts.", StringComparison.Ordinal)
+        && !name.Contains("shared_experts", StringComparison.Ordinal);
+
+    private static int BitsIn(string format, int otherwise) =>
+        format.Contains("fp4", StringComparison.Ordinal) || format.Contains("int4", StringComparison.Ordinal)
+            || format.Contains("nf4", StringComparison.Ordinal) ? 4
+        : format.Contains("int2", StringComparison.Ordinal) ? 2 : otherwise;
+}

@@ -1,0 +1,117 @@
+using System.Buffers;
+
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>
+/// Small texts that stand where a file should be: a pointer or a link that some tool wrote in place of the bytes, or
+/// what a web server answered instead of sending them.
+/// </summary>
+public static class StandIn
+{
+    private static readonly SearchValues<byte> _hexDigits = SearchValues.Create("0123456789abcdef"u8);
+
+    /// <summary>The largest pointer, bytes: git-annex writes up to so many.</summary>
+    public const int LargestPointer = 32 << 10;
+
+    private const int LongestLink = 4096;
+    private const int LongestAnswer = 256 << 10;
+
+    private static readonly string[] _answers =
+    [
+        "entry not found", "not found", "404", "403", "401", "429", "500", "502", "503", "504", "access to model",
+        "access denied", "accessdenied", "invalid username or password", "invalid credentials", "repository not found",
+        "unauthorized", "forbidden", "too many requests", "rate limit", "bad gateway", "gateway time", "error",
+        "internal server error", "service unavailable", "upstream connect error", "no such file", "you need to",
+        "please log in", "please login", "request has expired", "the specified key does not exist",
+    ];
+
+    /// <summary>What the bytes are a pointer of, and how to get the file; null for what is no pointer.</summary>
+    /// <param name="head">The first <see cref="FileSignature.HeadBytes"/> of the file, or all.</param>
+    /// <param name="fileBytes">The file's size.</param>
+    public static string? PointerText(ReadOnlySpan<byte> head, long fileBytes)
+    {
+        if (fileBytes > LargestPointer) return null;
+        if (IsLfs(head)) return "a Git LFS pointer stands in its place; fetch the file with `git lfs pull`";
+        if (IsAnnex(head)) return "a git-annex pointer stands in its place; fetch the file with `git annex get`";
+        if (head.StartsWith("# xet version "u8))
+            return "a Xet pointer stands in its place; fetch the file with `git xet checkout` or download it again";
+        return fileBytes <= LongestLink && IsLink(head)
+            ? "the text of a symbolic link stands in its place; copy the file that it leads to"
+            : null;
+    }
+
+    /// <summary>"a web page" and such, for a text that a server sent in place of a file; else null.</summary>
+    /// <param name="head">The first <see cref="FileSignature.HeadBytes"/> of the file, or all.</param>
+    /// <param name="fileBytes">The file's size.</param>
+    /// <param name="isBinary">JSON, too, is out of place there.</param>
+    public static string? Answer(ReadOnlySpan<byte> head, long fileBytes, bool isBinary)
+    {
+        var text = PlainText.Trim(head);
+        if (text.IsEmpty || !PlainText.Is(text)) return null;
+        if (PlainText.StartsWith(text, "<!doctype html") || PlainText.StartsWith(text, "<html")
+            || PlainText.StartsWith(text, "<head")) return "a web page";
+        if (fileBytes > LongestAnswer) return null;
+        if (PlainText.StartsWith(text, "<?xml") && PlainText.Contains(text, "<error")
+            || PlainText.StartsWith(text, "<error")) return "a server's error in XML";
+        if (isBinary && text[0] == '{' && IsErrorInJson(text)) return "a server's error in JSON";
+        if (fileBytes > 1024 || text.Contains((byte)'\n')) return null;
+        foreach (var answer in _answers)
+            if (PlainText.StartsWith(text, answer))
+                return "a server's error";
+        return null;
+    }
+
+    /// <summary>Whether a small JSON file is nothing but a server's error: {"error": "..."}.</summary>
+    /// <param name="head">The first <see cref="FileSignature.HeadBytes"/> of the file, or all.</param>
+    /// <param name="fileBytes">The file's size.</param>
+    public static bool IsErrorAlone(ReadOnlySpan<byte> head, long fileBytes)
+    {
+        var text = PlainText.Trim(head);
+        if (fileBytes > 1024 || text.IsEmpty || text[0] != '{') return false;
+        text = PlainText.Trim(text[1..]);
+        return PlainText.StartsWith(text, "\"error\"") && PlainText.Trim(text["\"error\"".Length..]).StartsWith(":"u8)
+            && PlainText.Trim(PlainText.Trim(text["\"error\"".Length..])[1..]).StartsWith("\""u8);
+    }
+
+    private static bool IsErrorInJson(ReadOnlySpan<byte> text)
+    {
+        text = PlainText.Trim(text[1..]);
+        return PlainText.StartsWith(text, "\"error") || PlainText.StartsWith(text, "\"message\"")
+            || PlainText.StartsWith(text, "\"detail\"") || PlainText.StartsWith(text, "\"status\"")
+            || PlainText.StartsWith(text, "\"code\"") || PlainText.StartsWith(text, "\"success\"");
+    }
+
+    // Older clients of LFS wrote other addresses into the first line.
+    private static bool IsLfs(ReadOnlySpan<byte> head) =>
+        head.StartsWith("version https://git-lfs.github.com/spec/"u8)
+        || head.StartsWith("version https://hawser.github.com/spec/"u8)
+        || head.StartsWith("version http://git-media.io/v/"u8);
+
+    // An unlocked file has the first form, a link that was checked out as text the second.
+    private static bool IsAnnex(ReadOnlySpan<byte> head)
+    {
+        var line = FirstLine(head);
+        return line.StartsWith("/annex/objects/"u8) || line.IndexOf(".git/annex/objects/"u8) >= 0;
+    }
+
+    /// <summary>
+    /// How systems without links write them (Samba's XSym, Cygwin, Windows' services for Unix), and the plain path into
+    /// a hub cache that zip archives and some copies leave.
+    /// </summary>
+    private static bool IsLink(ReadOnlySpan<byte> head)
+    {
+        if (head.StartsWith("XSym\n"u8) || head.StartsWith("!<symlink>"u8) || head.StartsWith("IntxLNK\u0001"u8))
+            return true;
+        var line = PlainText.Trim(head);
+        var blobs = line.LastIndexOf("/blobs/"u8);
+        if (!line.StartsWith("../"u8) || blobs < 0) return false;
+        var name = line[(blobs + "/blobs/".Length)..];
+        return name.Length is 40 or 64 && !name.ContainsAnyExcept(_hexDigits);
+    }
+
+    private static ReadOnlySpan<byte> FirstLine(ReadOnlySpan<byte> head)
+    {
+        var end = head.IndexOfAny((byte)'\n', (byte)'\r');
+        return end < 0 ? head : head[..end];
+    }
+}

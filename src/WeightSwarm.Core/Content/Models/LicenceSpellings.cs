@@ -1,0 +1,232 @@
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.RegularExpressions;
+using WeightSwarm.Core.Common.Names;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>
+/// Reads licences as hubs and people write them: "apache-2.0", "Apache License, Version 2.0", "CC BY-NC 4.0", "GPLv3",
+/// "openrail++". What says exactly which licence is meant is taken; else the nearest identifiers are named.
+/// </summary>
+public static partial class LicenceSpellings
+{
+    /// <summary>
+    /// The identifiers of the Hugging Face hub that neither SPDX nor <see cref="LicenceList.WeightLicences"/> spells
+    /// the same way. Those that name a family, such as "bsd", keep their own name: no member of it may be assumed.
+    /// </summary>
+    private const string OfHubs =
+        """
+        bsd=LicenseRef-bsd cc=LicenseRef-cc gfdl=LicenseRef-gfdl gpl=LicenseRef-gpl lgpl=LicenseRef-lgpl
+        c-uda=C-UDA-1.0 odc-by=ODC-By-1.0 odbl=ODbL-1.0 pddl=PDDL-1.0 lgpl-lr=LGPLLR
+        openrail++=LicenseRef-openrail-plus-plus openmdw-1.0=OpenMDW-1.0 openmdw-1.1=LicenseRef-openmdw-1.1
+        deepfloyd-if-license=LicenseRef-deepfloyd-if grok2-community=LicenseRef-grok2-community
+        fair-noncommercial-research-license=LicenseRef-fair-noncommercial-research
+        unknown=LicenseRef-unknown other=LicenseRef-other
+        """;
+
+    // Other names for one licence, in the form that Key gives.
+    private const string OfPeople =
+        """
+        expat=MIT mit-x-11=MIT cc-0=CC0-1.0 cc-zero=CC0-1.0 cc-zero-1=CC0-1.0
+        new-bsd=BSD-3-Clause modified-bsd=BSD-3-Clause revised-bsd=BSD-3-Clause 3-clause-bsd=BSD-3-Clause
+        bsd-3=BSD-3-Clause bsd-new=BSD-3-Clause simplified-bsd=BSD-2-Clause 2-clause-bsd=BSD-2-Clause
+        bsd-2=BSD-2-Clause boost=BSL-1.0 boost-1=BSL-1.0 asl-2=Apache-2.0
+        bsd-2-clause-simplified=BSD-2-Clause bsd-3-clause-new=BSD-3-Clause bsd-3-clause-new-or-revised=BSD-3-Clause
+        bigscience-rail-1=LicenseRef-bigscience-bloom-rail-1.0 mistral-research=LicenseRef-mistral-mrl
+        mistral-ai-research=LicenseRef-mistral-mrl mistral-ai-non-production=LicenseRef-mistral-mnpl
+        openrail-m=LicenseRef-openrail openrail-plus-plus-m=LicenseRef-openrail-plus-plus
+        creativeml-openrail-plus-plus-m=LicenseRef-openrail-plus-plus tongyi-qwen=LicenseRef-tongyi-qianwen
+        """;
+
+    // Longest first: each phrase stands for the first part of an identifier.
+    private static readonly (string Phrase, string Short)[] _phrases =
+    [
+        ("gnu affero general public", "agpl"), ("gnu lesser general public", "lgpl"), ("gnu general public", "gpl"),
+        ("affero general public", "agpl"), ("lesser general public", "lgpl"), ("general public", "gpl"),
+        ("gnu free documentation", "gfdl"), ("european union public", "eupl"), ("mozilla public", "mpl"),
+        ("eclipse public", "epl"), ("educational community", "ecl"), ("academic free", "afl"),
+        ("open software", "osl"), ("creative commons", "cc"), ("attribution", "by"), ("non commercial", "nc"),
+        ("noncommercial", "nc"), ("share alike", "sa"), ("sharealike", "sa"), ("no derivatives", "nd"),
+        ("noderivatives", "nd"), ("noderivs", "nd"), ("meta llama", "llama"), ("apache software", "apache"),
+        ("open rail", "openrail"), ("sil open font", "ofl"), ("open font", "ofl"), ("stability ai", "stabilityai"),
+    ];
+
+    private static readonly string[] _fillers =
+    [
+        "the", "license", "licence", "licensed", "under", "agreement", "version", "ver", "v", "terms", "of", "use",
+        "gnu", "international", "unported", "generic", "universal", "deed",
+        "software", "public",
+    ];
+
+    // Said of many licences, so that none is near to them.
+    private static readonly string[] _vague =
+    [
+        "none", "no", "custom", "own", "proprietary", "commercial", "nc", "non", "research", "only", "free", "open",
+        "private", "public", "internal", "see", "file", "all", "rights", "reserved",
+    ];
+
+    private static readonly SortedDictionary<string, string> _hubs = Table(OfHubs);
+    private static readonly SortedDictionary<string, string> _known = KnownByKey();
+
+    /// <summary>The licence that is meant; or, as <see cref="Licences.Check"/>, what is wrong.</summary>
+    public static LicenceResult Read(string text)
+    {
+        var strict = Licences.Check(text);
+        if (strict.Licence is not null || text.Length > Licences.Longest) return strict;
+        var plain = text.Trim().Trim('"', '\'', '.', ',').Trim();
+        if (plain.Length == 0) return strict;
+        if ((_hubs.GetValueOrDefault(plain) ?? OfAddress(plain)) is { } identifier) return Taken(identifier);
+        var key = Key(plain);
+        if (key.Split('-').All(word => word.Length == 0 || _vague.Contains(word))) return NotKnown(plain, []);
+        if (_known.TryGetValue(key, out identifier!)) return Taken(identifier);
+        if (_known.TryGetValue(key.Replace("-community", "", StringComparison.Ordinal), out identifier!))
+            return Taken(identifier);
+        return OfSeveral(plain) ?? Unknown(plain, key, strict);
+    }
+
+    /// <summary>"MIT and Apache 2.0", "Apache 2.0 with LLVM exception"; null where a part is not clear.</summary>
+    private static LicenceResult? OfSeveral(string text)
+    {
+        if (text.AsSpan().ContainsAny('(', ')') || Operator().Match(text) is not { Success: true } joint) return null;
+        var (left, right) = (text[..joint.Index], text[(joint.Index + joint.Length)..].Trim());
+        var isException = joint.Value.Trim().Equals("with", StringComparison.OrdinalIgnoreCase);
+        if (Read(left).Licence is not { } first) return null;
+        var second = isException ? right.Replace(' ', '-') : Read(right).Licence;
+        return second is not null && Licences.Check($"{first}{joint.Value}{second}") is { Licence: not null } whole
+            ? whole
+            : null;
+    }
+
+    /// <summary>
+    /// The licence of a model card: the hub's identifiers, of which all bind; where that is "other", the name that the
+    /// card gives it.
+    /// </summary>
+    /// <param name="licences">What the card's "license" says; not empty.</param>
+    /// <param name="name">Its "license_name"; may be empty.</param>
+    public static LicenceResult OfCard(IReadOnlyList<string> licences, string name)
+    {
+        var isOther = licences is [var only] && (only.Equals("other", StringComparison.OrdinalIgnoreCase) ||
+            only.Equals("unknown", StringComparison.OrdinalIgnoreCase));
+        if (isOther && name.Length > 0) return OfOwnName(name);
+        var read = licences.Select(Read).ToList();
+        if (read.Find(result => result.Licence is null) is { } wrong) return wrong;
+        var all = read.Select(result => result.Licence!).Distinct(StringComparer.Ordinal).ToList();
+        return Taken(all is [var one] ? one : string.Join(" AND ", all.Select(Bracketed)));
+    }
+
+    private static LicenceResult OfOwnName(string name)
+    {
+        if (Read(name) is { Licence: not null } known) return known;
+        var letters = new StringBuilder();
+        foreach (var c in name.Trim())
+            if (char.IsAsciiLetterOrDigit(c) || c == '.') letters.Append(c);
+            else if (letters.Length > 0 && letters[^1] != '-') letters.Append('-');
+        var reference = letters.ToString().Trim('-', '.');
+        return Licences.Check(reference.Length == 0 ? "LicenseRef-other" : $"LicenseRef-{reference}");
+    }
+
+    private static string Bracketed(string licence) =>
+        licence.Contains(" OR ", StringComparison.Ordinal) ? $"({licence})" : licence;
+
+    /// <summary>The addresses under which the texts of licences are known.</summary>
+    private static string? OfAddress(string text)
+    {
+        if (!text.Contains("://", StringComparison.Ordinal)) return null;
+        var path = text[(text.IndexOf("://", StringComparison.Ordinal) + 3)..].TrimEnd('/');
+        if (CreativeCommons().Match(path) is { Success: true } cc)
+            return _known.GetValueOrDefault(Key($"cc-{cc.Groups[1].Value}-{cc.Groups[2].Value}"));
+        if (path.Contains("apache.org/licenses/LICENSE-2.0", StringComparison.OrdinalIgnoreCase)) return "Apache-2.0";
+        var last = path[(path.LastIndexOf('/') + 1)..];
+        return path.Contains("opensource.org/license", StringComparison.OrdinalIgnoreCase) ||
+            path.Contains("spdx.org/licenses", StringComparison.OrdinalIgnoreCase)
+            ? _known.GetValueOrDefault(Key(last.Replace(".html", "", StringComparison.OrdinalIgnoreCase)))
+            : null;
+    }
+
+    private static LicenceResult Unknown(string text, string key, LicenceResult strict)
+    {
+        // "cc-by-nc" names a licence without its version: the newest is likeliest.
+        var family = _known.Where(pair => pair.Key.StartsWith(key + "-", StringComparison.Ordinal) &&
+                pair.Key.Skip(key.Length + 1).All(c => char.IsAsciiDigit(c) || c == '.'))
+            .OrderByDescending(pair => pair.Key, StringComparer.Ordinal).Select(pair => pair.Value).Take(3).ToList();
+        // Of several words the first one alone suggests anything at all, unless they are joined as SPDX does it.
+        var isExpression = Operator().IsMatch(text) || !text.Contains(' ', StringComparison.Ordinal);
+        if (family.Count == 0 && isExpression && !strict.Suggestions.IsEmpty) return strict;
+        return NotKnown(text, family.Count > 0 ? [.. family] : Licences.Check(key).Suggestions);
+    }
+
+    private static LicenceResult NotKnown(string text, ImmutableArray<string> near)
+    {
+        const string Remedy = "for any other licence write LicenseRef-NAME";
+        return new LicenceResult(
+            null, $"'{text}' is no licence that is known here; {Nearness.Question(near)}{Remedy}", near);
+    }
+
+    /// <summary>
+    /// What is left of a spelling without words that say nothing: "GPLv3" and "GNU General Public License v3.0" are
+    /// both "gpl-3".
+    /// </summary>
+    private static string Key(string text)
+    {
+        text = text.Replace("++", " plus plus ", StringComparison.Ordinal).Trim();
+        text = VersionLetter().Replace(OrLater().Replace(text, " orlater"), " ");
+        var words = string.Join(' ', Words().Matches(AsciiCase.Lower(text)).Select(match => match.Value));
+        foreach (var (phrase, brief) in _phrases)
+            words = $" {words} ".Replace($" {phrase} ", $" {brief} ", StringComparison.Ordinal).Trim();
+        var parts = words.Split(' ').Where(word => !_fillers.Contains(word)).Select(Number).ToList();
+        // "MIT License (MIT)"
+        if (parts.Count == 2 && parts[0] == parts[1]) parts.RemoveAt(1);
+        return string.Join('-', parts);
+    }
+
+    // 2, 2.0 and 2.0.0 are one version.
+    private static string Number(string word)
+    {
+        while (word.EndsWith(".0", StringComparison.Ordinal)) word = word[..^2];
+        return word;
+    }
+
+    private static SortedDictionary<string, string> KnownByKey()
+    {
+        var known = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        var unclear = new SortedSet<string>(StringComparer.Ordinal);
+        foreach (var identifier in Split(LicenceList.Identifiers).Concat(Split(LicenceList.WeightLicences)))
+        {
+            var key = Key(identifier.Replace("LicenseRef-", "", StringComparison.Ordinal));
+            if (key.Length == 0 || !known.TryAdd(key, identifier)) unclear.Add(key);
+        }
+        foreach (var key in unclear) known.Remove(key);
+        foreach (var (key, identifier) in Table(OfPeople)) known[key] = identifier;
+        return known;
+    }
+
+    private static SortedDictionary<string, string> Table(string text)
+    {
+        var table = new SortedDictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        foreach (var pair in Split(text))
+            table[pair[..pair.IndexOf('=', StringComparison.Ordinal)]] =
+                pair[(pair.IndexOf('=', StringComparison.Ordinal) + 1)..];
+        return table;
+    }
+
+    private static string[] Split(string text) => text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+
+    private static LicenceResult Taken(string licence) => new(licence, "", []);
+
+    [GeneratedRegex(@"\s(and|or|with)\s", RegexOptions.IgnoreCase)]
+    private static partial Regex Operator();
+
+    [GeneratedRegex(@"[a-z]+|[0-9]+(\.[0-9]+)*")]
+    private static partial Regex Words();
+
+    [GeneratedRegex(@"\+$|,?[\s-]*\bor[\s-](any[\s-])?later([\s-]version)?$", RegexOptions.IgnoreCase)]
+    private static partial Regex OrLater();
+
+    // GPLv3, v2.0
+    [GeneratedRegex(@"v\.?(?=[0-9])", RegexOptions.IgnoreCase)]
+    private static partial Regex VersionLetter();
+
+    [GeneratedRegex(@"creativecommons\.org/licenses/([a-z-]+)/([0-9]\.[0-9])", RegexOptions.IgnoreCase)]
+    private static partial Regex CreativeCommons();
+}

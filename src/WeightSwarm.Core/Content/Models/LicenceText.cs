@@ -1,0 +1,26 @@
+using System.Collections.Immutable;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>Recognises a licence by the beginning of its text.</summary>
+public static class LicenceText
+{
+    /// <summary>So much of a file is enough.</summary>
+    public const int MaxBytes = 4096;
+
+    /// <summary>SPDX; null for a text that is not known.</summary>
+    /// <param name="text">Its beginning.</param>
+    public static string? Read(string text)
+    {
+        if (text.Contains("Permission is hereby granted, free of charge, to any person", StringComparison.Ordinal))
+            return "MIT";
+        var lines = text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => line.Trim('#', '*', '=', '-', ' ')).Where(line => line.Length > 0).Take(2)
+            .ToImmutableArray();
+        if (lines.IsEmpty) return null;
+        // "Apache License", and below it "Version 2.0, January 2004".
+        var version = lines.Length > 1 && lines[1].StartsWith("Version", StringComparison.OrdinalIgnoreCase)
+            ? " " + lines[1].Split(',')[0] : "";
+        return LicenceSpellings.Read(lines[0] + version).Licence;
+    }
+}

@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+using System.Net;
+
+namespace WeightSwarm.Core.Content.Torrents;
+
+/// <summary>What a magnet link says of a torrent (BEP 9 and BEP 52). Immutable.</summary>
+/// <param name="Hashes">urn:btih:… and urn:btmh:…, one or both.</param>
+/// <param name="Trackers">Their addresses.</param>
+/// <param name="Peers">Addresses of peers ("x.pe"); names of hosts are left out.</param>
+public sealed record MagnetLink(
+    ImmutableArray<string> Hashes, ImmutableArray<string> Trackers, ImmutableArray<IPEndPoint> Peers)
+{
+    private const string Scheme = "magnet:?";
+
+    /// <summary>Whether a text is meant as one.</summary>
+    public static bool IsOne(string text) => text.StartsWith("magnet:", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Null where a text names no torrent.</summary>
+    public static MagnetLink? Parse(string text)
+    {
+        if (!text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)) return null;
+        var pairs = text[Scheme.Length..].Split('&').Select(pair => pair.Split('=', 2)).Where(pair => pair.Length == 2)
+            .Select(pair => (Key: pair[0].ToLowerInvariant(), Value: Uri.UnescapeDataString(pair[1]))).ToList();
+        var hashes = Values("xt").Where(IsHash).Distinct(StringComparer.OrdinalIgnoreCase).ToImmutableArray();
+        return hashes.IsEmpty ? null : new MagnetLink(
+            hashes, [.. Values("tr")],
+            [.. Values("x.pe").Select(peer => IPEndPoint.TryParse(peer, out var at) ? at : null).OfType<IPEndPoint>()]);
+
+        // Of several values a key may be numbered: tr.1, tr.2.
+        IEnumerable<string> Values(string key) => pairs
+            .Where(pair => pair.Key == key || pair.Key.StartsWith(key + ".", StringComparison.Ordinal))
+            .Select(pair => pair.Value);
+    }
+
+    /// <summary>The link with hashes and trackers alone.</summary>
+    public override string ToString() => Scheme + string.Join(
+        '&', Hashes.Select(hash => "xt=" + hash).Concat(Trackers.Select(url => "tr=" + Uri.EscapeDataString(url))));
+
+    // 20 bytes in hexadecimal or in base 32; or a multihash: SHA-256 (12), 32 bytes (20).
+    private static bool IsHash(string urn) => urn.Split(':') is ["urn", var kind, var hash] && (kind switch
+    {
+        "btih" => hash.Length == 40 && hash.All(char.IsAsciiHexDigit)
+            || hash.Length == 32 && hash.All(char.IsAsciiLetterOrDigit),
+        "btmh" => hash.Length == 68 && hash.StartsWith("1220", StringComparison.Ordinal)
+            && hash.All(char.IsAsciiHexDigit),
+        _ => false,
+    });
+}

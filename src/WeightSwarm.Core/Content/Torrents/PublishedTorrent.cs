@@ -1,0 +1,92 @@
+using System.Collections.Immutable;
+using System.Text;
+
+namespace WeightSwarm.Core.Content.Torrents;
+
+/// <summary>A file of somebody's torrent.</summary>
+/// <param name="Path">Below the torrent's folder, '/' between segments.</param>
+/// <param name="Bytes">Its length.</param>
+public sealed record PublishedFile(string Path, long Bytes);
+
+/// <summary>
+/// What a .torrent that anybody has made says: version 1, version 2 or both. Our own are read by
+/// <see cref="Torrents.Metainfo"/>, which wants more of them. Immutable.
+/// </summary>
+/// <param name="Name">Of its folder, or of its only file.</param>
+/// <param name="Files">Without padding.</param>
+/// <param name="Trackers">Their addresses.</param>
+public sealed record PublishedTorrent(
+    string Name, ImmutableArray<PublishedFile> Files, ImmutableArray<string> Trackers)
+{
+    /// <summary>Of a .torrent as others make them.</summary>
+    public static BencodeLimits Limits { get; } = new(100, 10_000_000);
+
+    /// <summary>Sum of the files.</summary>
+    public long Bytes => Files.Sum(file => file.Bytes);
+
+    /// <summary>Reads a whole .torrent.</summary>
+    /// <returns>Null and a reason where it is none, or where a file of it would lie outside its folder.</returns>
+    public static PublishedTorrent? Parse(ReadOnlyMemory<byte> bytes, out string reason)
+    {
+        var document = BencodeDocument.Parse(bytes, Limits, out reason);
+        if (document is null) return null;
+        reason = "it has no list of files";
+        if (!document.Root.TryGet("info"u8, out var info)) return null;
+        // Engines prefer the spelling that says its encoding.
+        if (!info.TryGet("name.utf-8"u8, out var called) && !info.TryGet("name"u8, out called)) return null;
+        var name = Segment(called);
+        var first = new List<PublishedFile>();
+        var second = new List<PublishedFile>();
+        if (info.TryGet("files"u8, out var list)) first.AddRange(list.Items.Where(IsNoPadding).Select(FileOf));
+        else if (info.TryGet("length"u8, out _)) first.Add(new PublishedFile(name, LengthOf(info)));
+        if (info.TryGet("file tree"u8, out var tree)) AddTree(second, tree, "");
+        // An engine may go by either list.
+        if (first.Concat(second).Select(file => file.Path).Append(name).FirstOrDefault(IsOutside) is { } path)
+        {
+            reason = $"its file '{path}' would lie outside its folder";
+            return null;
+        }
+        var files = second.Count > 0 ? second : first;
+        if (files.Count == 0 || files.Any(file => file.Bytes < 0)) return null;
+        reason = "";
+        return new PublishedTorrent(name, [.. files], TrackersOf(document.Root));
+    }
+
+    private static bool IsOutside(string path) =>
+        path.Contains('\0', StringComparison.Ordinal) || path.Split('/').Any(part => part is "" or "." or "..");
+
+    private static bool IsNoPadding(BencodeNode file) =>
+        !(file.TryGet("attr"u8, out var attributes) && attributes.Span.Contains((byte)'p'));
+
+    private static PublishedFile FileOf(BencodeNode file) => new(
+        file.TryGet("path.utf-8"u8, out var path) || file.TryGet("path"u8, out path)
+            ? string.Join('/', path.Items.Select(Segment)) : "",
+        LengthOf(file));
+
+    private static void AddTree(List<PublishedFile> files, BencodeNode tree, string above)
+    {
+        foreach (var (key, node) in tree.Pairs)
+            if (key.IsEmpty) files.Add(new PublishedFile(above.TrimEnd('/'), LengthOf(node)));
+            else AddTree(files, node, above + Segment(key.Span) + "/");
+    }
+
+    private static long LengthOf(BencodeNode node) =>
+        node.TryGet("length"u8, out var length) && length.TryInteger(out var bytes) ? bytes : -1;
+
+    private static ImmutableArray<string> TrackersOf(BencodeNode root)
+    {
+        var urls = new List<string>();
+        if (root.TryGet("announce"u8, out var one)) urls.Add(Text(one));
+        if (root.TryGet("announce-list"u8, out var tiers))
+            urls.AddRange(tiers.Items.SelectMany(tier => tier.Items).Select(Text));
+        return [.. urls.Where(url => url.Length > 0).Distinct(StringComparer.Ordinal)];
+    }
+
+    private static string Text(BencodeNode node) => Encoding.UTF8.GetString(node.Span);
+
+    private static string Segment(BencodeNode node) => Segment(node.Span);
+
+    // A '/' within a segment is no way out of it.
+    private static string Segment(ReadOnlySpan<byte> bytes) =>
+        bytes.Contains((byte)'/') ? ".." : Encoding.UTF8.GetString(bytes);
+}

@@ -1,0 +1,34 @@
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>Decides which charters and entries their author signs again.</summary>
+public static class CatalogueRenewal
+{
+    /// <summary>Records per round, so that a large catalogue stays within the peers' push budget.</summary>
+    public const int BatchSize = 128;
+
+    /// <summary>
+    /// The records to renew now, in signing order: those past half their lease, which 0.1 daemons would drop, and those
+    /// signed under a clock that was ahead, which every peer rejects.
+    /// </summary>
+    /// <param name="records">The records of one author.</param>
+    /// <param name="unixMs">The time, confirmed by peers.</param>
+    /// <param name="clockSkewMs">The allowed clock skew.</param>
+    public static IReadOnlyList<Record> SelectDue(IReadOnlyList<Record> records, long unixMs, long clockSkewMs)
+    {
+        bool IsDue(Record record) => record.IsPermanent &&
+            (record.IssuedMs + record.TtlMs / 2 <= unixMs || record.IsDatedAfter(unixMs + clockSkewMs));
+
+        if (!records.Any(IsDue)) return [];
+        List<Record> due = [.. records.Where(r => r.Kind == RecordKind.Charter && IsDue(r))];
+        // A 0.1 daemon takes the revision signed last as `main`, so the later revisions of a model are renewed too.
+        var models = records.Where(r => r.Kind == RecordKind.Entry)
+            .OrderBy(r => EntryBodies.ReadDates(r).AddedMs).ThenBy(r => r.Seq)
+            .GroupBy(r => r.Parsed(V1.Entry.Parser).Model, StringComparer.OrdinalIgnoreCase);
+        foreach (var revisions in models)
+        {
+            if (due.Count >= BatchSize) break;
+            due.AddRange(revisions.SkipWhile(r => !IsDue(r)));
+        }
+        return due;
+    }
+}

@@ -1,0 +1,66 @@
+using WeightSwarm.Core.Content.Formats;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>The part of an entry's body that says what its weights are.</summary>
+internal static class FactsBodies
+{
+    private const ulong MaxCount = 1UL << 60;
+    private const int MaxHazards = 8;
+    private const int LongestHazard = 32;
+    private const int LongestDtype = 16;
+    private const int MaxShards = 1 << 24;
+
+    public static Facts Facts(V1.Facts body) => new()
+    {
+        Parameters = (long)body.Parameters,
+        Dtypes = [.. body.Dtypes.Select(d => new DtypeCount(d.Dtype, (long)d.Parameters, (long)d.Bytes))],
+        Architecture = body.Architecture,
+        ShardsPresent = (int)body.ShardsPresent,
+        ShardsExpected = (int)body.ShardsExpected,
+        BrokenFiles = (int)body.BrokenFiles,
+        Missing = Content.Formats.Facts.MissingOf(body.Missing),
+        Hazards = [.. body.Hazards],
+        Related = RelatedModels.Of(
+            body.Needed.Select(needed => new NeededModel(needed.Model, [.. needed.Parts])), body.MadeFrom),
+    };
+
+    public static V1.Facts Facts(Facts facts)
+    {
+        var body = new V1.Facts
+        {
+            Parameters = (ulong)facts.Parameters,
+            Architecture = facts.Architecture,
+            ShardsPresent = (uint)facts.ShardsPresent,
+            ShardsExpected = (uint)facts.ShardsExpected,
+            BrokenFiles = (uint)facts.BrokenFiles,
+        };
+        body.Dtypes.AddRange(facts.Dtypes.Select(d => new V1.DtypeCount
+        {
+            Dtype = d.Dtype,
+            Parameters = (ulong)d.Parameters,
+            Bytes = (ulong)d.Bytes,
+        }));
+        body.Hazards.AddRange(facts.Hazards);
+        body.Missing.AddRange(facts.Missing);
+        body.Needed.AddRange(facts.Related.Needed.Select(
+            needed => new V1.NeededModel { Model = needed.Model, Parts = { needed.Parts } }));
+        body.MadeFrom.AddRange(facts.Related.MadeFrom);
+        return body;
+    }
+
+    public static bool IsSound(V1.Facts body) =>
+        body.Parameters <= MaxCount && body.Architecture.Length <= Content.Formats.Facts.LongestArchitecture &&
+        body.Architecture.All(c => c is > ' ' and < '\x7F') &&
+        body.Dtypes.Count <= Content.Formats.Facts.MaxDtypes && body.Dtypes.All(IsSound) &&
+        body.ShardsPresent <= body.ShardsExpected && body.ShardsExpected <= MaxShards &&
+        body.BrokenFiles <= MaxShards &&
+        body.Hazards.Count <= MaxHazards && body.Hazards.All(IsLabel);
+
+    private static bool IsSound(V1.DtypeCount body) =>
+        body.Dtype.Length is > 0 and <= LongestDtype && body.Dtype.All(c => char.IsAsciiLetterOrDigit(c) || c == '_') &&
+        body.Parameters <= MaxCount && body.Bytes <= MaxCount;
+
+    private static bool IsLabel(string text) =>
+        text.Length is > 0 and <= LongestHazard && text.All(c => char.IsAsciiLetterLower(c) || c == '-');
+}

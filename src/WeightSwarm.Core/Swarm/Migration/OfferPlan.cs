@@ -1,0 +1,123 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm.Migration;
+
+/// <summary>The steps that bring the catalogue and this node's proposals in line with its queue of offers.</summary>
+public sealed class OfferPlan
+{
+    private readonly List<Hash256> _finished = [];
+    private readonly List<Offer> _refused = [];
+    private readonly List<Entry> _catalogue = [], _propose = [], _retract = [];
+
+    private OfferPlan() { }
+
+    /// <summary>Offers to remove, because the model is catalogued, withdrawn or no longer shared.</summary>
+    public IReadOnlyList<Hash256> Finished => _finished;
+    /// <summary>Offers with a refusal that is not stored yet.</summary>
+    public IReadOnlyList<Offer> Refused => _refused;
+    /// <summary>Entries that this node may sign itself.</summary>
+    public IReadOnlyList<Entry> Catalogue => _catalogue;
+    /// <summary>Proposals to sign, in this order.</summary>
+    public IReadOnlyList<Entry> Propose => _propose;
+    /// <summary>Live proposals to end early, after those of <see cref="Propose"/> are signed.</summary>
+    public IReadOnlyList<Entry> Retract => _retract;
+
+    /// <summary>Computes the plan. It signs nothing while the clock is suspect.</summary>
+    /// <param name="core">A core that knows its charter.</param>
+    /// <param name="offers">The queue, oldest first.</param>
+    /// <param name="shared">The models that this node holds and that the owner has not unshared.</param>
+    /// <param name="isFounder">Whether this node has the founder's key.</param>
+    public static OfferPlan Compute(
+        SwarmCore core, IEnumerable<Offer> offers, IReadOnlySet<Hash256> shared, bool isFounder)
+    {
+        var plan = new OfferPlan();
+        if (core.WhyClockSuspect is not null && !core.IsClockConfirmed) return plan;
+        var records = core.Records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
+        var refusals = records.Where(r => IsRefusalForSelf(core, r)).ToLookup(RecordBodies.ModelOf);
+        var live = records.Where(r => r.Kind == RecordKind.Proposal && r.Author == core.Self)
+            .OrderBy(r => r.Seq).ToList();
+        var budget = GetFreeBudget(core);
+        List<Offer> open = [];
+        foreach (var offer in offers)
+        {
+            var (entry, model) = (offer.Entry, offer.Entry.ModelId);
+            var proposal = live.Find(r => RecordBodies.ModelOf(r) == model);
+            if (IsDecided(core, offer)) plan._finished.Add(model);
+            else if (!shared.Contains(model))
+            {
+                plan._finished.Add(model);
+                if (proposal is not null && offer.Refusal is null) plan._retract.Add(entry);
+            }
+            else if (offer.Refusal is not null) continue;
+            else if (refusals[model].MaxBy(r => r.IssuedMs) is { } refusal && refusal.IssuedMs > offer.OverridesMs)
+            {
+                plan._refused.Add(offer with { Refusal = RecordBodies.Refusal(refusal).Reason });
+                // A renewal that crossed the refusal makes the proposal look open to curators.
+                if (proposal?.IssuedMs >= refusal.IssuedMs) plan._retract.Add(entry);
+            }
+            // Naming a curator does not accept the proposals that it has open.
+            else if (isFounder || proposal is null && entry.Bytes <= budget && MayCurate(core, entry))
+            {
+                plan._catalogue.Add(entry);
+                budget -= entry.Bytes;
+            }
+            else open.Add(offer);
+        }
+        plan.ChooseProposals(open, live, core.Now.UnixMs);
+        return plan;
+    }
+
+    /// <summary>Whether an offered model has been catalogued or withdrawn.</summary>
+    public static bool IsDecided(SwarmCore core, Offer offer) => core.View?.Find(offer.Entry.ModelId) is not null
+        || GetWithdrawnMs(core, offer.Entry.ModelId) > offer.OverridesMs;
+
+    /// <summary>Creates offers that ask again despite the refusals and withdrawals known now.</summary>
+    public static IReadOnlyList<Offer> CreateOverriding(SwarmCore core, IEnumerable<Entry> entries, long nowMs)
+    {
+        var refusedMs = core.Records.Where(r => IsRefusalForSelf(core, r))
+            .ToLookup(RecordBodies.ModelOf, r => r.IssuedMs);
+        return [.. entries.Select(entry =>
+            new Offer(entry, nowMs, refusedMs[entry.ModelId].Append(GetWithdrawnMs(core, entry.ModelId)).Max()))];
+    }
+
+    // Every node keeps an author's newest 16 proposals, decided or not. So before a new one is signed, the open ones
+    // that are older than the decided one which it is to displace are signed again.
+    private void ChooseProposals(List<Offer> open, List<Record> live, long nowMs)
+    {
+        var liveModels = new SortedSet<Hash256>(live.Select(RecordBodies.ModelOf));
+        var announced = open.Where(offer => liveModels.Contains(offer.Entry.ModelId)).ToList();
+        var added = open.Where(offer => !liveModels.Contains(offer.Entry.ModelId))
+            .Take(Proposal.MaxOfOne - announced.Count).ToList();
+        var toDisplace = live.Count + added.Count - Proposal.MaxOfOne;
+        foreach (var record in live)
+        {
+            var model = RecordBodies.ModelOf(record);
+            if (announced.Find(offer => offer.Entry.ModelId == model) is { } offer)
+            {
+                if (toDisplace > 0 || IsOutdated(record, offer, nowMs)) _propose.Add(offer.Entry);
+            }
+            else if (toDisplace-- > 0) _retract.RemoveAll(entry => entry.ModelId == model);
+        }
+        _propose.AddRange(added.Select(offer => offer.Entry));
+    }
+
+    private static bool IsOutdated(Record proposal, Offer offer, long nowMs) =>
+        proposal.IssuedMs + proposal.TtlMs - nowMs < RecordSet.ProposalTtlMs / 2
+        || proposal.IssuedMs < offer.OverridesMs && offer.OverridesMs <= nowMs
+        || !RecordBodies.Entry(RecordBodies.Proposal(proposal).Entry).Equals(RecordBodies.Entry(offer.Entry));
+
+    private static bool MayCurate(SwarmCore core, Entry entry) =>
+        core.Charter!.IsCurator(core.Self, entry.Model, core.Now.UnixMs)
+        && core.FindWithdrawal(entry.ModelId) is not { ByFounder: true };
+
+    private static bool IsRefusalForSelf(SwarmCore core, Record record) =>
+        record.Kind == RecordKind.Refusal && RecordBodies.ProposerOf(record) == core.Self;
+
+    private static long GetWithdrawnMs(SwarmCore core, Hash256 model) =>
+        core.GetEntries(model).Where(e => !e.Entry.Active).Select(e => e.Dates.ChangedMs).DefaultIfEmpty().Max();
+
+    private static long GetFreeBudget(SwarmCore core) => core.Charter!.Of(core.Self) is { BudgetBytes: > 0 } curator
+        ? curator.BudgetBytes - (core.Curation.Accounts.GetValueOrDefault(core.Self)?.Bytes ?? 0) : long.MaxValue;
+}

@@ -1,0 +1,17 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm.Migration;
+
+/// <summary>A record that is not signed yet.</summary>
+public sealed record RecordDraft(RecordKind Kind, ReadOnlyMemory<byte> Subject, IMessage Body, long TtlMs)
+{
+    /// <summary>
+    /// Signs drafts for distinct registers. They share one sequence number: thousands of consecutive numbers would run
+    /// ahead of the clock, and the records would be rejected.
+    /// </summary>
+    public static IReadOnlyList<Record> SignAll(
+        IEnumerable<RecordDraft> drafts, ISigner key, NetworkId network, ulong seq, long nowMs) =>
+        [.. drafts.Select(d => EnvelopeCodec.Write(key, network, d.Kind, d.Subject.Span, d.Body, seq, nowMs, d.TtlMs))];
+}

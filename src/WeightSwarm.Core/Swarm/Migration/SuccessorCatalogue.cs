@@ -1,0 +1,33 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm.Migration;
+
+/// <summary>Copies a catalogue for the founder of a successor network.</summary>
+public static class SuccessorCatalogue
+{
+    /// <summary>
+    /// One entry for each catalogued or withdrawn model, with its dates. Entries over their curator's budget are left
+    /// out, and a curator's withdrawal keeps only a curator's force.
+    /// </summary>
+    public static IReadOnlyList<RecordDraft> Draft(SwarmCore core)
+    {
+        List<RecordDraft> drafts = [];
+        var models = core.Records.Where(record => record.Kind == RecordKind.Entry).Select(RecordBodies.ModelOf);
+        foreach (var model in models.Distinct())
+            if (core.FindEntryRecord(model) is { } record)
+                drafts.Add(new RecordDraft(
+                    RecordKind.Entry, model.ToArray(), DraftBody(core, model, RecordBodies.EntryDates(record)),
+                    RecordSet.CatalogueTtlMs));
+        return drafts;
+    }
+
+    private static V1.Entry DraftBody(SwarmCore core, Hash256 model, EntryDates dates)
+    {
+        if (core.View!.Find(model) is { } listed)
+            return RecordBodies.Entry(listed.Entry, new EntryDates(listed.AddedMs, dates.AddedSeq, listed.ChangedMs));
+        var (entry, byFounder) = core.FindWithdrawal(model)!;
+        return byFounder ? RecordBodies.Entry(entry, dates) : RecordBodies.InheritedWithdrawal(entry, dates);
+    }
+}

@@ -1,0 +1,43 @@
+using Grpc.Core;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Tells a client how far the adding of a model is, and what became of it.</summary>
+internal static class AddStream
+{
+    /// <summary>Adds a model; told where the progress goes, and what is done at the moment.</summary>
+    public delegate Task<AddOutcome> Work(IProgress<WeightProgress> progress, Action<string> phase);
+
+    /// <summary>Returns when the client has the result.</summary>
+    public static async Task RunAsync(
+        IServerStreamWriter<AddEvent> client, SwarmInbox inbox, HubJobs jobs, Clock clock, Work work,
+        CancellationToken cancellation)
+    {
+        var phase = "scanning";
+        var stream = new ProgressStream<AddEvent>(client, clock.Time);
+        var progress = new Relay(p => stream.Offer(new AddEvent { Progress = ProgressOf(phase, p) }));
+        var outcome = await work(progress, next => phase = next);
+        var result = await inbox.AskNetworkAsync(
+            core => AddReplies.Of(core, outcome, jobs.Fetching, clock.Now), cancellation);
+        await stream.FinishAsync(new AddEvent { Result = result });
+    }
+
+    private static AddProgress ProgressOf(string phase, WeightProgress p) => new()
+    {
+        Phase = phase,
+        File = p.File,
+        BytesDone = (ulong)p.Bytes,
+        BytesTotal = (ulong)p.TotalBytes,
+    };
+
+    private sealed class Relay(Action<WeightProgress> report) : IProgress<WeightProgress>
+    {
+        public void Report(WeightProgress value) => report(value);
+    }
+}

@@ -1,0 +1,75 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.Audits;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>What audits have found, as the CLI gets it.</summary>
+internal static class AuditReplies
+{
+    /// <summary>Adds to each holder how many of its slices are verified.</summary>
+    public static void AddTo(ShowReply reply, SwarmCore core, ModelView model)
+    {
+        if (core.AuditFreshness is not { } freshness) return;
+        foreach (var info in reply.Holders)
+            if (model.Holders.FirstOrDefault(h => h.Node.ToString() == info.NodeId) is { } holder)
+                info.SlicesVerified = (uint)holder.Verified.Slices.Count(
+                    slice => freshness.IsVerified(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
+    }
+
+    /// <summary>Adds to each copy whether it is verified, and to each counted one why or why not.</summary>
+    public static void AddTo(WhyReply reply, SwarmCore core, ModelView model)
+    {
+        if (core.AuditFreshness is not { } freshness) return;
+        foreach (var slice in reply.Slices)
+        {
+            foreach (var copy in slice.Copies.Where(c => !c.Claim))
+                if (NodeId.TryParse(copy.NodeId, out var holder))
+                    Say(copy, core, freshness, new CopyKey(holder, model.Entry.ModelId, (int)slice.Slice));
+            slice.Verified = (uint)slice.Copies.Count(c => c.Counted && c.Verified);
+        }
+    }
+
+    private static void Say(WhyCopy copy, SwarmCore core, AuditFreshness freshness, CopyKey key)
+    {
+        var evidence = freshness.EvidenceOf(key);
+        copy.Verified = evidence <= CopyEvidence.Audited;
+        if (!copy.Counted) return;
+        copy.Reason += Words(evidence);
+        if (core.TimedHashes.Of(key).WasSlow) copy.Reason += "; its last timed hash was slow";
+    }
+
+    /// <summary>Adds what this node's own audits have found.</summary>
+    public static void AddTo(StatusReply reply, SwarmCore core, SwarmView view)
+    {
+        var since = core.Now.UnixMs - AuditReports.FreshMs(view.Policy.Pace);
+        var failed = AuditTroubles.FailedOf(core, view);
+        reply.Audits = new AuditInfo
+        {
+            CopiesPassed = (uint)core.Audits.Copies.Values.Count(a => a.HasCredit && a.PassedMs > since),
+            CopiesFailed = (uint)failed.Count,
+            NodesFailed = (uint)failed.Select(c => c.Holder).Distinct().Count(),
+            LeavesAsked = (ulong)core.AuditsAsked.Leaves,
+            ClaimsAsked = (ulong)core.ProgressAsked.Challenges,
+            ClaimsShown = (ulong)core.ProgressAsked.Shown,
+            CopiesSlow = (uint)core.TimedHashes.Copies.Values.Count(t => t.WasSlow),
+            CopiesInTime = (uint)core.TimedHashes.Copies.Values.Count(t => t.InTime > 0 && !t.WasSlow),
+        };
+    }
+
+    /// <summary>No times: slices of which the same is to be said are shown together.</summary>
+    private static string Words(CopyEvidence evidence) => evidence switch
+    {
+        CopyEvidence.Own => "; this node's own",
+        CopyEvidence.Audited => "; checked lately",
+        CopyEvidence.Stale => "; not checked lately",
+        CopyEvidence.None => "; not checked yet",
+        CopyEvidence.NoAuditor => "; nobody in another home can check it yet",
+        _ => "",
+    };
+}

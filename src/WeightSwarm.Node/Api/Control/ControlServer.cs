@@ -1,0 +1,38 @@
+using Grpc.AspNetCore.Server;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>The control socket in the state folder, mode 0660: the owner and the owner's group may ask.</summary>
+internal sealed class ControlServer(StateFolder state, ControlService service) : WebServer("control")
+{
+    // Of a large torrent the .torrent is, too.
+    private const int MaxRequestBytes = 64 * 1024 * 1024;
+    private const UnixFileMode Mode0660 =
+        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite;
+
+    /// <inheritdoc/>
+    protected override void Listen(KestrelServerOptions kestrel)
+    {
+        state.RemoveStaleControlSocket();
+        kestrel.ListenUnixSocket(state.ControlSocketPath, endpoint => endpoint.Protocols = HttpProtocols.Http2);
+    }
+
+    /// <inheritdoc/>
+    protected override void AddServices(IServiceCollection services)
+    {
+        services.AddPlainGrpc(MaxRequestBytes);
+        services.Configure<GrpcServiceOptions>(options => options.Interceptors.Add<ControlErrors>());
+    }
+
+    /// <inheritdoc/>
+    protected override void Map(WebApplication app) =>
+        app.MapGrpcService(V1.Control.BindService(service));
+
+    /// <inheritdoc/>
+    protected override void Started() => File.SetUnixFileMode(state.ControlSocketPath, Mode0660);
+}

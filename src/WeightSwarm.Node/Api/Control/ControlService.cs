@@ -1,0 +1,188 @@
+using Grpc.Core;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>What answers on the control socket. It only forwards: each group of verbs has a class of its own.</summary>
+internal sealed class ControlService(
+    StatusVerbs status, NetworkVerbs network, DonationVerbs donations, ModelVerbs models, HubVerbs hubs,
+    RestoreVerbs restoring, VerifyVerbs verifying, HealthReader health, PlanVerbs planning, WhatIfVerbs whatIf,
+    CurationVerbs curation, ConsentVerbs consent, UnshareVerbs unsharing, LimitVerbs limits, SettingVerbs settings,
+    LabelVerbs labels, AdoptVerbs adopting, PauseVerbs pausing, NotifyVerbs notifying, WebVerbs web,
+    FindVerbs finding, LocateVerb locating, LeaveHandler leaving, OfferHandler offers)
+    : V1.Control.ControlBase
+{
+    public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
+        status.StatusAsync(request, context.CancellationToken);
+
+    public override Task<PeersReply> Peers(PeersRequest request, ServerCallContext context) =>
+        status.PeersAsync(request, context.CancellationToken);
+
+    public override Task<NetworkReply> CreateNetwork(CreateNetworkRequest request, ServerCallContext context) =>
+        network.CreateNetworkAsync(request, context.CancellationToken);
+
+    public override Task<NetworkReply> JoinNetwork(JoinNetworkRequest request, ServerCallContext context) =>
+        network.JoinNetworkAsync(request, context.CancellationToken);
+
+    public override Task<NetworkReply> ShowNetwork(ShowNetworkRequest request, ServerCallContext context) =>
+        network.ShowNetworkAsync(request, context.CancellationToken);
+
+    public override Task<NetworkReply> SetNetwork(SetNetworkRequest request, ServerCallContext context) =>
+        network.SetNetworkAsync(request, context.CancellationToken);
+
+    public override Task<ModelCopiesReply> SetModelCopies(SetModelCopiesRequest request, ServerCallContext context) =>
+        network.SetModelCopiesAsync(request, context.CancellationToken);
+
+    public override Task<LeavePreview> PreviewLeave(PreviewLeaveRequest request, ServerCallContext context) =>
+        leaving.PreviewAsync(context.CancellationToken);
+
+    public override Task<NetworkReply> LeaveNetwork(LeaveNetworkRequest request, ServerCallContext context) =>
+        leaving.LeaveAsync(context.CancellationToken);
+
+    public override Task<OffersReply> OfferModels(OfferSelection request, ServerCallContext context) =>
+        offers.OfferAsync(request, context.CancellationToken);
+
+    public override Task<InviteReply> Invite(InviteRequest request, ServerCallContext context) =>
+        network.InviteAsync(request, context.CancellationToken);
+
+    public override Task<DonationsReply> Donate(DonateRequest request, ServerCallContext context) =>
+        donations.DonateAsync(request, context.CancellationToken);
+
+    public override Task<DonationsReply> Donations(DonationsRequest request, ServerCallContext context) =>
+        donations.DonationsAsync(request, context.CancellationToken);
+
+    public override Task<DrainReply> Drain(DrainRequest request, ServerCallContext context) =>
+        donations.DrainAsync(request, context.CancellationToken);
+
+    public override Task<UnshareReply> Unshare(UnshareRequest request, ServerCallContext context) =>
+        unsharing.UnshareAsync(request, context.CancellationToken);
+
+    public override Task Add(
+        AddRequest request, IServerStreamWriter<AddEvent> responseStream, ServerCallContext context) =>
+        request is { FromHub: null, FromTorrent: null }
+            ? models.AddAsync(request, CallerOf(context), responseStream, context.CancellationToken)
+            : hubs.AddAsync(request, responseStream, context.CancellationToken);
+
+    public override Task<PreviewReply> Preview(AddRequest request, ServerCallContext context) =>
+        request is { FromHub: null, FromTorrent: null }
+            ? models.PreviewAsync(request, CallerOf(context), context.CancellationToken)
+            : hubs.PreviewAsync(request, context.CancellationToken);
+
+    public override Task<SurveyReply> Survey(SurveyRequest request, ServerCallContext context) =>
+        adopting.SurveyAsync(request, context.CancellationToken);
+
+    public override Task Adopt(
+        AdoptRequest request, IServerStreamWriter<AddEvent> responseStream, ServerCallContext context) =>
+        adopting.AdoptAsync(request, CallerOf(context), responseStream, context.CancellationToken);
+
+    public override Task<JobsReply> Jobs(JobsRequest request, ServerCallContext context) => hubs.ListAsync();
+
+    public override Task<JobsReply> CancelJob(CancelJobRequest request, ServerCallContext context) =>
+        hubs.CancelAsync(request);
+
+    public override Task<ListReply> List(ListRequest request, ServerCallContext context) =>
+        models.ListAsync(request, context.CancellationToken);
+
+    public override Task<FindReply> Find(FindRequest request, ServerCallContext context) =>
+        finding.FindAsync(request, context.CancellationToken);
+
+    public override Task<LocateReply> Locate(LocateRequest request, ServerCallContext context) =>
+        locating.LocateAsync(request, context.CancellationToken);
+
+    public override Task<ShowReply> Show(ShowRequest request, ServerCallContext context) =>
+        models.ShowAsync(request, context.CancellationToken);
+
+    public override Task Restore(
+        RestoreRequest request, IServerStreamWriter<RestoreEvent> responseStream, ServerCallContext context) =>
+        restoring.RestoreAsync(request, responseStream, context.CancellationToken);
+
+    public override Task Verify(
+        VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, ServerCallContext context) =>
+        verifying.VerifyAsync(request, responseStream, context.CancellationToken);
+
+    public override Task<HealthReply> Health(HealthRequest request, ServerCallContext context) =>
+        health.ReadAsync(request, context.CancellationToken);
+
+    public override Task<PlanReply> Plan(PlanRequest request, ServerCallContext context) =>
+        planning.PlanAsync(request, context.CancellationToken);
+
+    public override Task<WhyReply> Why(WhyRequest request, ServerCallContext context) =>
+        planning.WhyAsync(request, context.CancellationToken);
+
+    public override Task<WhatIfReply> WhatIf(WhatIfRequest request, ServerCallContext context) =>
+        whatIf.WhatIfAsync(request, context.CancellationToken);
+
+    public override Task<CuratorsReply> ListCurators(ListCuratorsRequest request, ServerCallContext context) =>
+        curation.ListCuratorsAsync(request, context.CancellationToken);
+
+    public override Task<CuratorsReply> AddCurator(AddCuratorRequest request, ServerCallContext context) =>
+        curation.AddCuratorAsync(request, context.CancellationToken);
+
+    public override Task<CuratorsReply> RemoveCurator(RemoveCuratorRequest request, ServerCallContext context) =>
+        curation.RemoveCuratorAsync(request, context.CancellationToken);
+
+    public override Task<ProposalsReply> Proposals(ProposalsRequest request, ServerCallContext context) =>
+        curation.ProposalsAsync(request, context.CancellationToken);
+
+    public override Task<ProposalsReply> AcceptProposal(AcceptProposalRequest request, ServerCallContext context) =>
+        curation.AcceptProposalAsync(request, context.CancellationToken);
+
+    public override Task<ProposalsReply> RefuseProposal(RefuseProposalRequest request, ServerCallContext context) =>
+        curation.RefuseProposalAsync(request, context.CancellationToken);
+
+    public override Task<WithdrawReply> Withdraw(WithdrawRequest request, ServerCallContext context) =>
+        curation.WithdrawAsync(request, context.CancellationToken);
+
+    public override Task<DeclinedReply> Decline(DeclineRequest request, ServerCallContext context) =>
+        consent.DeclineAsync(request, context.CancellationToken);
+
+    public override Task<DeclinedReply> Declined(DeclinedRequest request, ServerCallContext context) =>
+        consent.DeclinedAsync(request, context.CancellationToken);
+
+    public override Task<DeclinedReply> Accept(AcceptRequest request, ServerCallContext context) =>
+        consent.AcceptAsync(request, context.CancellationToken);
+
+    public override Task<LimitsReply> ShowLimits(ShowLimitsRequest request, ServerCallContext context) =>
+        limits.ShowLimitsAsync(request, context.CancellationToken);
+
+    public override Task<LimitsReply> SetLimits(SetLimitsRequest request, ServerCallContext context) =>
+        limits.SetLimitsAsync(request, context.CancellationToken);
+
+    public override Task<LimitsReply> ClearLimits(ClearLimitsRequest request, ServerCallContext context) =>
+        limits.ClearLimitsAsync(request, context.CancellationToken);
+
+    public override Task<SettingsReply> ShowSettings(ShowSettingsRequest request, ServerCallContext context) =>
+        settings.ShowAsync();
+
+    public override Task<SettingsReply> ReloadSettings(ReloadSettingsRequest request, ServerCallContext context) =>
+        settings.ReloadAsync(context.CancellationToken);
+
+    public override Task<PauseReply> Pause(PauseRequest request, ServerCallContext context) =>
+        pausing.PauseAsync(request, context.CancellationToken);
+
+    public override Task<PauseReply> Resume(ResumeRequest request, ServerCallContext context) =>
+        pausing.ResumeAsync(context.CancellationToken);
+
+    public override Task<ReceiversReply> ShowReceivers(ShowReceiversRequest request, ServerCallContext context) =>
+        Task.FromResult(notifying.Show());
+
+    public override Task<ReceiversReply> AddReceiver(AddReceiverRequest request, ServerCallContext context) =>
+        Task.FromResult(notifying.Add(request, PeerUser.Of(context)?.Id));
+
+    public override Task<ReceiversReply> RemoveReceiver(RemoveReceiverRequest request, ServerCallContext context) =>
+        Task.FromResult(notifying.Remove(request));
+
+    public override Task<ReceiversReply> TestReceivers(TestReceiversRequest request, ServerCallContext context) =>
+        notifying.TestAsync(request, context.CancellationToken);
+
+    public override Task<OpenWebReply> OpenWeb(OpenWebRequest request, ServerCallContext context) => web.OpenAsync();
+
+    public override Task<LabelsReply> ShowLabels(ShowLabelsRequest request, ServerCallContext context) =>
+        labels.ShowLabelsAsync(request, context.CancellationToken);
+
+    public override Task<LabelsReply> SetLabels(SetLabelsRequest request, ServerCallContext context) =>
+        labels.SetLabelsAsync(request, context.CancellationToken);
+
+    private static LocalUser CallerOf(ServerCallContext context) => PeerUser.Of(context) ?? LocalUser.Nobody;
+}

@@ -1,0 +1,85 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Curators and proposals as the CLI gets them.</summary>
+internal static class CurationReplies
+{
+    private static readonly CuratorAccount _nothing = new(0, 0, 0);
+
+    /// <summary>The founder, then the curators in the charter's order.</summary>
+    public static IEnumerable<CuratorInfo> Curators(SwarmCore core, bool isFounder, Instant now)
+    {
+        var founder = new Core.Common.Identity.NodeId(core.Network.Hash);
+        var own = core.Curation.Accounts.GetValueOrDefault(founder, _nothing);
+        yield return new CuratorInfo
+        {
+            NodeId = founder.ToString(),
+            Founder = true,
+            Self = isFounder,
+            Entries = (uint)own.Entries,
+            Bytes = (ulong)own.Bytes,
+        };
+        foreach (var curator in core.Charter?.Curators ?? [])
+        {
+            var account = core.Curation.Accounts.GetValueOrDefault(curator.Key, _nothing);
+            yield return new CuratorInfo
+            {
+                NodeId = curator.Key.ToString(),
+                Self = curator.Key == core.Self,
+                Scope = curator.Scope,
+                BudgetBytes = (ulong)curator.BudgetBytes,
+                ExpiresMs = (ulong)curator.ExpiresMs,
+                Expired = curator.ExpiresMs > 0 && curator.ExpiresMs <= now.UnixMs,
+                Entries = (uint)account.Entries,
+                Bytes = (ulong)account.Bytes,
+                OverBudget = (uint)account.Over,
+            };
+        }
+    }
+
+    /// <summary>The live proposals of all nodes, then this node's offers that have none.</summary>
+    public static IEnumerable<ProposalInfo> ListProposals(SwarmCore core, IReadOnlyList<Offer> offers)
+    {
+        var unlisted = offers.ToDictionary(offer => offer.Entry.ModelId);
+        foreach (var proposal in core.Proposals)
+            yield return Of(
+                proposal.Proposer == core.Self && unlisted.Remove(proposal.Entry.ModelId, out var own)
+                    ? proposal with { ProposedMs = own.OfferedMs, Refusal = proposal.Refusal ?? own.Refusal }
+                    : proposal,
+                core.Self);
+        foreach (var offer in offers.Where(o => unlisted.ContainsKey(o.Entry.ModelId) && !OfferPlan.IsDecided(core, o)))
+        {
+            var info = Of(new(core.Self, offer.Entry, "", offer.OfferedMs, offer.Refusal), core.Self);
+            info.Queued = offer.Refusal is null;
+            yield return info;
+        }
+    }
+
+    private static ProposalInfo Of(Core.Content.Models.Proposal proposal, Core.Common.Identity.NodeId self)
+    {
+        var entry = proposal.Entry;
+        var info = new ProposalInfo
+        {
+            Name = entry.Model,
+            Revision = entry.Revision,
+            InfoHashV2 = entry.ModelId.ToString(),
+            Bytes = (ulong)entry.Bytes,
+            Files = (uint)entry.Files,
+            Licence = entry.Licence,
+            Copies = (uint)entry.Copies,
+            Origin = entry.Origin,
+            Proposer = proposal.Proposer.ToString(),
+            Own = proposal.Proposer == self,
+            ProposedMs = (ulong)proposal.ProposedMs,
+            Note = proposal.Note,
+            Refusal = proposal.Refusal ?? "",
+        };
+        if (entry.Facts is { } facts) info.Hazards.AddRange(facts.Hazards);
+        return info;
+    }
+}

@@ -1,0 +1,86 @@
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>network curator add, remove and list; proposals; withdraw.</summary>
+internal sealed class CurationVerbs(
+    SwarmInbox inbox, Clock clock, NetworkService network, CatalogueService catalogue, CuratorService curators,
+    ProposalService proposals, NodeStore store)
+{
+    public Task<CuratorsReply> ListCuratorsAsync(ListCuratorsRequest request, CancellationToken cancellation) =>
+        CuratorsAsync(default, cancellation);
+
+    public async Task<CuratorsReply> AddCuratorAsync(AddCuratorRequest request, CancellationToken cancellation)
+    {
+        if (request.Scope.Length > 256 || request.Scope.Any(char.IsControl))
+            throw ControlException.Usage(
+                "bad-scope", $"--scope has {request.Scope.Length} characters; up to 256 printable ones are taken");
+        if (request.BudgetBytes > 1UL << 60 || request.TermS > 100UL * 366 * 86_400)
+            throw ControlException.Usage("bad-limit", "a budget is at most 1 EiB, and a term at most 100 years");
+        await curators.AddAsync(
+            request.Node, request.Scope, (long)request.BudgetBytes, (long)request.TermS * 1000,
+            cancellation);
+        return await CuratorsAsync(default, cancellation);
+    }
+
+    public async Task<CuratorsReply> RemoveCuratorAsync(RemoveCuratorRequest request, CancellationToken cancellation)
+    {
+        var succession = await curators.RemoveAsync(
+            request.Node, (long)Math.Min(request.SinceMs, 1UL << 53), cancellation);
+        return await CuratorsAsync(succession, cancellation);
+    }
+
+    public Task<ProposalsReply> ProposalsAsync(ProposalsRequest request, CancellationToken cancellation) =>
+        ProposalsAsync(cancellation);
+
+    public async Task<ProposalsReply> AcceptProposalAsync(AcceptProposalRequest request, CancellationToken cancellation)
+    {
+        await proposals.AcceptAsync(request.Model, (int)Math.Min(request.Copies, 64), cancellation);
+        return await ProposalsAsync(cancellation);
+    }
+
+    public async Task<ProposalsReply> RefuseProposalAsync(RefuseProposalRequest request, CancellationToken cancellation)
+    {
+        if (request.Reason.Length is 0 or > 256)
+            throw ControlException.Usage(
+                "bad-reason", $"the reason has {request.Reason.Length} characters; 1 to 256 are taken");
+        await proposals.RefuseAsync(request.Model, request.Reason, cancellation);
+        return await ProposalsAsync(cancellation);
+    }
+
+    public async Task<WithdrawReply> WithdrawAsync(WithdrawRequest request, CancellationToken cancellation)
+    {
+        var entry = await inbox.AskAsync(core => ModelLookup.FindWithdrawable(core, request.Model), cancellation);
+        var (withdrawn, others) = await catalogue.WithdrawAsync(entry, cancellation);
+        return new WithdrawReply
+        {
+            Name = withdrawn.Model,
+            Revision = withdrawn.Revision,
+            Others = (uint)others,
+        };
+    }
+
+    private Task<CuratorsReply> CuratorsAsync(Succession succession, CancellationToken cancellation) =>
+        inbox.AskNetworkAsync(core =>
+        {
+            var reply = new CuratorsReply
+            {
+                TakenOver = (uint)succession.TakenOver,
+                Dropped = (uint)succession.Dropped,
+            };
+            reply.Curators.AddRange(CurationReplies.Curators(core, network.IsFounder, clock.Now));
+            return reply;
+        }, cancellation);
+
+    private Task<ProposalsReply> ProposalsAsync(CancellationToken cancellation)
+    {
+        var offers = store.Offers.List();
+        return inbox.AskNetworkAsync(
+            core => new ProposalsReply { Proposals = { CurationReplies.ListProposals(core, offers) } }, cancellation);
+    }
+}

@@ -1,0 +1,44 @@
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Who this daemon is, since when it runs, and where it listens.</summary>
+internal sealed class DaemonFacts(
+    DaemonOptions options, StateFolder state, NodeKey key, Clock clock, GossipServer gossip, EngineHost engine,
+    LocalWebPort web, Reach reach)
+{
+    /// <summary>When it started, in milliseconds since 1970 UTC.</summary>
+    public long StartedMs { get; } = clock.Now.UnixMs;
+
+    /// <summary>A status reply with these facts alone.</summary>
+    public StatusReply Describe() => new()
+    {
+        NodeId = key.Id.ToString(),
+        Version = DaemonVersion.Text,
+        StateFolder = state.FolderPath,
+        StartedMs = (ulong)StartedMs,
+        Listen = options.Listen.ToString(),
+        ListenAddresses = { options.ListenAddresses.Select(a => a.ToString()) },
+        Ports = new Ports
+        {
+            Gossip = (uint)gossip.Port,
+            Torrent = (uint)engine.Engine.ListenPort,
+            Http = (uint)web.Number,
+        },
+        Reach = options.StaysOnLoopback ? null : ReachOf(reach.Now),
+    };
+
+    private static ReachInfo ReachOf(ReachState state) => new()
+    {
+        DhtNodes = (ulong)(state.DhtNodes ?? 0),
+        DhtFound = (uint)state.Found,
+        OutsidePort = (uint)(state.OutsidePort ?? 0),
+        OutsideTorrentPort = (uint)(state.OutsideTorrentPort ?? 0),
+        Announced = (uint)state.Announced,
+        AnnounceS = (uint)(state.AnnounceEveryMs / 1000),
+    };
+}

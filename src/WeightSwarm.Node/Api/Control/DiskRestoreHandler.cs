@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>restore --from</c> in the caller's process, with the same result type as the daemon.</summary>
+public static class DiskRestoreHandler
+{
+    /// <summary>Restores or verifies a folder. If any range is missing, the result only names the model.</summary>
+    /// <exception cref="ControlException">The request cannot be carried out.</exception>
+    /// <exception cref="IOException">The target's disk fails.</exception>
+    public static async Task<(RestoreResult Result, IReadOnlyList<MissingRange> Missing)> RunAsync(
+        RestoreRequest request, IReadOnlyList<string> disks, Action<Export.Restore.RestoreProgress> report,
+        Action<string> warn, CancellationToken cancellation)
+    {
+        if (!Path.IsPathRooted(request.Folder))
+            throw ControlException.Usage("bad-path", $"'{request.Folder}' is not a folder to restore into");
+        var globs = request.Files.Select(ParseGlob).ToImmutableArray();
+        var restorer = DiskRestorer.Open(request.Model, disks, report, warn, cancellation);
+        var result = new RestoreResult { Model = ModelReplies.Of(null, restorer.Entry), Folder = request.Folder };
+        if (request.Verify)
+        {
+            var (verdicts, proof) = await restorer.VerifyAsync(request.Folder, globs, cancellation);
+            result.Proof = proof is null ? null : ProofReplies.Of(proof);
+            result.Verdicts.AddRange(verdicts.Select(Describe));
+            return (result, []);
+        }
+        try
+        {
+            var (outcome, missing) = await restorer.RestoreAsync(request.Folder, globs, cancellation);
+            if (outcome is null) return (result, missing);
+            (result.Files, result.Bytes) = ((uint)outcome.Files, (ulong)outcome.Bytes);
+            result.FilesKept = (uint)outcome.Kept;
+            result.Made.AddRange(outcome.Made);
+            result.Proof = outcome.Proof is null ? null : ProofReplies.Of(outcome.Proof);
+            return (result, []);
+        }
+        catch (IOException e) when (DiskFaults.IsNoSpace(e))
+        {
+            throw new ControlException(
+                ControlExit.NoSpace, "no-space",
+                $"the volume of {request.Folder} is full; free some space, and run the same command to resume");
+        }
+    }
+
+    private static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.LongestPath
+        ? new FileGlob(pattern)
+        : throw ControlException.Usage(
+            "bad-glob", $"a glob has 1 to {ModelPath.LongestPath} characters; one has {pattern.Length}");
+
+    private static RestoredFile Describe(FileVerdict verdict) => new()
+    {
+        Path = verdict.File.Path,
+        Bytes = (ulong)verdict.File.Bytes,
+        State = RestoreVerbs.Word(verdict.Outcome),
+        Detail = verdict.Detail,
+    };
+}

@@ -1,0 +1,17 @@
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Trial restores as the CLI gets them.</summary>
+internal static class DrillReplies
+{
+    public static DrillInfo Of(RestoreDrillRecord record) => new()
+    {
+        AtMs = (ulong)record.AtMs,
+        Milliseconds = (ulong)record.TookMs,
+        Bytes = (ulong)record.Bytes,
+        Ok = record.Ok,
+        Outcome = record.Outcome,
+    };
+}

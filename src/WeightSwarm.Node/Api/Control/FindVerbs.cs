@@ -1,0 +1,107 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Content.Models.Entry;
+using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
+using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>find: where a model, a revision or a single file survives.</summary>
+internal sealed class FindVerbs(SwarmInbox inbox, FileFinder files, Clock clock)
+{
+    private const string ByFile = "file";
+
+    public async Task<FindReply> FindAsync(FindRequest request, CancellationToken cancellation)
+    {
+        if (request.Text.Length == 0 == (request.Sha256.Length == 0))
+            throw ControlException.Usage("bad-find", "give either a text or the SHA-256 of a file");
+        var entries = await inbox.AskAsync(
+            core => ModelLookup.Known(core).Select(model => model.Entry).ToList(), cancellation);
+        var named = CatalogueFind.Find(request.Text, entries, out var by);
+        if (!named.IsEmpty)
+            return await ReplyAsync(Word(by), [.. named.Select(entry => (entry, NoFiles))], 0, cancellation);
+        if (WantedFile(request) is not { } isWanted) throw NotFound(request, entries, 0);
+        var found = await files.FindAsync(entries, isWanted, cancellation);
+        return found.Models.IsEmpty
+            ? throw NotFound(request, entries, found.Unread)
+            : await ReplyAsync(ByFile, found.Models, found.Unread, cancellation);
+    }
+
+    private static ImmutableArray<ManifestFile> NoFiles => [];
+
+    /// <summary>Null where the text can be neither a hash nor the name of a file.</summary>
+    private static Func<ManifestFile, bool>? WantedFile(FindRequest request)
+    {
+        var hash = request.Sha256.Length > 0 ? request.Sha256 : HashIn(request.Text);
+        if (Hash256.TryParseHex(hash, out var sha256)) return file => file.Sha256 == sha256;
+        var name = request.Text.Split('/')[^1];
+        return Path.HasExtension(name)
+            ? file => file.Path.Split('/')[^1].Equals(name, StringComparison.OrdinalIgnoreCase)
+            : null;
+    }
+
+    // "sha256:…" and "sha256-…" are how other programs write one.
+    private static string HashIn(string text) =>
+        text.StartsWith("sha256", StringComparison.OrdinalIgnoreCase) && text.Length > 7 ? text[7..] : text;
+
+    private static ControlException NotFound(FindRequest request, List<Entry> entries, int unread)
+    {
+        var what = request.Text.Length > 0 ? $"'{request.Text}'" : $"a file with the SHA-256 {request.Sha256}";
+        var more = unread == 0 ? "" : $"the lists of files of {unread} models could not be read now; ";
+        return new ControlException(
+            ControlExit.NotFound, "not-found",
+            $"nobody in this network keeps {what}, as far as this node knows; {more}"
+                + Nearness.Question(ModelSearch.Near(request.Text, entries))
+                + "if a hub or a disk still has it, `weightswarm add` keeps it from now on");
+    }
+
+    private Task<FindReply> ReplyAsync(
+        string by, ImmutableArray<(Entry Entry, ImmutableArray<ManifestFile> Files)> found, int unread,
+        CancellationToken cancellation) => inbox.AskNetworkAsync(core =>
+    {
+        var healths = Healths(core, found.Select(item => item.Entry.ModelId).ToHashSet());
+        var reply = new FindReply { By = by, Unread = (uint)unread };
+        reply.Found.AddRange(found
+            .Select(item => Of(core, item.Entry, item.Files, healths.GetValueOrDefault(item.Entry.ModelId)))
+            .OrderByDescending(item => item.Copies).ThenBy(item => item.Model.Name, StringComparer.Ordinal));
+        return reply;
+    }, cancellation);
+
+    private Dictionary<Hash256, ModelHealth> Healths(SwarmCore core, HashSet<Hash256> models)
+    {
+        if (core.View is not { } view) return [];
+        var asked = view with { Models = [.. view.Models.Where(model => models.Contains(model.Entry.ModelId))] };
+        return HealthReport.Of(asked, clock.Now).Models.ToDictionary(health => health.Entry.ModelId);
+    }
+
+    private static FoundInfo Of(SwarmCore core, Entry entry, ImmutableArray<ManifestFile> files, ModelHealth? health)
+    {
+        var info = new FoundInfo
+        {
+            Model = ModelReplies.Of(core, entry),
+            Copies = (uint)(health?.Counted ?? 0),
+            Online = (uint)(health?.Online ?? 0),
+            Watched = health is not null,
+        };
+        info.Files.AddRange(files.Select(ModelReplies.Of));
+        return info;
+    }
+
+    private static string Word(FoundBy by) => by switch
+    {
+        FoundBy.Name => "name",
+        FoundBy.Revision => "revision",
+        FoundBy.OtherRevision => "other-revision",
+        FoundBy.Source => "source",
+        FoundBy.Words => "words",
+        _ => "relative",
+    };
+}

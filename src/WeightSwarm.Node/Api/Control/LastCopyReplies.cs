@@ -1,0 +1,25 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>How much the copies on this node mean to their models.</summary>
+internal static class LastCopyReplies
+{
+    /// <summary>Counts the models of which a slice that is here has no other copy, or just one.</summary>
+    public static void AddTo(
+        StatusReply reply, SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, Instant now)
+    {
+        var counter = new SliceCounter(view, now);
+        foreach (var model in view.Watched)
+        {
+            if (!held.TryGetValue(model.Entry.ModelId, out var here) || here.IsEmpty) continue;
+            var fewest = here.Slices.Min(slice => counter.Count(model, slice).Durable);
+            if (fewest <= 1) reply.ModelsOnlyHere++;
+            if (fewest <= 2) reply.ModelsLastCopies++;
+        }
+    }
+}

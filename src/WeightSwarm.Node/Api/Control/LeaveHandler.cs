@@ -1,0 +1,70 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>network leave</c>, and the preview that precedes every way of leaving a network.</summary>
+internal sealed class LeaveHandler(
+    NetworkService network, NetworkSwitch membership, SwarmInbox inbox, NodeStore store, HubJobs jobs)
+{
+    public async Task<NetworkReply> LeaveAsync(CancellationToken cancellation)
+    {
+        await membership.LeaveAsync(cancellation);
+        return new NetworkReply();
+    }
+
+    public async Task<LeavePreview> PreviewAsync(CancellationToken cancellation)
+    {
+        var isFounder = network.IsFounder;
+        var preview = await inbox.AskNetworkAsync(core => new LeavePreview
+        {
+            NetworkId = core.Network.ToString(),
+            Name = core.Charter?.Name ?? "",
+            LastCopies = { Departure.FindLastCopies(core).Select(ModelSearch.Brief).Order(StringComparer.Ordinal) },
+            Warnings = { GetNetworkWarnings(core) },
+            Curators = { core.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
+            CaughtUp = core.HasReconciled || isFounder && !KnowsOthers(core),
+            Private = core.Charter?.Policy.IsPrivate ?? false,
+        }, cancellation);
+        preview.Invite = (await network.InviteAsync(cancellation)).ToString();
+        preview.Warnings.AddRange(GetLocalWarnings());
+        return preview;
+    }
+
+    private static bool KnowsOthers(SwarmCore core) => core.Nodes.Keys.Any(node => node != core.Self);
+
+    private static IEnumerable<string> GetNetworkWarnings(SwarmCore core)
+    {
+        if (core.View is not { } view) yield break;
+        var held = core.Held;
+        var incomplete = view.Models.Select(model => model.Entry)
+            .Where(entry => held.GetValueOrDefault(entry.ModelId)?.Count != entry.Slices)
+            .Select(entry => entry.Model).ToList();
+        if (incomplete.Count > 0)
+            yield return $"Without the other members, this node cannot restore {Sentence.Some(incomplete)}.";
+        if (KnowsOthers(core) && !core.Peers.Any())
+            yield return "No member is connected, so the network will keep counting this node's copies for up to "
+                + $"{DurationText.Format(view.Policy.Pace.LeaseTtlMs)}.";
+    }
+
+    private IEnumerable<string> GetLocalWarnings()
+    {
+        if (network.IsFounder)
+            yield return "The founder's key stays on this node. Nobody can change that network's rules or curators "
+                + "unless this node joins it again.";
+        var offered = store.Offers.List().Where(o => o.Refusal is null).Select(o => o.Entry.Model).ToList();
+        if (offered.Count > 0) yield return $"This node stops proposing {Sentence.Some(offered)}.";
+        if (jobs.Fetching.ToList() is { Count: > 0 } fetching)
+            yield return $"This node stops downloading {Sentence.Some(fetching)}; the same 'add' resumes it.";
+        if (store.Drain.Get() is not null) yield return "The drain ends, and what is still here stays.";
+    }
+}

@@ -1,0 +1,106 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>limits, limits set and limits clear.</summary>
+internal sealed class LimitVerbs(Clock clock, Bandwidth bandwidth)
+{
+    private const ulong LeastRate = SettingKind.LeastRate;
+
+    private const int MaxRules = 64;
+
+    public Task<LimitsReply> ShowLimitsAsync(ShowLimitsRequest request, CancellationToken cancellation) =>
+        Task.FromResult(LimitsNow());
+
+    public async Task<LimitsReply> SetLimitsAsync(SetLimitsRequest request, CancellationToken cancellation)
+    {
+        if (!request.HasUp && !request.HasDown)
+            throw ControlException.Usage("no-rate", "no rate is given: say --up RATE, --down RATE, or both");
+        var rule = new LimitRule(
+            [.. request.When.Select(ReadWindow).Distinct()],
+            request.HasUp ? ReadRate(request.Up, "up") : null,
+            request.HasDown ? ReadRate(request.Down, "down") : null);
+        var schedule = bandwidth.Commanded.With(rule);
+        if (schedule.Rules.Length > MaxRules)
+            throw ControlException.Usage(
+                "too-many-rules", $"there are {MaxRules} rules already: clear some with `limits clear`");
+        await bandwidth.SetAsync(schedule, cancellation);
+        return LimitsNow();
+    }
+
+    public async Task<LimitsReply> ClearLimitsAsync(ClearLimitsRequest request, CancellationToken cancellation)
+    {
+        var rules = bandwidth.Commanded.Rules;
+        var kept = rules;
+        if (request.When.Count > 0)
+        {
+            var when = new LimitRule([.. request.When.Select(ReadWindow).Distinct()], null, null).When;
+            kept = rules.RemoveAll(r => r.When == when);
+            if (kept.Length == rules.Length)
+                throw new ControlException(
+                    ControlExit.NotFound, "no-such-rule",
+                    bandwidth.Configured.Rules.Any(r => r.When == when)
+                        ? $"the rule for '{when}' comes from the configuration: change it there, or set another for "
+                            + "these times; `weightswarm config show` says where it stands"
+                        : $"there is no rule for '{when}'; `weightswarm limits` lists them");
+        }
+        else kept = [];
+        await bandwidth.SetAsync(new LimitSchedule(kept), cancellation);
+        return LimitsNow();
+    }
+
+    private LimitsReply LimitsNow()
+    {
+        var reply = new LimitsReply { InForce = InForce() };
+        var commanded = bandwidth.Commanded.Rules;
+        foreach (var rule in bandwidth.Schedule.Rules)
+        {
+            var info = Of(rule);
+            info.IsConfigured = !commanded.Any(other => ReferenceEquals(other, rule));
+            reply.Rules.Add(info);
+        }
+        return reply;
+    }
+
+    /// <summary>What holds at this moment.</summary>
+    public LimitsInForce InForce()
+    {
+        var decision = bandwidth.Decide();
+        return new LimitsInForce
+        {
+            Up = (ulong)decision.Limits.Up,
+            Down = (ulong)decision.Limits.Down,
+            When = decision.When,
+            NextChangeMs = (ulong)(decision.NextChange?.ToUnixTimeMilliseconds() ?? 0),
+            TimeZone = clock.Time.LocalTimeZone.Id,
+        };
+    }
+
+    private static LimitRuleInfo Of(LimitRule rule)
+    {
+        var info = new LimitRuleInfo();
+        info.When.AddRange(rule.Windows.Select(w => w.ToString()));
+        if (rule.Up is { } up) info.Up = (ulong)up;
+        if (rule.Down is { } down) info.Down = (ulong)down;
+        return info;
+    }
+
+    private static WeekWindow ReadWindow(string text) => WeekWindow.Parse(text)
+        ?? throw ControlException.Usage(
+            "bad-when",
+            $"'{text}' is no time of the week: write such as 'mon-fri 08:00-18:00', 'sat,sun' or '22:00-06:00'");
+
+    private static int ReadRate(ulong rate, string direction)
+    {
+        if (rate == 0 || rate is >= LeastRate and <= int.MaxValue) return (int)rate;
+        throw ControlException.Usage(
+            "bad-rate",
+            $"--{direction} {rate} bytes per second is out of range: {ByteSize.Format((long)LeastRate)} to " +
+            $"{ByteSize.Format(int.MaxValue)} are accepted, or unlimited");
+    }
+}

@@ -1,0 +1,62 @@
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Export.Endpoint;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Where the files of a model lie, for <c>export</c> to give them to other programs.</summary>
+internal sealed class LocateVerb(
+    SwarmInbox inbox, NodeStore store, CustodyTable custody, ModelLibrary library, IHeldModels held)
+{
+    public async Task<LocateReply> LocateAsync(LocateRequest request, CancellationToken cancellation)
+    {
+        var (entry, reply) = await inbox.AskAsync(core =>
+        {
+            var found = ModelLookup.FindEntry(core, store, request.Model);
+            return (found, new LocateReply { Model = ModelReplies.Describe(core, found, custody) });
+        }, cancellation);
+        var revisions = CataloguedRevision.Of(entry.Model, await library.CatalogueAsync(cancellation));
+        reply.Commit = CataloguedRevision.CommitOf(entry);
+        reply.Newest = revisions.Count == 0 || revisions[0].Commit == reply.Commit;
+        reply.Architecture = entry.Facts?.Architecture ?? "";
+        var content = custody.ContentOf(entry.ModelId) ?? throw new ControlException(
+            ControlExit.Incomplete, "not-here",
+            $"nothing of {entry.Model} is on this node: `weightswarm restore {ShellText.Word(entry.Model)} DIR` "
+                + "fetches it into a folder, from which programs load it, too");
+        var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), cancellation);
+        var placeOf = HeldFiles.Of(held, entry.ModelId);
+        var isDonated = custody.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };
+        reply.Files.AddRange((await library.FilesOfAsync(content, holders, cancellation)).Select(file =>
+            new LocatedFileInfo
+            {
+                Path = file.File.Path,
+                Bytes = (ulong)file.File.Bytes,
+                Sha256 = file.File.Sha256.ToString(),
+                Place = RealPath(placeOf(file.File)),
+                Blob = file.Tag,
+                Donated = isDonated,
+            }));
+        return reply;
+    }
+
+    /// <summary>A hard link is made to a file itself, never to a symbolic link that leads to it.</summary>
+    private static string RealPath(string? path)
+    {
+        try
+        {
+            return path is null ? "" : Posix.RealPath(path);
+        }
+        catch (IOException)
+        {
+            // Gone since it was last looked at.
+            return "";
+        }
+    }
+}

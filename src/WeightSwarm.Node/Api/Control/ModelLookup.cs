@@ -1,0 +1,85 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Finds the model that a command names.</summary>
+internal static class ModelLookup
+{
+    /// <summary>The catalogued models that are known; none before the network's charter is.</summary>
+    public static ImmutableArray<ModelView> Models(SwarmCore core) => core.View?.Models ?? [];
+
+    /// <summary>The one model that is meant; see <see cref="ModelSearch"/>.</summary>
+    public static ModelView Find(SwarmCore? core, string name)
+    {
+        var entries = Known(core).Select(m => m.Entry).ToList();
+        var found = ModelSearch.PreferWholeCommits(ModelSearch.Find(name, entries));
+        return core!.View!.Find(GetSingle(name, found, entries).ModelId)!;
+    }
+
+    /// <summary>Finds a model in the catalogue or among the local models, which need no network.</summary>
+    /// <param name="core">Null without a network.</param>
+    /// <param name="store">Has the entries of the local models.</param>
+    /// <param name="name">See <see cref="ModelSearch"/>.</param>
+    /// <param name="prefersCatalogue">Whether a catalogued match wins over unlisted ones, and a whole commit over
+    /// its selections.</param>
+    public static Entry FindEntry(SwarmCore? core, NodeStore store, string name, bool prefersCatalogue = true)
+    {
+        List<Entry> entries = [.. (core?.View?.Models ?? []).Select(m => m.Entry), .. ListUnlisted(core, store)];
+        var found = ModelSearch.Find(name, entries);
+        // A missing network or charter explains more than "no such model".
+        if (found.IsEmpty && (core is not null || entries.Count == 0)) _ = Known(core);
+        var catalogued = found.RemoveAll(entry => core?.View?.Find(entry.ModelId) is null);
+        return GetSingle(
+            name, prefersCatalogue && !catalogued.IsEmpty ? ModelSearch.PreferWholeCommits(catalogued) : found,
+            entries);
+    }
+
+    /// <summary>Finds a catalogued model, or else one that only a curator withdrew and that is still seeded.</summary>
+    public static Entry FindWithdrawable(SwarmCore? core, string name)
+    {
+        var entries = Known(core).Select(m => m.Entry).ToList();
+        if (ModelSearch.Find(name, entries).IsEmpty)
+            entries.AddRange(core!.Records.Where(record => record.Kind == RecordKind.Entry)
+                .Select(RecordBodies.ModelOf).Distinct().Select(model => Listing.Find(core, model))
+                .Where(listing => listing.State == ListingState.WithdrawnByCurator).Select(listing => listing.Entry!));
+        return GetSingle(name, ModelSearch.Find(name, entries), entries);
+    }
+
+    /// <summary>Lists the local models that the catalogue does not list, by name.</summary>
+    public static IEnumerable<Entry> ListUnlisted(SwarmCore? core, NodeStore store) => store.Entries.Snapshot.Values
+        .Where(entry => core?.View?.Find(entry.ModelId) is null)
+        .OrderBy(entry => entry.Model, StringComparer.Ordinal).ThenBy(entry => entry.ModelId);
+
+    private static Entry GetSingle(string name, ImmutableArray<Entry> found, List<Entry> entries)
+    {
+        if (found.Length == 1) return found[0];
+        if (found.IsEmpty)
+            throw new ControlException(
+                ControlExit.NotFound, "no-such-model",
+                $"no model '{name}' is catalogued here; {Nearness.Question(ModelSearch.Near(name, entries))}"
+                    + "`weightswarm ls` lists them");
+        var candidates = string.Join(", ", ModelSearch.Apart(found));
+        throw new ControlException(
+            ControlExit.Usage, "ambiguous", $"'{name}' may mean {candidates}; name one of these");
+    }
+
+    /// <summary>Every catalogued model, from a node that can know.</summary>
+    public static ImmutableArray<ModelView> Known(SwarmCore? core)
+    {
+        if (core is null) throw SwarmInbox.NoNetwork();
+        if (core.Charter is not null) return Models(core);
+        throw new ControlException(
+            ControlExit.Incomplete, "no-charter",
+            "this node has not heard its network's rules yet, so it knows no models: see `weightswarm peers`, and " +
+            "try again once it has met another node");
+    }
+}

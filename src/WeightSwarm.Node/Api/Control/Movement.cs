@@ -1,0 +1,51 @@
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>What moves now: the traffic, and every model that is on its way to this node.</summary>
+internal sealed class Movement(
+    CustodyTable custody, HubJobs jobs, EngineHost engine, Traffic traffic, Clock clock)
+{
+    // Slower than this, the end is anybody's guess.
+    private const long LeastBytesPerSecond = 1000;
+
+    public async Task AddToAsync(StatusReply reply, CancellationToken cancellation)
+    {
+        var (up, down) = await traffic.NowAsync(cancellation);
+        reply.Traffic = new TrafficInfo { Up = (ulong)up, Down = (ulong)down };
+        foreach (var model in custody.Models.Values.Where(model => !model.Fetching.IsEmpty))
+            reply.Fetches.Add(await OfAsync(model, cancellation));
+        reply.Fetches.AddRange(jobs.List().Where(job => !job.IsOver).Select(JobReplies.Of).Select(Of));
+    }
+
+    private async Task<FetchInfo> OfAsync(ModelCustody model, CancellationToken cancellation)
+    {
+        var slices = model.Fetching.Slices.ToList();
+        var bytes = slices.Sum(model.Entry.SliceBytes);
+        var done = slices.Sum(slice => model.Entry.SliceBytes(slice) * model.Pieces.Percent(slice) / 100);
+        var status = model.Key.Length == 0 ? null : await engine.Engine.GetStatusAsync(model.Key, cancellation);
+        var rate = status?.DownloadBytesPerSecond ?? 0;
+        return new FetchInfo
+        {
+            Name = model.Entry.Model,
+            Revision = model.Entry.Revision,
+            Bytes = (ulong)bytes,
+            BytesDone = (ulong)done,
+            ExpectedMs = rate < LeastBytesPerSecond ? 0
+                : (ulong)(clock.Now.UnixMs + 1000 * (bytes - done) / rate),
+        };
+    }
+
+    private static FetchInfo Of(JobInfo job) => new()
+    {
+        Name = job.Model,
+        Revision = job.Revision,
+        Bytes = job.BytesTotal,
+        BytesDone = job.BytesDone,
+        WaitsFor = job.Reason,
+    };
+}

@@ -1,0 +1,102 @@
+using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>notify: who is told when something needs the owner.</summary>
+internal sealed class NotifyVerbs(NodeStore store, Receivers receivers, Messenger messenger, Deliveries deliveries)
+{
+    private const int MaxReceivers = 32;
+
+    public ReceiversReply Show() => Reply(receivers.All().Select(Of));
+
+    /// <param name="request">Whom to add.</param>
+    /// <param name="user">The number of the user who asks.</param>
+    public ReceiversReply Add(AddReceiverRequest request, uint? user)
+    {
+        var receiver = Receiver.Parse(request.Address, request.ForLife) ?? throw ControlException.Usage(
+            "bad-receiver",
+            $"'{request.Address}' cannot be told: name a mail address, a webhook that begins with https://, or a " +
+            "program by its whole path");
+        if (request.ForLife && receiver.Kind != ReceiverKind.Webhook)
+            throw ControlException.Usage("bad-receiver", "signs of life go to webhooks: name one with https://");
+        if (receiver.Kind == ReceiverKind.Command && user is not 0 && user != FileOwner.OwnUser)
+            throw new ControlException(
+                ControlExit.Refused, "not-permitted",
+                $"the program would run as '{Environment.UserName}', so only that user and root may add it: use sudo");
+        if (messenger.Fault(receiver) is { } fault) throw ControlException.Usage("bad-receiver", fault);
+        if (store.Notices.Receivers().Count(r => r.Address != receiver.Address) >= MaxReceivers)
+            throw new ControlException(
+                ControlExit.Refused, "too-many-receivers",
+                $"{MaxReceivers} are told already: `weightswarm notify remove ADDRESS` ends it for one");
+        store.Notices.Add(receiver);
+        return Show();
+    }
+
+    public ReceiversReply Remove(RemoveReceiverRequest request)
+    {
+        var receiver = Find(request.Address);
+        if (receivers.Configured().Any(r => r.Address == receiver.Address))
+            throw new ControlException(
+                ControlExit.Refused, "is-configured",
+                $"{receiver.Address} comes from the configuration: take it out there; `weightswarm config` names the " +
+                "place");
+        store.Notices.Remove(receiver.Address);
+        deliveries.Forget(receiver.Address);
+        return Show();
+    }
+
+    public async Task<ReceiversReply> TestAsync(TestReceiversRequest request, CancellationToken cancellation)
+    {
+        var asked = request.Address.Length == 0 ? receivers.All() : [Find(request.Address)];
+        return Reply(await Task.WhenAll(asked.Select(async receiver =>
+        {
+            var notice = receiver.IsForLife
+                ? Notice.Life(Environment.MachineName) : Notice.Test(Environment.MachineName);
+            var delivery = await messenger.SendAsync(receiver, notice, cancellation);
+            // What was held back for its sake goes out with the next look.
+            if (delivery.IsDone) deliveries.Forget(receiver.Address);
+            var info = Of(receiver);
+            info.Answer = delivery.Answer;
+            info.Problem = delivery.IsDone ? "" : delivery.Answer;
+            return info;
+        })));
+    }
+
+    private Receiver Find(string text)
+    {
+        var all = receivers.All();
+        var found = all.Where(receiver => receiver.Address == text).ToList();
+        if (found.Count == 0)
+            found = [.. all.Where(r => r.Address.Contains(text, StringComparison.OrdinalIgnoreCase))];
+        return found.Count == 1 ? found[0] : throw new ControlException(
+            ControlExit.NotFound, "no-such-receiver",
+            $"{(found.Count == 0 ? "nobody" : "more than one")} is told at '{text}': `weightswarm notify` lists " +
+            "the addresses");
+    }
+
+    private ReceiverInfo Of(Receiver receiver) => new()
+    {
+        Address = receiver.Address,
+        Kind = receiver.Kind switch
+        {
+            ReceiverKind.Command => "command",
+            ReceiverKind.Webhook => "webhook",
+            _ => "mail",
+        },
+        ForLife = receiver.IsForLife,
+        IsConfigured = receivers.Configured().Any(r => r.Address == receiver.Address),
+        ToldMs = (ulong)store.Notices.ToldTo(receiver.Address).SentMs,
+        Problem = deliveries.Of(receiver.Address)?.Problem ?? "",
+    };
+
+    private static ReceiversReply Reply(IEnumerable<ReceiverInfo> infos)
+    {
+        var reply = new ReceiversReply();
+        reply.Receivers.AddRange(infos);
+        return reply;
+    }
+}

@@ -1,0 +1,91 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Lifecycle.Networks;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Content.Models.Entry;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>network offer</c>.</summary>
+internal sealed class OfferHandler(
+    NetworkService network, OfferQueue queue, FetchQueue custody, SwarmInbox inbox, NodeStore store,
+    CustodyTable table, Clock clock)
+{
+    /// <summary>Queues the selected models, and lists them with those that could still be offered.</summary>
+    /// <exception cref="ControlException">A named model cannot be offered; nothing was queued.</exception>
+    public async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
+    {
+        using var membership = await network.LockAsync(cancellation);
+        var models = LocalInventory.Load(store, table);
+        var offers = LoadOffers();
+        var named = LocalInventory.SelectNamed(models, selection);
+        // Only naming a model asks again after a refusal.
+        var others = LocalInventory.SelectAll(models, selection)
+            .Where(entry => !offers.ContainsKey(entry.ModelId)).Except(named).ToList();
+        var added = await inbox.AskNetworkAsync(core => CreateOffers(core, named, others), cancellation);
+        if (added.Count > 0)
+        {
+            await queue.AddAsync(added, cancellation);
+            await custody.ReconcileAsync();
+            offers = LoadOffers();
+        }
+        var (selected, isFounder) = (added.Select(offer => offer.Entry.ModelId).ToHashSet(), network.IsFounder);
+        // HasReconciled depends on the core's time, which stands still while the core is idle.
+        inbox.Post(new CoreInput.Tick());
+        return await inbox.AskNetworkAsync(core => new OffersReply
+        {
+            CaughtUp = core.Charter is not null && (core.HasReconciled || isFounder),
+            Models =
+            {
+                models.Where(m => selected.Contains(m.Entry.ModelId) || !m.IsUnshared && IsUnlisted(core, m.Entry))
+                    .Select(model => Describe(core, model, offers.GetValueOrDefault(model.Entry.ModelId))),
+            },
+        }, cancellation);
+    }
+
+    private Dictionary<Hash256, Offer> LoadOffers() => store.Offers.List().ToDictionary(offer => offer.Entry.ModelId);
+
+    private List<Offer> CreateOffers(SwarmCore core, IReadOnlyList<Entry> named, IEnumerable<Entry> others)
+    {
+        if (named.FirstOrDefault(entry => core.FindWithdrawal(entry.ModelId) is not null) is { } withdrawn)
+            throw new ControlException(
+                ControlExit.Refused, "withdrawn",
+                $"{withdrawn.Model} was withdrawn from this network; to bring it back, 'add' a folder with its files, "
+                    + "which `weightswarm restore MODEL DIR` creates");
+        var nowMs = clock.Now.UnixMs;
+        return
+        [
+            .. OfferPlan.CreateOverriding(core, named, nowMs),
+            .. others.Where(entry => IsUnlisted(core, entry)).Select(entry => new Offer(entry, nowMs)),
+        ];
+    }
+
+    private static bool IsUnlisted(SwarmCore core, Entry entry) => core.FindEntryRecord(entry.ModelId) is null;
+
+    private static OfferInfo Describe(SwarmCore core, OfferCandidate model, Offer? offer) => new()
+    {
+        Name = model.Entry.Model,
+        Revision = model.Entry.Revision,
+        InfoHashV2 = model.Entry.ModelId.ToString(),
+        Bytes = (ulong)model.Entry.Bytes,
+        Slices = (uint)model.Entry.Slices,
+        SlicesHeld = (uint)model.Slices,
+        State = core.View?.Find(model.Entry.ModelId) is not null ? "catalogued"
+            : offer is null ? "not-offered" : offer.Refusal is null ? "offered" : "refused",
+        Restriction = model.Restriction switch
+        {
+            OfferRestriction.Private => "private",
+            OfferRestriction.Withdrawn => "withdrawn",
+            _ => "",
+        },
+    };
+}

@@ -1,0 +1,45 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.OriginChecks;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>What has become of a model where it came from, as the CLI gets it.</summary>
+internal static class OriginReplies
+{
+    /// <summary>Null while nobody can tell.</summary>
+    public static V1.OriginInfo? Of(ModelView model, Policy policy)
+    {
+        if (model.Origin.Verdict is not { } verdict) return null;
+        var host = OriginPlace.Of(model.Entry, policy)?.Files.Host ?? "its origin";
+        var (state, words) = WordsOf(verdict, host);
+        return new V1.OriginInfo
+        {
+            State = state,
+            Host = host,
+            Detail = verdict.Detail,
+            Words = words,
+            SinceMs = (ulong)verdict.SinceMs,
+            LookedMs = (ulong)verdict.LookedMs,
+            SeenBy = (uint)model.Origin.Watchers.Count(watcher => watcher.Finding.State == verdict.State),
+            ExtraCopies = (uint)(model.Target(policy) - model.CataloguedTarget(policy)),
+        };
+    }
+
+    private static (string State, string Words) WordsOf(OriginFinding finding, string host)
+    {
+        var detail = finding.Detail.Length > 0 ? $" ({finding.Detail})" : "";
+        return finding.State switch
+        {
+            OriginState.There => ("there", $"is still on {host}"),
+            OriginState.Unreachable => ("unreachable", $"cannot be reached on {host}"),
+            OriginState.Moved => ("moved", $"has moved to another name on {host}{detail}"),
+            OriginState.LicenceChanged => ("licence-changed", $"has another licence on {host} now{detail}"),
+            OriginState.Replaced => ("replaced", $"was replaced by other files on {host}{detail}"),
+            OriginState.Gated => ("gated", $"is gated on {host}"),
+            OriginState.Disabled => ("disabled", $"was disabled by {host}"),
+            _ => ("gone", $"is gone from {host}"),
+        };
+    }
+}

@@ -1,0 +1,50 @@
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>pause and resume: the owner has the node rest, and go on.</summary>
+internal sealed class PauseVerbs(OwnersPause owner, WorkGate gate, PauseLoop loop, SwarmInbox inbox, Clock clock)
+{
+    private const ulong MaxSeconds = 366 * 86_400;
+
+    public Task<PauseReply> PauseAsync(PauseRequest request, CancellationToken cancellation)
+    {
+        if (request.Seconds > MaxSeconds)
+            throw ControlException.Usage(
+                "bad-duration",
+                "a pause lasts 366 days at most; without a duration it lasts until `weightswarm resume`");
+        long? until = request.Seconds == 0 ? null : clock.Now.UnixMs + (long)request.Seconds * 1000;
+        return SetAsync(new PauseOrder(until), cancellation);
+    }
+
+    public Task<PauseReply> ResumeAsync(CancellationToken cancellation) => SetAsync(null, cancellation);
+
+    /// <summary>Why nothing moves at this moment; nothing where it does.</summary>
+    public IEnumerable<PauseReasonInfo> Look() => gate.Reasons.Select(reason => new PauseReasonInfo
+    {
+        Name = reason.Name,
+        Text = reason.What,
+        Remedy = reason.Remedy,
+        UntilMs = (ulong)(reason.UntilMs ?? 0),
+    });
+
+    private async Task<PauseReply> SetAsync(PauseOrder? order, CancellationToken cancellation)
+    {
+        owner.Set(order);
+        await loop.ApplyAsync(cancellation);
+        var reply = new PauseReply { Reasons = { Look() } };
+        if (gate.IsPaused) reply.ModelsOnlyHere = await inbox.AskAsync(OnlyHere, cancellation);
+        return reply;
+    }
+
+    /// <summary>Models of which this node holds a slice that nobody else has who is online.</summary>
+    private static uint OnlyHere(SwarmCore? core) => core?.View is not { } view ? 0 : (uint)view.Models.Count(model =>
+        core.Held.TryGetValue(model.Entry.ModelId, out var held) && held.Slices.Any(slice => !model.Holders.Any(h =>
+            h.Node != core.Self && h.Verified.Contains(slice) && view.Nodes.TryGetValue(h.Node, out var node)
+            && node.AbsentSinceMs is null)));
+}

@@ -1,0 +1,70 @@
+using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>plan and why: what the planner decides, and what it rests on.</summary>
+internal sealed class PlanVerbs(SwarmInbox inbox, Clock clock, OriginBook origins)
+{
+    public Task<PlanReply> PlanAsync(PlanRequest request, CancellationToken cancellation) =>
+        inbox.AskNetworkAsync(core =>
+    {
+        var reply = new PlanReply { ViewVersion = (ulong)core.Plan.ViewVersion };
+        reply.Lines.AddRange(PlanText.Collapse(core.Plan).Select(range => LineOf(core, range)));
+        UnwantedReplies.Note(core, reply, clock.Now);
+        reply.Lines.AddRange(ReleaseReplies.Of(core).Select(LineOf));
+        return reply;
+    }, cancellation);
+
+    public Task<WhyReply> WhyAsync(WhyRequest request, CancellationToken cancellation) => inbox.AskNetworkAsync(core =>
+    {
+        var view = ModelLookup.Find(core, request.Model);
+        var reply = new WhyReply
+        {
+            Model = ModelReplies.Of(core, view.Entry),
+            Origin = OriginReplies.Of(view, core.View!.Policy) is { ExtraCopies: > 0 } changed
+                ? $"changed: the model {changed.Words}" : origins.Describe(view.Entry),
+            NotWatched = core.WhyNotWatched(view.Entry.ModelId) ?? "",
+        };
+        for (var slice = 0; slice < view.Entry.Slices && reply.NotWatched.Length == 0; slice++)
+            reply.Slices.Add(WhyReplies.Of(core, view, slice, clock.Now));
+        UnwantedReplies.Note(core, view, reply, clock.Now);
+        AuditReplies.AddTo(reply, core, view);
+        return reply;
+    }, cancellation);
+
+    private static V1.PlanLine LineOf(ReleaseInfo release) => new()
+    {
+        Action = "release",
+        Model = release.Model,
+        Revision = release.Revision,
+        FirstSlice = release.FirstSlice,
+        LastSlice = release.LastSlice,
+        Bytes = release.Bytes,
+        Urgency = "none",
+        Reason = $"{release.Reason}: {release.WaitsFor}",
+        DueInMs = (long)release.DueInMs,
+    };
+
+    private static V1.PlanLine LineOf(SwarmCore core, PlanRange range)
+    {
+        var entry = core.View?.Models.FirstOrDefault(m => m.Entry.ModelId == range.Model)?.Entry;
+        return new V1.PlanLine
+        {
+            Action = WhyReplies.Word(range.Action),
+            Model = entry?.Model ?? range.Model.ToString(),
+            Revision = entry?.Revision ?? "",
+            FirstSlice = (uint)range.First,
+            LastSlice = (uint)range.Last,
+            Bytes = (ulong)range.Bytes,
+            Urgency = WhyReplies.Word(range.Urgency),
+            Reason = range.Reason,
+            DueInMs = range.Action == PlanAction.Wait ? range.DueInMs : -1,
+        };
+    }
+}

@@ -1,0 +1,134 @@
+using Grpc.Core;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Content.Models.Entry;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>restore, restore --verify and restore --drill.</summary>
+internal sealed class RestoreVerbs(
+    SwarmInbox inbox, Clock clock, ModelRestorer restorer, RestoreDrill drill, NodeStore store, CustodyTable table)
+{
+    private const int MaxGlobs = 1024;
+
+    public async Task RestoreAsync(
+        RestoreRequest request, IServerStreamWriter<RestoreEvent> responseStream, CancellationToken cancellation)
+    {
+        var started = clock.Now;
+        CheckRestore(request);
+        var stream = new ProgressStream<RestoreEvent>(responseStream, clock.Time);
+        void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = ProgressOf(p) });
+        var entry = await EntryOfAsync(request, cancellation);
+        var result = request.Drill ? await DrillAsync(entry, request.Folder, Report, cancellation)
+            : request.Verify ? await VerifyAsync(OrderOf(request, entry), Report, cancellation)
+            : await RestoreAsync(OrderOf(request, entry), Report, cancellation);
+        result.Milliseconds = (ulong)clock.Now.Since(started);
+        result.Model = await inbox.AskAsync(core => ModelReplies.Describe(core, entry, table), cancellation);
+        await stream.FinishAsync(new RestoreEvent { Result = result });
+    }
+
+    private static void CheckRestore(RestoreRequest request)
+    {
+        if (request.Drill && (request.Verify || request.Files.Count > 0))
+            throw ControlException.Usage(
+                "bad-drill", "a drill tries a whole model: it takes neither --verify nor --files");
+        if (!(request.Drill && request.Folder.Length == 0) && !Path.IsPathRooted(request.Folder))
+            throw ControlException.Usage("bad-path", $"{request.Folder} is not an absolute path");
+        if (request.Folder.Length > 0) CheckSandbox(request.Folder, request.Verify);
+        if (request.Files.Count > MaxGlobs)
+            throw ControlException.Usage(
+                "too-many-globs", $"--files is given {request.Files.Count} times; {MaxGlobs} is the limit");
+        if (request.Files.FirstOrDefault(g => g.Length is 0 or > ModelPath.LongestPath) is { } bad)
+            throw ControlException.Usage(
+                "bad-glob", $"a glob has 1 to {ModelPath.LongestPath} characters; one has {bad.Length}");
+    }
+
+    private static void CheckSandbox(string folder, bool readsOnly)
+    {
+        var sandbox = ServiceSandbox.Look();
+        if (!readsOnly && sandbox.WhyNotWritable(folder) is { } barred) throw ControlException.NotWritable(barred);
+        if (readsOnly && sandbox.WhyNotReadable(folder) is { } unseen) throw ControlException.NotReadable(unseen);
+    }
+
+    private Task<Entry> EntryOfAsync(RestoreRequest request, CancellationToken cancellation) => inbox.AskAsync(
+        core => request.Drill && request.Model.Length == 0
+            ? drill.Draw([.. ModelLookup.Known(core).Select(m => m.Entry)], request.Folder)
+            : ModelLookup.FindEntry(core, store, request.Model), cancellation);
+
+    private static RestoreOrder OrderOf(RestoreRequest request, Entry entry) => new(
+        entry, Path.GetFullPath(request.Folder), [.. request.Files.Select(g => new FileGlob(g))]);
+
+    private async Task<RestoreResult> RestoreAsync(
+        RestoreOrder order, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
+    {
+        var outcome = await restorer.RestoreAsync(order, report, cancellation);
+        return new RestoreResult
+        {
+            Folder = order.Folder,
+            Files = (uint)outcome.Files,
+            Bytes = (ulong)outcome.Bytes,
+            BytesFetched = (ulong)outcome.FetchedBytes,
+            FilesKept = (uint)outcome.Kept,
+            Made = { outcome.Made },
+            Proof = outcome.Proof is { } proof ? ProofReplies.Of(proof) : null,
+        };
+    }
+
+    private async Task<RestoreResult> VerifyAsync(
+        RestoreOrder order, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
+    {
+        var (verdicts, proof) = await restorer.VerifyAsync(order, report, cancellation);
+        var result = new RestoreResult
+        {
+            Folder = order.Folder,
+            Files = (uint)verdicts.Length,
+            Bytes = (ulong)verdicts.Sum(v => v.File.Bytes),
+            Proof = proof is null ? null : ProofReplies.Of(proof),
+        };
+        result.Verdicts.AddRange(verdicts.Select(v => new RestoredFile
+        {
+            Path = v.File.Path,
+            Bytes = (ulong)v.File.Bytes,
+            State = Word(v.Outcome),
+            Detail = v.Detail,
+        }));
+        return result;
+    }
+
+    private async Task<RestoreResult> DrillAsync(
+        Entry entry, string into, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
+    {
+        var record = await drill.RunAsync(entry, into, report, cancellation);
+        return new RestoreResult
+        {
+            Files = (uint)entry.Files,
+            Bytes = (ulong)record.Bytes,
+            Drill = DrillReplies.Of(record),
+        };
+    }
+
+    internal static string Word(VerifyOutcome outcome) => outcome switch
+    {
+        VerifyOutcome.Intact => "intact",
+        VerifyOutcome.Corrupt => "corrupt",
+        VerifyOutcome.Missing => "missing",
+        VerifyOutcome.WrongSize => "wrong-size",
+        _ => "unreadable",
+    };
+
+    private static V1.RestoreProgress ProgressOf(Export.Restore.RestoreProgress p) => new()
+    {
+        Phase = p.Phase,
+        BytesDone = (ulong)p.Bytes,
+        BytesTotal = (ulong)p.TotalBytes,
+        Sources = (uint)p.Sources,
+        BytesPerSecond = (ulong)p.BytesPerSecond,
+        File = p.File,
+    };
+}

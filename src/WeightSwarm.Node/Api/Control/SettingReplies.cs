@@ -1,0 +1,40 @@
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Settings as the control protocol tells them.</summary>
+public static class SettingReplies
+{
+    /// <summary>What a daemon that read these would do, and the faults that keep it from doing so.</summary>
+    public static SettingsReply Of(NodeSettings settings)
+    {
+        var reply = new SettingsReply { File = settings.Input.File, HasFile = settings.HasFile };
+        foreach (var setting in SettingTable.All)
+            if (setting.IsRepeated)
+                reply.Settings.AddRange(settings.Values.Where(value => value.Setting == setting).Select(Of));
+            else reply.Settings.Add(Of(settings.Of(setting)));
+        reply.Faults.AddRange(settings.Faults.Select(Of));
+        return reply;
+    }
+
+    /// <summary>One value.</summary>
+    public static SettingInfo Of(SettingValue value) => new()
+    {
+        Name = value.Setting.Name,
+        Item = (uint)(value.Item + 1),
+        Value = value.Text,
+        Source = value.Place.Source == SettingSource.Standard ? "default" : $"{value.Place.Source}".ToLowerInvariant(),
+        Place = $"{value.Place}",
+    };
+
+    /// <summary>One fault.</summary>
+    public static SettingFaultInfo Of(SettingFault fault) => new()
+    {
+        Place = $"{fault.Place}",
+        Line = (uint)fault.Place.Line,
+        Setting = fault.Setting,
+        Value = fault.Value,
+        Message = fault.Problem,
+    };
+}

@@ -1,0 +1,99 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Content.Models.Entry;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>unshare: the end of this node's part in one model.</summary>
+internal sealed class UnshareVerbs(
+    SwarmInbox inbox, ConsentService consent, NodeStore store, StateFolder state, FetchQueue custody,
+    DonationLedger ledger)
+{
+    /// <summary>The reason of the rules that <c>unshare</c> adds.</summary>
+    public const string Reason = "not shared any more";
+
+    public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
+    {
+        await custody.ReconcileAsync().WaitAsync(cancellation);
+        var (entry, listing, view) = await inbox.AskAsync(core =>
+        {
+            var found = ModelLookup.FindEntry(core, store, request.Model, prefersCatalogue: false);
+            return (found, Listing.Find(core, found.ModelId), core?.View);
+        }, cancellation);
+        // Decided here and only here, so that a later withdrawal never turns a waiting unshare into a deletion.
+        var deletes = request.Now || listing.IsWithdrawn;
+        var reply = Describe(store.Entries.Get(entry.ModelId) ?? entry, listing, view, deletes);
+        if (request.Preview) return reply;
+        // The rule comes first, so that the planner does not fetch the model again.
+        reply.Rule = (uint)AddRule(entry, listing);
+        reply.RuleCoversName = reply.Rule < UnsharedStore.FirstLocalRule;
+        await custody.UnshareAsync(entry.ModelId, deletes);
+        if (deletes) reply.PendingFolders.AddRange(store.Models.ListFolders(entry.ModelId).Select(m => m.Key.Folder));
+        return reply;
+    }
+
+    /// <summary>Rules by name are published, so the name of an unlisted model gets none.</summary>
+    private int AddRule(Entry entry, Listing listing)
+    {
+        if (listing.State != ListingState.Catalogued || entry.Model.Length > DeclineRule.LongestName
+            || consent.TryDecline(new DeclineRule { Name = entry.Model, Reason = Reason }) is not { } rule)
+            return store.Unshared.AddWithLocalRule(entry.ModelId);
+        store.Unshared.Add(entry.ModelId, rule);
+        return rule;
+    }
+
+    private UnshareReply Describe(Entry entry, Listing listing, SwarmView? view, bool deletes)
+    {
+        var here = store.Models.ListFolders(entry.ModelId);
+        var donated = here.Where(local => !local.InPlace).ToList();
+        var hasUnknownSlices = HasUnknownSlices(entry, donated);
+        var reply = new UnshareReply
+        {
+            Name = entry.Model,
+            Revision = entry.Revision,
+            InfoHashV2 = entry.ModelId.ToString(),
+            State = ModelReplies.FormatState(listing.State),
+            Folders = { here.Where(m => m.InPlace).Select(m => PlacedFiles.OwnersFolder(state, m.Key.Folder)) },
+            InDonation = donated.Count > 0 || hasUnknownSlices,
+            Deletes = deletes,
+        };
+        var slices = donated.SelectMany(local => deletes ? ListSlicesOnDisk(local) : local.Verified.Slices).ToList();
+        var size = ((uint)slices.Count, (ulong)slices.Sum(entry.SliceBytes));
+        if (deletes) (reply.SlicesDeleted, reply.BytesDeleted) = size;
+        else (reply.SlicesLeft, reply.BytesLeft) = size;
+        if (deletes && slices.Count > 0 && !hasUnknownSlices && listing.Shares(entry)
+            && view?.Find(entry.ModelId) is { IsWatched: true } model)
+        {
+            var copies = slices.Distinct().Select(slice => CountOtherCopies(view, model, slice)).ToList();
+            (reply.OtherCopies, reply.SlicesOnlyHere) = ((uint)copies.Min(), (uint)copies.Count(count => count == 0));
+        }
+        return reply;
+    }
+
+    /// <summary>Whether donations may have more of the model than the store lists, as after a take-over.</summary>
+    private bool HasUnknownSlices(Entry entry, List<LocalModel> donated) =>
+        donated.Exists(local =>
+            store.Models.Marks.Has(local.Key, FolderMark.Scan) || !store.Models.Marks.GetPartial(local.Key).IsEmpty)
+        || ledger.Look().Where(status => status.State != DonationState.Away)
+            .Select(status => DonationFolder.OfModel(status.Donation.Path, entry.ModelId))
+            .Except(donated.Select(local => local.Key.Folder)).Any(Directory.Exists);
+
+    private IEnumerable<int> ListSlicesOnDisk(LocalModel local) =>
+        local.Verified.Slices.Union(store.Trash.Of(local.Key).Slices).Union(store.Scrubs.Doubted(local.Key));
+
+    /// <summary>Counts the copies on other nodes that are online, staying, and have not failed an audit.</summary>
+    private static int CountOtherCopies(SwarmView view, ModelView model, int slice) => model.Holders.Count(holder =>
+        holder.Node != view.Self && holder.Verified.Contains(slice)
+        && !holder.Away.Contains(slice) && !holder.Releasing.Contains(slice)
+        && view.Nodes.GetValueOrDefault(holder.Node) is { AbsentSinceMs: null, Draining: false }
+        && !view.FailedAudits.ContainsKey(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
+}

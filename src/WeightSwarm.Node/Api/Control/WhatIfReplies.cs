@@ -1,0 +1,78 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>The answer to a what-if as the CLI gets it.</summary>
+internal static class WhatIfReplies
+{
+    public static WhatIfReply Of(SwarmView view, WhatIf question, ulong seed, Instant now)
+    {
+        var (report, assumption) = Ask(view, question, seed, now);
+        var reply = new WhatIfReply
+        {
+            Assumption = assumption,
+            Draws = (uint)report.Draws,
+            Seed = seed,
+            NodesGone = (uint)report.NodesGone,
+            Nodes = (uint)view.Nodes.Values.Count(
+                n => n.Id == view.Self || n.AbsentMs(now) <= view.Policy.Pace.GraceMs),
+            Median = Of(report.Median),
+            Worst = Of(report.Worst),
+        };
+        reply.Models.AddRange(report.Models.Select(Of));
+        return reply;
+    }
+
+    private static (WhatIfReport Report, string Assumption) Ask(
+        SwarmView view, WhatIf question, ulong seed, Instant now)
+    {
+        switch (question)
+        {
+            case WhatIf.Lose lose:
+                return (WhatIfReport.OfLoss(view, lose.Percent, seed, now),
+                    $"{lose.Percent} % of the nodes are gone for good at once");
+            case WhatIf.Copies copies:
+                return (WhatIfReport.OfCopies(view, copies.Wanted, now),
+                    $"the network wants {copies.Wanted} copies, where an entry does not say how many");
+            default:
+                var node = NodeLookup.Find(((WhatIf.Leave)question).Node, view.Nodes.Keys, "node", "peers");
+                return (WhatIfReport.OfLeaving(view, node, now),
+                    $"node {node.Brief}… is gone for good and has handed nothing over");
+        }
+    }
+
+    private static WhatIfModel Of(ModelWhatIf model) => new()
+    {
+        Name = model.Worst.Entry.Model,
+        Revision = model.Worst.Entry.Revision,
+        InfoHashV2 = model.Worst.Entry.ModelId.ToString(),
+        CopiesNow = (uint)model.Now,
+        Median = Of(model.Median),
+        Worst = Of(model.Worst),
+    };
+
+    private static WhatIfOutcome Of(ModelOutlook outlook) => new()
+    {
+        TargetCopies = (uint)outlook.Target,
+        Copies = (uint)outlook.Copies,
+        CopiesRepaired = (uint)outlook.Repaired,
+        Risk = HealthReport.Word(outlook.Risk),
+        BytesToCopy = (ulong)outlook.BytesToCopy,
+        BytesUnplaced = (ulong)outlook.BytesUnplaced,
+    };
+
+    private static WhatIfTotals Of(WhatIfTotal total) => new()
+    {
+        Thin = (uint)total.Thin,
+        Endangered = (uint)total.Endangered,
+        Critical = (uint)total.Critical,
+        Lost = (uint)total.Lost,
+        BytesToCopy = (ulong)total.BytesToCopy,
+        BytesUnplaced = (ulong)total.BytesUnplaced,
+    };
+}

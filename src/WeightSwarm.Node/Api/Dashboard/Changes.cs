@@ -1,0 +1,80 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard;
+
+/// <summary>What the buttons do, under /do/: the same verbs as on the command line.</summary>
+internal sealed class Changes(
+    OwnerPass pass, PauseVerbs pausing, DonationVerbs donations, NetworkVerbs network, TrialRestore trial) : IWebPart
+{
+    private const int MaxFormBytes = 16 * 1024;
+
+    /// <inheritdoc/>
+    public void Map(WebApplication app)
+    {
+        On(app, "pause", (form, stop) =>
+            pausing.PauseAsync(new PauseRequest { Seconds = Number(form, "seconds") }, stop));
+        On(app, "resume", (_, stop) => pausing.ResumeAsync(stop));
+        On(app, "donate", (form, stop) => donations.DonateAsync(
+            new DonateRequest { Bytes = Size(form, "size"), Path = form["path"].ToString().Trim() }, stop));
+        On(app, "take-back", (form, stop) =>
+            donations.DonateAsync(new DonateRequest { Path = form["path"].ToString() }, stop));
+        On(app, "join", (form, stop) =>
+            network.JoinNetworkAsync(new JoinNetworkRequest { Invite = form["invite"].ToString() }, stop));
+        On(app, "create", (form, stop) =>
+            network.CreateNetworkAsync(new CreateNetworkRequest { Name = form["name"].ToString().Trim() }, stop));
+        On(app, "try-restore", (_, _) => trial.StartAsync());
+        app.MapPost("/do/invite", context => PageResponse.SendAsync(context, async cancellation =>
+        {
+            Check(context.Request);
+            return InvitePage(await network.InviteAsync(new InviteRequest(), cancellation));
+        }));
+    }
+
+    private void On(WebApplication app, string name, Func<IFormCollection, CancellationToken, Task> work) =>
+        app.MapPost($"/do/{name}", context => PageResponse.ChangeAsync(context, async cancellation =>
+        {
+            Check(context.Request);
+            await work(await context.Request.ReadFormAsync(cancellation), cancellation);
+        }));
+
+    /// <summary>Refuses whoever was not let in, and what another page sent.</summary>
+    private void Check(HttpRequest request)
+    {
+        var own = $"{request.Scheme}://{request.Host}";
+        if (request.Headers.Origin != own || !request.HasFormContentType
+            || request.ContentLength is not <= MaxFormBytes)
+            throw new ControlException(ControlExit.Refused, "not-this-page",
+                "only the buttons of these pages change something here");
+        if (!pass.IsOwner(request))
+            throw new ControlException(ControlExit.Refused, "not-let-in",
+                "you were not let in, or that was half a day ago: `weightswarm open` lets you in");
+    }
+
+    private static ulong Number(IFormCollection form, string name) =>
+        ulong.TryParse(form[name], out var number) ? number : 0;
+
+    private static ulong Size(IFormCollection form, string name)
+    {
+        var text = form[name].ToString().Trim();
+        if (ByteSize.TryParseUnsigned(text, out var bytes) && bytes > 0) return bytes;
+        throw ControlException.Usage("bad-size", $"'{text}' is not a size: write such as 500 GB or 1.5 TB");
+    }
+
+    private static Page InvitePage(InviteReply reply) => new("Invite", Html.Of($"""
+        <section class="answer well"><h1>Your invite</h1>
+        <p class="lead">{(reply.Secret
+            ? "This invite is a secret: whoever has it can join your private network and fetch every model, and it "
+                + "cannot be revoked. Send it privately, and only to people you trust."
+            : "Send it to somebody who lives elsewhere. Your network is public, so the invite is no secret.")}</p>
+        <textarea class="invite" readonly rows="5" aria-label="The invite">{reply.Invite}</textarea>
+        <p>They type {Commands.In("`weightswarm network join '…'`")}, with the invite between the quotes.</p>
+        <p><a href="/">Back to the overview</a></p></section>
+        """));
+}

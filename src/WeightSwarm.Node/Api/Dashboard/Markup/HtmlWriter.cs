@@ -1,0 +1,47 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Unicode;
+
+namespace WeightSwarm.Node.Api.Dashboard.Markup;
+
+/// <summary>What the compiler makes of an interpolated string that becomes markup: see <see cref="Html"/>.</summary>
+[InterpolatedStringHandler]
+internal ref struct HtmlWriter(int literalLength, int formattedCount)
+{
+    private const int UsualLength = 24;
+
+    private static readonly HtmlEncoder _encoder = HtmlEncoder.Create(UnicodeRanges.All);
+
+    private readonly StringBuilder _page = new(literalLength + UsualLength * formattedCount);
+
+    // Without quotes around it a value could go on as another attribute.
+    private bool _isUnquoted;
+
+    public void AppendLiteral(string literal)
+    {
+        _page.Append(literal);
+        _isUnquoted = literal.EndsWith('=');
+    }
+
+    public readonly void AppendFormatted(Html markup) => _page.Append(markup);
+
+    public readonly void AppendFormatted(string? text)
+    {
+        if (_isUnquoted) throw new InvalidOperationException("an attribute's value stands in quotes");
+        _page.Append(_encoder.Encode(Printable(text ?? "")));
+    }
+
+    public readonly void AppendFormatted(long number) => _page.Append(CultureInfo.InvariantCulture, $"{number}");
+
+    public readonly void AppendFormatted(ulong number) => _page.Append(CultureInfo.InvariantCulture, $"{number}");
+
+    public readonly void AppendFormatted(double number) => _page.Append(CultureInfo.InvariantCulture, $"{number:0.##}");
+
+    public readonly string Written() => _page.ToString();
+
+    /// <summary>As on the terminal: control characters of others are shown, not followed.</summary>
+    private static string Printable(string text) =>
+        text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? '\uFFFD' : c)) : text;
+}

@@ -1,0 +1,46 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Api.Dashboard.Models;
+
+/// <summary>Takes down how many copies each model has, so that a model's page can show how it fared.</summary>
+internal sealed partial class CopyRecorder(
+    SwarmInbox inbox, Clock clock, NodeStore store, HostFailure failure, ILogger<CopyRecorder> log)
+    : BackgroundLoop(failure)
+{
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            // A node that has just started judges nobody: it has not heard of all that the others hold.
+            var pace = await inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping);
+            var wait = TimeSpan.FromMilliseconds(pace?.StartupQuietMs ?? Pace.Real.PlanMs);
+            await Task.Delay(wait, clock.Time, stopping);
+            if (pace is null) continue;
+            // A row dated by a clock that is ahead would expire the whole history.
+            var view = await inbox.AskAsync(core => core is { WhyClockSuspect: null } ? core.View : null, stopping);
+            if (view is null) continue;
+            // A large catalogue takes a while to count: not on the core's thread.
+            var now = clock.Now;
+            try
+            {
+                store.CopyHistory.Note(
+                    HealthReport.Of(view, now).Models.Where(model => model.Entry.Slices > 0)
+                        .Select(model => (model.Entry.ModelId, model.Counted)),
+                    now.UnixMs);
+            }
+            catch (StoreException e) when (e is not StoreCorruptException)
+            {
+                LogNotNoted(e.Message);
+            }
+        }
+    }
+
+    [LoggerMessage(2120, LogLevel.Warning, "How many copies the models have cannot be noted now: {Problem}")]
+    private partial void LogNotNoted(string problem);
+}

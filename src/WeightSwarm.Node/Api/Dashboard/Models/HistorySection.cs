@@ -1,0 +1,87 @@
+using System.Globalization;
+using System.Text;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Api.Dashboard.Models;
+
+/// <summary>How many copies a model had, day by day.</summary>
+internal static class HistorySection
+{
+    // In the units of the drawing, which is stretched to the width of the page.
+    private const double Width = 1000, Height = 100;
+    private const int MaxRows = 50;
+
+    /// <summary>So long a row speaks for what came after it: there is one a month at least.</summary>
+    private const long SpeaksMs = CopyHistoryStore.MonthMs + 24 * CopyHistoryStore.HourMs;
+
+    /// <param name="past">What was taken down, the oldest first.</param>
+    /// <param name="copies">How many there are now.</param>
+    /// <param name="target">How many are wanted.</param>
+    /// <param name="now">The local time.</param>
+    public static Html Of(IReadOnlyList<PastCopies> past, int copies, int target, DateTimeOffset now) => Html.Of($"""
+        <section class="card history" aria-labelledby="history">
+        <h2 id="history">Its copies over time</h2>
+        {(past.Count == 0 ? Html.Of($"<p>This node has only just begun to count: come back in an hour.</p>")
+            : Whole(past, copies, target, now))}
+        </section>
+        """);
+
+    private static Html Whole(IReadOnlyList<PastCopies> past, int copies, int target, DateTimeOffset now)
+    {
+        var nowMs = now.ToUnixTimeMilliseconds();
+        var first = Math.Min(past[0].SinceMs, nowMs - 1);
+        var most = Math.Max(target, Math.Max(copies, past.Max(row => row.Copies)));
+        var worst = past.Reverse().MinBy(row => row.Copies)!;
+        var words = worst.Copies < copies ? $"{copies} now; at the worst {worst.Copies}, {Day(worst.SinceMs, now)}."
+            : past.Any(row => row.Copies > copies) ? $"{copies} now, fewer than before."
+            : $"{copies} all the time.";
+        return Html.Of($"""
+            <p class="small">{words}</p>
+            <div class="chart"><svg role="img" aria-label="{words}" width="100%"
+                height="130" viewBox="0 -6 {Width} {Height + 12}" preserveAspectRatio="none">
+            <path class="wanted" d="M0 {Y(target)}H{Width}"/>
+            <path class="line" d="{Line()}"/></svg>
+            <span class="most" aria-hidden="true">{most}</span><span class="least" aria-hidden="true">0</span></div>
+            <p class="ends small" aria-hidden="true"><span>{Day(first, now)}</span><span>dotted: {target} wanted</span>
+            <span>now</span></p>
+            <details id="changes"><summary>All changes</summary>
+            <table><thead><tr><th scope="col">Since</th><th scope="col">Copies</th></tr></thead><tbody>{Html.Each(
+                past.Reverse().Take(MaxRows),
+                row => Html.Of($"<tr><td>{Time(row.SinceMs, now)}</td><td>{row.Copies}</td></tr>"))}</tbody></table>
+            </details>
+            """);
+
+        string Line()
+        {
+            var line = new StringBuilder();
+            for (var row = 0; row < past.Count; row++)
+            {
+                var end = row + 1 < past.Count ? past[row + 1].SinceMs : nowMs;
+                // Nobody looked: the line ends, and begins again.
+                var isCut = row > 0 && past[row].SinceMs - past[row - 1].SinceMs > SpeaksMs;
+                line.Append(row == 0 || isCut ? 'M' : 'L').Append(
+                    CultureInfo.InvariantCulture, $"{X(past[row].SinceMs):0.#} {Y(past[row].Copies):0.#}");
+                line.Append(CultureInfo.InvariantCulture, $"H{X(Math.Min(end, past[row].SinceMs + SpeaksMs)):0.#}");
+            }
+            return line.Append(CultureInfo.InvariantCulture, $"V{Y(copies):0.#}").ToString();
+        }
+
+        double X(long atMs) => Width * (atMs - first) / (nowMs - first);
+
+        double Y(int count) => Height - Height * count / Math.Max(1, most);
+    }
+
+    private static string Day(long unixMs, DateTimeOffset now)
+    {
+        var time = Local(unixMs, now);
+        return time.Date == now.Date ? "today"
+            : time.ToString(time.Year == now.Year ? "d MMMM" : "d MMMM yyyy", CultureInfo.InvariantCulture);
+    }
+
+    private static string Time(long unixMs, DateTimeOffset now) =>
+        Local(unixMs, now).ToString("d MMM yyyy, HH:mm", CultureInfo.InvariantCulture);
+
+    private static DateTimeOffset Local(long unixMs, DateTimeOffset now) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(unixMs).ToOffset(now.Offset);
+}

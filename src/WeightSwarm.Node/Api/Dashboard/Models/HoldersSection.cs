@@ -1,0 +1,106 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Models;
+
+/// <summary>Who holds which part of a model, drawn by place.</summary>
+internal static class HoldersSection
+{
+    private const int MaxAlone = 60, MaxNodes = 60;
+
+    /// <param name="why">What <c>why</c> says.</param>
+    /// <param name="show">What <c>show</c> says.</param>
+    /// <param name="places">All who hold or fetch it.</param>
+    /// <param name="self">This node.</param>
+    public static Html Of(WhyReply why, ShowReply show, IReadOnlyList<Place> places, string self) => Html.Of($"""
+        <section class="card holders" aria-labelledby="holders">
+        <h2 id="holders">Who holds which part</h2>
+        {(why.NotWatched.Length > 0 ? Html.Of($"<p>{Sentence.Of(why.NotWatched)}.</p>") : Html.Of($"""
+            <p class="small">{Parts(why)} Copies in one place count as one.</p>
+            <ul class="places">{Html.Each(Shown(places), place => Of(place, why, show, self))}</ul>
+            {All(why)}
+            {Legend()}
+            """))}
+        </section>
+        """);
+
+    private static string Parts(WhyReply why) => why.Slices.Count == 1 ? "The model is kept in one piece."
+        : $"The model is kept in {Plural.Format(why.Slices.Count, "part")}, from left to right.";
+
+    private static IEnumerable<Place> Shown(IReadOnlyList<Place> places)
+    {
+        var left = MaxNodes;
+        foreach (var place in places)
+        {
+            if (left <= 0) yield break;
+            yield return place with { Nodes = [.. place.Nodes.Take(left)] };
+            left -= place.Nodes.Length;
+        }
+    }
+
+    private static Html Of(Place place, WhyReply why, ShowReply show, string self) => Html.Of($"""
+        <li data-key="{place.Nodes[0].ToString()}"><h3><bdi>{place.Name}</bdi></h3><ul>{Html.Each(place.Nodes, node =>
+        {
+            var id = node.ToString();
+            var row = PartRow.Of(why, id, id == self);
+            var holder = show.Holders.FirstOrDefault(holder => holder.NodeId == id);
+            return Html.Of($"""
+                <li class="holder" data-key="{id}"><span class="who">{(id == self ? "this node" : node.Brief)}</span>
+                {Strip(row, row.Words())}
+                <span class="small">{Standing(row, holder, why, id)}</span></li>
+                """);
+        })}</ul></li>
+        """);
+
+    /// <summary>What a drawing of parts cannot say.</summary>
+    private static string Standing(PartRow row, HolderInfo? holder, WhyReply why, string node)
+    {
+        var has = row.Held == row.Kinds.Length ? "all of it"
+            : $"{row.Held} of {Plural.Format(row.Kinds.Length, "part")}";
+        var reason = why.Slices.SelectMany(slice => slice.Copies)
+            .FirstOrDefault(copy => copy.NodeId == node && copy is { Counted: false, Claim: false })?.Reason;
+        if (holder is { Online: false })
+            return $"{has}; away for {DurationText.Format(TimeSpan.FromSeconds(holder.AbsentS))}, "
+                + (reason is null ? "still counted" : "no longer counted");
+        return reason is null ? has : $"{has}; not counted: {reason}";
+    }
+
+    /// <summary>What the places come to.</summary>
+    private static Html All(WhyReply why)
+    {
+        if (why.Slices.Count < 2) return Html.None;
+        var target = why.Model.TargetCopies;
+        var row = new PartRow([.. why.Slices.Select(slice => KindOf(slice.Durable, target))]);
+        var (fewest, most) = (why.Slices.Min(slice => slice.Durable), why.Slices.Max(slice => slice.Durable));
+        var words = fewest == most ? $"{Copies(fewest)} of each part" : $"{fewest} to {Copies(most)} of each part";
+        return Html.Of($"""
+            <p class="holder all"><span class="who">together</span>{Strip(row, words)}
+            <span class="small">{words}, {target} wanted</span></p>
+            """);
+    }
+
+    private static string KindOf(uint copies, uint target) =>
+        copies == 0 ? "none" : copies >= target ? "enough" : copies == 1 ? "last" : "few";
+
+    private static string Copies(uint count) => count == 1 ? "1 copy" : $"{count} copies";
+
+    private static Html Strip(PartRow row, string words)
+    {
+        var each = 100.0 / row.Kinds.Length;
+        return Html.Of($"""
+            <svg class="strip" role="img" aria-label="{words}" width="100%" height="16">{Html.Each(row.Runs(MaxAlone),
+                run => Html.Of($"""
+                    <rect class="{run.Kind}" x="{run.First * each}%" width="{run.Count * each}%" height="16"/>
+                    """))}</svg>
+            """);
+    }
+
+    private static Html Legend() => Html.Of($"""
+        <ul class="legend" aria-hidden="true">{Html.Each(PartRow.AllKinds, kind => Html.Of($"""
+            <li><svg class="strip" width="16" height="16"><rect class="{kind.Kind}" width="16" height="16"/></svg>
+            {kind.Words}</li>
+            """))}</ul>
+        """);
+}

@@ -1,0 +1,65 @@
+using Microsoft.AspNetCore.Builder;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Api.Http;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Models;
+
+/// <summary>The page of one model, at /models/ and its info-hash.</summary>
+internal sealed class ModelPage(
+    ModelVerbs models, PlanVerbs planning, HealthReader health, ProofLook proofs, NodeStore store, SwarmInbox inbox,
+    OwnerPass pass, Clock clock) : IWebPart
+{
+    /// <summary>What only the core knows.</summary>
+    /// <param name="Id">Info-hash.</param>
+    /// <param name="Name">ORG/MODEL.</param>
+    /// <param name="Handle">What commands find it by: the name, where only one has it.</param>
+    /// <param name="Self">This node.</param>
+    /// <param name="Places">All who hold or fetch it.</param>
+    private sealed record FromCore(
+        Hash256 Id, string Name, string Handle, string Self, IReadOnlyList<Place> Places);
+
+    /// <inheritdoc/>
+    public void Map(WebApplication app) => app.MapGet("/models/{model}", context => PageResponse.SendAsync(
+        context, async cancellation => await ReadAsync($"{context.Request.RouteValues["model"]}", cancellation) with
+        {
+            IsOwner = pass.IsOwner(context.Request),
+        }));
+
+    private async Task<Page> ReadAsync(string model, CancellationToken cancellation)
+    {
+        var found = await inbox.AskNetworkAsync(core =>
+        {
+            var view = ModelLookup.Find(core, model);
+            var (id, name) = (view.Entry.ModelId, view.Entry.Model);
+            var isOnly = ModelLookup.Models(core).Count(other => other.Entry.Model == name) == 1;
+            return new FromCore(
+                id, name, isOnly ? name : id.ToString()[..12], core.Self.ToString(),
+                Place.Of(core.View!, view.Holders.Select(h => h.Node).Concat(view.Claims.Select(c => c.Node))));
+        }, cancellation);
+        var id = found.Id.ToString();
+        var show = await models.ShowAsync(new ShowRequest { Model = id }, cancellation);
+        var why = await planning.WhyAsync(new WhyRequest { Model = id }, cancellation);
+        var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
+        var now = clock.Time.GetLocalNow();
+        return new Page(found.Name, Html.Of($"""
+            <link rel="stylesheet" href="{PageAssets.AddressOf("model.css")}">
+            {ModelAnswer.Of(show, copies)}
+            {HoldersSection.Of(why, show, found.Places, found.Self)}
+            <div class="cards">
+            {RestoreSection.Of(show, found.Handle)}
+            {(copies is null ? Html.None : HistorySection.Of(
+                [.. store.CopyHistory.Of(found.Id).Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
+                (int)copies.Counted, (int)copies.TargetCopies, now))}
+            {OriginSection.Of(show, show.ProofKept ? proofs.Of(id) : null, copies?.Origin, now)}
+            {NeedsSection.Of(show)}
+            {FilesSection.Of(show)}
+            </div>
+            """));
+    }
+}

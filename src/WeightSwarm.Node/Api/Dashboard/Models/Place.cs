@@ -1,0 +1,44 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Node.Api.Dashboard.Models;
+
+/// <summary>Nodes that share a home, a provider or an owner: what happens to one can happen to all.</summary>
+/// <param name="Name">As the owner of this node would call it.</param>
+/// <param name="Nodes">This one first, then by id.</param>
+internal sealed record Place(string Name, ImmutableArray<NodeId> Nodes)
+{
+    /// <summary>Parts nodes into places: by the same rule by which copies in one place count as one.</summary>
+    public static IReadOnlyList<Place> Of(SwarmView view, IEnumerable<NodeId> nodes)
+    {
+        var groups = new List<(HashSet<string> Shared, List<NodeId> Nodes)>();
+        foreach (var node in nodes.Distinct().OrderBy(id => id != view.Self).ThenBy(id => id))
+        {
+            string[] shared = view.Policy.Domains == DomainRule.Subnet && view.Nodes.TryGetValue(node, out var known)
+                ? [.. FailureDomains.Of(known)] : [];
+            // A node may join two places of which nobody knew that they are one.
+            var same = groups.FindAll(group => group.Shared.Overlaps(shared));
+            groups.RemoveAll(same.Contains);
+            groups.Add(([.. same.SelectMany(group => group.Shared), .. shared],
+                [.. same.SelectMany(group => group.Nodes), node]));
+        }
+        return [.. groups.Select(group => new Place(NameOf(view, group.Nodes), [.. group.Nodes]))
+            .OrderBy(place => !place.Nodes.Contains(view.Self))
+            .ThenBy(place => place.Name, StringComparer.Ordinal).ThenBy(place => place.Nodes[0])];
+    }
+
+    private static string NameOf(SwarmView view, List<NodeId> nodes)
+    {
+        var isByMachine = view.Policy.Domains != DomainRule.Subnet;
+        if (nodes.Contains(view.Self)) return isByMachine ? "This machine" : "Your home or provider";
+        var known = nodes.Select(node => view.Nodes.GetValueOrDefault(node)).OfType<NodeView>().ToList();
+        var labels = known.SelectMany(node => new[] { node.Operator, node.Site, node.Country })
+            .Where(label => label.Length > 0).Distinct(StringComparer.Ordinal).ToList();
+        return labels.Count > 0 ? string.Join(", ", labels)
+            : known.Count == 0 ? "Nobody knows where"
+            : isByMachine ? "Another machine" : "Another home or provider";
+    }
+}

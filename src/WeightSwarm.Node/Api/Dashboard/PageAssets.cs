@@ -1,0 +1,54 @@
+using System.Collections.Frozen;
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.Api.Http;
+
+namespace WeightSwarm.Node.Api.Dashboard;
+
+/// <summary>The style sheet, the script and the drawings of the pages, under /assets/. They lie in the
+/// program.</summary>
+internal sealed class PageAssets : IWebPart
+{
+    private const string Folder = "Assets/";
+
+    private static readonly FrozenDictionary<string, Asset> _assets = typeof(PageAssets).Assembly
+        .GetManifestResourceNames().Where(name => name.StartsWith(Folder, StringComparison.Ordinal))
+        .ToFrozenDictionary(name => name[Folder.Length..], Read);
+
+    private sealed record Asset(byte[] Bytes, string Type, string Version);
+
+    /// <summary>The address of one; another one whenever its bytes change, so that browsers may keep it.</summary>
+    public static string AddressOf(string name) => $"/assets/{name}?{_assets[name].Version}";
+
+    /// <inheritdoc/>
+    public void Map(WebApplication app) => app.MapGet("/assets/{name}", context =>
+    {
+        if (context.Request.RouteValues["name"] is not string name || !_assets.TryGetValue(name, out var asset))
+        {
+            context.Response.StatusCode = StatusCodes.Status404NotFound;
+            return Task.CompletedTask;
+        }
+        var isThisOne = context.Request.QueryString.Value == "?" + asset.Version;
+        PageResponse.Guard(context.Response);
+        context.Response.Headers.CacheControl = isThisOne ? "public, max-age=31536000, immutable" : "no-cache";
+        context.Response.ContentType = asset.Type;
+        context.Response.ContentLength = asset.Bytes.Length;
+        return context.Response.Body.WriteAsync(asset.Bytes, context.RequestAborted).AsTask();
+    });
+
+    private static Asset Read(string resource)
+    {
+        using var stream = typeof(PageAssets).Assembly.GetManifestResourceStream(resource)!;
+        var bytes = new byte[stream.Length];
+        stream.ReadExactly(bytes);
+        var type = Path.GetExtension(resource) switch
+        {
+            ".css" => "text/css; charset=utf-8",
+            ".js" => "text/javascript; charset=utf-8",
+            ".svg" => "image/svg+xml",
+            _ => "application/octet-stream",
+        };
+        return new Asset(bytes, type, Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 6)));
+    }
+}

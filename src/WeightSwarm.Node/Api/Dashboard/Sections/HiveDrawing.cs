@@ -1,0 +1,51 @@
+using WeightSwarm.Node.Api.Dashboard.Markup;
+
+namespace WeightSwarm.Node.Api.Dashboard.Sections;
+
+/// <summary>The models that this node keeps alive as one comb, from its middle outwards. The list below it says the
+/// same, so that nobody has to see this.</summary>
+internal static class HiveDrawing
+{
+    // A comb of two rings around its middle looks like one even when it is nearly empty.
+    private const int LeastRings = 2, MaxRings = 5;
+    private const double Wide = 26, High = 22.5;
+
+    // The six ways along a ring, in columns and rows of a comb that leans.
+    private static readonly (int Column, int Row)[] _ways = [(0, -1), (-1, 0), (-1, 1), (0, 1), (1, 0), (1, -1)];
+
+    /// <param name="risks">Of each model, the gravest first.</param>
+    public static Html Of(IReadOnlyList<string> risks)
+    {
+        var rings = LeastRings;
+        while (rings < MaxRings && CellsIn(rings) < risks.Count) rings++;
+        var size = (int)((2 * rings + 1) * Wide) + 2;
+        var cells = Html.Each(
+            Places(rings).Index(),
+            cell => Cell(cell.Index < risks.Count ? risks[cell.Index] : "empty", cell.Item.X, cell.Item.Y));
+        return Html.Of($"""
+            <svg class="hive" viewBox="{-size / 2} {-size / 2} {size} {size}" aria-hidden="true">{cells}</svg>
+            """);
+    }
+
+    private static Html Cell(string kind, double x, double y) => Html.Of($"""
+        <path class="{kind}" transform="translate({x} {y})" d="M0-13l11.3 6.5v13L0 13l-11.3-6.5v-13z"/>
+        """);
+
+    private static int CellsIn(int rings) => 1 + 3 * rings * (rings + 1);
+
+    /// <summary>Where the middles of the cells are, ring after ring.</summary>
+    private static IEnumerable<(double X, double Y)> Places(int rings)
+    {
+        yield return (0, 0);
+        for (var ring = 1; ring <= rings; ring++)
+        {
+            var (column, row) = (ring, 0);
+            foreach (var way in _ways)
+                for (var step = 0; step < ring; step++)
+                {
+                    (column, row) = (column + way.Column, row + way.Row);
+                    yield return ((column + row / 2.0) * Wide, row * High);
+                }
+        }
+    }
+}

@@ -1,0 +1,23 @@
+using System.Globalization;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Node.Api.Dashboard.Sections;
+
+/// <summary>Times as people say them.</summary>
+internal static class Say
+{
+    /// <summary>"3 days ago", "just now"; "never" for 0.</summary>
+    public static string Ago(ulong unixMs, DateTimeOffset now)
+    {
+        if (unixMs == 0) return "never";
+        var span = now - DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs);
+        return DurationText.FormatAge(span, TimeSpan.FromMinutes(1));
+    }
+
+    /// <summary>"18:30" today, else "Sat 18:30".</summary>
+    public static string Clock(ulong unixMs, DateTimeOffset now)
+    {
+        var time = DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs).ToOffset(now.Offset);
+        return time.ToString(time.Date == now.Date ? "HH:mm" : "ddd HH:mm", CultureInfo.InvariantCulture);
+    }
+}

@@ -1,0 +1,62 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using WeightSwarm.Node.Export.Endpoint;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Api.Http;
+
+/// <summary>
+/// The local web: 127.0.0.1 only, and only for requests whose Host is this machine's own name for itself, so that no
+/// page elsewhere can reach it through a browser (DNS rebinding).
+/// </summary>
+internal sealed class LocalWeb(
+    DaemonOptions options, LocalWebPort port, Metrics metrics, ReadyLook ready, IEnumerable<IWebPart> parts,
+    HubEndpoint endpoint) : WebServer("http")
+{
+    private static readonly string[] OwnNames = ["127.0.0.1", "localhost", "[::1]"];
+
+    /// <inheritdoc/>
+    protected override void Listen(KestrelServerOptions kestrel)
+    {
+        kestrel.Limits.MaxResponseBufferSize = HubEndpoint.AheadBytes;
+        kestrel.Listen(IPAddress.Loopback, options.HttpPort);
+    }
+
+    /// <inheritdoc/>
+    protected override void PrepareRouting(WebApplication app) => app.Use((context, next) =>
+    {
+        OwnerPass.SplitScope(context.Request);
+        return next(context);
+    });
+
+    /// <inheritdoc/>
+    protected override void Map(WebApplication app)
+    {
+        app.Use((context, next) => OwnNames.Contains(context.Request.Host.Host) ? next(context) : RefuseAsync(context));
+        app.Use((context, next) => context.GetEndpoint() is null ? endpoint.AnswerAsync(context) : next(context));
+        app.MapGet("/healthz", context => context.Response.WriteAsync("ok\n"));
+        app.MapGet("/readyz", async context =>
+        {
+            var problem = await ready.ProblemAsync(context.RequestAborted);
+            if (problem.Length > 0) context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            await context.Response.WriteAsync(problem.Length > 0 ? $"{problem}\n" : "ready\n");
+        });
+        app.MapGet("/metrics", async context =>
+        {
+            context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
+            await context.Response.WriteAsync(await metrics.WriteAsync(context.RequestAborted));
+        });
+        foreach (var part in parts) part.Map(app);
+    }
+
+    /// <inheritdoc/>
+    protected override void Started() => port.Number = Port;
+
+    private static Task RefuseAsync(HttpContext context)
+    {
+        context.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
+        return context.Response.WriteAsync("this address answers only to 127.0.0.1 and localhost\n");
+    }
+}

@@ -1,0 +1,34 @@
+using System.Globalization;
+using System.Text;
+
+namespace WeightSwarm.Node.Api.Http;
+
+/// <summary>A page in Prometheus' text format (exposition format 0.0.4).</summary>
+internal sealed class MetricPage
+{
+    private readonly StringBuilder _text = new();
+
+    /// <summary>A metric with one value.</summary>
+    public void Add(Metric metric, long value) => Add(metric, [([], value)]);
+
+    /// <summary>A metric with a value for each set of labels; their names stand in the table.</summary>
+    public void Add(Metric metric, IEnumerable<(string[] Labels, long Value)> values)
+    {
+        _text.Append(CultureInfo.InvariantCulture,
+            $"# HELP {metric.Name} {metric.Meaning}\n# TYPE {metric.Name} {metric.Type}\n");
+        var names = metric.Label.Split(", ");
+        foreach (var (labels, value) in values)
+        {
+            var set = string.Join(',', labels.Select((label, index) => $"{names[index]}=\"{Escape(label)}\""));
+            _text.Append(CultureInfo.InvariantCulture,
+                $"{metric.Name}{(set.Length == 0 ? "" : $"{{{set}}}")} {value}\n");
+        }
+    }
+
+    /// <inheritdoc/>
+    public override string ToString() => _text.ToString();
+
+    private static string Escape(string label) =>
+        label.Replace("\\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)
+            .Replace("\n", "\\n", StringComparison.Ordinal);
+}

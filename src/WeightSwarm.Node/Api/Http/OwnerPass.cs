@@ -1,0 +1,114 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.Export.Endpoint;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Api.Http;
+
+/// <summary>
+/// Who may change something through a browser: whoever was let in by a link that only those get who may command the
+/// daemon. A link opens once, within ten minutes, and leaves a cookie for half a day. Both say when they end, signed
+/// with a secret in the state folder. May be used from any thread.
+/// <para>
+/// Browsers send a cookie to every port of its host, and any local user can listen on one. So the cookie is limited to
+/// a random path, below which the same pages are served, and which no other server can guess.
+/// </para>
+/// </summary>
+internal sealed class OwnerPass(StateFolder state, LocalWebPort port, Clock clock)
+{
+    /// <summary>What the key of a link is called in its address.</summary>
+    public const string KeyName = "key";
+
+    private const int SecretBytes = 32, ScopeDigits = 32;
+
+    // No model name starts with a tilde.
+    private const string ScopePrefix = "/~", PassPurpose = "scoped-pass";
+    private const long LinkMs = 10 * 60_000, PassMs = 12 * 3_600_000;
+
+    private readonly Lazy<byte[]> _secret = new(() => ReadOrMake(Path.Combine(state.FolderPath, "web.key")));
+    // Links of a daemon that ran before are void: it cannot be known which of them were used.
+    private readonly string _run = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
+    private readonly Dictionary<string, long> _used = [];
+    private readonly Lock _lock = new();
+
+    // Browsers share cookies among the ports of a host, and there may be several daemons.
+    private string Cookie => string.Create(CultureInfo.InvariantCulture, $"weightswarm-{port.Number}");
+
+    /// <summary>The address that lets somebody in.</summary>
+    public string Link() => string.Create(CultureInfo.InvariantCulture,
+        $"http://127.0.0.1:{port.Number}/?{KeyName}={Signed($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
+
+    /// <summary>Lets in who comes with the key of a link.</summary>
+    /// <returns>The path below which the cookie is sent; null if the key is wrong, late or already used.</returns>
+    public string? Admit(HttpContext context, string key)
+    {
+        if (!IsValid($"link-{_run}", key, LinkMs) || !IsFirstUse(key)) return null;
+        var scope = ScopePrefix + RandomNumberGenerator.GetHexString(ScopeDigits, lowercase: true);
+        var pass = Signed(PassPurpose, clock.Now.UnixMs + PassMs);
+        // Scripts post to /do/ directly, and no page can lead them to another port.
+        foreach (var path in BrowserRequest.IsBrowser(context.Request) ? [scope] : new[] { scope, "/do" })
+            context.Response.Cookies.Append(Cookie, pass, new CookieOptions
+            {
+                HttpOnly = true,
+                SameSite = SameSiteMode.Strict,
+                MaxAge = TimeSpan.FromMilliseconds(PassMs),
+                Path = path,
+            });
+        return scope;
+    }
+
+    /// <summary>Moves a cookie's path from the start of the request's path to its base, ahead of routing.</summary>
+    public static void SplitScope(HttpRequest request)
+    {
+        var (path, end) = (request.Path.Value ?? "", ScopePrefix.Length + ScopeDigits);
+        if (path.Length <= end || path[end] != '/' || !path.StartsWith(ScopePrefix, StringComparison.Ordinal)
+            || !path[ScopePrefix.Length..end].All(char.IsAsciiHexDigitLower)) return;
+        (request.PathBase, request.Path) = (new PathString(path[..end]), new PathString(path[end..]));
+    }
+
+    /// <summary>Whether a request comes from somebody who was let in.</summary>
+    public bool IsOwner(HttpRequest request) =>
+        request.Cookies.TryGetValue(Cookie, out var pass) && IsValid(PassPurpose, pass, PassMs);
+
+    private bool IsFirstUse(string key)
+    {
+        var now = clock.Now.UnixMs;
+        lock (_lock)
+        {
+            foreach (var (old, _) in _used.Where(used => used.Value < now).ToList()) _used.Remove(old);
+            return _used.TryAdd(key, now + LinkMs);
+        }
+    }
+
+    private string Signed(string purpose, long untilMs)
+    {
+        var text = untilMs.ToString(CultureInfo.InvariantCulture);
+        return $"{text}.{Convert.ToHexStringLower(Mac(purpose, text))}";
+    }
+
+    private bool IsValid(string purpose, string signed, long lifetimeMs)
+    {
+        var dot = signed.IndexOf('.', StringComparison.Ordinal);
+        if (dot < 0 || !long.TryParse(signed[..dot], CultureInfo.InvariantCulture, out var untilMs)) return false;
+        var mac = Encoding.ASCII.GetBytes(signed[(dot + 1)..]);
+        var right = Encoding.ASCII.GetBytes(Convert.ToHexStringLower(Mac(purpose, signed[..dot])));
+        // The upper bound rejects tokens issued with the clock ahead, and tolerates small corrections.
+        var leftMs = untilMs - clock.Now.UnixMs;
+        return CryptographicOperations.FixedTimeEquals(mac, right) && leftMs > 0 && leftMs <= lifetimeMs + LinkMs;
+    }
+
+    private byte[] Mac(string purpose, string text) =>
+        HMACSHA256.HashData(_secret.Value, Encoding.ASCII.GetBytes($"{purpose} {text}"));
+
+    private static byte[] ReadOrMake(string path)
+    {
+        if (FileFacts.Of(path) is { Bytes: SecretBytes }) return File.ReadAllBytes(path);
+        var secret = RandomNumberGenerator.GetBytes(SecretBytes);
+        AtomicFile.Write(path, secret, UnixFileMode.UserRead | UnixFileMode.UserWrite, replace: true);
+        return secret;
+    }
+}

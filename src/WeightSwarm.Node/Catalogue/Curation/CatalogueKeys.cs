@@ -1,0 +1,55 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>A key with which this node may write to the catalogue.</summary>
+/// <param name="Author">Makes its records.</param>
+/// <param name="Curator">What the charter lets it do; null: it is the founder's key, which may do anything.</param>
+internal sealed record CatalogueKey(RecordAuthor Author, Curator? Curator) : IDisposable
+{
+    internal NodeKey? Founder { get; init; }
+
+    /// <summary>Forgets the founder's key in memory; the node's own is the daemon's.</summary>
+    public void Dispose() => Founder?.Dispose();
+}
+
+/// <summary>
+/// With which key this node catalogues: the founder's where it has it; else its own, if the charter names it as a
+/// curator.
+/// </summary>
+internal sealed class CatalogueKeys(
+    NetworkService network, NodeKey own, StateFolder state, NodeStore store, SwarmInbox inbox, Clock clock)
+{
+    /// <summary>The key for a model of that name; null when this node may not catalogue it.</summary>
+    public async Task<CatalogueKey?> ForAsync(string model, CancellationToken cancellation)
+    {
+        if (network.Network is not { } id) return null;
+        if (network.IsFounder) return Founder();
+        var charter = await inbox.AskAsync(core => core?.Charter, cancellation);
+        return charter is not null && charter.IsCurator(own.Id, model, clock.Now.UnixMs)
+            ? AsCurator(id, charter.Of(own.Id)!) : null;
+    }
+
+    /// <summary>This node's own key, as a curator of a network.</summary>
+    internal CatalogueKey AsCurator(NetworkId id, Curator curator) =>
+        new(new RecordAuthor(own, id, store.Sequence), curator);
+
+    /// <summary>The founder's key.</summary>
+    /// <exception cref="ControlException">This node does not have it.</exception>
+    public CatalogueKey Founder()
+    {
+        if (network.Network is not { } id) throw SwarmInbox.NoNetwork();
+        if (!network.IsFounder) throw new ControlException(
+            ControlExit.Refused, "no-founder",
+            "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
+            "key. If that key is lost, found a successor: `weightswarm network create NAME --from-current`");
+        var founder = NodeKey.Load(state.FounderKeyPath(id));
+        return new CatalogueKey(new RecordAuthor(founder, id, store.Sequence), Curator: null) { Founder = founder };
+    }
+}

@@ -1,0 +1,84 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>
+/// A key holder's periodic work: renewing its charter and entries and, for the founder, removing curators whose term
+/// has ended. Runs only while <see cref="SwarmCore.IsCaughtUp"/>.
+/// </summary>
+internal sealed partial class CatalogueMaintenance(
+    NetworkService network, CatalogueKeys keys, CatalogueService catalogue, CuratorService curators, SwarmInbox inbox,
+    Clock clock, HostFailure failure, ILogger<CatalogueMaintenance> log) : BackgroundLoop(failure)
+{
+    private sealed record Snapshot(NetworkId Network, NodeId Self, Charter Charter, long UnixMs, bool IsCaughtUp)
+    {
+        public Pace Pace => Charter.Policy.Pace;
+    }
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var now = await inbox.AskAsync(
+                core => core?.Charter is { } charter
+                    ? new Snapshot(core.Network, core.Self, charter, core.Now.UnixMs, core.IsCaughtUp) : null,
+                stopping);
+            try
+            {
+                if (now is { IsCaughtUp: true }) await MaintainAsync(now, stopping);
+            }
+            catch (Exception e) when (e is ControlException or SetupException)
+            {
+                // The node left its network meanwhile, or the founder's key file cannot be read.
+                LogFailed(e.Message);
+            }
+            await Task.Delay(TimeSpan.FromMilliseconds((now?.Pace ?? Pace.Drill).PlanMs), clock.Time, stopping);
+        }
+    }
+
+    private async Task MaintainAsync(Snapshot now, CancellationToken stopping)
+    {
+        using var membership = await network.LockAsync(stopping);
+        if (network.Network != now.Network) return;
+        if (now.Charter.Of(now.Self) is { } own && !own.HasEndedBy(now.UnixMs))
+            await RenewAsync(now.Self, () => keys.AsCurator(now.Network, own), now, stopping);
+        if (!network.IsFounder) return;
+        await RenewAsync(new NodeId(now.Network.Hash), keys.Founder, now, stopping);
+        // A key that stays in the charter could backdate entries into its term forever.
+        foreach (var curator in now.Charter.Curators.Where(c => c.HasEndedBy(now.UnixMs - now.Pace.ClockSkewMs)))
+        {
+            using var founder = keys.Founder();
+            var result = await curators.RemoveAsync(founder, curator, sinceMs: 0, stopping);
+            LogTermEnded(curator.Key, result.TakenOver);
+        }
+    }
+
+    private async Task RenewAsync(NodeId author, Func<CatalogueKey> loadKey, Snapshot now, CancellationToken stopping)
+    {
+        var due = await inbox.AskNetworkAsync(
+            core => CatalogueRenewal.SelectDue(core.ListRecords(author), core.Now.UnixMs, now.Pace.ClockSkewMs),
+            stopping);
+        if (due.Count == 0) return;
+        using var key = loadKey();
+        foreach (var record in due) await catalogue.RenewAsync(key, record, stopping);
+        LogRenewed(due.Count);
+    }
+
+    [LoggerMessage(2810, LogLevel.Information, "Re-signed {Count} catalogue records")]
+    private partial void LogRenewed(int count);
+
+    [LoggerMessage(2811, LogLevel.Information,
+        "The term of curator {Curator} has ended; the founder took over its {Count} entries")]
+    private partial void LogTermEnded(NodeId curator, int count);
+
+    [LoggerMessage(2812, LogLevel.Warning, "Catalogue maintenance failed and will be retried: {Problem}")]
+    private partial void LogFailed(string problem);
+}

@@ -1,0 +1,141 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>Signs and publishes charters and entries. Every write is durable on return.</summary>
+internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clock clock) : IDisposable
+{
+    // Writes read the current record first, and automatic ones run concurrently with the owner's commands.
+    private readonly SemaphoreSlim _writing = new(1, 1);
+    private long _renewedMs;
+
+    /// <inheritdoc/>
+    public void Dispose() => _writing.Dispose();
+
+    /// <summary>
+    /// Writes an entry. A model that is already catalogued keeps its date and its position in the curator's budget.
+    /// </summary>
+    public Task WriteAsync(CatalogueKey key, Entry entry, CancellationToken cancellation) => WriteAsync(
+        key, entry.ModelId,
+        core => GetDatesToKeep(core, key.Author.Id, entry.ModelId) is { } dates
+            ? RecordBodies.Entry(entry, dates) : RecordBodies.Entry(entry),
+        cancellation);
+
+    /// <summary>Writes the entry that <paramref name="compose"/> returns on the core's thread, unless that is
+    /// null.</summary>
+    internal Task WriteAsync(
+        CatalogueKey key, Hash256 model, Func<SwarmCore, V1.Entry?> compose, CancellationToken cancellation) =>
+        ReplaceAsync(key, RecordKind.Entry, model.ToArray(), compose, cancellation);
+
+    /// <summary>Writes a changed charter.</summary>
+    /// <param name="founder">The founder's key.</param>
+    /// <param name="change">Computes the new charter from the current one. It must not block.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    public Task ChangeCharterAsync(
+        CatalogueKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
+        founder, RecordKind.Charter, [],
+        core => RecordBodies.Charter(change(core.Charter ?? throw SwarmInbox.NoNetwork())), cancellation);
+
+    /// <summary>Gives a charter or entry a new lease, unless it was replaced or the clock is suspect by now.</summary>
+    internal Task RenewAsync(CatalogueKey key, Record record, CancellationToken cancellation) => PublishAsync(
+        async () =>
+        {
+            var (isDue, nowMs, pace) = await inbox.AskNetworkAsync(
+                core => (core.IsCaughtUp && core.FindRecord(record.Key)?.Id == record.Id, core.Now.UnixMs,
+                    core.Charter?.Policy.Pace ?? Pace.Real), cancellation);
+            // Distinct times keep revisions in order where only the envelope's time is left to go by.
+            _renewedMs = Math.Clamp(_renewedMs + 1, nowMs, nowMs + pace.ClockSkewMs / 2);
+            return isDue ? key.Author.Renew(record, _renewedMs, pace.ClockSkewMs) : null;
+        },
+        cancellation);
+
+    private Task ReplaceAsync(
+        CatalogueKey key, RecordKind kind, byte[] subject, Func<SwarmCore, IMessage?> compose,
+        CancellationToken cancellation) => PublishAsync(
+        async () =>
+        {
+            var (body, current, view) = await inbox.AskNetworkAsync(
+                core => (compose(core), core.FindRecord(RecordKey.Of(key.Author.Id, kind, subject)), core.View),
+                cancellation);
+            return body is null ? null
+                : key.Author.MakePermanent(kind, subject, body, current, clock.Now, GetEarliestDateMs(body, view));
+        },
+        cancellation);
+
+    // The revision with the latest date is `main`, so a wrong clock must not date a new one before the others.
+    private static long GetEarliestDateMs(IMessage body, SwarmView? view) => body is V1.Entry { Dates: null } added
+        ? view?.Models.Where(other => other.Entry.Model == added.Model).Max(other => (long?)other.AddedMs + 1) ?? 0
+        : 0;
+
+    private async Task PublishAsync(Func<Task<Record?>> sign, CancellationToken cancellation)
+    {
+        await _writing.WaitAsync(cancellation);
+        try
+        {
+            if (await sign() is { } record) await inbox.PublishAsync(record, cancellation);
+        }
+        finally
+        {
+            _writing.Release();
+        }
+    }
+
+    private EntryDates? GetDatesToKeep(SwarmCore core, NodeId author, Hash256 model)
+    {
+        if (core.View?.Find(model) is not { } view) return null;
+        var own = core.GetEntries(model).FirstOrDefault(e => e.Author == author && e.Entry.Active);
+        return new EntryDates(view.AddedMs, own?.Dates.AddedSeq ?? ulong.MaxValue, clock.Now.UnixMs);
+    }
+
+    /// <summary>
+    /// Takes a model out of the catalogue: no more copies are made of it, and none is deleted. Answers the entry, and
+    /// how many other curators keep it in.
+    /// </summary>
+    /// <exception cref="ControlException">It is another curator's.</exception>
+    public async Task<(Entry Entry, int Others)> WithdrawAsync(Entry entry, CancellationToken cancellation)
+    {
+        using var key = await keys.ForAsync(entry.Model, cancellation) ?? throw NoCurator(entry.Model);
+        var authors = await AuthorsAsync(entry, cancellation);
+        var isFounder = key.Curator is null;
+        if (!isFounder && !authors.Contains(key.Author.Id))
+            throw new ControlException(
+                ControlExit.Refused, "not-yours",
+                $"{entry.Model} was catalogued by another curator: only that one, or the founder, withdraws it");
+        await WriteAsync(key, entry with { Active = false }, cancellation);
+        return (entry, isFounder ? 0 : authors.Count - 1);
+    }
+
+    /// <summary>Whose active entries there are for a model.</summary>
+    public Task<IReadOnlyList<NodeId>> AuthorsAsync(Entry entry, CancellationToken cancellation) =>
+        inbox.AskNetworkAsync<IReadOnlyList<NodeId>>(
+            core => [.. core.GetEntries(entry.ModelId).Where(e => e.Entry.Active).Select(e => e.Author)], cancellation);
+
+    /// <summary>For what an entry would come to.</summary>
+    /// <exception cref="ControlException">It is more than the curator was trusted with.</exception>
+    public async Task RefuseOverBudgetAsync(CatalogueKey key, Entry entry, CancellationToken cancellation)
+    {
+        if (key.Curator is not { BudgetBytes: > 0 } curator) return;
+        var used = await inbox.AskAsync(
+            core => core!.Curation.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0, cancellation);
+        if (entry.Bytes <= curator.BudgetBytes - used) return;
+        throw new ControlException(
+            ControlExit.Refused, "over-budget",
+            $"{entry.Model} has {ByteSize.Format(entry.Bytes)}, and of this curator's budget of "
+                + $"{ByteSize.Format(curator.BudgetBytes)} {ByteSize.Format((ulong)used)} are used: ask the "
+                + "founder for a larger one, or withdraw something");
+    }
+
+    /// <summary>For a node whose key may not write about a model.</summary>
+    public static ControlException NoCurator(string model) => new(
+        ControlExit.Refused, "no-curator",
+        $"this node holds no key that may catalogue {model}; `weightswarm network curator list` shows who may");
+}

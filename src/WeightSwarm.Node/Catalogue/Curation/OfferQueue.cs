@@ -1,0 +1,93 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Catalogue.Curation;
+
+/// <summary>Carries out the <see cref="OfferPlan"/> for the stored offers whenever it may have changed.</summary>
+internal sealed partial class OfferQueue(
+    NetworkService network, CatalogueKeys keys, CatalogueService catalogue, NodeKey own, NodeStore store,
+    SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<OfferQueue> log) : BackgroundLoop(failure)
+{
+    // With one round a second this stays within the rate at which peers accept records.
+    private const int MaxEntriesPerRound = 32;
+
+    private long _dueMs;
+
+    /// <summary>
+    /// Queues offers durably and publishes the first of them. The caller holds <see cref="NetworkService.LockAsync"/>.
+    /// </summary>
+    internal async Task AddAsync(IEnumerable<Offer> offers, CancellationToken cancellation)
+    {
+        store.Offers.Save(offers);
+        ScheduleIn(0);
+        await RunRoundAsync(cancellation);
+    }
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        var version = -1L;
+        while (true)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), clock.Time, stopping);
+            if (version == inbox.CatalogueVersion && clock.Now.MonotonicMs < Volatile.Read(ref _dueMs)) continue;
+            version = inbox.CatalogueVersion;
+            await UpdateAsync(stopping);
+        }
+    }
+
+    private async Task UpdateAsync(CancellationToken stopping)
+    {
+        using var membership = await network.LockAsync(stopping);
+        ScheduleIn(Pace.Real.PlanMs);
+        if (store.Offers.IsEmpty) return;
+        var (pace, isCaughtUp) = await inbox.AskAsync(
+            core => (core?.Charter?.Policy.Pace ?? Pace.Real, core?.HasReconciled ?? false), stopping);
+        // Until it has caught up, a node does not know what was accepted, refused or withdrawn.
+        var isReady = isCaughtUp || network.IsFounder;
+        ScheduleIn(isReady ? pace.PlanMs : 5 * pace.TickMs);
+        try
+        {
+            if (isReady) await RunRoundAsync(stopping);
+        }
+        catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException or SetupException)
+        {
+            LogFailed(e.Message);
+        }
+    }
+
+    private void ScheduleIn(long ms) => Volatile.Write(ref _dueMs, clock.Now.MonotonicMs + ms);
+
+    private async Task RunRoundAsync(CancellationToken cancellation)
+    {
+        var (offers, isFounder) = (store.Offers.List(), network.IsFounder);
+        var shared = store.Offers.ListHeld().Except(store.Unshared.List()).ToHashSet();
+        var plan = await inbox.AskAsync(
+            core => core?.Charter is null ? null : OfferPlan.Compute(core, offers, shared, isFounder), cancellation);
+        if (plan is null) return;
+        foreach (var entry in plan.Catalogue.Take(MaxEntriesPerRound))
+        {
+            using var key = await keys.ForAsync(entry.Model, cancellation);
+            if (key is not null) await catalogue.WriteAsync(key, entry, cancellation);
+        }
+        foreach (var entry in plan.Propose) await ProposeAsync(entry, RecordSet.ProposalTtlMs, cancellation);
+        foreach (var entry in plan.Retract) await ProposeAsync(entry, RecordSet.RetractionTtlMs, cancellation);
+        if (plan.Refused.Count > 0) store.Offers.Save(plan.Refused);
+        if (plan.Finished.Count > 0) store.Offers.Remove(plan.Finished);
+    }
+
+    private Task ProposeAsync(Entry entry, long ttlMs, CancellationToken cancellation) => inbox.PublishAsync(
+        new RecordAuthor(own, network.Network!.Value, store.Sequence).Make(
+            RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.Proposal(entry, ""), ttlMs, clock.Now),
+        cancellation);
+
+    [LoggerMessage(2470, LogLevel.Warning, "Offered models could not be published and will be retried: {Problem}")]
+    private partial void LogFailed(string problem);
+}

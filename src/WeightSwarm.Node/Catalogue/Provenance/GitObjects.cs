@@ -1,0 +1,65 @@
+using System.Diagnostics;
+using System.Globalization;
+using WeightSwarm.Core.Content.Provenance;
+
+namespace WeightSwarm.Node.Catalogue.Provenance;
+
+/// <summary>Reads objects out of a repository, one after the other. See git-cat-file(1), --batch.</summary>
+internal sealed class GitObjects : IDisposable
+{
+    private readonly Process _git;
+
+    // A few bytes in a pack may stand for very many.
+    private long _left = 2 * CommitProof.MaxBytes;
+
+    /// <exception cref="GitException">Git cannot be started.</exception>
+    public GitObjects(GitRepository repository)
+    {
+        _git = repository.Start(["cat-file", "--batch"]);
+        // Nobody reads it, and a full pipe would stop git.
+        _git.ErrorDataReceived += static (_, _) => { };
+        _git.BeginErrorReadLine();
+    }
+
+    /// <summary>An object's bytes; null where it is not here, is of another type, or is too large.</summary>
+    /// <param name="type">"commit", "tree" or "blob".</param>
+    /// <param name="id">40 hexadecimal digits.</param>
+    /// <exception cref="GitException">Git has ended.</exception>
+    public ReadOnlyMemory<byte>? Read(string type, string id)
+    {
+        try
+        {
+            _git.StandardInput.Write(id + "\n");
+            _git.StandardInput.Flush();
+            var output = _git.StandardOutput.BaseStream;
+            if (ReadLine(output).Split(' ') is not [_, var found, var length]) return null;
+            var bytes = long.Parse(length, NumberStyles.None, CultureInfo.InvariantCulture);
+            if ((_left -= bytes) < 0)
+                throw new GitException("the folders of the commit are too large for a proof") { IsFinal = true };
+            var content = new byte[bytes];
+            output.ReadExactly(content);
+            _ = output.ReadByte();
+            if (found == type) return content;
+            return null;
+        }
+        catch (Exception e) when (e is IOException or FormatException)
+        {
+            throw new GitException("git does not give its objects", e);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        if (!_git.HasExited) _git.Kill();
+        _git.Dispose();
+    }
+
+    private static string ReadLine(Stream output)
+    {
+        var line = new System.Text.StringBuilder();
+        while (output.ReadByte() is var next && next != '\n')
+            line.Append(next < 0 ? throw new EndOfStreamException() : (char)next);
+        return line.ToString();
+    }
+}

@@ -1,0 +1,184 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text;
+
+namespace WeightSwarm.Node.Catalogue.Provenance;
+
+/// <summary>The program git could not do what it was asked for.</summary>
+internal sealed class GitException(string message, Exception? inner = null) : Exception(message, inner)
+{
+    /// <summary>Trying again will not help.</summary>
+    public bool IsFinal { get; init; }
+}
+
+/// <summary>
+/// An empty repository of our own, in which the program git works. So no setting of a user, a system or a clone counts:
+/// no hook runs, no filter, nothing asks, and nothing but http and https is spoken.
+/// </summary>
+internal sealed class GitRepository : IDisposable
+{
+    private static readonly TimeSpan _lookAgain = TimeSpan.FromMilliseconds(200);
+
+    private readonly string _folder;
+    private readonly TimeProvider _time;
+
+    /// <param name="folder">Is made, and deleted at the end.</param>
+    /// <param name="time">The clock.</param>
+    /// <exception cref="IOException">The disk refuses.</exception>
+    public GitRepository(string folder, TimeProvider time)
+    {
+        (_folder, _time) = (folder, time);
+        Dispose();
+        Directory.CreateDirectory(Path.Combine(folder, "objects"));
+        Directory.CreateDirectory(Path.Combine(folder, "refs"));
+        File.WriteAllText(Path.Combine(folder, "HEAD"), "ref: refs/heads/main\n");
+    }
+
+    /// <summary>A further folder with objects, such as that of an owner's clone; empty: none.</summary>
+    public string Objects { get; init; } = "";
+
+    /// <summary>Starts git; whoever asked for it reads what it writes.</summary>
+    /// <param name="arguments">One by one: no shell reads them.</param>
+    /// <param name="settings">Of this call, by their names; they are not seen from outside.</param>
+    /// <exception cref="GitException">It cannot be started.</exception>
+    public Process Start(IEnumerable<string> arguments, params IEnumerable<(string Name, string Value)> settings)
+    {
+        var start = new ProcessStartInfo("git", arguments)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            StandardErrorEncoding = Encoding.UTF8,
+            WorkingDirectory = _folder,
+        };
+        var path = start.Environment.TryGetValue("PATH", out var known) ? known : null;
+        start.Environment.Clear();
+        foreach (var (name, value) in Environment(path ?? "/usr/bin:/bin", [.. settings]))
+            start.Environment[name] = value;
+        try
+        {
+            return Process.Start(start) ?? throw new GitException("git does not start");
+        }
+        catch (Win32Exception e)
+        {
+            throw new GitException("the program git is not installed here", e) { IsFinal = true };
+        }
+    }
+
+    /// <summary>Runs git to its end.</summary>
+    /// <param name="arguments">See <see cref="Start"/>.</param>
+    /// <param name="settings">See <see cref="Start"/>.</param>
+    /// <param name="patience">After that it is ended.</param>
+    /// <param name="maxBytes">What the repository may grow to.</param>
+    /// <param name="cancellation">Ends it.</param>
+    /// <exception cref="GitException">It failed, was too slow, or brought too much.</exception>
+    public async Task RunAsync(
+        IEnumerable<string> arguments, IEnumerable<(string Name, string Value)> settings, TimeSpan patience,
+        long maxBytes, CancellationToken cancellation)
+    {
+        using var git = Start(arguments, settings);
+        try
+        {
+            git.StandardInput.Close();
+            var (output, errors) = (git.StandardOutput.ReadToEndAsync(cancellation), git.StandardError.ReadToEndAsync(
+                cancellation));
+            var ended = git.WaitForExitAsync(cancellation);
+            var began = _time.GetTimestamp();
+            while (await Task.WhenAny(ended, Task.Delay(_lookAgain, _time, cancellation)) != ended)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                if (_time.GetElapsedTime(began) > patience)
+                    throw new GitException($"git got no answer within {patience.TotalSeconds:0} s");
+                if (Size() > maxBytes)
+                    throw new GitException($"git got more than {maxBytes >> 20} MiB for one commit")
+                    {
+                        IsFinal = true,
+                    };
+            }
+            await ended;
+            await output;
+            if (git.ExitCode != 0) throw new GitException($"git fails: {Reason(await errors)}");
+        }
+        finally
+        {
+            if (!git.HasExited)
+            {
+                git.Kill(entireProcessTree: true);
+                await git.WaitForExitAsync(CancellationToken.None);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        try
+        {
+            if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
+        }
+        catch (IOException)
+        {
+            // A process that was ended may have written a last file; whoever owns the place deletes it with that.
+        }
+    }
+
+    private Dictionary<string, string> Environment(string path, (string Name, string Value)[] settings)
+    {
+        (string Name, string Value)[] all =
+        [
+            ("core.hooksPath", "/dev/null"), ("credential.helper", ""), ("gc.auto", "0"), ("safe.directory", "*"),
+            .. settings,
+        ];
+        var variables = new Dictionary<string, string>
+        {
+            ["PATH"] = path,
+            ["HOME"] = _folder,
+            ["LC_ALL"] = "C",
+            ["GIT_DIR"] = _folder,
+            ["GIT_CONFIG_NOSYSTEM"] = "1",
+            ["GIT_CONFIG_SYSTEM"] = "/dev/null",
+            ["GIT_CONFIG_GLOBAL"] = "/dev/null",
+            ["GIT_ATTR_NOSYSTEM"] = "1",
+            ["GIT_ALLOW_PROTOCOL"] = "http:https",
+            ["GIT_NO_LAZY_FETCH"] = "1",
+            ["GIT_NO_REPLACE_OBJECTS"] = "1",
+            ["GIT_TERMINAL_PROMPT"] = "0",
+            ["GIT_ASKPASS"] = "false",
+            ["GIT_CONFIG_COUNT"] = FormattableString.Invariant($"{all.Length}"),
+        };
+        if (Objects.Length > 0) variables["GIT_ALTERNATE_OBJECT_DIRECTORIES"] = Quoted(Objects);
+        foreach (var (index, (name, value)) in all.Index())
+        {
+            variables[FormattableString.Invariant($"GIT_CONFIG_KEY_{index}")] = name;
+            variables[FormattableString.Invariant($"GIT_CONFIG_VALUE_{index}")] = value;
+        }
+        return variables;
+    }
+
+    // The variable is a list with colons between its paths; a path in quotes may have some itself.
+    private static string Quoted(string path) => "\"" + path.Replace("\\", "\\\\", StringComparison.Ordinal)
+        .Replace("\"", "\\\"", StringComparison.Ordinal) + "\"";
+
+    private long Size()
+    {
+        try
+        {
+            return new DirectoryInfo(_folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
+        }
+        catch (IOException)
+        {
+            // Git has renamed a file meanwhile.
+            return 0;
+        }
+    }
+
+    private static string Reason(string errors)
+    {
+        const string Fatal = "fatal: ";
+        const int Longest = 200;
+        var lines = errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var line = Array.Find(lines, line => line.StartsWith(Fatal, StringComparison.Ordinal))?[Fatal.Length..]
+            ?? lines.LastOrDefault("it does not say why");
+        return line.Length > Longest ? line[..Longest] + "…" : line;
+    }
+}

@@ -1,0 +1,52 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Catalogue.Provenance;
+
+/// <summary>
+/// Brings the proofs of the models that this node holds: whoever restores one of them in many years should find the
+/// proof with it, though the hub and the node that added it are gone.
+/// </summary>
+internal sealed class ProofKeeper(
+    CommitProofs proofs, ModelContents contents, ContentStore store, SwarmInbox inbox, Clock clock, HostFailure failure)
+    : BackgroundLoop(failure)
+{
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            // Until the network has told its pace there is nothing to do, and soon there may be.
+            var pace = await inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping) ?? Pace.Drill;
+            await Task.Delay(TimeSpan.FromMilliseconds(pace.ReconcileMs), clock.Time, stopping);
+            foreach (var entry in await inbox.AskAsync(HeldWithProof, stopping))
+                if (store.SizeOf(entry.ProofHash!.Value) is null && proofs.RefusalOf(entry) is null)
+                    await BringAsync(entry, stopping);
+        }
+    }
+
+    private static List<Entry> HeldWithProof(SwarmCore? core) =>
+    [
+        .. (core?.View?.Models.Select(model => model.Entry) ?? [])
+            .Where(entry => entry.ProofHash is not null && core!.Held.ContainsKey(entry.ModelId)),
+    ];
+
+    private async Task BringAsync(Entry entry, CancellationToken stopping)
+    {
+        try
+        {
+            var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), stopping);
+            if (await contents.GetAsync(entry, holders, stopping) is ({ } content, _))
+                await proofs.GetAsync(content, holders, stopping);
+        }
+        catch (IOException)
+        {
+            // A full disk has other worries; the next round asks again.
+        }
+    }
+}

@@ -1,4 +1,0 @@
-namespace WeightSwarm.Node.Custody;
-
-/// <summary>A save folder of a model that is served from another one.</summary>
-internal sealed record ImportSource(Guid Donation, string Folder);

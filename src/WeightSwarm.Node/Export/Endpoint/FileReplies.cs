@@ -1,0 +1,77 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
+using WeightSwarm.Node.Networking.Origins;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>Answers for files: the headers that tools go by, ranges, and the bytes.</summary>
+internal sealed class FileReplies(PieceStream pieces)
+{
+    /// <summary>Answers <c>resolve</c> and <c>raw</c>.</summary>
+    internal async Task AnswerAsync(HttpContext context, ServedRevision revision, HubTarget target)
+    {
+        var (response, headers) = (context.Response, context.Response.Headers);
+        // A file that is not there is told apart by this from a model that is not.
+        headers["X-Repo-Commit"] = revision.Named.Commit;
+        var file = revision.At(target.Path);
+        var pointer = target.Verb == "raw" && file.IsRawPointer ? file.Pointer : null;
+        var (bytes, tag) = (pointer?.Length ?? file.File.Bytes, $"\"{(pointer is null ? file.Tag : file.GitId)}\"");
+        headers.ETag = tag;
+        if (pointer is null && file.IsPointer)
+        {
+            headers["X-Linked-ETag"] = tag;
+            headers["X-Linked-Size"] = FormattableString.Invariant($"{bytes}");
+        }
+        headers.AcceptRanges = "bytes";
+        headers.XContentTypeOptions = "nosniff";
+        headers.ContentDisposition =
+            $"inline; filename*=UTF-8''{Uri.EscapeDataString(file.File.Path.Split('/')[^1])}";
+        headers.CacheControl = target.Revision == revision.Named.Commit
+            ? "public, max-age=31536000, immutable" : "no-cache";
+        if (IsNamed(context.Request.Headers.IfNoneMatch, tag))
+        {
+            response.StatusCode = StatusCodes.Status304NotModified;
+            return;
+        }
+        response.ContentType = "application/octet-stream";
+        if (RangeOf(context, bytes, tag) is not { } range || HttpMethods.IsHead(context.Request.Method)) return;
+        if (pointer is null) await pieces.SendAsync(file, range, context);
+        else await response.Body.WriteAsync(
+            pointer.AsMemory((int)range.First, (int)range.Length), context.RequestAborted);
+    }
+
+    /// <summary>What is to be sent, with the headers that say so; null for nothing.</summary>
+    private static ByteRange? RangeOf(HttpContext context, long bytes, string tag)
+    {
+        var (request, response) = (context.Request, context.Response);
+        var asked = request.Headers.Range.ToString();
+        var isPart = asked.StartsWith("bytes=", StringComparison.OrdinalIgnoreCase)
+            && !asked.Contains(',', StringComparison.Ordinal)
+            && (request.Headers.IfRange.Count == 0 || IsNamed(request.Headers.IfRange, tag));
+        if (bytes == 0)
+        {
+            // Some tools read the size from here alone, and take 416 for a failure.
+            if (isPart) response.Headers.ContentRange = "bytes */0";
+            response.ContentLength = 0;
+            return null;
+        }
+        var range = ByteRange.Asked(isPart ? asked : null, bytes);
+        if (range is null)
+        {
+            response.StatusCode = StatusCodes.Status416RangeNotSatisfiable;
+            response.Headers.ContentRange = FormattableString.Invariant($"bytes */{bytes}");
+            response.ContentLength = 0;
+            return null;
+        }
+        if (isPart)
+        {
+            response.StatusCode = StatusCodes.Status206PartialContent;
+            response.Headers.ContentRange = range.Value.ContentRange(bytes);
+        }
+        response.ContentLength = range.Value.Length;
+        return range;
+    }
+
+    private static bool IsNamed(StringValues header, string tag) =>
+        header.ToString().Split(',').Select(one => one.Trim()).Any(one => one == tag || one == $"W/{tag}");
+}

@@ -1,0 +1,51 @@
+using System.Buffers;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>Writes what is no file of a model: JSON, refusals, short texts. Always with its length, as tools want
+/// it.</summary>
+internal static class HubReply
+{
+    private static readonly JsonWriterOptions _plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public static Task JsonAsync(HttpContext context, Action<Utf8JsonWriter> write)
+    {
+        var body = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(body, _plain)) write(json);
+        return BytesAsync(context, "application/json; charset=utf-8", body.WrittenMemory);
+    }
+
+    public static Task BytesAsync(HttpContext context, string type, ReadOnlyMemory<byte> body)
+    {
+        context.Response.ContentType = type;
+        context.Response.ContentLength = body.Length;
+        return HttpMethods.IsHead(context.Request.Method)
+            ? Task.CompletedTask
+            : context.Response.Body.WriteAsync(body, context.RequestAborted).AsTask();
+    }
+
+    public static Task RefuseAsync(HttpContext context, LoadRefusal refusal)
+    {
+        var headers = context.Response.Headers;
+        var commit = headers["X-Repo-Commit"];
+        // What was said of a file that is not sent.
+        context.Response.Clear();
+        if (commit.Count > 0) headers["X-Repo-Commit"] = commit;
+        context.Response.StatusCode = refusal.Status;
+        if (refusal.Code.Length > 0) headers["X-Error-Code"] = refusal.Code;
+        if (refusal.Status == StatusCodes.Status503ServiceUnavailable) headers.RetryAfter = "30";
+        headers["X-Error-Message"] = OneLine(refusal.Message);
+        return JsonAsync(context, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("error", refusal.Message);
+            json.WriteEndObject();
+        });
+    }
+
+    /// <summary>A header takes no other letters.</summary>
+    private static string OneLine(string text) => string.Concat(text.Select(c => c is >= ' ' and <= '~' ? c : '?'));
+}

@@ -1,0 +1,138 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>
+/// Sends the bytes of a file: what is held from the disk, and the rest as it comes from other nodes. Each piece is
+/// verified in memory before any of it is sent; a damaged one is repaired from peers, or the response fails.
+/// </summary>
+internal sealed partial class PieceStream(
+    CustodyTable custody, MissingPieces missing, IHeldModels held, Func<IScrubReader> readers, Clock clock,
+    ILogger<PieceStream> log)
+{
+    private const int BlockBytes = 1 << 20, MaxMismatches = 2;
+
+    // Tools give up after 10 s without a byte. So the last of what is here is kept back while more is awaited, and
+    // goes out byte by byte.
+    private const int ReserveBytes = 64 << 10;
+    private const long PatienceMs = 15 * 60_000, FirstByteMs = 25_000;
+    private static readonly TimeSpan DripEvery = TimeSpan.FromSeconds(3);
+
+    /// <summary>Sends a range of a file; returns when its last byte is on its way.</summary>
+    /// <exception cref="LoadRefusal">Something of it is missing or damaged, and cannot come now.</exception>
+    internal async Task SendAsync(ServedFile file, ByteRange range, HttpContext context)
+    {
+        var cancellation = context.RequestAborted;
+        using var wanted = await missing.AskAsync(file, range, context);
+        using var source = new VerifiedPieces(file, file.PieceAt(range.Last));
+        var (offset, end) = (range.First, range.Last + 1);
+        var (lastCame, damaged, mismatches) = (clock.Now, -1, 0);
+        while (offset < end)
+        {
+            var ready = ReadyUntil(file, offset, end);
+            var most = ready == end ? end : ready - ReserveBytes;
+            var before = offset;
+            if (offset < most) offset = await CopyAsync(file, source, offset, most, context);
+            if (offset > before) lastCame = clock.Now;
+            if (offset > before || offset == end) continue;
+            // Of what is here, the engine may not have written all to the file yet.
+            var awaited = file.PieceAt(offset < most ? offset : Math.Min(ready, end - 1));
+            if (offset < most && custody.FindShared(file.Content.Entry) is { } here
+                && here[here.Entry.SliceOf(awaited)] == SliceState.Held)
+            {
+                (damaged, mismatches) = (awaited, awaited == damaged ? mismatches + 1 : 1);
+                if (mismatches > MaxMismatches) throw GiveUp(file, offset, "fails verification again and again");
+                await ReportDamageAsync(here, awaited, cancellation);
+                continue;
+            }
+            if (missing.NeverComes(file, awaited)) throw GiveUp(file, offset, "is damaged, changed or not shared");
+            if (clock.Now.Since(lastCame) > PatienceMs) throw GiveUp(file, offset, "is not arriving");
+            // A holder may come back while the client waits, but nobody should wait for a repair without a source.
+            await missing.CheckAsync(file, awaited, !context.Response.HasStarted || awaited == damaged, cancellation);
+            if (!context.Response.HasStarted && clock.Now.Since(lastCame) > FirstByteMs)
+                throw LoadRefusal.NotNow($"{file.File.Path} is being fetched, and nothing of it has come yet");
+            var isHere = await missing.ArriveAsync(file, awaited, DripEvery, cancellation);
+            if (!isHere && offset < ready) offset = await CopyAsync(file, source, offset, offset + 1, context);
+        }
+    }
+
+    /// <summary>The first byte from there on that is not here yet, or the end.</summary>
+    private long ReadyUntil(ServedFile file, long offset, long end)
+    {
+        if (custody.FindShared(file.Content.Entry) is not { } here) return offset;
+        var entry = file.Content.Entry;
+        while (offset < end)
+        {
+            var piece = file.PieceAt(offset);
+            var slice = entry.SliceOf(piece);
+            var (first, count) = entry.PiecesOf(slice);
+            if (here[slice] == SliceState.Held) offset = file.StartOf(first + count);
+            else if (here.Pieces.Has(piece)) offset = file.StartOf(piece + 1);
+            else return offset;
+        }
+        return end;
+    }
+
+    /// <summary>Sends up to <paramref name="end"/> or the first piece that fails; returns the offset reached.</summary>
+    private async Task<long> CopyAsync(
+        ServedFile file, VerifiedPieces source, long offset, long end, HttpContext context)
+    {
+        var output = context.Response.BodyWriter;
+        while (offset < end && custody.FindShared(file.Content.Entry) is { } here)
+        {
+            var piece = file.PieceAt(offset);
+            var verified = await source.GetAsync(here, piece);
+            if (verified.IsEmpty) break;
+            var rest = verified[(int)(offset - file.StartOf(piece))..];
+            var sent = (int)Math.Min(end - offset, Math.Min(rest.Length, BlockBytes));
+            rest.Span[..sent].CopyTo(output.GetSpan(sent));
+            output.Advance(sent);
+            offset += sent;
+            if ((await output.FlushAsync(context.RequestAborted)).IsCompleted) return end;
+        }
+        return offset;
+    }
+
+    /// <summary>Reads a piece again as the scrub does. If it is bad, its slice is withdrawn and repaired.</summary>
+    private async Task ReportDamageAsync(ModelCustody here, int piece, CancellationToken cancellation)
+    {
+        var model = here.OnDisk();
+        var reading = new SliceReading(model, here.Entry.SliceOf(piece), piece, readers(), clock.Now.UnixMs);
+        if ((await Task.Run(reading.Next, cancellation)).Bad is not null)
+        {
+            await RepairAsync(model, reading.Finding).WaitAsync(cancellation);
+            return;
+        }
+        // That read bypassed the page cache, so the bad bytes may be there.
+        using var cached = File.OpenHandle(Path.Combine(model.Root, model.Files.Of(piece).Path));
+        LinuxFiles.DropCached(cached, 0, 0);
+    }
+
+    /// <summary>
+    /// Withdraws a damaged slice and reads all of it, which starts the repair. The scrub would do so too, but up to a
+    /// minute later and at idle priority. Not cancelled with the request, so that a client's retry finds it repaired.
+    /// </summary>
+    private async Task RepairAsync(HeldModel model, SliceFinding damage)
+    {
+        await held.FoundAsync(damage with { IsWhole = false });
+        var slice = SliceReading.From(model, damage.Slice, cursor: null, readers(), clock.Now.UnixMs);
+        while (!slice.IsDone) await Task.Run(slice.Next);
+        await held.FoundAsync(slice.Finding);
+    }
+
+    private LoadRefusal GiveUp(ServedFile file, long offset, string problem)
+    {
+        var model = file.Content.Entry.Model;
+        LogGivenUp(model, file.File.Path, offset);
+        return LoadRefusal.NotNow($"{file.File.Path} of {model} {problem} on this node; see `weightswarm status`");
+    }
+
+    [LoggerMessage(2901, LogLevel.Warning, "{Model}: cannot send {File} beyond byte {Bytes}")]
+    private partial void LogGivenUp(string model, string file, long bytes);
+}

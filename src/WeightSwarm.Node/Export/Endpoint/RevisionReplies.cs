@@ -1,0 +1,199 @@
+using System.Globalization;
+using System.Text.Json;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>
+/// What a hub's API says of a model and its files. Nothing in it names a way around the plain addresses of files, such
+/// as chunked storage: tools would take it.
+/// </summary>
+internal static class RevisionReplies
+{
+    private const string NoFolderId = "0000000000000000000000000000000000000000";
+
+    /// <summary>The model; its files with sizes and ids only where somebody asks for them.</summary>
+    public static void WriteInfo(Utf8JsonWriter json, ServedRevision revision, bool withBlobs)
+    {
+        json.WriteStartObject();
+        WriteFacts(json, revision.Named);
+        json.WriteStartArray("siblings");
+        foreach (var (path, file) in revision.Files)
+        {
+            json.WriteStartObject();
+            json.WriteString("rfilename", path);
+            if (withBlobs)
+            {
+                json.WriteNumber("size", file.File.Bytes);
+                json.WriteString("blobId", file.GitId);
+                if (file.IsPointer) WritePointer(json, "sha256", file);
+            }
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+
+    /// <summary>Models without their files.</summary>
+    public static void WriteList(Utf8JsonWriter json, IEnumerable<CataloguedRevision> models)
+    {
+        json.WriteStartArray();
+        foreach (var model in models)
+        {
+            json.WriteStartObject();
+            WriteFacts(json, model);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
+
+    /// <summary>The branches: the newest revision is the main one.</summary>
+    public static void WriteRefs(Utf8JsonWriter json, IReadOnlyList<CataloguedRevision> revisions)
+    {
+        json.WriteStartObject();
+        json.WriteStartArray("branches");
+        for (var i = 0; i < revisions.Count; i++)
+        {
+            var name = i == 0 ? "main" : revisions[i].Branch;
+            json.WriteStartObject();
+            json.WriteString("name", name);
+            json.WriteString("ref", $"refs/heads/{name}");
+            json.WriteString("targetCommit", revisions[i].Commit);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+        foreach (var other in new[] { "tags", "converts", "pullRequests" })
+        {
+            json.WriteStartArray(other);
+            json.WriteEndArray();
+        }
+        json.WriteEndObject();
+    }
+
+    /// <summary>One commit: the history of a model is not kept.</summary>
+    public static void WriteCommits(Utf8JsonWriter json, CataloguedRevision revision)
+    {
+        json.WriteStartArray();
+        json.WriteStartObject();
+        WriteCommit(json, revision);
+        json.WriteString("message", "");
+        json.WriteStartArray("authors");
+        json.WriteStartObject();
+        json.WriteString("user", revision.Model.Split('/')[0]);
+        json.WriteEndObject();
+        json.WriteEndArray();
+        json.WriteEndObject();
+        json.WriteEndArray();
+    }
+
+    /// <summary>What lies in a folder, on one page: not every tool asks for a second.</summary>
+    /// <param name="json">Where to.</param>
+    /// <param name="revision">The model.</param>
+    /// <param name="folder">Empty: all of it.</param>
+    /// <param name="recursive">With what lies in its folders.</param>
+    /// <param name="expand">With the last commit of each.</param>
+    /// <exception cref="LoadRefusal">There is no such folder.</exception>
+    public static void WriteTree(
+        Utf8JsonWriter json, ServedRevision revision, string folder, bool recursive, bool expand)
+    {
+        var start = folder.Length == 0 ? "" : $"{folder.TrimEnd('/')}/";
+        var files = revision.Files.Where(file => file.Key.StartsWith(start, StringComparison.Ordinal)).ToList();
+        if (files.Count == 0) throw LoadRefusal.NoFile(folder, revision.Named.Commit);
+        var folders = new HashSet<string>(StringComparer.Ordinal);
+        json.WriteStartArray();
+        foreach (var (path, file) in files)
+        {
+            var isDeep = false;
+            for (var end = path.IndexOf('/', start.Length); end >= 0; end = path.IndexOf('/', end + 1))
+            {
+                if ((recursive || !isDeep) && folders.Add(path[..end])) WriteFolder(json, path[..end]);
+                isDeep = true;
+            }
+            if (recursive || !isDeep) WriteFile(json, revision.Named, file, expand);
+        }
+        json.WriteEndArray();
+    }
+
+    /// <summary>Those of some paths that there are.</summary>
+    public static void WritePaths(
+        Utf8JsonWriter json, ServedRevision revision, IEnumerable<string> paths, bool expand)
+    {
+        json.WriteStartArray();
+        foreach (var path in paths)
+            if (revision.Files.TryGetValue(path, out var file)) WriteFile(json, revision.Named, file, expand);
+            else if (revision.Files.Keys.Any(key => key.StartsWith($"{path}/", StringComparison.Ordinal)))
+                WriteFolder(json, path);
+        json.WriteEndArray();
+    }
+
+    private static void WriteFacts(Utf8JsonWriter json, CataloguedRevision revision)
+    {
+        var (entry, time) = (revision.Entries[0], TimeOf(revision));
+        json.WriteString("_id", entry.ModelId.ToString()[..24]);
+        json.WriteString("id", revision.Model);
+        json.WriteString("modelId", revision.Model);
+        json.WriteString("author", revision.Model.Split('/')[0]);
+        json.WriteString("sha", revision.Commit);
+        json.WriteString("lastModified", time);
+        json.WriteString("createdAt", time);
+        foreach (var never in new[] { "private", "gated", "disabled" }) json.WriteBoolean(never, false);
+        foreach (var none in new[] { "downloads", "likes" }) json.WriteNumber(none, 0);
+        json.WriteStartArray("tags");
+        json.WriteStringValue($"license:{LicenceOf(entry)}");
+        json.WriteEndArray();
+        json.WriteStartObject("cardData");
+        json.WriteString("license", LicenceOf(entry));
+        json.WriteEndObject();
+    }
+
+    private static void WriteFile(Utf8JsonWriter json, CataloguedRevision revision, ServedFile file, bool expand)
+    {
+        json.WriteStartObject();
+        json.WriteString("type", "file");
+        json.WriteString("oid", file.GitId);
+        json.WriteNumber("size", file.File.Bytes);
+        if (file.IsPointer) WritePointer(json, "oid", file);
+        json.WriteString("path", file.File.Path);
+        if (expand)
+        {
+            json.WriteStartObject("lastCommit");
+            WriteCommit(json, revision);
+            json.WriteEndObject();
+        }
+        json.WriteEndObject();
+    }
+
+    // Which id the repository gave it nobody asks.
+    private static void WriteFolder(Utf8JsonWriter json, string path)
+    {
+        json.WriteStartObject();
+        json.WriteString("type", "directory");
+        json.WriteString("oid", NoFolderId);
+        json.WriteNumber("size", 0);
+        json.WriteString("path", path);
+        json.WriteEndObject();
+    }
+
+    private static void WritePointer(Utf8JsonWriter json, string hashName, ServedFile file)
+    {
+        json.WriteStartObject("lfs");
+        json.WriteString(hashName, file.File.Sha256.ToString());
+        json.WriteNumber("size", file.File.Bytes);
+        json.WriteNumber("pointerSize", file.Pointer.Length);
+        json.WriteEndObject();
+    }
+
+    private static void WriteCommit(Utf8JsonWriter json, CataloguedRevision revision)
+    {
+        json.WriteString("id", revision.Commit);
+        json.WriteString("title", "catalogued");
+        json.WriteString("date", TimeOf(revision));
+    }
+
+    private static string TimeOf(CataloguedRevision revision) => DateTimeOffset
+        .FromUnixTimeMilliseconds(revision.AddedMs)
+        .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    // Hubs write the identifiers in small letters.
+    private static string LicenceOf(Entry entry) => entry.Licence.ToLowerInvariant();
+}

@@ -1,0 +1,68 @@
+using System.Buffers;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>
+/// Reads the pieces of one file for one client and verifies each in memory. The next ones are read and hashed while the
+/// current one is sent, so it holds up to four pieces, and two if they are 16 MiB or more.
+/// </summary>
+/// <param name="file">The file.</param>
+/// <param name="lastPiece">The last piece that the client wants.</param>
+internal sealed class VerifiedPieces(ServedFile file, int lastPiece) : IDisposable
+{
+    private const long AheadBytes = 16 << 20;
+
+    private readonly int _depth = (int)Math.Clamp(AheadBytes / file.Content.Metainfo.PieceLength, 1, 3);
+    private readonly Queue<(int Piece, Task<byte[]?> Bytes)> _ahead = new();
+    private (int Piece, byte[] Bytes)? _current;
+
+    /// <summary>The bytes of a piece, valid until the next call; empty if it is damaged or not on disk.</summary>
+    public async ValueTask<ReadOnlyMemory<byte>> GetAsync(ModelCustody here, int piece)
+    {
+        if (_current?.Piece != piece)
+        {
+            ReturnCurrent();
+            if (!_ahead.TryPeek(out var next) || next.Piece != piece) _ahead.Clear();
+            Fill(here, piece);
+            if (await _ahead.Dequeue().Bytes is not { } bytes)
+            {
+                // What was read ahead may be repaired by the time it is wanted.
+                _ahead.Clear();
+                return default;
+            }
+            _current = (piece, bytes);
+        }
+        return _current.Value.Bytes.AsMemory(0, (int)file.Content.Metainfo.PieceBytes(piece));
+    }
+
+    /// <summary>Buffers of reads that are still running are left to the garbage collector.</summary>
+    public void Dispose() => ReturnCurrent();
+
+    private void Fill(ModelCustody here, int piece)
+    {
+        var folder = new PieceFolder(here.OnDisk().Root, here.DiskFiles);
+        for (var next = piece + _ahead.Count; next <= Math.Min(piece + _depth, lastPiece); next++)
+        {
+            if (next > piece && here[here.Entry.SliceOf(next)] != SliceState.Held) return;
+            var wanted = next;
+            _ahead.Enqueue((wanted, Task.Run(() => Read(folder, wanted))));
+        }
+    }
+
+    private byte[]? Read(PieceFolder folder, int piece)
+    {
+        var length = (int)file.Content.Metainfo.PieceBytes(piece);
+        var buffer = ArrayPool<byte>.Shared.Rent(length);
+        if (folder.TryRead(file.Content.Metainfo, piece, buffer.AsSpan(0, length))) return buffer;
+        ArrayPool<byte>.Shared.Return(buffer);
+        return null;
+    }
+
+    private void ReturnCurrent()
+    {
+        if (_current is { } done) ArrayPool<byte>.Shared.Return(done.Bytes);
+        _current = null;
+    }
+}

@@ -1,0 +1,56 @@
+using System.Net;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Storage.Audits;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Hosting.Driver;
+
+/// <summary>
+/// Takes each frame that the core leaves to others to the service that it is for: manifests and .torrents, proofs of
+/// what this node holds, and calls of nodes that have parts which this one fetches.
+/// </summary>
+internal sealed class FrameRouter(
+    SessionTable sessions, ContentServer content, ChallengeExchange exchange, ReceiptServer receipts,
+    TimedServer timed, ProgressServer progress, FetchQueue fetches)
+{
+    /// <summary>Takes one frame to its service; an answer that nobody waits for is held against the peer.</summary>
+    public void Route(SessionId session, Frame frame)
+    {
+        var stream = sessions.Find(session);
+        var isExpected = frame.KindCase switch
+        {
+            Frame.KindOneofCase.ContentPart => content.Received(frame.ContentPart),
+            Frame.KindOneofCase.Answer => exchange.Received(frame.Answer),
+            _ => true,
+        };
+        if (stream is null) return;
+        if (isExpected) Serve(stream, frame);
+        else sessions.Report(stream, Offence.Unasked, $"a {frame.KindCase} that nobody asked for");
+    }
+
+    private void Serve(GossipStream stream, Frame frame)
+    {
+        switch (frame.KindCase)
+        {
+            case Frame.KindOneofCase.ContentGet: content.Serve(frame.ContentGet, stream.Send); break;
+            case Frame.KindOneofCase.Call: Called(stream, frame.Call); break;
+            case Frame.KindOneofCase.Challenge: Prove(stream, frame.Challenge); break;
+        }
+    }
+
+    private void Called(GossipStream stream, Call call)
+    {
+        if (call.Port is > 0 and <= IPEndPoint.MaxPort && Hash256.TryRead(call.Model.Span, out var model))
+            fetches.Post(new FetchQueue.Called(model, new IPEndPoint(stream.Remote.Address, (int)call.Port)));
+    }
+
+    private void Prove(GossipStream stream, Challenge challenge)
+    {
+        if (challenge.Spans > 0) timed.Serve(challenge, stream.Peer, stream.Send);
+        else if (!challenge.Parts.IsEmpty) progress.Serve(challenge, stream.Peer, stream.Send);
+        else receipts.Serve(challenge, stream.Peer, stream.Send);
+    }
+}

@@ -1,0 +1,161 @@
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>What one <c>add</c> is about: what was asked for, filled up with what the folder says of itself.</summary>
+/// <param name="Name">
+/// ORG/MODEL; null where neither the owner nor the folder says it: then it can only join a catalogued model.
+/// </param>
+/// <param name="Revision">Empty: derived from the content.</param>
+/// <param name="Licence">SPDX; empty where neither the owner nor the model card says it.</param>
+/// <param name="Scan">The model's files; complete.</param>
+/// <param name="Notes">For the owner.</param>
+internal sealed record AddPlan(
+    ModelName? Name, string Revision, string Licence, FolderScanResult Scan, IReadOnlyList<string> Notes)
+{
+    /// <summary>What was scanned.</summary>
+    public required string Path { get; init; }
+
+    /// <summary>Which of its files count.</summary>
+    public required FileChoice Choice { get; init; }
+
+    /// <summary>How much of its commit the folder has, if the folder supplied the revision.</summary>
+    public Extent Extent { get; init; }
+
+    /// <summary>What the place calls it, though that is no whole name; may be empty.</summary>
+    public string PartOfName { get; init; } = "";
+
+    /// <summary>Why the model card's licence was not taken; empty where it was, or says none.</summary>
+    public string CardProblem { get; init; } = "";
+
+    /// <summary>Checks what was asked for, before anything else is looked at.</summary>
+    /// <exception cref="ControlException">A name, a licence, a revision or a pattern is none.</exception>
+    public static void Check(AddOrder order)
+    {
+        if (order.Name.Length > 0) _ = NameOf(order.Name);
+        _ = GivenLicence(order.Licence);
+        if (order.Revision.Length > 0 &&
+            ModelName.RevisionFault(order.Revision) is { } bad) throw Usage("bad-revision", bad);
+        _ = ChoiceOf(order);
+    }
+
+    /// <summary>Looks at the disk; reads no weights.</summary>
+    /// <exception cref="ControlException">The order is wrong, or the path is no model.</exception>
+    public static AddPlan Of(AddOrder order, CancellationToken cancellation)
+    {
+        var given = GivenLicence(order.Licence);
+        var sources = ModelSource.At(order.Path, order.Revision);
+        if (sources.Length > 1) throw Several(order.Path, sources);
+        var source = sources[0];
+        var choice = ChoiceOf(order);
+        var scan = FolderScan.Run(source.Path, choice, cancellation);
+        if (scan.Outcome != ScanOutcome.Complete) throw OfScan(scan);
+        var name = order.Name.Length > 0 ? NameOf(order.Name) : ModelName.Parse(source.Name, out _);
+        List<string> notes = [.. PatternCheck.Run(order, scan)];
+        // The daemon's own downloads are in a donation, and were verified when they finished.
+        if (order.Donation is null) notes.AddRange(DonatedFilesCheck.Run(scan, order.Force));
+        var card = CardLicence(scan.Root);
+        if (given.Length > 0 && card?.Licence is { } other && !IsSame(given, other))
+            notes.Add($"warning: the model card says {other}, and --licence says {given}, which is what is catalogued");
+        var licence = given.Length > 0 ? given
+            : (card is null ? FileLicence.Of(scan, cancellation) : card.Licence) ?? "";
+        var (revision, extent) = RevisionOf(order, source, scan);
+        return new AddPlan(name, revision, licence, scan, notes)
+        {
+            Extent = extent,
+            Path = source.Path,
+            Choice = choice,
+            CardProblem = card?.Reason ?? "",
+            PartOfName = source.Name,
+        };
+    }
+
+    /// <summary>The same folder or file once more, with the same files left out.</summary>
+    public FolderScanResult ScanAgain(CancellationToken cancellation) => FolderScan.Run(Path, Choice, cancellation);
+
+    /// <summary>The refusal to add what has no name.</summary>
+    public ControlException Nameless() => Usage(
+        "no-name",
+        PartOfName.Length == 0
+            ? $"'{Path}' does not say which model it is: give its name with --name ORG/MODEL"
+            : $"'{Path}' says only '{PartOfName}', without an organisation: give the whole name with --name "
+                + $"ORG/{PartOfName}");
+
+    /// <summary>The models at a path, each with the order that adds it alone.</summary>
+    /// <exception cref="ControlException">It is not clear which revision is meant.</exception>
+    public static IReadOnlyList<AddOrder> Orders(AddOrder order)
+    {
+        var sources = ModelSource.At(order.Path, order.Revision);
+        if (sources.Length == 1) return [order];
+        return order.Name.Length == 0
+            ? [.. sources.Select(source => order with { Path = source.Path })]
+            : throw Several(order.Path, sources);
+    }
+
+    /// <summary>
+    /// A revision that was asked for goes first. One that the place tells belongs to the name that it tells: whoever
+    /// gives another name, or files that were changed, has something else.
+    /// </summary>
+    private static (string Revision, Extent Extent) RevisionOf(
+        AddOrder order, ModelSource source, FolderScanResult scan)
+    {
+        if (order.Revision.Length > 0 && !source.IsChosen) return (order.Revision, Extent.Unknown);
+        if (order.Name.Length > 0) return (order.Revision.Length > 0 ? source.Commit : "", Extent.Unknown);
+        var commit = source.Commit.Length > 0 ? source.Commit : HubDownload.CommitOf(scan) ?? GitClone.CommitOf(scan);
+        if (commit is null) return ("", Extent.Unknown);
+        if (HubTree.Of(source.Path, commit)?.RevisionOf(scan) is { } revision)
+            return (revision, revision == commit ? Extent.Commit : Extent.Selection);
+        return (commit, GitClone.ListFiles(scan.Root) is not { } paths ? Extent.Unconfirmed
+            : scan.HasAll(paths) ? Extent.Commit : Extent.Selection);
+    }
+
+    internal static string GivenLicence(string text)
+    {
+        if (text.Length == 0) return "";
+        var read = LicenceSpellings.Read(text);
+        return read.Licence ?? throw Usage("unknown-licence", read.Reason);
+    }
+
+    private static LicenceResult? CardLicence(string folder) =>
+        CardFile.Read(folder) is { Licences.IsEmpty: false } card
+            ? LicenceSpellings.OfCard(card.Licences, card.LicenceName)
+            : null;
+
+    /// <summary>Whether two licences are one: GPL-3.0 is the older spelling of GPL-3.0-only.</summary>
+    public static bool IsSame(string left, string right) =>
+        left.Replace("-only", "", StringComparison.Ordinal) == right.Replace("-only", "", StringComparison.Ordinal);
+
+    private static FileChoice ChoiceOf(AddOrder order)
+    {
+        try
+        {
+            return new FileChoice(order.Include, order.Exclude);
+        }
+        catch (ArgumentException e)
+        {
+            throw Usage("bad-pattern", e.Message);
+        }
+    }
+
+    private static ModelName NameOf(string text) =>
+        ModelName.Parse(text, out var fault) ?? throw Usage("bad-name", fault);
+
+    private static ControlException Several(string path, IReadOnlyCollection<ModelSource> sources) => Usage(
+        "several-models",
+        $"'{path}' holds {sources.Count} models: {string.Join(", ", sources.Take(20).Select(source => source.Name))}; "
+            + "add one of their folders, or all of them without --name");
+
+    private static ControlException Usage(string code, string message) => new(ControlExit.Usage, code, message);
+
+    private static ControlException OfScan(FolderScanResult scan) => scan.Outcome switch
+    {
+        ScanOutcome.Missing => new ControlException(ControlExit.NotFound, "no-such-path", scan.Reason),
+        ScanOutcome.Unreadable => new ControlException(ControlExit.Failure, "unreadable", scan.Reason),
+        ScanOutcome.Empty => new ControlException(ControlExit.Usage, "empty", scan.Reason),
+        _ => new ControlException(ControlExit.Usage, "unsuitable", scan.Reason),
+    };
+}

@@ -1,0 +1,104 @@
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// Keeps the files of a donation from being added as a model. They can have the right names, sizes and headers while
+/// most of their bytes are zeros, and whole files can be absent.
+/// </summary>
+internal static class DonatedFilesCheck
+{
+    /// <summary>Returns a warning if a file has holes but shows no other sign of a donation.</summary>
+    /// <param name="scan">A complete scan.</param>
+    /// <param name="force">Accept files that only resemble a copy of donated ones.</param>
+    /// <exception cref="ControlException">The files are, or resemble, those of a donation.</exception>
+    public static IEnumerable<string> Run(FolderScanResult scan, bool force)
+    {
+        var paths = scan.Files.Select(file => ModelSource.Resolve(file.FullPath)).ToList();
+        if (ListFolders(paths).Select(FindDonated).FirstOrDefault(found => found is not null) is { } donated)
+            throw new ControlException(
+                ControlExit.Refused, "donated-files",
+                $"'{donated}' is part of a donated folder, whose files can be incomplete even at their full size. " +
+                $"Assemble and verify the model first, then add DIR: {FormatCommand(ShellText.Word(donated))}");
+        var sparse = paths.Find(path => SparseFiles.FindHole(path) is not null);
+        var suspect = paths.Find(path => DonationFolder.IsSliceFile(Path.GetFileName(path)))
+            ?? (IsHubSnapshot(scan.Root) ? null : IsTorrentFolder(scan.Root) ? sparse : paths.Find(LacksPieces));
+        if (suspect is not null && !force) throw CreateSuspectError(suspect);
+        return sparse is null ? [] :
+        [
+            $"warning: '{sparse}' has holes, which read as zeros. If it comes from a donated folder or an " +
+            $"unfinished download, it is incomplete: {FormatCommand("DISK")} verifies donated files",
+        ];
+    }
+
+    /// <summary>
+    /// Finds missing pieces in a copy whose holes were filled with zeros, as by <c>rsync -a</c> or <c>scp</c>. They
+    /// show in the piece hashes, so the files are not read again.
+    /// </summary>
+    /// <exception cref="ControlException">The files resemble those of a donation.</exception>
+    public static void CheckHashes(string root, HashedModel model)
+    {
+        if (IsHubSnapshot(root)) return;
+        var (metainfo, paths) = (model.Metainfo, model.Files.ToDictionary(file => file.Path, file => file.FullPath));
+        var leaf = MerkleTree.Leaf(new byte[PieceLength.Leaf]);
+        var zeros = MerkleTree.Root(leaf.ToArray(), MerkleTree.PieceHeight(metainfo.PieceLength), pad: leaf);
+        foreach (var file in metainfo.Files.Where(file => IsTorrentFolder(root) || HasCheckedFormat(file.Path)))
+            for (var piece = 1; piece < file.Pieces; piece++)
+                if (metainfo.PieceHashV2(file.FirstPiece + piece) == zeros
+                    && metainfo.PieceHashV2(file.FirstPiece + piece - 1) != zeros
+                    && HasDataJustBefore(paths[file.Path], piece * metainfo.PieceLength))
+                    throw CreateSuspectError(paths[file.Path]);
+    }
+
+    private static bool HasDataJustBefore(string path, long offset)
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        return bytes[..RandomAccess.Read(file, bytes, offset - bytes.Length)].ContainsAnyExcept((byte)0);
+    }
+
+    private static ControlException CreateSuspectError(string path) => new(
+        ControlExit.Refused, "donated-files",
+        $"'{path}' looks like an incomplete file copied from a donated folder. Assemble and verify the " +
+        $"model with {FormatCommand("DISK")}; if the files are complete as they are, use --force");
+
+    private static string FormatCommand(string disk) => $"`weightswarm restore MODEL DIR --from {disk}`";
+
+    /// <summary>Every folder above the files, once, the innermost first.</summary>
+    private static IEnumerable<string> ListFolders(IEnumerable<string> files)
+    {
+        HashSet<string> seen = [];
+        foreach (var file in files)
+            for (var at = Path.GetDirectoryName(file); at is not null && seen.Add(at); at = Path.GetDirectoryName(at))
+                yield return at;
+    }
+
+    private static string? FindDonated(string folder)
+    {
+        if (DonationFolder.HasMetadata(folder)) return folder;
+        if (Path.GetDirectoryName(folder) is not { } parent) return null;
+        if (folder == DonationFolder.Models(parent) && File.Exists(DonationMarker.PathIn(parent))) return folder;
+        // A copy of an old donation has neither metadata nor a marker, only INFO-HASH/TORRENT-NAME.
+        return IsTorrentFolder(folder) && Hash256.TryParseHex(Path.GetFileName(parent), out _) ? parent : null;
+    }
+
+    // A run of zeros in real weights hardly ever starts exactly where a piece does; a missing slice always does.
+    private static bool LacksPieces(string path) =>
+        HasCheckedFormat(path) && SparseFiles.FindHole(path) is > 0 and var hole && hole % PieceLength.For(0) == 0;
+
+    // Other formats may align their tensors to large powers of two.
+    private static bool HasCheckedFormat(string path) => Path.GetExtension(path) is ".safetensors" or ".gguf";
+
+    // See ModelName.TorrentName.
+    private static bool IsTorrentFolder(string folder) => Path.GetFileName(folder) is var name
+        && (ModelName.IsCommit(name) || name.Split("--") is [{ Length: > 0 }, { Length: > 0 }]);
+
+    private static bool IsHubSnapshot(string folder) => Path.GetFileName(Path.GetDirectoryName(folder)) == "snapshots";
+}

@@ -1,0 +1,92 @@
+using System.Globalization;
+using System.Text;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Node.Import.Add.Scanning;
+
+namespace WeightSwarm.Node.Import.Add.Formats;
+
+/// <summary>
+/// Looks into a tar archive, in which NeMo and the first versions of torch keep pickles (POSIX.1-2017, pax, and GNU's
+/// forms of it): each member is looked at as a file.
+/// </summary>
+internal sealed class TarInspector(string path, FileBytes bytes, int depth, CancellationToken cancellation)
+{
+    private const int Block = 512;
+    private const int MaxMembers = 10_000;
+    private const int LongestPax = 64 << 10;
+
+    private readonly List<Hazard> _hazards = [];
+    // What the header before a member says of its size, which the member's own has no room for.
+    private long? _size;
+
+    /// <summary>What there is to say of the archive.</summary>
+    /// <exception cref="IOException">It cannot be read.</exception>
+    public FileFinding Inspect()
+    {
+        Fault? fault = null;
+        long at = 0;
+        for (var members = 0; at + Block <= bytes.Length && fault is null; members++)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var header = bytes.Read(at, Block);
+            if (header.AsSpan().IndexOfAnyExcept((byte)0) < 0) break;
+            if (members == MaxMembers)
+            {
+                _hazards.Add(Unknown.Of(path, $"has more than {MaxMembers} members, of which not all were looked at"));
+                break;
+            }
+            var size = _size ?? Size(header.AsSpan(124, 12));
+            if (size < 0 || at + Block + size > bytes.Length)
+                fault = Truncated();
+            else Member(header, bytes.Slice(at + Block, size), ref fault);
+            at += Block + (size + Block - 1) / Block * Block;
+            if (at > bytes.Length) fault ??= Truncated();
+        }
+        return new FileFinding { Path = path, Fault = fault, Hazards = [.. _hazards] };
+    }
+
+    private Fault Truncated() =>
+        new(path, bytes.Length, "the file is truncated: it ends within a member of the archive");
+
+    private void Member(byte[] header, FileBytes content, ref Fault? fault)
+    {
+        _size = header[156] == (byte)'x' ? PaxSize(content) : null;
+        if (header[156] is not (0 or (byte)'0' or (byte)'7') || content.Length == 0) return;
+        var name = Encoding.UTF8.GetString(header.AsSpan(0, 100)).TrimEnd('\0');
+        name = string.Concat(name.Select(c => char.IsControl(c) ? '?' : c));
+        var finding = new FileInspector(name, content, new Quantisation(), depth + 1, cancellation).Inspect();
+        foreach (var hazard in finding.Hazards)
+            if (_hazards.Count < FileFinding.MaxHazards)
+                _hazards.Add(new Hazard(hazard.Label, path, $"holds '{name}', which {hazard.Why}"));
+        // Raw numbers follow the pickles of torch's first format, so only what has a directory or a header is judged.
+        if (finding is { Fault: { } inner, Form: not (FileForm.Pickle or FileForm.PerhapsPickle) })
+            fault = Fault.OfFile(path, $"its member {inner}");
+    }
+
+    /// <summary>Octal digits, or after a first bit that is set a number of 11 bytes; negative for neither.</summary>
+    private static long Size(ReadOnlySpan<byte> field)
+    {
+        if ((field[0] & 0x80) == 0)
+        {
+            long octal = 0;
+            foreach (var digit in field.Trim((ReadOnlySpan<byte>)[0, (byte)' ']))
+            {
+                if (digit is < (byte)'0' or > (byte)'7') return -1;
+                octal = octal * 8 + digit - '0';
+            }
+            return octal;
+        }
+        long size = 0;
+        foreach (var octet in field[4..]) size = size << 8 | octet;
+        return size;
+    }
+
+    private static long? PaxSize(FileBytes content)
+    {
+        var text = Encoding.UTF8.GetString(content.Read(0, (int)Math.Min(content.Length, LongestPax)));
+        var at = text.IndexOf(" size=", StringComparison.Ordinal);
+        if (at < 0) return null;
+        var digits = text[(at + 6)..].TakeWhile(char.IsAsciiDigit).ToArray();
+        return long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var size) ? size : null;
+    }
+}

@@ -1,0 +1,103 @@
+using System.Buffers.Binary;
+using System.Text;
+using WeightSwarm.Node.Import.Add.Scanning;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// What a clone of a repository knows of itself, read from git's own files without running git: where it came from, and
+/// whether its files are still those of the commit. See gitformat-index(5) and gitrepository-layout(5).
+/// </summary>
+internal static class GitClone
+{
+    private const int FixedBytes = 62;
+
+    /// <summary>The address that it was cloned from; null where that is not known.</summary>
+    public static string? Remote(string folder)
+    {
+        if (Repository(folder) is not { } git) return null;
+        var isOrigin = false;
+        foreach (var line in SmallFile.Lines(Path.Combine(Shared(git), "config")))
+        {
+            if (line.StartsWith('[')) isOrigin = line == "[remote \"origin\"]";
+            else if (isOrigin && line.Split('=', 2) is [var key, var url] && key.Trim() == "url") return url.Trim();
+        }
+        return null;
+    }
+
+    /// <summary>The commit that is checked out, if these files are as they were checked out; else null.</summary>
+    public static string? CommitOf(FolderScanResult scan)
+    {
+        if (Repository(scan.Root) is not { } git || Head(git) is not { } commit) return null;
+        var index = Index(Path.Combine(git, "index"));
+        return index is not null && scan.Files.All(file =>
+            index.TryGetValue(file.Path, out var seen) && seen.Bytes == (uint)file.Bytes &&
+            seen.ModifiedSeconds == (uint)(file.Stamp.ModifiedNs / 1_000_000_000))
+            ? commit
+            : null;
+    }
+
+    /// <summary>The paths in a clone's index, checked out or not; null for a folder that is no clone.</summary>
+    public static IEnumerable<string>? ListFiles(string folder) =>
+        Repository(folder) is { } git ? Index(Path.Combine(git, "index"))?.Keys : null;
+
+    /// <summary>The folder with the objects of a clone; null for a folder that is none.</summary>
+    public static string? Objects(string folder) =>
+        Repository(folder) is { } git && Path.Combine(Shared(git), "objects") is var objects
+            && Directory.Exists(objects) ? objects : null;
+
+    /// <summary>The folder ".git", or the one that a file of that name leads to.</summary>
+    private static string? Repository(string folder)
+    {
+        var git = Path.Combine(folder, ".git");
+        if (Directory.Exists(git)) return git;
+        var to = SmallFile.Lines(git).FirstOrDefault(line => line.StartsWith("gitdir:", StringComparison.Ordinal));
+        return to is null ? null : Path.GetFullPath(Path.Combine(folder, to[7..].Trim()));
+    }
+
+    /// <summary>Where a further working tree (git-worktree(1)) keeps what it has in common with the first.</summary>
+    private static string Shared(string git) =>
+        SmallFile.Lines(Path.Combine(git, "commondir")) is [{ Length: > 0 } common, ..]
+            ? Path.GetFullPath(Path.Combine(git, common))
+            : git;
+
+    private static string? Head(string git)
+    {
+        var head = SmallFile.Lines(Path.Combine(git, "HEAD")).FirstOrDefault("");
+        if (!head.StartsWith("ref:", StringComparison.Ordinal)) return Commit(head);
+        var reference = head[4..].Trim();
+        return Commit(SmallFile.Lines(Path.Combine(Shared(git), reference)).FirstOrDefault(""))
+            ?? SmallFile.Lines(Path.Combine(Shared(git), "packed-refs"))
+                .Where(line => line.EndsWith($" {reference}", StringComparison.Ordinal))
+                .Select(line => Commit(line.Split(' ')[0])).FirstOrDefault();
+    }
+
+    private static string? Commit(string text) =>
+        Core.Common.Names.ModelName.IsCommit(text.Trim()) ? text.Trim() : null;
+
+    /// <summary>Size and time of change of each file when git last looked; null for a form not read here.</summary>
+    private static Dictionary<string, (uint Bytes, uint ModifiedSeconds)>? Index(string path) =>
+        ParseIndex(SmallFile.Bytes(path));
+
+    internal static Dictionary<string, (uint Bytes, uint ModifiedSeconds)>? ParseIndex(byte[] bytes)
+    {
+        if (bytes.Length < 12 || !bytes.AsSpan(0, 4).SequenceEqual("DIRC"u8) || Number(bytes, 4) is not (2 or 3))
+            return null;
+        var files = new Dictionary<string, (uint, uint)>(StringComparer.Ordinal);
+        var at = 12;
+        for (var left = Number(bytes, 8); left > 0; left--)
+        {
+            if (at + FixedBytes + 2 > bytes.Length) return null;
+            var isExtended = (bytes[at + 60] & 0x40) != 0;
+            var name = at + FixedBytes + (isExtended ? 2 : 0);
+            var length = bytes.AsSpan(name).IndexOf((byte)0);
+            if (length < 0) return null;
+            files[Encoding.UTF8.GetString(bytes, name, length)] = (Number(bytes, at + 36), Number(bytes, at + 8));
+            // One to eight zeros fill up the entry.
+            at += (name - at + length) / 8 * 8 + 8;
+        }
+        return files;
+    }
+
+    private static uint Number(byte[] bytes, int at) => BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(at));
+}

@@ -1,0 +1,40 @@
+using System.Globalization;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Node.Import.Add.Scanning;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// What <c>hf download --local-dir</c> writes down beside the files: for each of them its commit, its hash on the hub
+/// and when it was written, a line each.
+/// </summary>
+internal static class HubDownload
+{
+    private static readonly string[] _folders = [".cache/huggingface/download", ".huggingface/download"];
+
+    /// <summary>Whether the Hugging Face client has downloaded into a folder.</summary>
+    public static bool IsOne(string folder) => _folders.Any(name => Directory.Exists(Path.Combine(folder, name)));
+
+    /// <summary>The one commit that all of these files are of, unchanged since; else null.</summary>
+    public static string? CommitOf(FolderScanResult scan)
+    {
+        var folder = _folders.Select(name => Path.Combine(scan.Root, name)).FirstOrDefault(Directory.Exists);
+        if (folder is null) return null;
+        string? commit = null;
+        foreach (var file in scan.Files)
+        {
+            if (Recorded(Path.Combine(folder, file.Path + ".metadata"), file) is not { } recorded) return null;
+            if ((commit ??= recorded) != recorded) return null;
+        }
+        return commit;
+    }
+
+    private static string? Recorded(string path, ScannedFile file)
+    {
+        if (SmallFile.Lines(path) is not [var commit, _, var time, ..]) return null;
+        // The hub's client allows the clock of the disk a second, too.
+        var isUnchanged = double.TryParse(time, NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds)
+            && file.Stamp.ModifiedNs / 1e9 <= seconds + 1;
+        return isUnchanged && ModelName.IsCommit(commit) ? commit : null;
+    }
+}

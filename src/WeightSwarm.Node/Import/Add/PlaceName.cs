@@ -1,0 +1,72 @@
+using System.Text.RegularExpressions;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add.Scanning;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// Finds the name of a model that lies in an ordinary folder: a clone knows its remote, text-generation-webui writes
+/// the address down, a model card mentions its own repository, and downloads mostly lie in ORG/MODEL.
+/// </summary>
+internal static partial class PlaceName
+{
+    private const int MaxCardBytes = 1 << 20;
+
+    // Folders that people keep models in: nobody's organisation.
+    private static readonly string[] _common =
+    [
+        "models", "model", "weights", "checkpoints", "checkpoint", "downloads", "download", "data", "home", "users",
+        "tmp", "temp", "mnt", "media", "srv", "opt", "var", "root", "hub", "cache", "llm", "llms", "ai", "ml",
+        "huggingface", "hf", "gguf", "safetensors", "desktop", "documents", "src", "projects", "workspace", "work",
+        "snapshots", "output", "outputs", "loras", "lora", "diffusers", "unet", "vae", "disk", "backup", "storage",
+    ];
+
+    /// <summary>ORG/MODEL; empty where the folder does not say it.</summary>
+    public static string Of(string folder)
+    {
+        if (GitClone.Remote(folder) is { } remote && Checked(ModelAddress.Of(remote).Name) is { } cloned) return cloned;
+        if (WrittenDown(folder) is { } written) return written;
+        var own = Path.GetFileName(folder);
+        if (Checked(own.Replace("--", "/", StringComparison.Ordinal)) is { } split) return split;
+        return OfCard(folder, own) ?? OfDownload(folder, own) ?? "";
+    }
+
+    private static string? WrittenDown(string folder)
+    {
+        var url = SmallFile.Lines(Path.Combine(folder, "huggingface-metadata.txt"))
+            .FirstOrDefault(line => line.StartsWith("url:", StringComparison.Ordinal));
+        return url is null ? null : Checked(ModelAddress.Of(url[4..]).Name);
+    }
+
+    /// <summary>The one ORG/MODEL that the card mentions whose last part is the folder's name.</summary>
+    private static string? OfCard(string folder, string own)
+    {
+        var card = CardFile.Find(folder);
+        if (card is null || own.Length < 3) return null;
+        var mention = new Regex(
+            $@"(?<![\w.-])[A-Za-z0-9][\w.-]{{0,95}}/{Regex.Escape(own)}(?![\w-]|\.\w)", RegexOptions.IgnoreCase);
+        var names = SmallFile.Lines(card, MaxCardBytes).SelectMany(line => mention.Matches(line))
+            .Select(match => Checked(match.Value)).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase).ToList();
+        return names is [var only] ? only : null;
+    }
+
+    /// <summary>ORG/MODEL of a path, where a hub's client or LM Studio downloaded to it.</summary>
+    private static string? OfDownload(string folder, string own)
+    {
+        var isDownload = Directory.Exists(Path.Combine(folder, ".cache", "huggingface"))
+            || Directory.Exists(Path.Combine(folder, ".huggingface"))
+            || LmStudio().IsMatch(folder);
+        var parent = Path.GetFileName(Path.GetDirectoryName(folder)) ?? "";
+        var isHome = Path.GetFileName(Path.GetDirectoryName(Path.GetDirectoryName(folder))) == "home";
+        return isDownload && !isHome && !_common.Contains(parent, StringComparer.OrdinalIgnoreCase)
+            ? Checked($"{parent}/{own}")
+            : null;
+    }
+
+    private static string? Checked(string name) =>
+        ModelName.Parse(name, out _) is { Organisation: not ("datasets" or "spaces") } sound ? sound.ToString() : null;
+
+    [GeneratedRegex(@"/\.?lm-?studio/(hub/)?models/[^/]+/[^/]+$", RegexOptions.IgnoreCase)]
+    private static partial Regex LmStudio();
+}

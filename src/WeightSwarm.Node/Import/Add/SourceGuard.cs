@@ -1,0 +1,64 @@
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// Keeps the daemon from publishing its own secrets, or files that it can read and its caller cannot. The check is tied
+/// to the scanned inodes, and hashing fails for any other, so swapping a link afterwards does not get around it.
+/// </summary>
+internal sealed class SourceGuard(StateFolder state, NodeStore store, LiveSettings settings)
+{
+    /// <summary>Checks every file of a scan.</summary>
+    /// <param name="scan">The files to be published.</param>
+    /// <param name="caller">Who asked; null for the daemon's own downloads.</param>
+    /// <exception cref="ControlException">A file must not be published, or has changed.</exception>
+    internal void Check(FolderScanResult scan, LocalUser? caller)
+    {
+        var stateFolder = ModelSource.Resolve(state.FolderPath);
+        var donations = store.Donations.List().Select(donation => donation.Path).ToList();
+        // By inode, for hard links and bind mounts.
+        var secrets = Directory.EnumerateFiles(stateFolder).Append(settings.Started.Input.File)
+            .Select(FileStamp.Of).OfType<FileStamp>().Select(stamp => (stamp.Device, stamp.Inode)).ToHashSet();
+        var searchable = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var file in scan.Files)
+        {
+            var real = Posix.RealPath(file.FullPath);
+            if (FileStamp.Of(real) is not { } now || (now.Device, now.Inode) != (file.Stamp.Device, file.Stamp.Inode))
+                throw new ControlException(
+                    ControlExit.VerificationFailed, "changed",
+                    $"'{file.FullPath}' changed while it was checked; nothing was catalogued: add it again");
+            if (file.Bytes == 0) continue;
+            if (secrets.Contains((now.Device, now.Inode)) || IsBelow(real, stateFolder)
+                && !donations.Exists(donation => IsBelow(real, ModelSource.Resolve(donation))))
+                throw Refuse(
+                    "daemon-file", file, real, "belongs to the daemon's state or configuration, which hold its secrets",
+                    "move it elsewhere if it is yours");
+            if (caller is not null && caller.Id != FileOwner.OwnUser && !MayRead(caller, real, searchable))
+                throw Refuse(
+                    "not-yours", file, real, $"is not readable for user {caller.Id}, who asked for it",
+                    "run the command as a user who can read it");
+        }
+    }
+
+    private static bool MayRead(LocalUser caller, string real, HashSet<string> searchable)
+    {
+        for (var folder = Path.GetDirectoryName(real); folder is not null && searchable.Add(folder);)
+        {
+            if (!caller.MaySearch(folder)) return false;
+            folder = Path.GetDirectoryName(folder);
+        }
+        return caller.MayRead(real);
+    }
+
+    private static bool IsBelow(string path, string folder) =>
+        path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
+
+    private static ControlException Refuse(string code, ScannedFile file, string real, string problem, string remedy) =>
+        new(ControlExit.Refused, code,
+            $"'{file.FullPath}'{(real == file.FullPath ? "" : $" leads to '{real}', which")} {problem}. Nothing was "
+                + $"published: leave it out with --exclude {ShellText.Word(file.Path)}, or {remedy}");
+}

@@ -1,0 +1,68 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>Which files of a catalogued model are here, as far as names, sizes and known hashes say.</summary>
+/// <param name="Content">The catalogued model.</param>
+/// <param name="Files">By the path that it has for each; without empty files.</param>
+internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<string, FoundFile> Files)
+{
+    /// <summary>The entry of the catalogue.</summary>
+    public Entry Entry => Content.Entry;
+
+    /// <summary>How much of it is here.</summary>
+    public long Bytes { get; } = Files.Values.Sum(file => file.Bytes);
+
+    /// <summary>Every byte of it is here.</summary>
+    public bool IsWhole => Bytes == Entry.Bytes;
+
+    /// <summary>Whether the catalogued model has every file that was found, so that sharing it loses nothing.</summary>
+    public bool IsOf(FoundModel model)
+    {
+        var (commit, entryCommit) = (CommitCheck.CommitOf(model.Revision), CommitCheck.CommitOf(Entry.Revision));
+        var isOtherCommit = commit is not null && entryCommit is not null && commit != entryCommit;
+        if (isOtherCommit && model.IsWholeCommit && !IsWhole) return false;
+        // A fine-tune has the paths and sizes of its base model, and so has many a later revision.
+        var needsHashes = isOtherCommit
+            || model.Name.Length > 0 && !model.Name.Equals(Entry.Model, StringComparison.OrdinalIgnoreCase);
+        // Ollama adds a template and parameters of its own to the GGUF files of a hub's model.
+        var skipsOllamasFiles = model.Source.Length > 0 && Entry.Source.Length == 0;
+        var hashes = Files.Values.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
+        return Files.Count > 0 && model.Files.Where(file => file.Bytes > 0)
+            .Where(file => !skipsOllamasFiles || !OllamaStore.IsMetadata(file))
+            .All(file => file.Sha256.Length == 0 ? !needsHashes && Files.ContainsKey(file.Path)
+                : isOtherCommit ? Files.GetValueOrDefault(file.Path)?.Sha256 == file.Sha256
+                : hashes.Contains(file.Sha256));
+    }
+
+    /// <summary>The slices that lie wholly in files which are here, or in those of these paths.</summary>
+    public SliceSet Slices(IEnumerable<string>? among = null)
+    {
+        var paths = (among ?? Files.Keys).ToHashSet(StringComparer.Ordinal);
+        var files = DiskFiles.Whole(Content.Metainfo);
+        return SliceSet.Of(Enumerable.Range(0, Entry.Slices).Where(slice =>
+        {
+            var (first, count) = Entry.PiecesOf(slice);
+            return files.Of(first, count).All(file => paths.Contains(file.Path));
+        }));
+    }
+
+    /// <summary>Compares by SHA-256 where the program that keeps a file knows it, else by path and size.</summary>
+    public static Coverage Of(ModelContent content, FoundModel model)
+    {
+        var byHash = model.Files.Where(file => file.Sha256.Length > 0).ToLookup(file => file.Sha256);
+        var byPath = model.Files.Where(file => file.Sha256.Length == 0)
+            .ToDictionary(file => file.Path, StringComparer.Ordinal);
+        var files = ImmutableSortedDictionary.CreateBuilder<string, FoundFile>(StringComparer.Ordinal);
+        foreach (var file in content.Manifest.Files.Where(file => file.Bytes > 0))
+        {
+            var here = byHash[file.Sha256.ToString()].OrderByDescending(same => same.Path == file.Path).FirstOrDefault()
+                ?? byPath.GetValueOrDefault(file.Path);
+            if (here?.Bytes == file.Bytes) files[file.Path] = here;
+        }
+        return new Coverage(content, files.ToImmutable());
+    }
+}

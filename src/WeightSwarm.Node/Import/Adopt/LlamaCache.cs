@@ -1,0 +1,126 @@
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.Json;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Scanning;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>
+/// What llama.cpp fetched before it took over the hub's own cache: all files in one folder, as ORG_MODEL_FILE, with the
+/// hub's ETag in FILE.etag, or its address in FILE.json, and a manifest=ORG=MODEL=TAG.json for some.
+/// </summary>
+internal static class LlamaCache
+{
+    private const string Manifest = "manifest=", Coming = ".downloadInProgress";
+
+    // What nobody else writes.
+    private static readonly string[] _endings = [".gguf.etag", ".gguf.json", ".gguf" + Coming];
+
+    /// <param name="Model">ORG/MODEL; empty where nothing says it.</param>
+    /// <param name="File">Its path in there.</param>
+    private sealed record Name(string Model, string File);
+
+    private sealed record Kept(string Place, Name Name);
+
+    /// <summary>Whether llama.cpp keeps files in that folder.</summary>
+    public static bool IsOne(string folder) => Directory.EnumerateFiles(folder).Any(file =>
+        Path.GetFileName(file).StartsWith(Manifest, StringComparison.Ordinal)
+        || Array.Exists(_endings, ending => file.EndsWith(ending, StringComparison.Ordinal)));
+
+    /// <summary>Its models: each file, or all shards of one, with the projector for pictures that it has.</summary>
+    /// <param name="store">Where it was found.</param>
+    /// <param name="folder">In there, that with the files.</param>
+    public static IEnumerable<FoundModel> Read(ModelStore store, string folder)
+    {
+        var names = Directory.EnumerateFiles(folder, Manifest + "*").SelectMany(Listed)
+            .DistinctBy(listed => listed.Flat).ToDictionary(listed => listed.Flat, listed => listed.Name);
+        var files = Directory.EnumerateFiles(folder)
+            .Select(path => path.EndsWith(Coming, StringComparison.Ordinal) ? path[..^Coming.Length] : path)
+            .Where(path => path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase)).Distinct()
+            .Order(StringComparer.Ordinal).Select(path => new Kept(path, NameOf(path, names))).ToLookup(IsProjector);
+        return files[false]
+            .GroupBy(file => (file.Name.Model, Set: ShardName.Parse(file.Name.File)?.Set ?? file.Name.File))
+            .Select(set => Read(store, set.Key.Model, [
+                .. set, .. files[true].Where(file => file.Name.Model == set.Key.Model && file.Name.Model.Length > 0)]));
+    }
+
+    private static bool IsProjector(Kept file) =>
+        Path.GetFileName(file.Name.File).Contains("mmproj", StringComparison.OrdinalIgnoreCase);
+
+    private static FoundModel Read(ModelStore store, string model, ImmutableArray<Kept> set)
+    {
+        var here = set.Where(file => File.Exists(file.Place)).ToList();
+        return new FoundModel
+        {
+            Store = store,
+            Name = model,
+            Path = set[0].Place,
+            IsPlain = false,
+            HasWeights = true,
+            Licence = FileLicence.OfGguf(set[0].Place, default) ?? "",
+            Files =
+            [
+                .. here.Select(file => new FoundFile(
+                    file.Name.File, file.Place, new FileInfo(file.Place).Length, HashOf(file.Place))),
+            ],
+            Missing =
+            [
+                .. ShardSets.Of(here.Select(file => file.Name.File)).Missing
+                    .Union(set.Except(here).Select(file => file.Name.File)),
+            ],
+        };
+    }
+
+    /// <summary>What the name, which joins three with '_', does not tell alone.</summary>
+    private static Name NameOf(string path, Dictionary<string, Name> listed)
+    {
+        var flat = Path.GetFileName(path);
+        if (listed.TryGetValue(flat, out var name)) return name;
+        if (ShardName.Parse(flat) is { } shard && listed.TryGetValue(shard.Sibling(1), out var first))
+            return first with { File = ShardName.Parse(first.File)?.Sibling(shard.Number) ?? flat };
+        if (Text(Json(path + ".json"), "url") is { Length: > 0 } url
+            && ModelName.Parse(ModelAddress.Of(url).Name, out _) is { } address)
+            return new Name(address.ToString(), url[(url.LastIndexOf('/') + 1)..]);
+        return new Name("", flat);
+    }
+
+    private static IEnumerable<(string Flat, Name Name)> Listed(string manifest)
+    {
+        var parts = Path.GetFileNameWithoutExtension(manifest)[Manifest.Length..].Split('=')[..^1];
+        // An organisation's name seldom has a '_'.
+        var model = parts.Length == 1 ? parts[0].Split('_', 2) : parts;
+        if (ModelName.Parse(string.Join('/', model), out _) is not { } name) yield break;
+        foreach (var kind in new[] { "ggufFile", "mmprojFile" })
+            if (Json(manifest) is { ValueKind: JsonValueKind.Object } json && json.TryGetProperty(kind, out var file)
+                && Text(file, "rfilename") is { Length: > 0 } path && ModelPath.Fault(path) is null)
+                yield return ($"{string.Join('_', model)}_{Path.GetFileName(path)}", new Name(name.ToString(), path));
+    }
+
+    private static string HashOf(string path)
+    {
+        var tag = SmallFile.Lines(path + ".etag").FirstOrDefault("").Trim('"');
+        return Hash256.TryParseHex(tag, out _) ? tag : "";
+    }
+
+    private static JsonElement Json(string path)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(Encoding.UTF8.GetString(SmallFile.Bytes(path)));
+            return json.RootElement.Clone();
+        }
+        catch (JsonException)
+        {
+            return default;
+        }
+    }
+
+    private static string Text(JsonElement json, string name) =>
+        json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var value)
+            && value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
+}

@@ -1,0 +1,57 @@
+using System.Collections.Immutable;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>A folder that was looked into.</summary>
+/// <param name="Store">Which.</param>
+/// <param name="Problem">Why it could not be read; empty: it could, or there is none.</param>
+public sealed record SearchedStore(ModelStore Store, string Problem);
+
+/// <summary>What a search found.</summary>
+/// <param name="Models">Of one place after the other.</param>
+/// <param name="Stores">Every place that was looked into.</param>
+public sealed record SearchResult(ImmutableArray<FoundModel> Models, ImmutableArray<SearchedStore> Stores);
+
+/// <summary>
+/// Finds the models that programs keep on this machine. Only lists folders, and reads small files and the headers of
+/// weights; writes nothing.
+/// </summary>
+public static class MachineSearch
+{
+    /// <summary>Looks into every store, each real folder once.</summary>
+    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    public static SearchResult Run(IEnumerable<ModelStore> stores, CancellationToken cancellation = default)
+    {
+        var models = ImmutableArray.CreateBuilder<FoundModel>();
+        var searched = ImmutableArray.CreateBuilder<SearchedStore>();
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var store in stores)
+        {
+            if (!seen.Add(ModelSource.Resolve(store.Path))) continue;
+            var problem = WhyNotReadable(store.Path);
+            searched.Add(new SearchedStore(store, problem));
+            if (problem.Length > 0 || !Path.Exists(store.Path)) continue;
+            foreach (var model in StoreSearch.ModelsIn(store, cancellation))
+                if (seen.Add($"{ModelSource.Resolve(model.Path)}\n{model.Name}"))
+                    models.Add(model);
+        }
+        return new SearchResult(models.ToImmutable(), searched.ToImmutable());
+    }
+
+    private static string WhyNotReadable(string path)
+    {
+        if (LinuxFiles.Stat(path, followLinks: true, out var error) is null)
+            return error is LinuxFiles.NotFound or LinuxFiles.NotAFolder ? "" : LinuxFiles.Describe(error);
+        try
+        {
+            if (Directory.Exists(path)) _ = Directory.EnumerateFileSystemEntries(path).FirstOrDefault();
+            return "";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return LinuxFiles.Describe(LinuxFiles.NoAccess);
+        }
+    }
+}

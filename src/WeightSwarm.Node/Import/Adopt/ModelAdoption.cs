@@ -1,0 +1,92 @@
+using System.Collections.Immutable;
+using System.Text;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>
+/// Shares a model where another program keeps it: as the catalogued model that it is, else as a new one. Its files are
+/// read once, and never written, moved or copied.
+/// </summary>
+internal sealed class ModelAdoption(
+    ModelAdder adder, CatalogueSurvey survey, PartAdoption parts, NodeStore store, StateFolder state)
+{
+    /// <summary>Does it all; durable when it returns.</summary>
+    /// <param name="model">As it was found.</param>
+    /// <param name="licence">Goes before that of the model; may be empty.</param>
+    /// <param name="caller">The user who asked, and who must be able to read the files.</param>
+    /// <param name="progress">Of the reading.</param>
+    /// <param name="phase">Told what is done now.</param>
+    /// <param name="cancellation">Ends it; nothing is shared then.</param>
+    /// <exception cref="ControlException">It cannot be shared; nothing was changed.</exception>
+    public async Task<AddOutcome> AdoptAsync(
+        FoundModel model, string licence, LocalUser caller, IProgress<WeightProgress> progress, Action<string> phase,
+        CancellationToken cancellation)
+    {
+        var cover = await survey.CoverAsync(model, cancellation);
+        if (cover is not null && await survey.IsHeldAsync(cover.Entry, cancellation))
+            return new AddOutcome(cover.Entry, true, [], cover.Files.Keys) { Held = true };
+        if (cover is { IsWhole: false })
+            return await parts.AdoptAsync(
+                cover, model.IsPlain ? model.Path : "DIR", progress, phase, cancellation);
+        if (cover is not null && !IsAsCatalogued(cover, model))
+            return await PlacedAsync(
+                PathsOf(cover), new AddOrder("", cover.Entry.Model, "", cover.Entry.Revision, 0) { Caller = caller },
+                progress, phase, cancellation);
+        // A folder of a commit that differs from the catalogued one is spoilt. One without a commit has files of its
+        // own choice, and a licence makes that a revision of its own.
+        if (licence.Length == 0 && (!model.IsPlain || model.Revision.Length == 0)) licence = model.Licence;
+        if (model.IsPlain)
+            return await adder.AddAsync(
+                new AddOrder(model.Path, "", licence, "", 0) { Caller = caller }, progress, phase, cancellation);
+        if (model.Name.Length == 0)
+            throw ControlException.Usage(
+                "no-name",
+                $"nothing says which model '{model.Path}' is: 'weightswarm add PATH --name ORG/MODEL' adds it");
+        var revision = model.Revision;
+        // Ollama's revision names the weights only, and a tag can get another template for the same weights.
+        if (cover is null && model.Source.Length > 0 && await survey.HasOtherAsync(model, cancellation))
+            revision += $"-{ComputeMark(model)}";
+        var order = new AddOrder("", model.Name, licence, revision, 0)
+        {
+            Source = model.Source,
+            Caller = caller,
+        };
+        return await PlacedAsync(
+            model.Files.ToImmutableSortedDictionary(file => file.Path, file => file.Place, StringComparer.Ordinal),
+            order, progress, phase, cancellation);
+    }
+
+    private static string ComputeMark(FoundModel model) =>
+        Hash256.Of(Encoding.ASCII.GetBytes(string.Concat(model.Files.Select(file => file.Sha256)))).ToString()[..8];
+
+    /// <summary>Whether the files lie there as the catalogued model has them: their folder is shared then.</summary>
+    private static bool IsAsCatalogued(Coverage cover, FoundModel model) => model.IsPlain
+        && cover.Entry.Files == model.Files.Length && cover.Files.All(file => file.Key == file.Value.Path);
+
+    private static ImmutableSortedDictionary<string, string> PathsOf(Coverage cover) =>
+        cover.Content.Manifest.Files.ToImmutableSortedDictionary(
+            file => file.Path, file => cover.Files.GetValueOrDefault(file.Path)?.Place ?? "", StringComparer.Ordinal);
+
+    /// <summary>Adds a folder of links that gives the files their names in the model.</summary>
+    private async Task<AddOutcome> PlacedAsync(
+        ImmutableSortedDictionary<string, string> files, AddOrder order, IProgress<WeightProgress> progress,
+        Action<string> phase, CancellationToken cancellation)
+    {
+        var folder = PlacedFiles.Make(state, files);
+        try
+        {
+            return await adder.AddAsync(order with { Path = folder }, progress, phase, cancellation);
+        }
+        finally
+        {
+            if (!store.Models.List().Any(local => local.Key.Folder == folder)) PlacedFiles.Remove(state, folder);
+        }
+    }
+}

@@ -1,0 +1,182 @@
+using System.Text.Json;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Scanning;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>
+/// The models of Ollama: <c>manifests/HOST/NAMESPACE/MODEL/TAG</c> lists the layers of each, which lie in <c>blobs</c>
+/// under their SHA-256. Their names in a model are given here: the weights are model.gguf.
+/// </summary>
+internal static class OllamaStore
+{
+    /// <summary>How the kind of a layer begins in a manifest.</summary>
+    public const string Media = "application/vnd.ollama.image.";
+
+    private const string Own = "registry.ollama.ai", Hub = "hf.co", OnlyTag = "latest";
+    private const int LongestTag = 80;
+
+    private sealed record Layer(string Kind, string Name, string Sha256, long Bytes, bool IsDerived);
+
+    /// <summary>Whether Ollama keeps its models in that folder.</summary>
+    public static bool IsOne(string folder) =>
+        Directory.Exists(Path.Combine(folder, "manifests")) && Directory.Exists(Path.Combine(folder, "blobs"));
+
+    /// <summary>
+    /// What Ollama calls a file of a hub's model: hf.co/ORG/MODEL:TAG. The tag is what the file's name says beside the
+    /// model's.
+    /// </summary>
+    /// <param name="model">ORG/MODEL.</param>
+    /// <param name="file">The path of the GGUF file.</param>
+    public static string NameOf(string model, string file)
+    {
+        var name = Path.GetFileNameWithoutExtension(file);
+        var stem = Stem(model.Split('/')[^1]);
+        var rest = name.StartsWith(stem, StringComparison.OrdinalIgnoreCase) ? name[stem.Length..] : name;
+        var tag = string.Concat(rest.TrimStart('-', '.', '_').Where(IsOfTag).Take(LongestTag));
+        return $"{Hub}/{model}:{(tag.Length > 0 ? tag : OnlyTag)}";
+    }
+
+    /// <summary>Whether a file of a model is its template, parameters, licence or the like.</summary>
+    public static bool IsMetadata(FoundFile file) =>
+        Path.GetExtension(file.Path) is ".json" or ".txt" || file.Path.StartsWith("LICENSE", StringComparison.Ordinal);
+
+    /// <summary>Where the manifest of such a name lies in the store.</summary>
+    public static string ManifestAt(string name) => $"manifests/{name.Replace(':', '/')}";
+
+    /// <summary>Where a blob lies in the store.</summary>
+    public static string BlobAt(string sha256) => $"blobs/sha256-{sha256}";
+
+    /// <summary>Its models; tags that mean the same model give one.</summary>
+    /// <param name="store">Where it was found.</param>
+    /// <param name="folder">In there, that with the manifests and blobs.</param>
+    public static IEnumerable<FoundModel> Read(ModelStore store, string folder) =>
+        Directory.EnumerateFiles(Path.Combine(folder, "manifests"), "*", SearchOption.AllDirectories)
+            .Where(path => !Path.GetFileName(path).StartsWith('.'))
+            .OrderBy(path => Path.GetFileName(path) == OnlyTag).ThenBy(path => path, StringComparer.Ordinal)
+            .Select(path => Read(store, folder, path)).OfType<FoundModel>()
+            .DistinctBy(model => $"{model.Name} {string.Join(' ', model.Files.Select(file => file.Sha256))}");
+
+    private static FoundModel? Read(ModelStore store, string folder, string manifest)
+    {
+        var place = Path.GetRelativePath(Path.Combine(folder, "manifests"), manifest).Split('/');
+        if (place is not [var host, .., var model, var tag] || place.Length < 4) return null;
+        var space = place[^3];
+        var name = NameOf(host, space, model);
+        var found = new FoundModel { Store = store, Name = name, Path = manifest, IsPlain = false };
+        if (LayersOf(manifest) is not { } layers)
+            return found with { Problem = $"'{manifest}' is no manifest that can be read", HasWeights = true };
+        found = found with
+        {
+            PrivateReason = layers.Exists(layer => layer.IsDerived) || WasCreatedHere(manifest)
+                ? "looks as if it was made with 'ollama create'"
+                : host != Own && !HomeMade.IsPublicHost(host) ? $"comes from the registry {host}" : "",
+        };
+        var isFromHub = host != Own;
+        // The other layers Ollama makes itself: the hub's files alone are what everybody has.
+        if (isFromHub) layers.RemoveAll(layer => layer.Kind is not ("model" or "projector" or "adapter"));
+        var files = layers.Select(layer => new FoundFile(
+            PathOf(layer, isFromHub ? HubFile(model, tag) : "model.gguf"), BlobOf(folder, layer.Sha256),
+            layer.Bytes, layer.Sha256)).ToList();
+        var weights = layers.Find(layer => layer.Kind == "model")?.Sha256;
+        return found with
+        {
+            // A tag is given anew at times, and what it stood for is another model.
+            Revision = weights is null ? "" : $"{tag}-{weights[..12]}",
+            Source = $"{host}/{space}/{model}:{tag}",
+            Licence = LicenceOf(files, BlobOf(folder, weights ?? "")),
+            Files = [.. Distinct(files)],
+            Missing = [.. files.Where(file => !File.Exists(file.Place)).Select(file => file.Path)],
+            HasWeights = layers.Exists(layer => layer.Kind is "model" or "tensor"),
+        };
+    }
+
+    /// <summary>ORG/MODEL; what only Ollama has gets a name that no organisation on a hub has.</summary>
+    private static string NameOf(string host, string space, string model)
+    {
+        var organisation = host != Own ? space : space == "library" ? "ollama" : $"ollama.{space}";
+        return ModelName.Parse($"{organisation}/{model}", out _)?.ToString() ?? "";
+    }
+
+    // Ollama ends the manifests that it creates with a newline, also where no layer names its source.
+    private static bool WasCreatedHere(string manifest) => SmallFile.Bytes(manifest) is var bytes
+        && bytes.AsSpan().StartsWith("{\"schemaVersion\":2,\"mediaType\""u8) && bytes.AsSpan().EndsWith("}]}\n"u8);
+
+    private static bool IsOfTag(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.';
+
+    private static List<Layer>? LayersOf(string manifest)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(SmallFile.Bytes(manifest));
+            var root = json.RootElement;
+            List<Layer> layers = [.. root.GetProperty("layers").EnumerateArray().Select(LayerOf)];
+            if (root.TryGetProperty("config", out var config)) layers.Add(LayerOf(config) with { Kind = "config" });
+            return layers.TrueForAll(layer => Core.Common.Values.Hash256.TryParseHex(layer.Sha256, out _))
+                ? layers : null;
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException
+            or FormatException)
+        {
+            return null;
+        }
+    }
+
+    private static Layer LayerOf(JsonElement layer)
+    {
+        var media = layer.GetProperty("mediaType").GetString() ?? "";
+        var name = layer.TryGetProperty("name", out var own) ? own.GetString() ?? "" : "";
+        return new Layer(
+            media.StartsWith(Media, StringComparison.Ordinal) ? media[Media.Length..] : media, name,
+            (layer.GetProperty("digest").GetString() ?? "").Replace("sha256:", "", StringComparison.Ordinal),
+            layer.GetProperty("size").GetInt64(), layer.TryGetProperty("from", out _));
+    }
+
+    private static string PathOf(Layer layer, string weights) => layer.Kind switch
+    {
+        "model" => weights,
+        "projector" or "adapter" => $"{layer.Kind}.gguf",
+        "config" or "params" or "messages" => $"{layer.Kind}.json",
+        "license" => "LICENSE",
+        "template" or "system" or "prompt" => $"{layer.Kind}.txt",
+        _ when ModelPath.Fault(layer.Name) is null => layer.Name,
+        _ => $"layer-{layer.Sha256[..12]}",
+    };
+
+    /// <summary>Most quantisations on hubs are called so: Tiny-1B-GGUF has Tiny-1B-Q4_K_M.gguf.</summary>
+    private static string HubFile(string model, string tag) =>
+        tag == OnlyTag ? $"{Stem(model)}.gguf" : $"{Stem(model)}-{tag}.gguf";
+
+    private static string Stem(string model) =>
+        model.EndsWith("-GGUF", StringComparison.OrdinalIgnoreCase) ? model[..^5] : model;
+
+    /// <summary>Several layers of a kind, such as two licences, get numbers.</summary>
+    private static IEnumerable<FoundFile> Distinct(List<FoundFile> files)
+    {
+        var paths = new PathSet();
+        foreach (var file in files)
+        {
+            var path = file.Path;
+            for (var number = 2; paths.Add(path) is not null; number++)
+                path = $"{Path.GetFileNameWithoutExtension(file.Path)}-{number}{Path.GetExtension(file.Path)}";
+            yield return file with { Path = path };
+        }
+    }
+
+    private static string BlobOf(string folder, string sha256)
+    {
+        var path = Path.Combine(folder, BlobAt(sha256));
+        var older = Path.Combine(folder, "blobs", $"sha256:{sha256}");
+        return !File.Exists(path) && File.Exists(older) ? older : path;
+    }
+
+    /// <summary>All texts that come with it bind; without any, what the weights say of themselves does.</summary>
+    private static string LicenceOf(List<FoundFile> files, string weights)
+    {
+        var licences = files.Where(file => file.Path == "LICENSE")
+            .Select(file => FileLicence.OfText(file.Place)).ToList();
+        if (licences.Count == 0) return FileLicence.OfGguf(weights, default) ?? "";
+        return licences.Contains(null) ? "" : string.Join(" AND ", licences.Distinct());
+    }
+}

@@ -1,0 +1,73 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>Finds the models that are known to be private: in an earlier network, or on Hugging Face.</summary>
+internal sealed class PrivacyCheck(
+    NodeStore store, DaemonOptions options, OriginBook origins, LocalWebPort web, Clock clock)
+{
+    private const int MaxParallel = 8;
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>For each model the reason, in words that follow its name; empty if none is known.</summary>
+    /// <param name="models">The models; null for one that needs no check.</param>
+    /// <param name="endpoint">The user's HF_ENDPOINT; may be empty.</param>
+    /// <param name="token">Without one the hub is not asked: to strangers a private model looks deleted.</param>
+    /// <param name="cancellation">Cancels the requests.</param>
+    public async Task<string[]> ExplainAsync(
+        IReadOnlyList<FoundModel?> models, string endpoint, string token, CancellationToken cancellation)
+    {
+        var restrictions = store.Offers.GetRestrictions();
+        var restricted = store.Entries.List()
+            .Where(entry => restrictions.GetValueOrDefault(entry.ModelId) == OfferRestriction.Private).ToList();
+        var reasons = models.Select(model => model is not null && restricted.Exists(entry => Resembles(entry, model))
+            ? "comes from a private network" : "").ToArray();
+        if (token.Length == 0) return reasons;
+        await Parallel.ForAsync(
+            0, models.Count,
+            new ParallelOptions { MaxDegreeOfParallelism = MaxParallel, CancellationToken = cancellation },
+            async (i, stop) =>
+            {
+                if (reasons[i].Length == 0 && models[i] is { Name.Length: > 0 } model && IsFromHub(model)
+                    && await IsPrivateAsync(model.Name, endpoint, token, stop))
+                    reasons[i] = "is a private repository on its hub";
+            });
+        return reasons;
+    }
+
+    private static bool Resembles(Entry entry, FoundModel model) =>
+        entry.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase)
+            || entry.Bytes == model.Bytes && entry.Files == model.Files.Length;
+
+    private static bool IsFromHub(FoundModel model) =>
+        model.Source.Length == 0 || HomeMade.IsPublicHost(model.Source.Split('/')[0]);
+
+    private async Task<bool> IsPrivateAsync(string name, string endpoint, string token, CancellationToken cancellation)
+    {
+        using var late = new CancellationTokenSource(_timeout, clock.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        try
+        {
+            var asked = HubChoice.Of(name, "", endpoint, options, web.Number);
+            using var client = new HubClient(asked, asked.Guard(token), options, () => origins.Pace, clock)
+            {
+                MaxAttempts = 1,
+            };
+            using var info = (await client.JsonAsync(asked.Hub.InfoOf(name, ""), either.Token)).Json;
+            _ = HubJson.ReadModel(info.RootElement, asked, hasToken: true);
+            return false;
+        }
+        catch (ControlException e)
+        {
+            return e.Code == "private";
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// Compares the catalogue's entries for a commit with the hub's file list. The revision alone proves nothing: a cache
+/// with one file of a commit is catalogued under that commit, too.
+/// </summary>
+internal sealed class CommitEntries(
+    SwarmInbox inbox, ModelContents contents, CatalogueKeys keys, CatalogueService catalogue)
+{
+    /// <summary>Adds to a plan the entry that has its files, if any, and the entries that lack some.</summary>
+    /// <exception cref="ControlException">This node has no network.</exception>
+    internal async Task<HubPlan> CompareAsync(HubPlan plan, CancellationToken cancellation)
+    {
+        var entries = await inbox.AskNetworkAsync(
+            core => (core.View?.Models ?? []).Select(model => model.Entry)
+                .Where(entry => entry.Active && entry.Model == plan.Name.ToString()
+                    && CommitCheck.CommitOf(entry.Revision) == plan.Model.Commit
+                    && (entry.Revision == plan.Revision || HasSameSize(entry, plan.Model)))
+                .Select(entry => (
+                    Entry: entry, Holders: SourcePeers.Holders(core, entry.ModelId),
+                    IsAvailable: SourcePeers.SlicesWithoutSource(core, entry.ModelId).IsEmpty))
+                .OrderByDescending(found => found.IsAvailable).ToList(),
+            cancellation);
+        foreach (var (entry, holders, isAvailable) in entries)
+        {
+            var (content, _) = await contents.GetAsync(entry, holders, cancellation);
+            var isSame = content is null
+                ? HasSameSize(entry, plan.Model) : HasAll(entry, content.Manifest, plan.Model.Files);
+            if (isSame && !plan.IsPreserved)
+                plan = plan with { Known = entry, IsPreserved = isAvailable && content is not null };
+            else if (!isSame && content is not null && entry.Revision == plan.Model.Commit && plan.IsWholeCommit)
+                plan = plan with { Partial = plan.Partial.Add(entry) };
+        }
+        return plan.Known is not null || plan.Partial.IsEmpty ? plan : plan with
+        {
+            Notes = plan.Notes.Add(
+                $"the catalogue had {plan.Partial.Max(entry => entry.Files)} files of this commit, which has "
+                    + $"{plan.Model.Files.Length}; the whole commit is added beside them"),
+        };
+    }
+
+    /// <summary>Records what the comparison showed in the entries that this node wrote.</summary>
+    /// <returns>The plan with its known entry updated.</returns>
+    internal async Task<HubPlan> RecordAsync(HubPlan plan, CancellationToken cancellation)
+    {
+        foreach (var entry in plan.Partial) await RecordAsync(entry, Extent.Selection, cancellation);
+        if (plan is not { IsPreserved: true, Known: { Extent: Extent.Unknown or Extent.Unconfirmed } known })
+            return plan;
+        var extent = plan.IsWholeCommit ? Extent.Commit : Extent.Selection;
+        return plan with { Known = await RecordAsync(known, extent, cancellation) };
+    }
+
+    private async Task<Entry> RecordAsync(Entry entry, Extent extent, CancellationToken cancellation)
+    {
+        if (entry.Extent == extent) return entry;
+        using var key = await keys.ForAsync(entry.Model, cancellation);
+        if (key is null || !(await catalogue.AuthorsAsync(entry, cancellation)).Contains(key.Author.Id)) return entry;
+        entry = entry with { Extent = extent };
+        await catalogue.WriteAsync(key, entry, cancellation);
+        return entry;
+    }
+
+    private static bool HasSameSize(Entry entry, HubModel model) =>
+        entry.Files == model.Files.Length && entry.Bytes == model.Bytes;
+
+    private static bool HasAll(Entry entry, Manifest manifest, ImmutableArray<HubFile> wanted)
+    {
+        var listed = manifest.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
+        // An entry that was compared with the commit's list before lacks only small files in which a secret was found.
+        var wasCompared = entry.Extent == Extent.Commit
+            || entry.Extent == Extent.Selection && entry.Revision != CommitCheck.CommitOf(entry.Revision);
+        return wanted.All(file => listed.TryGetValue(file.Path, out var own)
+            ? own.Bytes == file.Bytes && (file.Sha256.Length == 0 || file.Sha256 == own.Sha256.ToString())
+            : wasCompared && entry.Files < wanted.Length && file.Bytes <= SecretText.MaxSearchedBytes);
+    }
+}

@@ -1,0 +1,408 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// Fetches models from hubs and by BitTorrent, and adds them. A job belongs to the daemon and not to the command that
+/// began it: it goes on when the command ends, and when the daemon starts again.
+/// </summary>
+internal sealed partial class HubJobs : BackgroundLoop
+{
+    // So many at a time: more would only share the same line.
+    private const int MaxRunning = 2;
+
+    // Whoever closed the terminal still finds out for that long what became of it.
+    private static readonly TimeSpan _kept = TimeSpan.FromDays(7);
+
+    private readonly Lock _lock = new();
+    private readonly SideWork _running = new();
+    private readonly SemaphoreSlim _slots = new(MaxRunning, MaxRunning);
+    private readonly TaskCompletionSource<CancellationToken> _started =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private readonly JobRun _run;
+    private readonly JobStore _store;
+    private readonly DaemonOptions _options;
+    private readonly OriginBook _origins;
+    private readonly ModelAdder _adder;
+    private readonly CommitEntries _commits;
+    private readonly TorrentDownload _torrents;
+    private readonly DonationLedger _ledger;
+    private readonly IdenticalFiles _identical;
+    private readonly SwarmInbox _inbox;
+    private readonly WorkGate _gate;
+    private readonly Clock _clock;
+    private readonly ILogger _log;
+    private ImmutableSortedDictionary<int, Job> _jobs = ImmutableSortedDictionary<int, Job>.Empty;
+
+    /// <summary>With what earlier runs left.</summary>
+    public HubJobs(
+        DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, OriginBook origins,
+        ModelAdder adder, SwarmInbox inbox, TorrentDownload torrents, IdenticalFiles identical, WorkGate gate,
+        CommitEntries commits, Clock clock, HostFailure failure, ILoggerFactory logs) : base(failure)
+    {
+        (_options, _origins, _adder, _ledger, _inbox, _clock) = (options, origins, adder, ledger, inbox, clock);
+        _log = logs.CreateLogger<HubJobs>();
+        _store = new JobStore(state, logs.CreateLogger<JobStore>());
+        (_torrents, _identical, _gate, _commits) = (torrents, identical, gate, commits);
+        _run = new JobRun(options, store, ledger, origins, adder, torrents, identical, clock);
+    }
+
+    /// <summary>ORG/MODEL of what is being fetched.</summary>
+    internal IEnumerable<string> Fetching => _jobs.Values.Where(job => !job.IsOver).Select(job => job.Stored.Model);
+
+    /// <summary>Every job, the oldest first.</summary>
+    internal IReadOnlyCollection<Job> List() => [.. _jobs.Values];
+
+    /// <summary>What the owner ought to know who is not watching: what failed, and what waits for a token.</summary>
+    public IEnumerable<JobWarning> Warnings => _jobs.Values.Select(WarningOf).OfType<JobWarning>();
+
+    /// <summary>Asks the hub what a model is, and what adding it would come to; nothing is fetched or begun.</summary>
+    /// <param name="order">What is wanted.</param>
+    /// <param name="ownPort">Of this daemon's own web.</param>
+    /// <param name="cancellation">Ends the call.</param>
+    /// <exception cref="ControlException">It cannot be had, or may not be added.</exception>
+    internal async Task<HubPlan> LookAsync(HubOrder order, int ownPort, CancellationToken cancellation)
+    {
+        var asked = HubChoice.Of(order.Model, order.Hub, order.Endpoint, _options, ownPort).At(order.Revision);
+        var token = asked.Guard(order.Token);
+        using var client = new HubClient(asked, token, _options, () => _origins.Pace, _clock);
+        var model = await new HubReader(client, asked, token.Length > 0).ReadAsync(cancellation);
+        var plan = await _commits.CompareAsync(HubPlan.Of(order, asked, model), cancellation);
+        if (plan.Known is null)
+            await _adder.CheckNewAsync(plan.Name, plan.Licence, plan.LicenceProblem, cancellation);
+        if (!plan.IsPreserved) RoomFor(Wanted(plan, order), plan.Model.Files, earlier: null);
+        return plan;
+    }
+
+    /// <summary>Asks the hub for which other models the model needs.</summary>
+    internal async Task<RelatedModels> RelatedAsync(HubPlan plan, string token, CancellationToken cancellation)
+    {
+        using var client = new HubClient(
+            plan.Asked, plan.Asked.Guard(token), _options, () => _origins.Pace, _clock);
+        return await new HubRelated(client, plan.Asked.Hub, _clock).ReadAsync(plan.Model, cancellation);
+    }
+
+    /// <summary>Asks peers what a torrent is; nothing of its files is fetched, and nothing begun.</summary>
+    /// <exception cref="ControlException">It cannot be had, or may not be added.</exception>
+    internal async Task<TorrentPlan> LookAsync(TorrentOrder order, CancellationToken cancellation)
+    {
+        var plan = await _torrents.LookAsync(order, cancellation);
+        var wanted = Wanted(plan, order);
+        if (_jobs.Values.FirstOrDefault(job => job.IsOver && job.Stored.Exit == 0 && job.Stored.IsSame(wanted)) is
+            { Stored: var done })
+            plan = plan with
+            {
+                Preserved = await _inbox.AskNetworkAsync(
+                    core => KnownOf(core, done.Model, done.Revision) is (var known, true) ? known : null,
+                    cancellation),
+            };
+        if (plan.Preserved is not null) return plan;
+        // Else the model card says it, which is among the files.
+        if (plan.Licence.Length > 0) await _adder.CheckNewAsync(plan.Name, plan.Licence, "", cancellation);
+        RoomFor(wanted, files: [], earlier: null);
+        return plan;
+    }
+
+    /// <summary>Begins to fetch a model; where that is under way already, answers with the job that does it.</summary>
+    /// <exception cref="ControlException">No donation has room for it.</exception>
+    internal Task<Job> StartAsync(HubPlan plan, HubOrder order, CancellationToken cancellation) => StartAsync(
+        Wanted(plan, order), plan.Model.Files, folder => folder.Prepare(plan.Model), plan.Asked.Guard(order.Token),
+        cancellation);
+
+    /// <summary>The same of a torrent.</summary>
+    /// <exception cref="ControlException">No donation has room for it.</exception>
+    internal Task<Job> StartAsync(TorrentPlan plan, TorrentOrder order, CancellationToken cancellation) =>
+        StartAsync(Wanted(plan, order), files: [], folder => folder.Keep(plan.List), token: "", cancellation);
+
+    /// <summary>Ends a job, and deletes what it has fetched; of one that is over, forgets it.</summary>
+    /// <param name="name">Its number, or the model's name.</param>
+    /// <exception cref="ControlException">There is no such job.</exception>
+    internal async Task CancelAsync(string name)
+    {
+        var job = _jobs.Values.LastOrDefault(
+            job => FormattableString.Invariant($"{job.Number}") == name
+                || ModelAddress.Of(name).Name.Equals(job.Stored.Model, StringComparison.OrdinalIgnoreCase))
+            ?? throw new ControlException(
+                ControlExit.NotFound, "no-such-job", $"there is no job '{name}'; `weightswarm jobs` lists them");
+        job.Cancel();
+        if (!job.IsOver) await ((Task)job.Done).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _run.DiscardAsync(job.Stored);
+        Forget(job);
+    }
+
+    /// <summary>
+    /// Fails every running job and keeps its download: the owner agreed to publish it in the current network only.
+    /// </summary>
+    internal async Task StopForNetworkChangeAsync()
+    {
+        await _started.Task;
+        foreach (var job in _jobs.Values.Where(job => !job.IsOver))
+        {
+            job.Cancel(NetworkService.NetworkChanged(job.Stored.Model));
+            await ((Task)job.Done).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        var oldest = (_clock.Time.GetUtcNow() - _kept).ToUnixTimeMilliseconds();
+        lock (_lock)
+            foreach (var stored in _store.List())
+                if (stored.EndedMs == 0) Begin(stored, token: "", stopping);
+                else if (stored.EndedMs < oldest) _store.Remove(stored.Number);
+                else _jobs = _jobs.Add(stored.Number, Ended(stored));
+        _started.SetResult(stopping);
+        try
+        {
+            await _running.Failed.WaitAsync(stopping);
+        }
+        finally
+        {
+            // What they write into has to outlive them.
+            Task ends = Task.WhenAll(_jobs.Values.Where(job => !job.IsOver).Select(job => job.Done));
+            await ends.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override void Dispose(bool disposing)
+    {
+        base.Dispose(disposing);
+        if (disposing) _slots.Dispose();
+    }
+
+    private async Task<Job> StartAsync(
+        StoredJob wanted, IReadOnlyList<HubFile> files, Action<DownloadFolder> prepare, string token,
+        CancellationToken cancellation)
+    {
+        var stopping = await _started.Task.WaitAsync(cancellation);
+        lock (_lock)
+        {
+            var same = _jobs.Values.FirstOrDefault(job => job.Stored.IsSame(wanted));
+            if (same is { IsOver: false })
+            {
+                // A job that runs against another hub must not get this hub's token.
+                if (same.Stored.Hub == wanted.Hub) same.Give(token);
+                return same;
+            }
+            var donation = RoomFor(wanted, files, same?.Stored.Donation);
+            var stored = wanted with
+            {
+                Number = same?.Number ?? _jobs.Keys.DefaultIfEmpty(0).Max() + 1,
+                Donation = donation.Id,
+                StartedMs = _clock.Now.UnixMs,
+            };
+            prepare(stored.FolderIn(donation.Path));
+            _store.Save(stored);
+            return Begin(stored, token, stopping);
+        }
+    }
+
+    private static StoredJob Wanted(HubPlan plan, HubOrder order) => new(
+        0, plan.Name.ToString(), plan.Revision, plan.Asked.Hub.ToString(), plan.Licence, order.Copies, order.Force,
+        Guid.Empty, plan.Model.Bytes, 0);
+
+    private static StoredJob Wanted(TorrentPlan plan, TorrentOrder order) => new(
+        0, plan.Name.ToString(), order.Revision, plan.Magnet, plan.Licence, order.Copies, order.Force, Guid.Empty,
+        plan.Bytes, 0);
+
+    private static (Entry? Entry, bool IsPreserved) KnownOf(Core.Swarm.SwarmCore core, string model, string revision)
+    {
+        var known = core.View?.Models.Select(m => m.Entry).FirstOrDefault(
+            entry => entry.Active && entry.Model == model && entry.Revision == revision);
+        return (known, known is not null && SourcePeers.SlicesWithoutSource(core, known.ModelId).IsEmpty);
+    }
+
+    private static JobWarning? WarningOf(Job job) =>
+        job.Stored.Exit != 0
+            ? new(job.Number, job.Stored.Model, $"{job.Stored.Model} was not added: {job.Stored.Problem}")
+        : !job.IsOver && job.NeedsToken
+            ? new(job.Number, job.Stored.Model, $"{job.Stored.Model} is not fetched: {job.Progress.Now.Trouble}")
+            : null;
+
+    private static Job Ended(StoredJob stored)
+    {
+        var job = new Job(stored);
+        if (stored.Exit != 0)
+            job.Fail(new ControlException((ControlExit)stored.Exit, stored.Code, stored.Problem));
+        return job;
+    }
+
+    private Donation RoomFor(StoredJob wanted, IReadOnlyList<HubFile> files, Guid? earlier)
+    {
+        var present = _ledger.Look().Where(d => d.State == DonationState.Present).ToList();
+        // What is here already has its room.
+        if (present.Find(d => d.Donation.Id == earlier
+            || Directory.Exists(wanted.FolderIn(d.Donation.Path).Path)) is { } begun)
+            return begun.Donation;
+        var (best, _) = present.Select(d => (Status: d, ToCome: wanted.Bytes - BytesHeld(files, d.Donation)))
+            .Where(d => d.ToCome <= d.Status.RoomBytes).OrderBy(d => d.ToCome).ThenByDescending(d => d.Status.RoomBytes)
+            .FirstOrDefault();
+        if (best is not null) return best.Donation;
+        var most = present.Select(d => d.RoomBytes).DefaultIfEmpty(0).Max();
+        throw new ControlException(
+            ControlExit.NoSpace, "no-room",
+            $"{wanted.Model} has {ByteSize.Format(wanted.Bytes)}, and " + (present.Count == 0
+                ? "this node has no donation to put it in"
+                : $"no donation of this node has room for more than {ByteSize.Format((ulong)most)}")
+                + ": give more with `weightswarm donate SIZE`"
+                + (wanted.IsTorrent ? "" : ", or fetch a part of it with --files"));
+    }
+
+    /// <summary>So much of some files lies in a donation already, as files of other models.</summary>
+    private long BytesHeld(IReadOnlyList<HubFile> files, Donation donation)
+    {
+        var held = _identical.HeldIn(donation.Id);
+        return files.Where(file => held.Contains(file.Sha256)).Sum(file => file.Bytes);
+    }
+
+    private Job Begin(StoredJob stored, string token, CancellationToken stopping)
+    {
+        var job = new Job(stored);
+        job.Give(token);
+        _jobs = _jobs.SetItem(stored.Number, job);
+        _running.Start(() => RunAsync(job, stopping));
+        return job;
+    }
+
+    private async Task RunAsync(Job job, CancellationToken stopping)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping, job.Cancelled);
+        try
+        {
+            var outcome = await WhileMovingAsync(job, ended.Token);
+            End(job, job.Stored with
+            {
+                EndedMs = _clock.Now.UnixMs,
+                Revision = job.Stored.IsTorrent ? outcome.Entry.Revision : job.Stored.Revision,
+            });
+            LogAdded(job.Stored.Model, job.Stored.Hub);
+            job.Succeed(outcome);
+        }
+        catch (OperationCanceledException) when (job.CancelReason is { } reason)
+        {
+            Fail(job, reason);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // It goes on with the next start.
+            job.Fail(new ControlException(
+                ControlExit.Incomplete, "stopped",
+                $"the daemon stops; {job.Stored.Model} goes on with its next start"));
+        }
+        catch (OperationCanceledException)
+        {
+            job.Fail(new ControlException(ControlExit.Failure, "cancelled", $"{job.Stored.Model} was cancelled"));
+        }
+        catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
+        {
+            Fail(job, e as ControlException ?? new ControlException(
+                DiskFaults.IsNoSpace(e) ? ControlExit.NoSpace : ControlExit.Failure, "disk", e.Message));
+        }
+        catch (Exception e)
+        {
+            // A job works on what strangers send. If it stopped the daemon, it would do so again after every restart.
+            LogUnexpected(job.Stored.Model, e);
+            Fail(job, new ControlException(
+                ControlExit.Failure, "failure",
+                $"the download of {job.Stored.Model} failed unexpectedly: {e.Message}; the daemon's log has details"));
+        }
+    }
+
+    private void Fail(Job job, ControlException problem)
+    {
+        LogFailed(job.Stored.Model, problem.Message);
+        try
+        {
+            End(job, job.Stored with
+            {
+                EndedMs = _clock.Now.UnixMs,
+                Problem = problem.Message,
+                Code = problem.Code,
+                Exit = (int)problem.Exit,
+            });
+        }
+        finally
+        {
+            job.Fail(problem);
+        }
+    }
+
+    /// <summary>A pause stops it as the daemon's end does: it goes on where it was.</summary>
+    private async Task<AddOutcome> WhileMovingAsync(Job job, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            if (_gate.Reasons is [var reason, ..]) job.Progress.Wait($"paused {reason.What}");
+            await _gate.OpenAsync(cancellation);
+            using var moving = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _gate.Moving);
+            try
+            {
+                return await InTurnAsync(job, moving.Token);
+            }
+            catch (OperationCanceledException)
+                when (moving.IsCancellationRequested && !cancellation.IsCancellationRequested)
+            {
+                // The next turn waits for the end of the pause.
+            }
+        }
+    }
+
+    private async Task<AddOutcome> InTurnAsync(Job job, CancellationToken cancellation)
+    {
+        await _run.WaitAsync(job, cancellation);
+        // Its peers may be away for days, and it uses no hub.
+        if (job.Stored.IsTorrent) return await _run.RunAsync(job, cancellation);
+        await _slots.WaitAsync(cancellation);
+        try
+        {
+            return await _run.RunAsync(job, cancellation);
+        }
+        finally
+        {
+            _slots.Release();
+        }
+    }
+
+    private void End(Job job, StoredJob stored)
+    {
+        job.Stored = stored;
+        _store.Save(stored);
+    }
+
+    private void Forget(Job job)
+    {
+        lock (_lock)
+        {
+            _jobs = _jobs.Remove(job.Number);
+            _store.Remove(job.Number);
+        }
+    }
+
+    [LoggerMessage(2301, LogLevel.Information, "{Model} was fetched from {Hub}, and added")]
+    private partial void LogAdded(string model, string hub);
+
+    [LoggerMessage(2302, LogLevel.Warning, "{Model} is not added: {Problem}")]
+    private partial void LogFailed(string model, string problem);
+
+    [LoggerMessage(2309, LogLevel.Error, "The download of {Model} failed unexpectedly")]
+    private partial void LogUnexpected(string model, Exception problem);
+}

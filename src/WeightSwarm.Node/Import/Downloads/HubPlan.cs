@@ -1,0 +1,107 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>What adding a model of a hub comes to: what is fetched, and under which name it is catalogued.</summary>
+/// <param name="Asked">The hub, and what was asked of it.</param>
+/// <param name="Model">The commit with those of its files that are wanted.</param>
+/// <param name="Revision">The commit; of a choice of its files, the commit and a mark of the choice.</param>
+/// <param name="Licence">SPDX; empty where neither the owner nor the hub says it.</param>
+/// <param name="Notes">For the owner.</param>
+internal sealed record HubPlan(
+    HubChoice Asked, HubModel Model, string Revision, string Licence, ImmutableArray<string> Notes)
+{
+    private const int MaxNamed = 5;
+
+    /// <summary>Its name.</summary>
+    public ModelName Name { get; } = ModelName.Parse(Model.Name, out _)!;
+
+    /// <summary>Why the hub's licence was not taken; empty where it was, or there is none.</summary>
+    public string LicenceProblem { get; init; } = "";
+
+    /// <summary>The entry of the catalogue that it is; null: it is new.</summary>
+    public Entry? Known { get; init; }
+
+    /// <summary>Somebody has all of the known entry, so that nothing needs to be fetched from the hub.</summary>
+    public bool IsPreserved { get; init; }
+
+    /// <summary>Entries that have the commit as their revision, but not all of its files.</summary>
+    public ImmutableArray<Entry> Partial { get; init; } = [];
+
+    /// <summary>Whether every file of the commit is wanted.</summary>
+    public bool IsWholeCommit => Revision == Model.Commit;
+
+    /// <summary>Chooses the files, and decides on name and licence.</summary>
+    /// <exception cref="ControlException">No file is left, or the licence is none.</exception>
+    public static HubPlan Of(HubOrder order, HubChoice asked, HubModel model)
+    {
+        var notes = new List<string>();
+        // What `add` leaves out of a folder it leaves out here: the same commit is the same model by either way.
+        var own = model.Files.Where(file => !FileChoice.IsForeign(file.Path)).ToImmutableArray();
+        if (own.Length < model.Files.Length)
+            notes.Add("left out, as of any folder: " + Named(model.Files.Except(own)));
+        var wanted = order.Files.Count > 0 ? Chosen(order, own) : Selected(asked, own);
+        var paths = new PathSet();
+        foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
+            if (paths.Add(file.Path) is { } collision)
+                throw ControlException.Usage("unsuitable", $"in {model.Name} {collision}; choose one with --files");
+        if (wanted.Sum(file => file.Bytes) == 0)
+            throw ControlException.Usage("empty", $"{model.Name} has not one byte to preserve");
+        var card = model.Licences.IsEmpty ? null : LicenceSpellings.OfCard(model.Licences, model.LicenceName);
+        var given = AddPlan.GivenLicence(order.Licence);
+        if (given.Length > 0 && card?.Licence is { } other && !AddPlan.IsSame(given, other))
+            notes.Add($"warning: the hub says {other}, and --licence says {given}, which is what is catalogued");
+        if (!asked.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase))
+            notes.Add($"{asked.Model} is called {model.Name} now, and is added as that");
+        if (model.IsGated)
+            notes.Add("the hub gives it only to those who accept its terms; once added, everybody can have it");
+        if (order.Files.Count == 0 && wanted.Length < own.Length)
+            notes.Add($"the URL selects {wanted.Length} of {own.Length} files; for all of them, add {model.Name}");
+        var revision = wanted.Length == own.Length ? model.Commit
+            : PartOfCommit.Revision(model.Commit, wanted.Select(file => file.Path));
+        return new HubPlan(
+            asked, model with { Files = wanted }, revision, given.Length > 0 ? given : card?.Licence ?? "", [.. notes])
+        { LicenceProblem = card?.Reason ?? "" };
+    }
+
+    private static ImmutableArray<HubFile> Selected(HubChoice asked, ImmutableArray<HubFile> files)
+    {
+        var selected = files.RemoveAll(file => !ModelAddress.Selects(asked.Path, file.Path));
+        return !selected.IsEmpty || asked.Path.Length == 0 ? selected : throw ControlException.Usage(
+            "no-such-file", $"the URL points at '{asked.Path}', which is not in {asked.Model}; it has {Named(files)}");
+    }
+
+    private static ImmutableArray<HubFile> Chosen(HubOrder order, ImmutableArray<HubFile> files)
+    {
+        var globs = order.Files.Select(GlobOf).ToList();
+        if (globs.Find(glob => !files.Any(file => glob.Matches(file.Path))) is { } idle)
+            throw ControlException.Usage(
+                "no-such-file", $"--files '{idle.Pattern}' names no file of {order.Model}, which has {Named(files)}");
+        return [.. files.Where(file => globs.Exists(glob => glob.Matches(file.Path)))];
+    }
+
+    private static FileGlob GlobOf(string pattern)
+    {
+        try
+        {
+            return new FileGlob(pattern.Contains('/', StringComparison.Ordinal) ? pattern : "**/" + pattern);
+        }
+        catch (ArgumentException e)
+        {
+            throw ControlException.Usage("bad-pattern", e.Message);
+        }
+    }
+
+    private static string Named(IEnumerable<HubFile> files)
+    {
+        var all = files.OrderByDescending(file => file.Bytes).Select(file => file.Path).ToList();
+        var more = all.Count > MaxNamed ? $" and {all.Count - MaxNamed} more" : "";
+        return string.Join(", ", all.Take(MaxNamed)) + more;
+    }
+}

@@ -1,0 +1,10 @@
+using System.Text.Json.Serialization;
+using WeightSwarm.Node.Networking.HuggingFace;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>The JSON of the files that let a job go on after a restart.</summary>
+[JsonSerializable(typeof(StoredJob))]
+[JsonSerializable(typeof(HubModel))]
+[JsonSerializable(typeof(TorrentList))]
+internal sealed partial class JobJson : JsonSerializerContext;

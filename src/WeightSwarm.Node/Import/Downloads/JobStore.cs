@@ -1,0 +1,52 @@
+using System.Globalization;
+using System.Text.Json;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>Keeps jobs between runs of the daemon, a file for each.</summary>
+internal sealed partial class JobStore(StateFolder state, ILogger<JobStore> log)
+{
+    private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+
+    private readonly string _folder = Path.Combine(state.FolderPath, "jobs");
+
+    /// <summary>Every job, the oldest first.</summary>
+    public IReadOnlyList<StoredJob> List()
+    {
+        if (!Directory.Exists(_folder)) return [];
+        var jobs = new List<StoredJob>();
+        foreach (var path in Directory.EnumerateFiles(_folder, "*.json"))
+        {
+            try
+            {
+                if (JsonSerializer.Deserialize(File.ReadAllBytes(path), JobJson.Default.StoredJob) is { } job)
+                    jobs.Add(job);
+            }
+            catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
+            {
+                LogUnreadable(path, e.Message);
+            }
+        }
+        return [.. jobs.OrderBy(job => job.Number)];
+    }
+
+    /// <summary>Durable when it returns.</summary>
+    public void Save(StoredJob job)
+    {
+        Directory.CreateDirectory(_folder);
+        var json = JsonSerializer.SerializeToUtf8Bytes(job, JobJson.Default.StoredJob);
+        AtomicFile.Write(PathOf(job.Number), json, Mode0640, replace: true);
+    }
+
+    /// <summary>Forgets a job.</summary>
+    public void Remove(int number) => File.Delete(PathOf(number));
+
+    private string PathOf(int number) =>
+        Path.Combine(_folder, number.ToString(CultureInfo.InvariantCulture) + ".json");
+
+    [LoggerMessage(2300, LogLevel.Warning, "The job in {Path} is left alone, since it cannot be read: {Problem}")]
+    private partial void LogUnreadable(string path, string problem);
+}

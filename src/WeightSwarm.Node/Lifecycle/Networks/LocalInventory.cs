@@ -1,0 +1,80 @@
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using OfferSelection = WeightSwarm.V1.OfferSelection;
+
+namespace WeightSwarm.Node.Lifecycle.Networks;
+
+/// <summary>A model with files on this node.</summary>
+/// <param name="Entry">The stored entry.</param>
+/// <param name="Slices">The number of verified slices here.</param>
+/// <param name="Restriction">The reason why "all models" does not include it.</param>
+/// <param name="IsUnshared">Whether the owner has unshared it.</param>
+internal sealed record OfferCandidate(Entry Entry, int Slices, OfferRestriction Restriction, bool IsUnshared);
+
+/// <summary>Lists the local models, and resolves the owner's choice of those to offer.</summary>
+internal static class LocalInventory
+{
+    /// <summary>Every local model, ordered by name.</summary>
+    public static IReadOnlyList<OfferCandidate> Load(NodeStore store, CustodyTable table)
+    {
+        var (restrictions, unshared) = (store.Offers.GetRestrictions(), store.Unshared.List());
+        return [.. store.Entries.List().OrderBy(entry => entry.Model, StringComparer.Ordinal).Select(entry =>
+            new OfferCandidate(
+                entry, table.Models.GetValueOrDefault(entry.ModelId)?.Held.Count ?? 0,
+                restrictions.GetValueOrDefault(entry.ModelId), unshared.Contains(entry.ModelId)))];
+    }
+
+    /// <summary>The models with the restrictions that apply once the node has left a core's network.</summary>
+    public static IReadOnlyList<OfferCandidate> ApplyDeparture(IReadOnlyList<OfferCandidate> models, SwarmCore? core)
+    {
+        if (core?.View is not { } view) return models;
+        var inherited = view.Policy.IsPrivate ? OfferRestriction.Private : OfferRestriction.None;
+        return [.. models.Select(model => model with
+        {
+            Restriction = core.FindWithdrawal(model.Entry.ModelId) is not null ? OfferRestriction.Withdrawn
+                : view.Find(model.Entry.ModelId) is not null || model.Restriction == OfferRestriction.None ? inherited
+                : model.Restriction,
+        })];
+    }
+
+    /// <summary>The entries that a selection names. Naming a model overrides its restriction.</summary>
+    /// <exception cref="ControlException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
+    public static IReadOnlyList<Entry> SelectNamed(IReadOnlyList<OfferCandidate> models, OfferSelection selection) =>
+        [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
+
+    /// <summary>The entries that a selection includes without naming them.</summary>
+    public static IEnumerable<Entry> SelectAll(IReadOnlyList<OfferCandidate> models, OfferSelection selection) => models
+        .Where(model => selection.All && model is { Slices: > 0, IsUnshared: false }
+            && (model.Restriction == OfferRestriction.None
+                || model.Restriction == OfferRestriction.Private && selection.IncludePrivate))
+        .Select(model => model.Entry);
+
+    private static OfferCandidate Find(IReadOnlyList<OfferCandidate> models, string name)
+    {
+        var entries = models.Select(model => model.Entry).ToList();
+        var found = ModelSearch.Find(name, entries);
+        if (found.IsEmpty)
+            throw new ControlException(
+                ControlExit.NotFound, "no-such-model",
+                $"this node holds no model '{name}'; {Nearness.Question(ModelSearch.Near(name, entries))}"
+                    + "`weightswarm ls` lists its models");
+        if (found.Length > 1)
+            throw ControlException.Usage(
+                "ambiguous", $"'{name}' may mean {string.Join(", ", ModelSearch.Apart(found))}; name one of these");
+        return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
+        {
+            { IsUnshared: true } => throw new ControlException(
+                ControlExit.Refused, "unshared",
+                $"{found[0].Model} was unshared; find its rule with `weightswarm declined`, and remove that with "
+                    + "`weightswarm accept N`"),
+            { Slices: 0 } => throw new ControlException(
+                ControlExit.Incomplete, "not-held",
+                $"this node has no checked part of {found[0].Model}; try again once `weightswarm ls` shows one"),
+            var model => model,
+        };
+    }
+}

@@ -1,0 +1,89 @@
+using System.Text;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>
+/// One model's folders on any number of disks. Their metadata is untrusted: reads are bounded, and each file is taken
+/// from the first disk on which it matches the entry's hash. Signatures are not checked.
+/// </summary>
+/// <param name="Id">The info-hash.</param>
+/// <param name="Folders">Its save folders; absolute.</param>
+internal sealed record DiskModel(Hash256 Id, IReadOnlyList<string> Folders)
+{
+    /// <summary>Every readable entry for this model; empty for disks that have no metadata.</summary>
+    public IReadOnlyList<Entry> Entries { get; } = [.. Folders.SelectMany(ReadEntries).Where(e => e.ModelId == Id)];
+
+    /// <summary>The entries in one folder: the plain one, and the signed one in case the first is damaged.</summary>
+    public static IEnumerable<Entry> ReadEntries(string folder) =>
+        Read(folder, MetadataFiles.Entry, EnvelopeCodec.MaxBytes).Select(bytes => RecordBodies.ParseEntry(bytes))
+            .Concat(Read(folder, MetadataFiles.Envelope, EnvelopeCodec.MaxBytes).Select(ParseEnvelope))
+            .OfType<Entry>();
+
+    /// <summary>The first entry, manifest and .torrent that agree; or null and the reason.</summary>
+    public (ModelContent? Content, string Problem) Load()
+    {
+        var problem = "its recovery metadata is missing or unreadable";
+        foreach (var entry in Entries)
+        {
+            if (ReadTorrent(entry) is not { } torrent) problem = $"{MetadataFiles.Torrent} is missing or damaged";
+            else if (ReadManifest(entry, torrent) is not { } manifest)
+                problem = $"{MetadataFiles.Manifest} and {MetadataFiles.Checksums} are missing or damaged";
+            else if (ModelContents.Check(entry, manifest, torrent) is ({ } content, _)) return (content, "");
+            else problem = "its entry, manifest and .torrent are invalid or do not agree";
+        }
+        return (null, problem);
+    }
+
+    /// <summary>Whether a folder has a signed entry but not the id of its network.</summary>
+    public bool IsFromPrivateNetwork() => Folders.Any(folder =>
+        Read(folder, MetadataFiles.Envelope, EnvelopeCodec.MaxBytes).Any()
+        && !Read(folder, MetadataFiles.Network, EnvelopeCodec.MaxBytes).Any());
+
+    public byte[]? ReadTorrent(Entry entry) => Find(MetadataFiles.Torrent, entry.MetainfoBytes, entry.MetainfoHash);
+
+    public byte[]? ReadProof(Entry entry) =>
+        entry.ProofHash is { } hash ? Find(MetadataFiles.Proof, CommitProof.MaxBytes, hash) : null;
+
+    private byte[]? ReadManifest(Entry entry, byte[] torrent) =>
+        Find(MetadataFiles.Manifest, Manifest.MaxBytes, entry.ManifestHash)
+        ?? Folders.SelectMany(folder => Read(folder, MetadataFiles.Checksums, Manifest.MaxBytes))
+            .Select(checksums => RebuildManifest(torrent, checksums))
+            .FirstOrDefault(manifest => manifest?.Hash == entry.ManifestHash)?.ToBytes().ToArray();
+
+    private static Manifest? RebuildManifest(byte[] torrent, byte[] checksums)
+    {
+        if (Metainfo.Parse(torrent).Metainfo is not { } metainfo) return null;
+        using var lines = new StreamReader(new MemoryStream(checksums), Encoding.UTF8);
+        var hashes = new Hash256[metainfo.Files.Length];
+        for (var i = 0; i < hashes.Length; i++)
+            if (lines.ReadLine() is not { } line || !Hash256.TryParseHex(line.Split(' ', 2)[0], out hashes[i]))
+                return null;
+        return Manifest.Of(metainfo, hashes);
+    }
+
+    private byte[]? Find(string name, long maxBytes, Hash256 hash) =>
+        Folders.SelectMany(folder => Read(folder, name, maxBytes)).FirstOrDefault(bytes => Hash256.Of(bytes) == hash);
+
+    private static IEnumerable<byte[]> Read(string folder, string name, long maxBytes) => DonationFolder.MetadataNames
+        .Select(metadata => BoundedFile.TryRead(Path.Combine(folder, metadata, name), maxBytes)).OfType<byte[]>();
+
+    private static Entry? ParseEnvelope(byte[] bytes)
+    {
+        try
+        {
+            return RecordBodies.ParseEntry(V1.Envelope.Parser.ParseFrom(bytes).Body.Span);
+        }
+        catch (Exception e) when (ProtobufFault.IsMalformed(e))
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,52 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>
+/// Copies the recovery metadata of a donation into the node's store, so that custody can verify and adopt the files
+/// without any peer. Nothing is added to a catalogue.
+/// </summary>
+internal sealed class MetadataImporter(NodeStore store)
+{
+    /// <summary>Imports whatever the store lacks. Repeatable.</summary>
+    /// <returns>The models for which neither the store nor the disk has usable metadata.</returns>
+    /// <exception cref="IOException">The donation or the state folder fails.</exception>
+    public IReadOnlyList<Hash256> Import(string donation, CancellationToken cancellation)
+    {
+        List<Hash256> unknown = [];
+        foreach (var (id, folder) in DonationFolder.ListModels(donation))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var isAdopted = store.Models.Find(new LocalModelKey(id, folder)) is not null;
+            if (!isAdopted || !IsStored(id)) Import(new DiskModel(id, [folder]), isAdopted);
+            if (!IsStored(id)) unknown.Add(id);
+        }
+        return unknown;
+    }
+
+    private bool IsStored(Hash256 model) => store.Entries.Get(model) is { } entry
+        && store.Content.SizeOf(entry.MetainfoHash) is not null && store.Content.SizeOf(entry.ManifestHash) is not null;
+
+    private void Import(DiskModel model, bool isAdopted)
+    {
+        if (model.Load() is not ({ Entry: var entry } content, _) || model.ReadTorrent(entry) is not { } torrent)
+            return;
+        // This node's network may slice the model differently than the one that cut the files.
+        if (!isAdopted && CutDetector.Detect(content.Metainfo, model.Folders[0], model) is { } slicePieces)
+            DiskFiles.PinCut(model.Folders[0], slicePieces);
+        store.Content.Put(torrent);
+        store.Content.Put(content.Manifest.ToBytes().Span);
+        if (model.ReadProof(entry) is { } proof
+            && CommitProofs.Check(proof, entry.Revision, content.Manifest).Proof is not null)
+            store.Content.Put(proof);
+        if (store.Entries.Get(model.Id) is not null) return;
+        if (model.IsFromPrivateNetwork()) store.Offers.Restrict(model.Id, OfferRestriction.Private);
+        if (model.Entries.Any(e => !e.Active)) store.Offers.Restrict(model.Id, OfferRestriction.Withdrawn);
+        // Last, because custody starts as soon as it sees the entry.
+        store.Entries.Save(entry);
+    }
+}

@@ -1,0 +1,138 @@
+using System.Collections.Concurrent;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>
+/// Keeps the recovery metadata of every donated model current. A disk is touched when a model is opened, when its
+/// inputs change, and once a day to find damage; all other passes compare values in memory.
+/// </summary>
+internal sealed class MetadataLoop(
+    MetadataWriter writer, CustodyTable table, DonationLedger ledger, NodeStore store, SwarmInbox inbox, Clock clock,
+    HostFailure failure) : BackgroundLoop(failure), IModelFolderObserver, ITroubleSource
+{
+    private const long MaxIntervalMs = 5000;
+    private const int ChecksPerTrashPeriod = 7, PlansPerRetry = 10;
+
+    private static readonly TimeSpan FinalPassTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<Guid, SemaphoreSlim> _locks = new();
+    private readonly ConcurrentDictionary<ModelCustody, Attempt> _attempts = new();
+
+    /// <summary>Everything whose change makes a model's metadata due. Epoch counts the daily checks.</summary>
+    private sealed record Inputs(ModelContent Content, SignedEntry? Signed, bool HasProof, long Epoch);
+
+    private sealed record Outcome(long MissingBytes, string? Error);
+
+    private sealed record Attempt(Inputs Inputs, Outcome Outcome, long AtMs);
+
+    /// <inheritdoc/>
+    public async Task OnCreatedAsync(ModelContent content, Guid donation, string saveFolder, CancellationToken stopping)
+    {
+        var signed = await inbox.AskAsync(core => FindSigned(core, content.Entry.ModelId), stopping);
+        // The next pass retries and reports a failure.
+        await RunLockedAsync(donation, () => writer.Write(content, donation, saveFolder, signed), stopping);
+    }
+
+    /// <inheritdoc/>
+    public Task OnDeletingAsync(Guid donation, CancellationToken stopping) =>
+        RunLockedAsync(donation, () => 0, stopping);
+
+    /// <inheritdoc/>
+    public Task<IEnumerable<Trouble>> LookAsync(CancellationToken cancellation) => Task.FromResult(
+        _attempts.Where(pair => pair.Value.Outcome.Error is not null && table.Has(pair.Key))
+            .DistinctBy(pair => pair.Key.Donation)
+            .Select(pair => new Trouble(
+                TroubleKinds.FilesRefused, DonationFolder.GetMetadataFolder(pair.Key.SaveFolder, ""),
+                $"The recovery metadata of {pair.Key.Entry.Model} cannot be written: {pair.Value.Outcome.Error}",
+                $"Check the disk and the folder's owner: `ls -la {ShellText.Word(pair.Key.SaveFolder)}`")));
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        try
+        {
+            while (true)
+            {
+                var pace = await UpdateAsync(stopping);
+                await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(pace.PlanMs, MaxIntervalMs)), clock.Time, stopping);
+            }
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // An entry may have been signed since the last pass, and this daemon may never start again.
+            using var timeout = new CancellationTokenSource(FinalPassTimeout, clock.Time);
+            await Task.Run(() => UpdateAsync(timeout.Token), timeout.Token).WaitAsync(timeout.Token);
+        }
+    }
+
+    private async Task<Pace> UpdateAsync(CancellationToken cancellation)
+    {
+        var models = table.Models.Values.Where(custody => !custody.InPlace).ToList();
+        var (pace, signed) = await inbox.AskAsync(
+            core => (core?.Charter?.Policy.Pace ?? Pace.Real,
+                models.ToDictionary(custody => custody, custody => FindSigned(core, custody.Entry.ModelId))),
+            cancellation);
+        foreach (var gone in _attempts.Keys.Except(models)) _attempts.TryRemove(gone, out _);
+        foreach (var status in ledger.Look().Where(status => status.State != DonationState.Away))
+        {
+            var missingBytes = 0L;
+            foreach (var custody in models.Where(custody => custody.Donation == status.Donation.Id))
+                missingBytes += (await UpdateAsync(custody, signed[custody], status, pace, cancellation)).MissingBytes;
+            ledger.SetMetadataBacklog(status.Donation.Id, missingBytes);
+        }
+        return pace;
+    }
+
+    private async Task<Outcome> UpdateAsync(
+        ModelCustody custody, SignedEntry? signed, DonationStatus status, Pace pace, CancellationToken cancellation)
+    {
+        var (content, donation, nowMs) = (custody.Content, status.Donation.Id, clock.Now.MonotonicMs);
+        var last = _attempts.GetValueOrDefault(custody);
+        var hadProof = last is { Inputs.HasProof: true } && last.Inputs.Content == content;
+        var hasProof = hadProof || content.Entry.ProofHash is { } proof && store.Content.SizeOf(proof) is not null;
+        var inputs = new Inputs(content, signed, hasProof, nowMs / (pace.TrashMs / ChecksPerTrashPeriod));
+        if (last is not null && last.Inputs == inputs && !ShouldRetry(last, status, pace, nowMs)) return last.Outcome;
+        var outcome = await RunLockedAsync(
+            donation, () => table.Has(custody) ? writer.Write(content, donation, custody.SaveFolder, signed) : 0,
+            cancellation);
+        _attempts[custody] = new Attempt(inputs, outcome, nowMs);
+        return outcome;
+    }
+
+    private static bool ShouldRetry(Attempt last, DonationStatus status, Pace pace, long nowMs) =>
+        last.Outcome.Error is not null ? nowMs - last.AtMs >= PlansPerRetry * pace.PlanMs
+            : last.Outcome.MissingBytes > 0 && last.Outcome.MissingBytes <= status.MetadataRoomBytes;
+
+    private async Task<Outcome> RunLockedAsync(Guid donation, Func<long> write, CancellationToken cancellation)
+    {
+        var gate = _locks.GetOrAdd(donation, _ => new SemaphoreSlim(1));
+        await gate.WaitAsync(cancellation);
+        try
+        {
+            return new Outcome(await Task.Run(write, cancellation), null);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return new Outcome(0, e.Message);
+        }
+        finally
+        {
+            gate.Release();
+        }
+    }
+
+    private static SignedEntry? FindSigned(SwarmCore? core, Hash256 model) =>
+        core?.Charter is { } charter && core.FindEntryRecord(model) is { } record
+            ? new SignedEntry(record, core.Network, charter.Policy.IsPrivate) : null;
+}

@@ -1,0 +1,28 @@
+using WeightSwarm.Node.Networking.Manifests;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>Consecutive bytes of one file that no disk has.</summary>
+/// <param name="Path">The file, as in the manifest.</param>
+/// <param name="Offset">The first missing byte, from 0.</param>
+/// <param name="Bytes">The length; at least 1.</param>
+/// <param name="FirstSlice">The slice of the first byte.</param>
+/// <param name="LastSlice">The slice of the last byte.</param>
+public sealed record MissingRange(string Path, long Offset, long Bytes, int FirstSlice, int LastSlice)
+{
+    /// <summary>Merges ascending pieces into ranges.</summary>
+    internal static List<MissingRange> FromPieces(ModelContent content, IEnumerable<int> pieces)
+    {
+        var metainfo = content.Metainfo;
+        List<MissingRange> ranges = [];
+        foreach (var piece in pieces)
+        {
+            var (file, slice) = (metainfo.Files[metainfo.FileOf(piece)], content.Entry.SliceOf(piece));
+            var (offset, bytes) = ((piece - file.FirstPiece) * metainfo.PieceLength, metainfo.PieceBytes(piece));
+            if (ranges is [.., var last] && last.Path == file.Path && last.Offset + last.Bytes == offset)
+                ranges[^1] = last with { Bytes = last.Bytes + bytes, LastSlice = slice };
+            else ranges.Add(new MissingRange(file.Path, offset, bytes, slice, slice));
+        }
+        return ranges;
+    }
+}

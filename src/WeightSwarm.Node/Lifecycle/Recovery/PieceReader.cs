@@ -1,0 +1,56 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Manifests;
+
+namespace WeightSwarm.Node.Lifecycle.Recovery;
+
+/// <summary>Reads each piece from the first disk on which it has the right hash. Holds one piece in memory.</summary>
+internal sealed class PieceReader(Metainfo metainfo, DiskModel model) : IDisposable
+{
+    private readonly List<PieceSource> _sources = [.. model.Folders.Select(f => PieceSource.Open(metainfo, f, model))];
+    private readonly Lazy<byte[]> _buffer = new(() => new byte[metainfo.PieceLength]);
+    private readonly Dictionary<(int Bytes, bool IsWholeFile), Hash256> _zeroHashes = [];
+    private readonly Dictionary<PieceSource, int> _damaged = [];
+
+    /// <summary>The read errors and damaged pieces so far, at most two lines per folder.</summary>
+    public IEnumerable<string> Warnings => _sources.Where(source => source.Error is not null)
+        .Select(source => $"cannot read everything in {source.Folder}: {source.Error}")
+        .Concat(_damaged.Select(pair =>
+            $"{pair.Key.Folder} has {pair.Value} damaged or unfinished {(pair.Value == 1 ? "piece" : "pieces")}"));
+
+    /// <summary>Whether any disk has data where the piece belongs; it is not verified.</summary>
+    public bool HasData(int piece) => _sources.Exists(source => source.HasData(piece));
+
+    /// <summary>Whether some other folder has the piece with the right hash.</summary>
+    public bool IsIntactIn(PieceSource source, int piece) =>
+        source.TryRead(piece, GetBuffer(piece)) && ComputeHash(piece) == metainfo.PieceHashV2(piece);
+
+    /// <summary>The verified piece, valid until the next call; empty if no disk has it intact.</summary>
+    public ReadOnlySpan<byte> Read(int piece)
+    {
+        var buffer = GetBuffer(piece);
+        foreach (var source in _sources)
+        {
+            // Zeros are a hole that a copy has filled in, not damage.
+            if (!source.TryRead(piece, buffer) || !buffer.ContainsAnyExcept((byte)0)) continue;
+            if (ComputeHash(piece) == metainfo.PieceHashV2(piece)) return buffer;
+            _damaged[source] = _damaged.GetValueOrDefault(source) + 1;
+        }
+        // A piece that really consists of zeros cannot be told from a hole, except by its hash.
+        buffer.Clear();
+        var shape = (buffer.Length, IsWholeFile(piece));
+        if (!_zeroHashes.TryGetValue(shape, out var zeros)) _zeroHashes[shape] = zeros = ComputeHash(piece);
+        return zeros == metainfo.PieceHashV2(piece) ? buffer : [];
+    }
+
+    public void Dispose()
+    {
+        foreach (var source in _sources) source.Dispose();
+    }
+
+    private Span<byte> GetBuffer(int piece) => _buffer.Value.AsSpan(0, (int)metainfo.PieceBytes(piece));
+
+    private bool IsWholeFile(int piece) => metainfo.Files[metainfo.FileOf(piece)].Pieces == 1;
+
+    private Hash256 ComputeHash(int piece) => PieceCheck.ComputeHash(metainfo, piece, GetBuffer(piece));
+}

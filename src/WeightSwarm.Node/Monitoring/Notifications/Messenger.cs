@@ -1,0 +1,52 @@
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Monitoring.Notifications;
+
+/// <summary>Brings one message to one receiver. May be used from any thread.</summary>
+internal sealed class Messenger(DaemonOptions options, LiveSettings settings, NodeKey key, Clock clock) : IDisposable
+{
+    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
+
+    private readonly WebhookCaller _webhooks = new(options);
+
+    /// <summary>Null for a receiver that this daemon can reach; else why not.</summary>
+    public string? Fault(Receiver receiver) => receiver.Kind switch
+    {
+        ReceiverKind.Command => CommandRunner.Fault(receiver.Address),
+        ReceiverKind.Webhook => _webhooks.Fault(receiver.Address),
+        _ => null,
+    };
+
+    /// <summary>Returns when the receiver has answered, or after half a minute.</summary>
+    public async Task<Delivery> SendAsync(Receiver receiver, Notice notice, CancellationToken stopping)
+    {
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        cancellation.CancelAfter(_patience);
+        try
+        {
+            return receiver.Kind switch
+            {
+                ReceiverKind.Command => await CommandRunner.RunAsync(receiver.Address, notice, cancellation.Token),
+                ReceiverKind.Webhook => await _webhooks.CallAsync(
+                    receiver.Address, NoticeJson.Of(notice, $"{key.Id}", clock.Now.UnixMs), cancellation.Token),
+                _ => await MailSender.SendAsync(
+                    receiver.Address, notice, settings.Started.Get<int>(SettingTable.SmtpPort), cancellation.Token),
+            };
+        }
+        catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
+        {
+            return new Delivery(false, FormattableString.Invariant(
+                $"there was no answer within {_patience.TotalSeconds} seconds"));
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            // Whatever a receiver does, the node works on.
+            return new Delivery(false, e.Message.TrimEnd('.'));
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _webhooks.Dispose();
+}

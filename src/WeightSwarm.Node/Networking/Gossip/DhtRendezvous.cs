@@ -1,0 +1,125 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>
+/// Meets the other nodes of the network in the mainline DHT (BEP 5): announces the gossip port under the SHA-1 of the
+/// network id, and gives the core the addresses that others announced there. Anybody may announce anything: an address
+/// is worth a dial, and no more until a key of the network answers. Does nothing on loopback.
+/// </summary>
+internal sealed partial class DhtRendezvous(
+    DaemonOptions options, EngineHost engine, SwarmInbox inbox, GossipServer server, Reach reach, Clock clock,
+    HostFailure failure, ILogger<DhtRendezvous> log) : BackgroundLoop(failure)
+{
+    private const int MaxAtOnce = 32, MaxRemembered = 4096;
+    private const string NodesCounter = "dht.dht_nodes";
+
+    private static readonly TimeSpan
+        _lookUpWait = TimeSpan.FromSeconds(8), _look = TimeSpan.FromSeconds(1), _calmLook = TimeSpan.FromSeconds(10),
+        _saveWait = TimeSpan.FromSeconds(2);
+
+    private readonly HashSet<IPEndPoint> _found = [];
+    private readonly AddressRule _rule = RuleFor(options);
+    private DhtSchedule _schedule = new();
+    private NetworkId? _network;
+    private bool _entered = true;
+
+    /// <summary>The key of a network in the DHT.</summary>
+    public static byte[] KeyOf(NetworkId network) => Sha1.Of(network.Hash.ToArray());
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        if (options.StaysOnLoopback)
+        {
+            await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
+            return;
+        }
+        try
+        {
+            await MeetAsync(stopping);
+        }
+        finally
+        {
+            await RememberAsync();
+        }
+    }
+
+    private async Task MeetAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var (network, alone) = await inbox.AskAsync(
+                core => (core?.Network, core is not null && !core.Peers.Any()), stopping);
+            if (network != _network)
+            {
+                (_network, _schedule) = (network, new DhtSchedule());
+                _found.Clear();
+            }
+            var port = reach.Now.OutsidePort ?? server.Port;
+            if (network is { } id && _schedule.IsDue(clock.Now.MonotonicMs, alone, port))
+                await RoundAsync(KeyOf(id), port, stopping);
+            await Task.Delay(alone || network is null ? _look : _calmLook, clock.Time, stopping);
+        }
+    }
+
+    private async Task RoundAsync(byte[] key, int port, CancellationToken stopping)
+    {
+        var nodes = await NodesAsync(stopping);
+        // The entrances were perhaps looked for while this machine had no network yet.
+        if (nodes == 0 && !_entered) await engine.Engine.EnterDhtAsync(stopping);
+        _entered = false;
+        await engine.Engine.DhtAnnounceAsync(key, port, stopping);
+        var named = await engine.Engine.DhtLookupAsync(key, _lookUpWait, stopping);
+        if (await inbox.AskAsync(core => core?.Network, stopping) != _network) return;
+        var usable = named.Where(IsUsable).Take(MaxAtOnce).ToList();
+        if (usable.Count > 0) inbox.Post(new CoreInput.Found(usable));
+        foreach (var address in usable.Where(_ => _found.Count < MaxRemembered)) _found.Add(address);
+        nodes = await NodesAsync(stopping);
+        reach.SetDht(nodes, _found.Count);
+        _schedule.Done(clock.Now.MonotonicMs, nodes);
+        LogRound(nodes, usable.Count);
+        await RememberAsync();
+    }
+
+    /// <summary>Keeps what the engine knows of the DHT, for a start on which no entrance answers.</summary>
+    private async Task RememberAsync()
+    {
+        try
+        {
+            using var patience = new CancellationTokenSource(_saveWait, clock.Time);
+            // A node that has found nobody has nothing better than what an earlier run knew.
+            if (await NodesAsync(patience.Token) == 0) return;
+            DhtFile.Save(options.StateFolder, await engine.Engine.SaveStateAsync(patience.Token));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException
+            or TorrentEngineException or ObjectDisposedException)
+        {
+            LogNotSaved(e.Message);
+        }
+    }
+
+    private async Task<long> NodesAsync(CancellationToken stopping) =>
+        (await engine.Engine.GetCountersAsync(stopping)).GetValueOrDefault(NodesCounter);
+
+    private bool IsUsable(IPEndPoint address) => address.Port > 0 && _rule.Allows(address.Address);
+
+    /// <summary>A stranger's word must not make this node knock at doors of its owner's own network; in a DHT of the
+    /// owner's choice there are no strangers.</summary>
+    private static AddressRule RuleFor(DaemonOptions options) =>
+        new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);
+
+    [LoggerMessage(1020, LogLevel.Debug, "The DHT: {Nodes} nodes, which named {Found} addresses of this network")]
+    private partial void LogRound(long nodes, int found);
+
+    [LoggerMessage(1022, LogLevel.Information, "What is known of the DHT was not saved: {Problem}")]
+    private partial void LogNotSaved(string problem);
+}

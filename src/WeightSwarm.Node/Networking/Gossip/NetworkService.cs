@@ -1,0 +1,159 @@
+using System.Collections.Immutable;
+using System.Net;
+using System.Security.Cryptography;
+using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Core.Swarm.Migration;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>
+/// Which network this node belongs to: none, until it founds or joins one. Gives the loop its core then, and again at
+/// each start of the daemon. Starts after the servers, when the ports are known.
+/// </summary>
+internal sealed class NetworkService(
+    DaemonOptions options, StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmInbox inbox,
+    GossipServer server, OwnEndpoints endpoints, SessionTable sessions, GossipGate gate) : IHostedService, IDisposable
+{
+    private readonly SemaphoreSlim _one = new(1, 1);
+    private readonly long _startedMs = clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Whether this node has founded or joined a network.</summary>
+    public NetworkId? Network => store.Membership.Get()?.Network;
+
+    /// <summary>Whether this node holds the founder's key of its network.</summary>
+    public bool IsFounder => Network is { } network && File.Exists(state.FounderKeyPath(network));
+
+    /// <inheritdoc/>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        if (store.Membership.Get() is { } membership) await BeginAsync(membership.Network, membership.InvitePeers);
+    }
+
+    /// <inheritdoc/>
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public void Dispose() => _one.Dispose();
+
+    /// <summary>
+    /// Keeps the node in its current network until the result is disposed of, so that nothing meant for one network is
+    /// published in the next. Exclusive, and not re-entrant.
+    /// </summary>
+    public async Task<IDisposable> LockAsync(CancellationToken cancellation)
+    {
+        await _one.WaitAsync(cancellation);
+        return new Unlock(_one);
+    }
+
+    /// <summary>
+    /// Announces this node's departure, stores the change and starts the next core. If the change cannot be stored, or
+    /// the daemon is killed before it is, the node resumes its old network. The caller holds <see cref="LockAsync"/>.
+    /// </summary>
+    internal async Task ReplaceAsync(MembershipChange change)
+    {
+        await inbox.EndAsync(core => RecordDraft.SignAll(
+            Departure.DraftRetractions(core), key, core.Network,
+            store.Sequence.Next(core.WhyClockSuspect is null ? clock.Now.UnixMs : 0), clock.Now.UnixMs));
+        try
+        {
+            await sessions.CloseAllAsync("this node leaves the network", clock.Time);
+            store.Membership.Replace(change);
+            gate.ClearBans();
+        }
+        finally
+        {
+            if (store.Membership.Get() is { } membership) await BeginAsync(membership.Network, membership.InvitePeers);
+        }
+    }
+
+    /// <summary>
+    /// The owner wants the node to hand over everything, or (null) no longer. Durable; the others are told at once.
+    /// </summary>
+    public void Drain(DrainOrder? order)
+    {
+        store.Drain.Save(order);
+        DescribeAgain();
+    }
+
+    /// <summary>The owner says whose the node is, and where. Durable; the others are told at once.</summary>
+    public void Label(NodeLabels labels)
+    {
+        store.Labels.Save(labels);
+        DescribeAgain();
+    }
+
+    /// <summary>What this node says of itself has changed: the others are told.</summary>
+    public void DescribeAgain() => inbox.Post(new CoreInput.Described(Description()));
+
+    /// <summary>An invite to the network, with the addresses of this node and of some peers.</summary>
+    /// <exception cref="ControlException">The node belongs to no network.</exception>
+    public async Task<Invite> InviteAsync(CancellationToken cancellation)
+    {
+        var addresses = await inbox.AskAsync(
+            core => core?.Nodes.Keys.OrderBy(n => n != core.Self).SelectMany(n => PeerAddresses.Of(core, n)).ToList(),
+                cancellation);
+        if (Network is not { } network || addresses is null) throw SwarmInbox.NoNetwork();
+        if (!options.IsEverywhere) addresses.Insert(0, new IPEndPoint(options.Listen, server.Port));
+        return new Invite(network, [.. addresses.Distinct().Take(4)]);
+    }
+
+    /// <summary>The error for a command that needs the rules before they have arrived.</summary>
+    public static ControlException NoCharter() => new(
+        ControlExit.Refused, "no-charter",
+        "this node has not heard its network's rules yet: see `weightswarm peers`, and try again once it has " +
+        "met another node");
+
+    /// <summary>The error for an <c>add</c> that was started in a network which the node has left since.</summary>
+    public static ControlException NetworkChanged(string model) => new(
+        ControlExit.Incomplete, "network-changed",
+        $"this node left its network while {model} was being added; to publish it in another network, run the same " +
+        "'add' there, which resumes the work");
+
+    private Task BeginAsync(NetworkId network, ImmutableArray<InvitePeer> peers)
+    {
+        var core = new SwarmCore(
+            new CoreParts(
+                network, key, new EcdsaVerifier(), store.Sequence,
+                    BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)),
+                RandomNumberGenerator.GetBytes(32)),
+            clock.Now);
+        var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
+        return inbox.BeginAsync(core,
+        [
+            new CoreInput.Described(Description()),
+            new CoreInput.Remembered(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
+            new CoreInput.AuditsRemembered(store.Audits.Load()),
+            new CoreInput.Restored([.. CharterFirst()]),
+            new CoreInput.Bootstrap([.. peers.Select(p => p.EndPoint).Concat(known).Distinct()]),
+        ]);
+    }
+
+    private IEnumerable<ReadOnlyMemory<byte>> CharterFirst()
+    {
+        if (store.Membership.Get() is { Charter.IsEmpty: false } membership) yield return membership.Charter;
+        foreach (var record in store.Records.LoadAll()) yield return record.Envelope;
+    }
+
+    private SelfDescription Description()
+    {
+        var labels = store.Labels.Get();
+        return new SelfDescription(
+            endpoints.Now, labels.Operator, labels.Site, store.Drain.Get() is not null, DaemonVersion.Text, _startedMs)
+        {
+            Declines = [.. store.Declines.Load().Select(kept => kept.Rule)],
+            Asn = labels.Asn,
+            Country = labels.Country,
+        };
+    }
+
+    private sealed class Unlock(SemaphoreSlim semaphore) : IDisposable
+    {
+        public void Dispose() => semaphore.Release();
+    }
+}

@@ -1,0 +1,162 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Grpc.Core;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>All open streams: gives them numbers, tells the core of their beginning and end, and carries its
+/// frames.</summary>
+internal sealed partial class SessionTable(
+    SwarmInbox inbox, GossipDialer dialer, ILogger<SessionTable> log) : IHostedService, IDisposable
+{
+    private readonly ConcurrentDictionary<SessionId, GossipStream> _streams = new();
+    private readonly CancellationTokenSource _stopping = new();
+    private long _last, _generation;
+
+    private IEnumerable<GossipStream> Established => _streams.Values.Where(stream => stream.IsEstablished);
+
+    /// <summary>Runs an inbound stream whose peer's key is proved, until it ends.</summary>
+    public Task AcceptAsync(
+        NodeId peer, IPEndPoint remote, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer) =>
+        RunAsync(new CoreInput.SessionOpened(NextId(), peer, Outbound: false, remote), reader, writer);
+
+    private SessionId NextId() => new(Interlocked.Increment(ref _last));
+
+    private async Task RunAsync(
+        CoreInput.SessionOpened opened, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer)
+    {
+        var (id, peer, outbound, remote) = opened;
+        using var stream = new GossipStream(id, peer, outbound, remote, reader, writer);
+        _streams[id] = stream;
+        try
+        {
+            LogOpened(outbound ? "to" : "from", peer.Brief, remote);
+            inbox.Post(opened);
+            await stream.RunAsync(new StreamSink(
+                (frame, handled) => inbox.Post(new CoreInput.FrameArrived(id, frame), handled),
+                (offence, what) => Report(stream, offence, what)), _stopping.Token);
+        }
+        finally
+        {
+            _streams.TryRemove(id, out _);
+            inbox.Post(new CoreInput.SessionClosed(id));
+            LogClosed(outbound ? "to" : "from", peer.Brief);
+        }
+    }
+
+    /// <summary>Sends a frame; one for a stream that has ended is dropped.</summary>
+    public void Send(SessionId session, Frame frame)
+    {
+        if (_streams.TryGetValue(session, out var stream)) stream.Send(frame);
+    }
+
+    /// <summary>Ends a stream, telling the peer why.</summary>
+    public void Close(SessionId session, string reason)
+    {
+        if (!_streams.TryGetValue(session, out var stream)) return;
+        LogClosing(stream.Peer.Brief, reason);
+        stream.Close(reason);
+    }
+
+    /// <summary>
+    /// Ends every stream and abandons the dials in progress. Each peer gets up to 5 s to read what was sent and to
+    /// close its side, because closing ours discards frames that it has not read.
+    /// </summary>
+    internal async Task CloseAllAsync(string reason, TimeProvider time)
+    {
+        Interlocked.Increment(ref _generation);
+        var (open, started) = (_streams.Keys.ToList(), time.GetTimestamp());
+        foreach (var session in open) Send(session, new Frame { Close = new Close { Reason = reason } });
+        while (open.Any(_streams.ContainsKey) && time.GetElapsedTime(started) < TimeSpan.FromSeconds(5))
+            await Task.Delay(TimeSpan.FromMilliseconds(20), time);
+        foreach (var session in open) Close(session, reason);
+    }
+
+    /// <summary>Dials in the background; a failure goes to the core.</summary>
+    public void Dial(IPEndPoint address, NodeId? expected) => _ = DialAsync(address, expected);
+
+    /// <summary>Dials a peer back in the background, says nothing to it, and tells the core whether it
+    /// answered.</summary>
+    public void Knock(CoreOutput.Knock knock) => _ = KnockAsync(knock);
+
+    /// <summary>The open stream with this number; null once it has ended.</summary>
+    internal GossipStream? Find(SessionId session) => _streams.GetValueOrDefault(session);
+
+    /// <summary>Tells the core that the peer at the other end of a stream did what it must not.</summary>
+    internal void Report(GossipStream stream, Offence offence, string what) =>
+        inbox.Post(new CoreInput.Offended(stream.Id, stream.Peer, stream.Remote.Address, offence, what));
+
+    /// <summary>Sends a frame to a peer after the handshake; returns 1, or 0 if there is no such stream.</summary>
+    public int SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
+
+    /// <summary>The same with a frame that depends on the peer's address.</summary>
+    public int SendTo(NodeId peer, Func<IPEndPoint, Frame> frame)
+    {
+        var streams = Established.Where(s => s.Peer == peer).Take(1).ToList();
+        foreach (var stream in streams) stream.Send(frame(stream.Remote));
+        return streams.Count;
+    }
+
+    /// <summary>Peers with a stream whose handshake is complete.</summary>
+    public IReadOnlyList<NodeId> Peers => [.. Established.Select(s => s.Peer).Distinct()];
+
+    /// <inheritdoc/>
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Ends every stream, so that the server behind them can stop at once.</summary>
+    public Task StopAsync(CancellationToken cancellationToken) => _stopping.CancelAsync();
+
+    /// <inheritdoc/>
+    public void Dispose() => _stopping.Dispose();
+
+    private async Task KnockAsync(CoreOutput.Knock knock)
+    {
+        try
+        {
+            await using var call = await dialer.DialAsync(knock.Address, knock.Peer, _stopping.Token);
+            inbox.Post(new CoreInput.Knocked(knock.Session, call is not null));
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        {
+            // The daemon stops; the peer is told nothing.
+        }
+    }
+
+    private async Task DialAsync(IPEndPoint address, NodeId? expected)
+    {
+        try
+        {
+            var generation = Interlocked.Read(ref _generation);
+            await using var call = await dialer.DialAsync(address, expected, _stopping.Token);
+            // The handshake would give the new network's id to a member of the old one.
+            if (generation != Interlocked.Read(ref _generation)) return;
+            if (call is null) inbox.Post(new CoreInput.DialFailed(address));
+            else await RunAsync(
+                new CoreInput.SessionOpened(NextId(), call.Peer, Outbound: true, address)
+                {
+                    PeerAcceptsProof = call.AcceptsProof,
+                },
+                call.Incoming, call.Outgoing);
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        {
+            // The daemon stops; nobody waits for this dial any more.
+            inbox.Post(new CoreInput.DialFailed(address));
+        }
+    }
+
+    [LoggerMessage(1010, LogLevel.Debug, "A stream {Direction} {Peer} at {Remote} is open")]
+    private partial void LogOpened(string direction, string peer, IPEndPoint remote);
+
+    [LoggerMessage(1012, LogLevel.Debug, "A stream with {Peer} is closed: {Reason}")]
+    private partial void LogClosing(string peer, string reason);
+
+    [LoggerMessage(1011, LogLevel.Debug, "A stream {Direction} {Peer} has ended")]
+    private partial void LogClosed(string direction, string peer);
+}

@@ -1,0 +1,19 @@
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Node.Networking.HuggingFace;
+
+/// <summary>Tells the names of models on hubs from everything else that people type.</summary>
+public static class HubNames
+{
+    private static readonly string[] _schemes = ["hf:", "http://", "https://"];
+
+    /// <summary>Whether a text is ORG/MODEL, with or without a revision, or the address of a page.</summary>
+    public static bool IsOne(string text) =>
+        _schemes.Any(scheme => text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase))
+            || text is not ([] or ['/' or '.' or '~', ..])
+                && ModelName.Parse(ModelAddress.Of(text).Name, out _) is not null;
+
+    /// <summary>The file or folder of the repository that a URL points at; empty if there is none.</summary>
+    public static string GetPath(string text) => ModelAddress.Of(text).Path;
+}

@@ -1,0 +1,60 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>The status of a model in this node's current network.</summary>
+internal enum ListingState
+{
+    /// <summary>The network does not know the model, or there is no network.</summary>
+    Local,
+    Catalogued,
+    /// <summary>This node has proposed the model.</summary>
+    Proposed,
+    WithdrawnByCurator,
+    WithdrawnByFounder,
+}
+
+/// <summary>The current network's listing of one model.</summary>
+/// <param name="State">The model's status.</param>
+/// <param name="Entry">The network's entry; null for <see cref="ListingState.Local"/>.</param>
+/// <param name="IsPrivate">Whether the network's torrents are private.</param>
+internal readonly record struct Listing(ListingState State, Entry? Entry, bool IsPrivate)
+{
+    /// <summary>Whether holders seed the model. A curator's key alone must not make a model unavailable.</summary>
+    public bool IsSeeded => State is not (ListingState.Local or ListingState.WithdrawnByFounder);
+
+    public bool IsWithdrawn => State is ListingState.WithdrawnByCurator or ListingState.WithdrawnByFounder;
+
+    /// <summary>Finds the listing; call it on the core's thread.</summary>
+    public static Listing Find(SwarmCore? core, Hash256 model)
+    {
+        if (core?.View is not { } view) return default;
+        var isPrivate = view.Policy.IsPrivate;
+        if (view.Find(model) is { } found) return new Listing(ListingState.Catalogued, found.Entry, isPrivate);
+        // A withdrawal comes first, because the record of a proposal outlives its acceptance.
+        if (core.FindWithdrawal(model) is var (entry, byFounder))
+            return new Listing(
+                byFounder ? ListingState.WithdrawnByFounder : ListingState.WithdrawnByCurator, entry, isPrivate);
+        return core.FindRecord(RecordKey.Of(core.Self, RecordKind.Proposal, model.ToArray())) is { } proposal
+            ? new Listing(ListingState.Proposed, RecordBodies.Proposal(proposal).Entry, isPrivate) : default;
+    }
+
+    /// <summary>Whether slices that are numbered by <paramref name="local"/> may be seeded and published.</summary>
+    public bool Shares(Entry local) => IsSeeded && LocalEntryStore.HaveSameSlices(Entry!, local);
+}
+
+/// <summary>Looks listings up from any thread but the core's.</summary>
+internal sealed class Listings(SwarmInbox inbox, Func<SwarmCore?, Hash256, Listing> find)
+{
+    public Task<Listing> FindAsync(Hash256 model, CancellationToken cancellation) =>
+        inbox.AskAsync(core => find(core, model), cancellation);
+
+    public Task<(Hash256 Model, Listing Listing)[]> FindAsync(
+        IReadOnlyCollection<Hash256> models, CancellationToken cancellation) =>
+        inbox.AskAsync(core => models.Select(model => (model, find(core, model))).ToArray(), cancellation);
+}

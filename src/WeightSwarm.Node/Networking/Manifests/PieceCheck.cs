@@ -1,0 +1,25 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Torrents;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>Compares a piece in memory with its BEP 52 hash.</summary>
+internal static class PieceCheck
+{
+    public static bool IsIntact(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes) =>
+        metainfo.PieceHashV2(piece) == ComputeHash(metainfo, piece, bytes);
+
+    /// <summary>The hash that these bytes would have as that piece.</summary>
+    public static Hash256 ComputeHash(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes)
+    {
+        var leaves = new byte[MerkleTree.Leaves(bytes.Length) * Hash256.Size];
+        for (var leaf = 0; leaf * PieceLength.Leaf < bytes.Length; leaf++)
+        {
+            var start = leaf * PieceLength.Leaf;
+            MerkleTree.Leaf(bytes[start..Math.Min(start + PieceLength.Leaf, bytes.Length)])
+                .CopyTo(leaves.AsSpan(leaf * Hash256.Size));
+        }
+        return metainfo.Files[metainfo.FileOf(piece)].Pieces == 1
+            ? MerkleTree.SmallFileRoot(leaves) : MerkleTree.PieceHash(leaves, metainfo.PieceLength);
+    }
+}

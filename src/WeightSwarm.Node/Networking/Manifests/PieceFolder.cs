@@ -1,0 +1,29 @@
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Networking.Manifests;
+
+/// <summary>A folder that may have pieces of a model.</summary>
+/// <param name="Root">The folder that the files' paths start from.</param>
+/// <param name="Files">The layout of the files.</param>
+internal sealed record PieceFolder(string Root, DiskFiles Files)
+{
+    /// <summary>Fills a buffer of the piece's size; false if the piece is absent, damaged or unreadable.</summary>
+    public bool TryRead(Metainfo metainfo, int piece, Span<byte> bytes)
+    {
+        var file = Files.Of(piece);
+        var path = Path.Combine(Root, file.Path);
+        try
+        {
+            if (FileStamp.Of(path) is not { Kind: FileKind.File }) return false;
+            using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
+            stream.Position = (piece - file.FirstPiece) * metainfo.PieceLength;
+            stream.ReadExactly(bytes);
+            return PieceCheck.IsIntact(metainfo, piece, bytes);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+
+namespace WeightSwarm.Node.Networking.Pausing;
+
+/// <summary>The machine's link is paid for by volume. The system is asked every half minute.</summary>
+internal sealed class MeteredPause(IMeteredLink link, LiveSettings settings, Clock clock) : IPauseSource
+{
+    private const long EveryMs = 30_000;
+
+    private readonly Lock _lock = new();
+    private Task<bool>? _asking;
+    private long _askAtMs;
+    private bool _isMetered;
+
+    /// <inheritdoc/>
+    public PauseReason? Look() => settings.Latest.Get<bool>(SettingTable.WorkOnMetered) || !IsMetered() ? null
+        : new PauseReason(
+            "metered", "while the network connection is metered",
+            $"use another one, or allow it: `{SettingTable.WorkOnMetered.Key} = true` in "
+            + $"[{SettingTable.WorkOnMetered.Section}] of the configuration");
+
+    /// <summary>By the last answer: nobody waits for the next one.</summary>
+    private bool IsMetered()
+    {
+        lock (_lock)
+        {
+            if (_asking is { IsCompleted: true })
+            {
+                _isMetered = _asking is { IsCompletedSuccessfully: true, Result: true };
+                _asking = null;
+            }
+            if (_asking is null && clock.Now.MonotonicMs >= _askAtMs)
+            {
+                _askAtMs = clock.Now.MonotonicMs + EveryMs;
+                _asking = link.IsMeteredAsync();
+                if (_asking.IsCompletedSuccessfully) _isMetered = _asking.Result;
+            }
+            return _isMetered;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using System.Globalization;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Networking.Pausing;
+
+/// <summary>The owner has told the node to rest, for so long or until told to go on. Outlives the daemon.</summary>
+internal sealed class OwnersPause : IPauseSource
+{
+    private readonly PauseStore _store;
+    private readonly Clock _clock;
+    private readonly Lock _lock = new();
+    private PauseOrder? _order;
+
+    // Monotonic time at which the order was given or loaded.
+    private long _sinceMs;
+
+    /// <summary>As an earlier run left it.</summary>
+    public OwnersPause(NodeStore store, Clock clock) =>
+        (_store, _clock, _order, _sinceMs) = (store.Pause, clock, store.Pause.Get(), clock.Now.MonotonicMs);
+
+    /// <summary>Replaces the order; null ends it. Durable when it returns.</summary>
+    public void Set(PauseOrder? order)
+    {
+        var now = _clock.Now;
+        if (order is not null) order = order with { DurationMs = order.UntilMs - now.UnixMs };
+        lock (_lock)
+        {
+            _store.Save(order);
+            (_order, _sinceMs) = (order, now.MonotonicMs);
+        }
+    }
+
+    /// <inheritdoc/>
+    public PauseReason? Look()
+    {
+        if (GetCurrentOrder() is not { } order) return null;
+        var now = _clock.Time.GetUtcNow();
+        if (order.UntilMs is not { } until)
+            return new PauseReason("owner", "until you say `weightswarm resume`", "`weightswarm resume` goes on");
+        var end = DateTimeOffset.FromUnixTimeMilliseconds(until);
+        return new PauseReason(
+            "owner", $"until {TextOf(end, now)}", "`weightswarm resume` goes on at once", until);
+    }
+
+    /// <summary>Returns the order, limited to its duration if the clock was set back; clears an expired one.</summary>
+    private PauseOrder? GetCurrentOrder()
+    {
+        const long toleranceMs = 60_000;
+        lock (_lock)
+        {
+            if (_order is not { UntilMs: { } untilMs } order) return _order;
+            var now = _clock.Now;
+            var maxLeftMs = order.DurationMs - (now.MonotonicMs - _sinceMs);
+            if (untilMs - now.UnixMs > maxLeftMs + toleranceMs) untilMs = now.UnixMs + maxLeftMs!.Value;
+            if (untilMs > now.UnixMs) return order with { UntilMs = untilMs };
+            // The clock may be ahead; the pause then resumes once it is corrected.
+            if (maxLeftMs > 0) return null;
+            try
+            {
+                // A stored order would come back into force at the next boot in the past.
+                Set(null);
+            }
+            catch (StoreException e) when (e is not StoreCorruptException)
+            {
+                // A full disk must not prolong the pause; the next call retries.
+            }
+            return null;
+        }
+    }
+
+    /// <summary>By the clock on the wall: "18:30", "Tuesday 18:30", "3 May 2027 18:30".</summary>
+    private string TextOf(DateTimeOffset end, DateTimeOffset now) =>
+        TimeZoneInfo.ConvertTime(end, _clock.Time.LocalTimeZone).ToString(
+            end - now <= TimeSpan.FromHours(12) ? "HH:mm"
+                : end - now < TimeSpan.FromDays(6) ? "dddd HH:mm" : "d MMMM yyyy HH:mm", CultureInfo.InvariantCulture);
+}

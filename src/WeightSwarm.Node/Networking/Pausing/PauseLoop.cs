@@ -1,0 +1,57 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.Pausing;
+
+/// <summary>Looks again and again whether work may move, and stops BitTorrent when it may not.</summary>
+internal sealed partial class PauseLoop(
+    WorkGate gate, EngineHost engine, Clock clock, HostFailure failure, ILogger<PauseLoop> log)
+    : BackgroundLoop(failure)
+{
+    private static readonly TimeSpan _every = TimeSpan.FromSeconds(2);
+
+    private readonly SemaphoreSlim _one = new(1, 1);
+    private bool _isPaused;
+
+    /// <summary>Looks now; what has changed is in force when this returns.</summary>
+    public async Task ApplyAsync(CancellationToken cancellation)
+    {
+        await _one.WaitAsync(cancellation);
+        try
+        {
+            gate.Look();
+            if (gate.IsPaused == _isPaused) return;
+            var reasons = gate.Reasons;
+            await engine.Engine.SetPausedAsync(reasons.Count > 0, cancellation);
+            _isPaused = reasons.Count > 0;
+            if (_isPaused) LogPaused(string.Join("; ", reasons.Select(reason => reason.What)));
+            else LogGoesOn();
+        }
+        finally
+        {
+            _one.Release();
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        using var timer = new PeriodicTimer(_every, clock.Time);
+        do await ApplyAsync(stopping);
+        while (await timer.WaitForNextTickAsync(stopping));
+    }
+
+    /// <inheritdoc/>
+    protected override void Dispose(bool disposing)
+    {
+        base.Dispose(disposing);
+        if (disposing) _one.Dispose();
+    }
+
+    [LoggerMessage(2110, LogLevel.Information, "Paused: {Reasons}")]
+    private partial void LogPaused(string reasons);
+
+    [LoggerMessage(2111, LogLevel.Information, "The pause is over")]
+    private partial void LogGoesOn();
+}

@@ -1,0 +1,25 @@
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.Torrents;
+
+/// <summary>Keeps what the node has given, now and then and at its end.</summary>
+internal sealed class TrafficLoop(Traffic traffic, Clock clock, HostFailure failure) : BackgroundLoop(failure)
+{
+    // Each time wakes a disk that may sleep.
+    private static readonly TimeSpan _every = TimeSpan.FromMinutes(10);
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        using var timer = new PeriodicTimer(_every, clock.Time);
+        try
+        {
+            do await traffic.KeepAsync(stopping);
+            while (await timer.WaitForNextTickAsync(stopping));
+        }
+        finally
+        {
+            await traffic.KeepAsync(CancellationToken.None);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using System.Security.Cryptography;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>Reads files that may be damaged, huge, or replaced by a pipe or a device.</summary>
+internal static class BoundedFile
+{
+    /// <summary>The bytes of a regular file; null if it is missing, unreadable, too large or anything else.</summary>
+    public static byte[]? TryRead(string path, long maxBytes)
+    {
+        try
+        {
+            if (FileStamp.Of(path) is not { Kind: FileKind.File } stamp || stamp.Bytes > maxBytes) return null;
+            using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
+            var bytes = new byte[stamp.Bytes];
+            stream.ReadExactly(bytes);
+            return bytes;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Whether a regular file has exactly these bytes.</summary>
+    public static bool HasContent(string path, ReadOnlySpan<byte> bytes) =>
+        TryRead(path, bytes.Length) is { } found && bytes.SequenceEqual(found);
+
+    /// <summary>Whether a regular file has this size and SHA-256. It is streamed, so memory use is constant.</summary>
+    public static bool HasHash(string path, long bytes, Hash256 hash)
+    {
+        try
+        {
+            if (FileStamp.Of(path) is not { Kind: FileKind.File } stamp || stamp.Bytes != bytes) return false;
+            using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
+            return new Hash256(SHA256.HashData(stream)) == hash;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,40 @@
+using System.Globalization;
+using System.Net;
+
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>The IPv6 addresses that this machine has, and can name to others.</summary>
+internal static class IPv6Addresses
+{
+    private const string List = "/proc/self/net/if_inet6";
+
+    // Scopes and flags of linux/if_addr.h; the second stands for addresses that change by the day for privacy.
+    private const int Everywhere = 0, Temporary = 0x01, Refused = 0x08, Deprecated = 0x20, Tentative = 0x40;
+
+    /// <summary>Those of global scope, private networks' included, that are in use; lasting ones first.</summary>
+    public static IReadOnlyList<IPAddress> Read()
+    {
+        try
+        {
+            return Parse(File.ReadAllLines(List));
+        }
+        catch (IOException)
+        {
+            // A kernel without IPv6 has no such file.
+            return [];
+        }
+    }
+
+    /// <summary>The same from the lines of the kernel's list.</summary>
+    internal static IReadOnlyList<IPAddress> Parse(IEnumerable<string> lines) =>
+    [
+        .. lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .Select(words => (Address: words[0], Scope: Number(words[3]), Flags: Number(words[4])))
+            .Where(a => a.Scope == Everywhere && (a.Flags & (Refused | Deprecated | Tentative)) == 0)
+            .OrderBy(a => a.Flags & Temporary).ThenBy(a => a.Address, StringComparer.Ordinal)
+            .Select(a => new IPAddress(Convert.FromHexString(a.Address))),
+    ];
+
+    private static int Number(string hexadecimal) =>
+        int.Parse(hexadecimal, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,146 @@
+using System.Runtime.InteropServices;
+
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>
+/// The calls of the C library that the framework does not offer, each declared once; sections 2 and 3 of the manual say
+/// what they do. The error number is <see cref="Marshal.GetLastPInvokeError"/>.
+/// </summary>
+internal static class Libc
+{
+    /// <summary>Paths relative to nothing: AT_FDCWD.</summary>
+    internal const int CurrentFolder = -100;
+
+    [DllImport("libc", EntryPoint = "open", SetLastError = true)]
+    internal static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags, int mode);
+
+    [DllImport("libc", EntryPoint = "close")]
+    internal static extern int Close(int descriptor);
+
+    [DllImport("libc", EntryPoint = "mkdir", SetLastError = true)]
+    internal static extern int MakeFolder([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int mode);
+
+    [DllImport("libc", EntryPoint = "lseek", SetLastError = true)]
+    internal static extern long Seek(SafeHandle file, long offset, int whence);
+
+    [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
+    internal static extern int Fsync(int descriptor);
+
+    [DllImport("libc", EntryPoint = "fallocate", SetLastError = true)]
+    internal static extern int Fallocate(SafeHandle file, int mode, long offset, long bytes);
+
+    [DllImport("libc", EntryPoint = "posix_fadvise")]
+    internal static extern int Fadvise(SafeHandle file, long offset, long bytes, int advice);
+
+    [DllImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    internal static extern int Fcntl(SafeHandle file, int command, int argument);
+
+    [DllImport("libc", EntryPoint = "access", SetLastError = true)]
+    internal static extern int Access([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int mode);
+
+    [DllImport("libc", EntryPoint = "statx", SetLastError = true)]
+    internal static extern int Statx(
+        int folder, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags, uint mask, out StatxResult result);
+
+    [DllImport("libc", EntryPoint = "statvfs", SetLastError = true)]
+    internal static extern int Statvfs([MarshalAs(UnmanagedType.LPUTF8Str)] string path, out StatvfsResult result);
+
+    [DllImport("libc", EntryPoint = "fchownat", SetLastError = true)]
+    internal static extern int ChangeOwner(
+        int folder, [MarshalAs(UnmanagedType.LPUTF8Str)] string path, uint user, uint group, int flags);
+
+    [DllImport("libc", EntryPoint = "geteuid")]
+    internal static extern uint EffectiveUser();
+
+    [DllImport("libc", EntryPoint = "setfsuid")]
+    internal static extern uint SetFileSystemUser(uint user);
+
+    [DllImport("libc", EntryPoint = "setfsgid")]
+    internal static extern uint SetFileSystemGroup(uint group);
+
+    [DllImport("libc", EntryPoint = "getgroups")]
+    internal static extern int GetGroups(int count, [Out] uint[] groups);
+
+    [DllImport("libc", EntryPoint = "getpwuid")]
+    internal static extern IntPtr GetAccount(uint user);
+
+    [DllImport("libc", EntryPoint = "getgrouplist")]
+    internal static extern int GetGroupList(IntPtr name, uint group, [Out] uint[] groups, ref int count);
+
+    [DllImport("libc", EntryPoint = "getxattr")]
+    internal static extern nint GetAttribute(
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string path, [MarshalAs(UnmanagedType.LPUTF8Str)] string name,
+        [Out] byte[] value, nint size);
+
+    [DllImport("libc", EntryPoint = "ioctl", SetLastError = true)]
+    internal static extern int Ioctl(SafeHandle file, nuint request, SafeHandle other);
+
+    [DllImport("libc", EntryPoint = "linkat", SetLastError = true)]
+    internal static extern int LinkAt(
+        int fromFolder, [MarshalAs(UnmanagedType.LPUTF8Str)] string from, int toFolder,
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string to, int flags);
+
+    [DllImport("libc", EntryPoint = "link", SetLastError = true)]
+    internal static extern int Link(
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string from, [MarshalAs(UnmanagedType.LPUTF8Str)] string to);
+
+    [DllImport("libc", EntryPoint = "renameat2", SetLastError = true)]
+    internal static extern int Rename(
+        int fromFolder, [MarshalAs(UnmanagedType.LPUTF8Str)] string from, int toFolder,
+        [MarshalAs(UnmanagedType.LPUTF8Str)] string to, uint flags);
+
+    [DllImport("libc", EntryPoint = "realpath", SetLastError = true)]
+    internal static extern IntPtr RealPath([MarshalAs(UnmanagedType.LPUTF8Str)] string path, IntPtr resolved);
+
+    [DllImport("libc", EntryPoint = "free")]
+    internal static extern void Free(IntPtr pointer);
+
+    [DllImport("libc", EntryPoint = "syscall")]
+    internal static extern long Syscall(long number, long first, long second, long third);
+
+    [DllImport("libc", EntryPoint = "syscall")]
+    internal static extern long Syscall(long number, long count, uint[] values);
+
+    [DllImport("libc", EntryPoint = "isatty")]
+    internal static extern int IsTerminal(int descriptor);
+
+    [DllImport("libc", EntryPoint = "setpriority")]
+    internal static extern int SetPriority(int which, int who, int priority);
+}
+
+/// <summary>struct statx of linux/stat.h: the same on every architecture.</summary>
+[StructLayout(LayoutKind.Explicit, Size = 256)]
+internal struct StatxResult
+{
+    [FieldOffset(0)] internal uint Mask;
+    [FieldOffset(16)] internal uint Links;
+    [FieldOffset(20)] internal uint User;
+    [FieldOffset(24)] internal uint Group;
+    [FieldOffset(28)] internal ushort Mode;
+    [FieldOffset(32)] internal ulong Inode;
+    [FieldOffset(40)] internal ulong Size;
+    [FieldOffset(48)] internal ulong Blocks;
+    [FieldOffset(96)] internal long ChangedSeconds;
+    [FieldOffset(104)] internal uint ChangedNanoseconds;
+    [FieldOffset(112)] internal long ModifiedSeconds;
+    [FieldOffset(120)] internal uint ModifiedNanoseconds;
+    [FieldOffset(136)] internal uint DeviceMajor;
+    [FieldOffset(140)] internal uint DeviceMinor;
+    [FieldOffset(144)] private readonly ulong _mount;
+
+    /// <summary>What the mask has to ask for to get <see cref="Mount"/>: STATX_MNT_ID.</summary>
+    internal const uint WithMount = 0x1000;
+
+    /// <summary>The number of the mount in /proc/self/mountinfo; null before Linux 5.8.</summary>
+    internal readonly ulong? Mount => (Mask & WithMount) != 0 ? _mount : null;
+}
+
+/// <summary>struct statvfs as the C libraries of 64-bit systems have it.</summary>
+[StructLayout(LayoutKind.Explicit, Size = 256)]
+internal struct StatvfsResult
+{
+    /// <summary>The unit of the counts; the other size in there is only how much to read at once.</summary>
+    [FieldOffset(8)] internal ulong FragmentBytes;
+    [FieldOffset(16)] internal ulong Blocks;
+    [FieldOffset(32)] internal ulong AvailableBlocks;
+}

@@ -1,0 +1,94 @@
+using System.ComponentModel;
+using System.Runtime.InteropServices;
+
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>The few Linux calls that .NET does not offer. All paths are absolute.</summary>
+internal static class Posix
+{
+    private const int NoFollow = 0x100;              // AT_SYMLINK_NOFOLLOW
+    private const uint BasicStats = 0x7FF | StatxResult.WithMount;
+    private const int CanWrite = 2;                  // W_OK
+    private const int NoEntry = 2, NotAFolder = 20;  // ENOENT, ENOTDIR
+    private const int PunchKeepSize = 3;             // FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE
+    private const int ReadOnlyVolume = 30;           // EROFS
+    private const int NotSupported = 95;             // EOPNOTSUPP
+
+    /// <summary>Reads the beginning of a file without taking .NET's advisory lock on it.</summary>
+    internal static byte[] ReadUnlocked(string path, int most)
+    {
+        var descriptor = Libc.Open(path, OpenFlags.CloseOnExec, 0);
+        if (descriptor < 0) throw Failed("open", path);
+        using var handle = new Microsoft.Win32.SafeHandles.SafeFileHandle(descriptor, ownsHandle: true);
+        var bytes = new byte[most];
+        return bytes[..RandomAccess.Read(handle, bytes, 0)];
+    }
+
+    /// <summary>What statx(2) says of a path itself (links are not followed), or null when there is nothing.</summary>
+    internal static StatxResult? Statx(string path)
+    {
+        if (Libc.Statx(Libc.CurrentFolder, path, NoFollow, BasicStats, out var result) == 0) return result;
+        return Marshal.GetLastPInvokeError() is NoEntry or NotAFolder ? null : throw Failed("statx", path);
+    }
+
+    /// <summary>The size of the volume that a path lies on, and what this process may still fill, bytes.</summary>
+    /// <exception cref="IOException">The system does not say.</exception>
+    internal static (long Total, long Free) SpaceOf(string path)
+    {
+        if (Libc.Statvfs(path, out var space) != 0) throw Failed("statvfs", path);
+        return (Bytes(space.Blocks), Bytes(space.AvailableBlocks));
+
+        long Bytes(ulong blocks) => (long)UInt128.Min((UInt128)blocks * space.FragmentBytes, long.MaxValue);
+    }
+
+    /// <summary>Whether this process still has a terminal, for input or for output.</summary>
+    internal static bool HasTerminal() => Enumerable.Range(0, 3).Any(descriptor => Libc.IsTerminal(descriptor) == 1);
+
+    /// <summary>Creates one folder, and never its parents.</summary>
+    /// <exception cref="IOException">It exists, its parent does not, or the disk fails.</exception>
+    internal static void CreateFolder(string path)
+    {
+        const int Mode0777 = 0b111_111_111;
+        if (Libc.MakeFolder(path, Mode0777) == 0) return;
+        var error = Marshal.GetLastPInvokeError();
+        throw new IOException($"'{path}' cannot be created: {LinuxFiles.Describe(error)}", error);
+    }
+
+    /// <summary>Null when the folder can be written to; else the system's reason in words.</summary>
+    internal static string? WhyNotWritable(string path) =>
+        Libc.Access(path, CanWrite) == 0 ? null : new Win32Exception(Marshal.GetLastPInvokeError()).Message;
+
+    /// <summary>Whether the folder lies on a volume that is mounted read-only, for this process at least.</summary>
+    internal static bool IsReadOnly(string path) =>
+        Libc.Access(path, CanWrite) != 0 && Marshal.GetLastPInvokeError() == ReadOnlyVolume;
+
+    /// <summary>
+    /// Gives a range of a file back to the volume: it reads as zeros from then on, the size stays. False where the
+    /// volume cannot do that. See fallocate(2).
+    /// </summary>
+    /// <exception cref="IOException">The file cannot be written, or the disk is faulty.</exception>
+    internal static bool PunchHole(string path, long offset, long bytes)
+    {
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        if (Libc.Fallocate(file, PunchKeepSize, offset, bytes) == 0) return true;
+        return Marshal.GetLastPInvokeError() == NotSupported ? false : throw Failed("fallocate", path);
+    }
+
+    /// <summary>The path with every symbolic link resolved; all of it must exist.</summary>
+    internal static string RealPath(string path)
+    {
+        var pointer = Libc.RealPath(path, IntPtr.Zero);
+        if (pointer == IntPtr.Zero) throw Failed("realpath", path);
+        try
+        {
+            return Marshal.PtrToStringUTF8(pointer)!;
+        }
+        finally
+        {
+            Libc.Free(pointer);
+        }
+    }
+
+    private static IOException Failed(string call, string path) =>
+        new($"{call} {path}: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
+}

@@ -1,0 +1,21 @@
+using System.Text;
+
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>Quotes values for commands that people copy into a shell. Every suggested command uses it.</summary>
+public static class ShellText
+{
+    /// <summary>A path or a name as one word, in quotes where it needs them.</summary>
+    public static string Word(string text)
+    {
+        if (text.Length > 0 && text.All(c => char.IsLetterOrDigit(c) || "/.-_+@=:".Contains(c))) return text;
+        return text.Any(NeedsEscape) ? $"$'{string.Concat(text.Select(Escape))}'" : $"'{text.Replace("'", "'\\''")}'";
+    }
+
+    // A backtick or a line break would end the command where it is displayed, and start another.
+    private static bool NeedsEscape(char c) => c == '`' || char.IsControl(c);
+
+    private static string Escape(char c) => NeedsEscape(c) || c is '\'' or '\\'
+        ? string.Concat(Encoding.UTF8.GetBytes([c]).Select(b => $"\\{Convert.ToString(b, 8).PadLeft(3, '0')}"))
+        : c.ToString();
+}

@@ -1,0 +1,126 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>
+/// An open folder in which root can write without being misled by another user's symbolic links. Each access runs with
+/// the permissions of the folder's owner, or, once a user's link has been followed, with those of that user. A process
+/// that is not root always uses its own.
+/// </summary>
+public sealed class UserFolder : IDisposable
+{
+    private const int MaxLinks = 40, TooManyLinks = 40;
+
+    private readonly SafeFileHandle _handle;
+    private readonly LocalUser? _linkOwner;
+    private readonly Lazy<LocalUser> _user;
+
+    private UserFolder(SafeFileHandle handle, string path, LocalUser? linkOwner)
+    {
+        (_handle, Path, _linkOwner) = (handle, path, linkOwner);
+        _user = new(() => linkOwner
+            ?? LocalUser.Find(FileOwner.OwnUser == 0 ? FileOwner.Of(At(".")) : FileOwner.OwnUser));
+    }
+
+    /// <summary>The path by which the folder was reached, for messages.</summary>
+    public string Path { get; }
+
+    /// <summary>The id of the user whose permissions apply here.</summary>
+    public uint User => _user.Value.Id;
+
+    /// <summary>Opens <c>/</c>.</summary>
+    public static UserFolder OpenRoot() => new(OpenHandle("/", out _)!, "/", linkOwner: null);
+
+    /// <summary>The path of an entry, which stays valid if the folder is renamed or replaced.</summary>
+    public string At(string name) => $"{LinuxFiles.PathOf(_handle)}/{name}";
+
+    /// <summary>Runs synchronous work on an entry's path with the permissions that apply here.</summary>
+    /// <exception cref="UnauthorizedAccessException">That user may not do it.</exception>
+    public T Run<T>(string name, Func<string, T> work)
+    {
+        try
+        {
+            return Impersonation.Run(_user.Value, () => work(At(name)));
+        }
+        catch (UnauthorizedAccessException e)
+        {
+            throw Denied(name, _user.Value, e);
+        }
+        catch (IOException e)
+        {
+            throw new IOException(e.Message.Replace(At(""), $"{Path.TrimEnd('/')}/"), e.HResult);
+        }
+    }
+
+    /// <summary>Opens a subfolder, following links; null if there is none.</summary>
+    /// <exception cref="IOException">It is not a folder, or its links form a loop.</exception>
+    /// <exception cref="UnauthorizedAccessException">The owner of a link may not reach its target.</exception>
+    public UserFolder? Open(string name)
+    {
+        var links = 0;
+        return Open(name, System.IO.Path.Combine(Path, name), _linkOwner, ref links);
+    }
+
+    /// <summary>Creates a subfolder.</summary>
+    /// <exception cref="IOException">The name is taken, or the disk fails.</exception>
+    public void Create(string name) => Check(name, path =>
+        Libc.MakeFolder(path, 0b111_111_111) == 0 ? 0 : Marshal.GetLastPInvokeError());
+
+    /// <summary>Renames an entry, and never replaces another.</summary>
+    /// <exception cref="IOException">The new name is taken, or the disk fails.</exception>
+    public void Rename(string from, string to) => Check(to, path => LinuxFiles.RenameNoReplace(At(from), path));
+
+    /// <inheritdoc/>
+    public void Dispose() => _handle.Dispose();
+
+    private UserFolder? Open(string name, string shownAs, LocalUser? linkOwner, ref int links)
+    {
+        var error = 0;
+        // Root may enter real folders itself: nobody can plant one that belongs to somebody else.
+        var handle = linkOwner is null ? OpenHandle(At(name), out error)
+            : Impersonation.Run(linkOwner, () => OpenHandle(At(name), out error));
+        if (handle is not null) return new UserFolder(handle, shownAs, linkOwner);
+        if (error == LinuxFiles.NotFound) return null;
+        if (error == LinuxFiles.NoAccess) throw Denied(name, linkOwner ?? _user.Value, null);
+        if (new FileInfo(At(name)).LinkTarget is not { } target) throw Failed(name, error);
+        if (++links > MaxLinks) throw Failed(name, TooManyLinks);
+        // Whoever owns the folder can put any link there, including one of root's.
+        if (linkOwner is null && FileOwner.OwnUser == 0
+            && new[] { FileOwner.Of(At(name)), User }.FirstOrDefault(id => id != 0) is var owner and not 0)
+            linkOwner = LocalUser.Find(owner);
+        var current = new UserFolder(
+            OpenHandle(target.StartsWith('/') ? "/" : At("."), out error) ?? throw Failed(name, error), shownAs,
+            linkOwner);
+        foreach (var segment in target.Split('/', StringSplitOptions.RemoveEmptyEntries))
+        {
+            using var parent = current;
+            current = parent.Open(segment, shownAs, parent._linkOwner, ref links);
+            if (current is null) break;
+        }
+        return current;
+    }
+
+    private void Check(string name, Func<string, int> call)
+    {
+        var error = Run(name, call);
+        if (error != 0) throw error == LinuxFiles.NoAccess ? Denied(name, _user.Value, null) : Failed(name, error);
+    }
+
+    private static SafeFileHandle? OpenHandle(string path, out int error)
+    {
+        var flags = OpenFlags.NameOnly | OpenFlags.Here.Folder | OpenFlags.Here.NoFollow | OpenFlags.CloseOnExec;
+        var descriptor = Libc.Open(path, flags, 0);
+        error = descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
+        return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
+    }
+
+    private IOException Failed(string name, int error) =>
+        new($"'{System.IO.Path.Combine(Path, name)}': {LinuxFiles.Describe(error)}", error);
+
+    private UnauthorizedAccessException Denied(string name, LocalUser user, Exception? cause) => new(
+        $"user {user.Id} has no access to '{System.IO.Path.Combine(Path, name)}'"
+            + (user.Id == FileOwner.OwnUser ? ""
+                : "; root uses the permissions of whoever owns the folder or a symbolic link that leads to it"),
+        cause);
+}

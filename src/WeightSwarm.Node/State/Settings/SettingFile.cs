@@ -1,0 +1,151 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Tomlyn.Parsing;
+using Tomlyn.Syntax;
+
+namespace WeightSwarm.Node.State.Settings;
+
+/// <summary>One value as the file has it.</summary>
+/// <param name="Name">Section, dot, key; nobody looked yet whether there is such a setting.</param>
+/// <param name="Item">Which of several sections of that name, from 0; -1: the section is no <c>[[…]]</c>.</param>
+/// <param name="Texts">One, or those of a list.</param>
+/// <param name="Line">From 1.</param>
+internal sealed record SettingEntry(string Name, int Item, ImmutableArray<string> Texts, int Line);
+
+/// <summary>What stands in a configuration file, in TOML, and which lines are none. Immutable.</summary>
+internal sealed class SettingFile
+{
+    private const int MaxBytes = 1_000_000;
+
+    private readonly List<SettingEntry> _entries = [];
+    private readonly List<(string Name, int Item, int Line)> _items = [];
+    private readonly List<SettingFault> _faults = [];
+    private readonly HashSet<int> _badLines = [];
+
+    private SettingFile(string path) => Path = path;
+
+    /// <summary>Absolute.</summary>
+    public string Path { get; }
+
+    /// <summary>Whether there is one.</summary>
+    public bool IsThere { get; private set; }
+
+    /// <summary>The values of the lines that can be read, in their order.</summary>
+    public IReadOnlyList<SettingEntry> Entries => _entries;
+
+    /// <summary>Every <c>[[section]]</c>, in their order.</summary>
+    public IReadOnlyList<(string Name, int Item, int Line)> Items => _items;
+
+    /// <summary>Why the file, or a line of it, cannot be read.</summary>
+    public IReadOnlyList<SettingFault> Faults => _faults;
+
+    /// <summary>Reads a file, in UTF-8 or with a byte-order mark that says otherwise.</summary>
+    /// <param name="path">Absolute; empty: no file.</param>
+    /// <param name="isNeeded">A missing file is a fault.</param>
+    public static SettingFile Read(string path, bool isNeeded)
+    {
+        var file = new SettingFile(path);
+        try
+        {
+            if (path.Length == 0) return file;
+            file.IsThere = true;
+            if (new FileInfo(path) is { Exists: true, Length: > MaxBytes })
+                file.Add(0, "", "it is too large for a configuration file: name another one");
+            else file.Parse(File.ReadAllText(path).Replace("\r\n", "\n").Replace('\r', '\n'));
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            file.IsThere = false;
+            if (isNeeded)
+                file.Add(0, "", "there is no such file: 'weightswarm config sample' prints one to begin with");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            file.Add(0, "", Directory.Exists(path)
+                ? "it is a folder: name the file in it"
+                : $"user '{Environment.UserName}' cannot read it ({e.Message}): 'chmod 644' lets every user read it");
+        }
+        return file;
+    }
+
+    private void Parse(string text)
+    {
+        if (text.Contains('\0', StringComparison.Ordinal))
+        {
+            Add(0, "", "it is no text in UTF-8: save it with that encoding");
+            return;
+        }
+        // A remark in an old encoding does no harm; elsewhere such a byte is told.
+        var lines = text.Split('\n').Select(line => line.TrimStart().StartsWith('#')
+            ? line.Replace(BadLine.NotUtf8, '?') : line).ToArray();
+        var document = SyntaxParser.Parse(string.Join('\n', lines), Path);
+        foreach (var message in document.Diagnostics.OrderBy(message => message.Span.Offset))
+        {
+            // One fault a line: the others come of the first. That of an open section is found in the next line, too.
+            var line = Math.Min(message.Span.Start.Line, lines.Length - 1);
+            var isNew = _badLines.Add(line + 1);
+            if (isNew && !(_badLines.Contains(line) && BadLine.IsOpenSection(lines[line - 1])))
+                Add(line + 1, lines[line].Trim(), BadLine.Explain(lines[line], message.Message));
+        }
+        foreach (var pair in document.KeyValues) Take("", -1, pair);
+        var counts = new Dictionary<string, int>(StringComparer.Ordinal);
+        foreach (var table in document.Tables)
+        {
+            if (table.Name is null) continue;
+            var name = NameOf(table.Name);
+            var item = -1;
+            if (table is TableArraySyntax)
+            {
+                counts[name] = item = counts.GetValueOrDefault(name, -1) + 1;
+                _items.Add((name, item, LineOf(table)));
+            }
+            foreach (var pair in table.Items) Take(name, item, pair);
+        }
+    }
+
+    private void Take(string section, int item, KeyValueSyntax pair)
+    {
+        if (pair.Key is null || pair.Value is null || _badLines.Contains(LineOf(pair))) return;
+        Take(Join(section, NameOf(pair.Key)), item, pair.Value, LineOf(pair));
+    }
+
+    private void Take(string name, int item, ValueSyntax value, int line)
+    {
+        if (value is InlineTableSyntax table)
+            foreach (var inner in table.Items.Select(part => part.KeyValue).OfType<KeyValueSyntax>())
+                Take(name, item, inner);
+        else if (value is not ArraySyntax array) _entries.Add(new SettingEntry(name, item, [TextOf(value)], line));
+        else if (array.Items.Any(part => part.Value is InlineTableSyntax))
+            foreach (var (part, index) in array.Items.Select((part, index) => (part, index)))
+            {
+                _items.Add((name, index, LineOf(part)));
+                if (part.Value is { } inner) Take(name, index, inner, LineOf(part));
+            }
+        else
+            _entries.Add(new SettingEntry(
+                name, item, [.. array.Items.Select(part => part.Value).OfType<ValueSyntax>().Select(TextOf)], line));
+    }
+
+    private void Add(int line, string value, string problem) =>
+        _faults.Add(new SettingFault(new SettingPlace(SettingSource.File, Path, line), "", value, problem));
+
+    private static int LineOf(SyntaxNode node) => node.Span.Start.Line + 1;
+
+    private static string Join(string section, string key) => section.Length == 0 ? key : $"{section}.{key}";
+
+    private static string NameOf(KeySyntax key) =>
+        string.Join('.', key.DotKeys.Select(dot => dot.Key).Prepend(key.Key).Select(part => part switch
+        {
+            BareKeySyntax bare => bare.Key?.Text,
+            StringValueSyntax text => text.Value,
+            _ => null,
+        }));
+
+    private static string TextOf(ValueSyntax value) => value switch
+    {
+        StringValueSyntax text => text.Value ?? "",
+        BooleanValueSyntax yes => yes.Value ? "true" : "false",
+        IntegerValueSyntax number => number.Value.ToString(CultureInfo.InvariantCulture),
+        _ => $"{value}".Split('#')[0].Trim(),
+    };
+}

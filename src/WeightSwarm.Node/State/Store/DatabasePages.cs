@@ -1,0 +1,105 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using Microsoft.Data.Sqlite;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Reads a damaged database whose list of tables is lost, as in a small file without its end. Its pages are put behind
+/// a first page that names one table, and that table is said to begin at each of them in turn: where its rows are,
+/// SQLite finds them.
+/// </summary>
+internal static class DatabasePages
+{
+    private const int PageBytes = 4096, SizeOffset = 28; // SQLite file format, section 1.3
+    private const int MaxPages = 2_000;
+    private const byte LeafOfTable = 0x0D;
+
+    // What tells their rows from those of every other table.
+    private static readonly (string Table, string Check)[] Tables =
+    [
+        ("membership", "typeof(network) = 'blob' AND length(network) = 32 AND typeof(charter) = 'blob'"),
+        ("donation", "typeof(id) = 'blob' AND length(id) = 16 AND typeof(path) = 'text' AND typeof(quota_bytes) = " +
+            "'integer'"),
+        ("label", "typeof(operator) = 'text' AND typeof(site) = 'text' AND typeof(asn) = 'integer' AND " +
+            "typeof(country) = 'text' AND length(country) <= 2"),
+        ("record", "typeof(author) = 'blob' AND length(author) = 32 AND typeof(kind) = 'integer' AND " +
+            "typeof(subject) = 'blob' AND typeof(envelope) = 'blob'"),
+    ];
+
+    /// <summary>Copies what is found of the network, the donations and the records.</summary>
+    /// <param name="damaged">The damaged file. It is only read.</param>
+    /// <param name="database">Fresh.</param>
+    internal static void Save(string damaged, Database database)
+    {
+        var (scratch, head) = (database.FilePath + "-pages", database.FilePath + "-head");
+        try
+        {
+            foreach (var (table, check) in Tables)
+                database.Write(session =>
+                {
+                    WriteHead(head, session, table);
+                    Assemble(damaged, head, scratch);
+                    return Search(scratch, session, table, check);
+                });
+        }
+        finally
+        {
+            DatabaseRescue.Delete(scratch);
+            DatabaseRescue.Delete(head);
+        }
+    }
+
+    /// <summary>A database with that table alone, and without its rules: they would need pages of their own.</summary>
+    private static void WriteHead(string head, SqlSession session, string table)
+    {
+        File.Delete(head);
+        var columns = session.Query(
+            "SELECT name || CASE WHEN pk = 1 AND type = 'INTEGER' THEN ' INTEGER PRIMARY KEY' ELSE '' END " +
+            $"FROM pragma_table_info('{table}')", row => row.GetString(0));
+        using var connection = new SqliteConnection(Database.ConnectionString(head, SqliteOpenMode.ReadWriteCreate));
+        connection.Open();
+        new SqlSession(connection).Execute($"CREATE TABLE {table} ({string.Join(", ", columns)})");
+    }
+
+    private static void Assemble(string damaged, string head, string scratch)
+    {
+        File.Copy(damaged, scratch, overwrite: true);
+        using var file = File.Open(scratch, FileMode.Open, FileAccess.ReadWrite);
+        var first = File.ReadAllBytes(head)[..PageBytes];
+        BinaryPrimitives.WriteUInt32BigEndian(first.AsSpan(SizeOffset), (uint)(file.Length / PageBytes));
+        file.Write(first);
+        file.SetLength(file.Length / PageBytes * PageBytes);
+    }
+
+    private static int Search(string scratch, SqlSession to, string table, string check)
+    {
+        var rows = 0;
+        var leaves = Leaves(scratch);
+        using var connection = new SqliteConnection(Database.ConnectionString(scratch, SqliteOpenMode.ReadWrite));
+        connection.Open();
+        var session = new SqlSession(connection);
+        session.Execute("PRAGMA journal_mode = OFF");
+        session.Execute("PRAGMA synchronous = OFF");
+        foreach (var page in leaves)
+        {
+            session.Execute("PRAGMA writable_schema = ON");
+            session.Execute(string.Create(CultureInfo.InvariantCulture, $"UPDATE sqlite_schema SET rootpage = {page}"));
+            session.Execute("PRAGMA writable_schema = RESET");
+            rows += DatabaseRemains.Copy(connection, to, table, check);
+        }
+        return rows;
+    }
+
+    private static List<int> Leaves(string scratch)
+    {
+        using var file = File.OpenRead(scratch);
+        var leaves = new List<int>();
+        for (var page = 2; page <= Math.Min(MaxPages, file.Length / PageBytes); page++)
+        {
+            file.Position = (page - 1L) * PageBytes;
+            if (file.ReadByte() == LeafOfTable) leaves.Add(page);
+        }
+        return leaves;
+    }
+}

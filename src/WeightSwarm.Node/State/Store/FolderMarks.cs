@@ -1,0 +1,60 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>A durable note on the folder of a local model. The names are stored.</summary>
+internal enum FolderMark
+{
+    /// <summary>The folder may contain complete slices that the store does not list, and must be scanned.</summary>
+    Scan,
+    /// <summary>The owner ordered the folder's deletion, which has not finished.</summary>
+    Delete,
+    /// <summary>The owner asked for the donation back while the model was catalogued.</summary>
+    Handover,
+    /// <summary>A bitmap of the slices that a change of the slice size left incomplete.</summary>
+    Partial,
+    /// <summary>The pieces per slice before the first change of the slice size.</summary>
+    Cut,
+}
+
+/// <summary>Stores <see cref="FolderMark"/>s, which are removed with their folder's row. Thread-safe.</summary>
+internal sealed class FolderMarks(Database database)
+{
+    private const string Select = "SELECT value FROM meta WHERE key = $key";
+
+    public bool Has(LocalModelKey key, FolderMark mark) => GetNumber(key, mark) is not null;
+
+    public void Set(LocalModelKey key, FolderMark mark) => database.Write(session => Set(session, key, mark, 1));
+
+    public void Clear(LocalModelKey key, FolderMark mark) => database.Write(session => Clear(session, key, mark));
+
+    public long? GetNumber(LocalModelKey key, FolderMark mark) =>
+        database.Read(session => GetNumber(session, key, mark));
+
+    public SliceSet GetPartial(LocalModelKey key) => database.Read(session => GetPartial(session, key));
+
+    public void SetPartial(LocalModelKey key, SliceSet slices) => database.Write(session => slices.IsEmpty
+        ? Clear(session, key, FolderMark.Partial) : Set(session, key, FolderMark.Partial, slices.ToBitmap()));
+
+    /// <summary>Lists the folders that have a mark.</summary>
+    public IReadOnlyList<LocalModelKey> List(FolderMark mark) => database.Read(session => session.Query(
+        $"SELECT key FROM meta WHERE key GLOB 'folder:{mark}:*'", row => row.GetString(0).Split(':', 4)))
+        .ConvertAll(parts => new LocalModelKey(new Hash256(Convert.FromHexString(parts[2])), parts[3]));
+
+    internal static int Set(SqlSession session, LocalModelKey key, FolderMark mark, object value) => session.Execute(
+        "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $value)", Bind(key, mark), ("$value", value));
+
+    internal static int Clear(SqlSession session, LocalModelKey key, FolderMark mark) =>
+        session.Execute("DELETE FROM meta WHERE key = $key", Bind(key, mark));
+
+    internal static long? GetNumber(SqlSession session, LocalModelKey key, FolderMark mark) =>
+        session.Scalar(Select, Bind(key, mark));
+
+    internal static SliceSet GetPartial(SqlSession session, LocalModelKey key) =>
+        session.QueryOne(Select, row => row.Bytes(0), Bind(key, FolderMark.Partial)) is { } bitmap
+            ? SliceSet.FromBitmap(bitmap, 8 * bitmap.Length) : SliceSet.Empty;
+
+    private static (string, object?) Bind(LocalModelKey key, FolderMark mark) =>
+        ("$key", $"folder:{mark}:{key.Model}:{key.Folder}");
+}

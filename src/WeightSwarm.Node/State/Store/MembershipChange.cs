@@ -1,0 +1,22 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>Everything that is stored in one transaction when a node founds, joins or leaves a network.</summary>
+/// <param name="Network">The next network; null for none.</param>
+internal sealed record MembershipChange(NetworkId? Network)
+{
+    /// <summary>The first peers to dial.</summary>
+    public IReadOnlyList<InvitePeer> Peers { get; init; } = [];
+    /// <summary>The charter and the entries of a network that is being founded.</summary>
+    public IReadOnlyList<Record> Records { get; init; } = [];
+    /// <summary>The models that the owner offers to the next network.</summary>
+    public IReadOnlyList<Offer> Offers { get; init; } = [];
+    /// <summary>The restrictions of all local models; they replace the stored ones.</summary>
+    public IReadOnlyDictionary<Hash256, OfferRestriction> Restrictions { get; init; } =
+        ImmutableDictionary<Hash256, OfferRestriction>.Empty;
+}

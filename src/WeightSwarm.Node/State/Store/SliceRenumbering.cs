@@ -1,0 +1,63 @@
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Rewrites the stored slice numbers of a model for another slice size. No file changes. A new slice is verified only
+/// if all its pieces were; one that is covered in part is marked, so that its bytes are kept.
+/// </summary>
+internal static class SliceRenumbering
+{
+    /// <summary>Renumbers every folder of the model inside the caller's transaction.</summary>
+    public static void Apply(SqlSession session, Entry from, Entry to)
+    {
+        var folders = session.Query(
+            "SELECT id, folder, donation IS NOT NULL FROM local_model WHERE model = $model",
+            row => (row.GetInt64(0), new LocalModelKey(to.ModelId, row.GetString(1)), row.GetBoolean(2)),
+            ("$model", to.ModelId.ToArray()));
+        foreach (var (id, key, isDonated) in folders)
+        {
+            var partial = Renumber(session, id, FolderMarks.GetPartial(session, key), from, to);
+            if (!isDonated) continue;
+            if (FolderMarks.GetNumber(session, key, FolderMark.Cut) is null)
+                FolderMarks.Set(session, key, FolderMark.Cut, from.PiecesPerSlice);
+            FolderMarks.Clear(session, key, FolderMark.Partial);
+            if (partial.IsEmpty) continue;
+            FolderMarks.Set(session, key, FolderMark.Partial, partial.ToBitmap());
+            // What an earlier change left incomplete may be a complete slice again.
+            FolderMarks.Set(session, key, FolderMark.Scan, 1);
+        }
+    }
+
+    /// <summary>Returns the new slices that are covered in part.</summary>
+    private static SliceSet Renumber(SqlSession session, long id, SliceSet oldPartial, Entry from, Entry to)
+    {
+        // The trash is taken back: the proofs that released it were about other slices.
+        var verified = ReadTimes(session, id,
+            "SELECT slice, verified_ms FROM local_slice WHERE local_model = $id UNION ALL " +
+            "SELECT slice, trashed_ms FROM local_trash WHERE local_model = $id AND emptying = 0");
+        var suspect = ReadTimes(session, id, "SELECT slice, since_ms FROM doubted_slice WHERE local_model = $id");
+        LocalModelStore.ClearSlices(session, id);
+        List<int> partial = [];
+        for (var slice = 0; slice < to.Slices; slice++)
+        {
+            var (first, count) = to.PiecesOf(slice);
+            var start = from.SliceOf(first);
+            var old = Enumerable.Range(start, from.SliceOf(first + count - 1) - start + 1).ToList();
+            if (old.All(verified.Contains)) Insert("local_slice", "verified_ms", slice, old, verified);
+            else if (old.All(IsPresent)) Insert("doubted_slice", "since_ms", slice, old, suspect);
+            else if (old.Any(IsPresent) || old.Any(oldPartial.Contains)) partial.Add(slice);
+        }
+        return SliceSet.Of(partial);
+
+        bool IsPresent(int slice) => verified.Contains(slice) || suspect.Contains(slice);
+
+        void Insert(string table, string time, int slice, List<int> old, ILookup<int, long> times) => session.Execute(
+            $"INSERT INTO {table} (local_model, slice, {time}) VALUES ($id, $slice, $ms)",
+            ("$id", id), ("$slice", slice), ("$ms", old.SelectMany(each => times[each]).Min()));
+    }
+
+    private static ILookup<int, long> ReadTimes(SqlSession session, long id, string sql) => session
+        .Query(sql, row => (Slice: row.GetInt32(0), Ms: row.GetInt64(1)), ("$id", id))
+        .ToLookup(row => row.Slice, row => row.Ms);
+}

@@ -1,0 +1,93 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Torrent;
+using WeightSwarm.V1;
+using LeafProof = WeightSwarm.Core.Protocol.Proofs.LeafProof;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Shows other members what is there already of a slice that this node is fetching, as its claim says: reads the leaf
+/// that is drawn, and signs the answer. The engine may have verified a piece that is not in its file yet, so that what
+/// is read is checked before it is sent; a proof that is not right is none.
+/// </summary>
+internal sealed partial class ProgressServer(
+    CustodyTable custody, EngineHost engine, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock,
+    HostFailure failure, ILogger<ProgressServer> log) : Answerer<ProgressChallenge>(maxQueued: 256, failure)
+{
+    private readonly ChallengeBudget _budget = new(clock.Time);
+
+    /// <inheritdoc/>
+    protected override ProgressChallenge? Read(Challenge message) => ProgressChallenge.Read(message);
+
+    /// <inheritdoc/>
+    protected override bool MayAsk(NodeId peer) => _budget.TryTake(peer);
+
+    /// <inheritdoc/>
+    protected override void Refused(ProgressChallenge challenge, NodeId peer) => LogBusy(peer.Brief, challenge.Slice);
+
+    /// <inheritdoc/>
+    protected override async Task<Answer?> AnswerAsync(
+        ProgressChallenge challenge, NodeId peer, CancellationToken stopping)
+    {
+        var network = await inbox.AskAsync(
+            core => core?.Nodes.ContainsKey(peer) == true ? core.Network : (NetworkId?)null, stopping);
+        if (network is null) return null;
+        var (state, proof) = await ProveAsync(challenge, stopping);
+        if (state == AnswerState.Busy) LogBusy(peer.Brief, challenge.Slice);
+        return ProgressAnswer.Make(key, network.Value, challenge, state, proof);
+    }
+
+    private async Task<(AnswerState State, LeafProof? Proof)> ProveAsync(
+        ProgressChallenge challenge, CancellationToken stopping)
+    {
+        if (custody.ContentOf(challenge.Model) is not { } content) return (AnswerState.NotHeld, null);
+        var layout = SliceLeaves.Of(content.Metainfo, content.Entry.PiecesPerSlice);
+        if (challenge.LeafOf(layout) is not { } place || !custody.HasPiece(challenge.Model, layout.PieceOf(place)))
+            return (AnswerState.NotHeld, null);
+        if (gate.IsPaused) return (AnswerState.Busy, null);
+        try
+        {
+            if (Read(challenge, content, layout, place) is { } proof) return (AnswerState.Held, proof);
+            await engine.Engine.FlushAsync(custody.KeyOf(challenge.Model), stopping);
+            proof = Read(challenge, content, layout, place);
+            return proof is null ? (AnswerState.Busy, null) : (AnswerState.Held, proof);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
+        {
+            LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
+            return (AnswerState.Busy, null);
+        }
+    }
+
+    /// <summary>The proof; null when what is in the file is not the piece.</summary>
+    private LeafProof? Read(ProgressChallenge challenge, ModelContent content, SliceLeaves layout, LeafPlace place)
+    {
+        try
+        {
+            var piece = custody.ReadPiece(challenge.Model, layout.PieceOf(place));
+            var proof = PossessionProof.Prove(content.Metainfo, layout, place, piece);
+            return PossessionProof.Fault(layout, [place], [proof]) is null ? proof : null;
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or EndOfStreamException)
+        {
+            // Nothing of the file is written yet, or nothing so far behind.
+            return null;
+        }
+    }
+
+    [LoggerMessage(3050, LogLevel.Debug, "{Peer} asks to be shown what there is of slice {Slice}, and is not now")]
+    private partial void LogBusy(string peer, int slice);
+
+    [LoggerMessage(3051, LogLevel.Warning, "{Model}: what there is of slice {Slice} cannot be shown: {Problem}")]
+    private partial void LogNotReadable(string model, int slice, string problem);
+}

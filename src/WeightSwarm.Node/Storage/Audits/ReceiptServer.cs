@@ -1,0 +1,87 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+using LeafProof = WeightSwarm.Core.Protocol.Proofs.LeafProof;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>Proves to other members what this node holds: reads the drawn leaves from the disk, and signs the
+/// answer.</summary>
+internal sealed partial class ReceiptServer(
+    CustodyTable custody, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock, HostFailure failure,
+    ILogger<ReceiptServer> log) : Answerer<ReceiptChallenge>(maxQueued: 256, failure)
+{
+    private readonly ChallengeBudget _budget = new(clock.Time);
+
+    /// <inheritdoc/>
+    protected override ReceiptChallenge? Read(Challenge message) => ReceiptChallenge.Read(message);
+
+    /// <inheritdoc/>
+    protected override bool MayAsk(NodeId peer) => _budget.TryTake(peer);
+
+    /// <inheritdoc/>
+    protected override void Refused(ReceiptChallenge challenge, NodeId peer) => LogBusy(peer.Brief, challenge.Slice);
+
+    /// <inheritdoc/>
+    protected override async Task<Answer?> AnswerAsync(
+        ReceiptChallenge challenge, NodeId peer, CancellationToken stopping)
+    {
+        var seen = await inbox.AskAsync(core => core is null || !core.Nodes.ContainsKey(peer) ? null : new Standing(
+            core.Network, core.ReleaseTicketMs(challenge.Model, challenge.Slice),
+            core.Held.TryGetValue(challenge.Model, out var held) && held.Contains(challenge.Slice)), stopping);
+        if (seen is null)
+        {
+            LogNoMember(peer.Brief);
+            return null;
+        }
+        var (held, trash) = custody.StateOf(challenge.Model, challenge.Slice);
+        // What the core no longer advertises is no copy, though custody may not have moved it yet.
+        var state = held && seen.Advertised ? AnswerState.Held
+            : held || trash ? AnswerState.Trash : AnswerState.NotHeld;
+        IReadOnlyList<LeafProof> proofs = [];
+        if (state != AnswerState.NotHeld && !gate.IsPaused && Prove(challenge) is { } proven) proofs = proven;
+        else if (state != AnswerState.NotHeld) state = AnswerState.Busy;
+        return ReceiptAnswer.Make(key, seen.Network, challenge, state, proofs, seen.TicketMs);
+    }
+
+    private sealed record Standing(NetworkId Network, long TicketMs, bool Advertised);
+
+    /// <summary>The proofs, or null when the files cannot be read now.</summary>
+    private List<LeafProof>? Prove(ReceiptChallenge challenge)
+    {
+        if (custody.ContentOf(challenge.Model) is not { } content) return null;
+        var layout = SliceLeaves.Of(content.Metainfo, content.Entry.PiecesPerSlice);
+        try
+        {
+            List<LeafProof> proofs = [];
+            foreach (var place in LeafDraw.Of(
+                layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves))
+            {
+                var piece = custody.ReadPiece(challenge.Model, layout.PieceOf(place));
+                proofs.Add(PossessionProof.Prove(content.Metainfo, layout, place, piece));
+            }
+            return proofs;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
+            return null;
+        }
+    }
+
+    [LoggerMessage(3001, LogLevel.Debug, "{Peer} asks for more proofs than it may; slice {Slice} is not proved")]
+    private partial void LogBusy(string peer, int slice);
+
+    [LoggerMessage(3002, LogLevel.Debug, "{Peer} is no member, and gets no proof")]
+    private partial void LogNoMember(string peer);
+
+    [LoggerMessage(3003, LogLevel.Warning, "{Model}: slice {Slice} cannot be proved: {Problem}")]
+    private partial void LogNotReadable(string model, int slice, string problem);
+}

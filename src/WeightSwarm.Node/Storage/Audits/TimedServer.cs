@@ -1,0 +1,72 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Answers timed challenges of other members who hold the same slice: reads the drawn spans from the disk, hashes them,
+/// and signs the hash. Proofs do not wait for it.
+/// </summary>
+internal sealed partial class TimedServer(
+    CustodyTable custody, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock, HostFailure failure,
+    ILogger<TimedServer> log)
+    : Answerer<TimedChallenge>(maxQueued: 8, failure)
+{
+    private readonly TimedBudget _budget = new(clock.Time);
+
+    private sealed record Standing(NetworkId Network, bool Held, bool PeerHolds);
+
+    /// <inheritdoc/>
+    protected override TimedChallenge? Read(Challenge message) => TimedChallenge.Read(message);
+
+    /// <inheritdoc/>
+    protected override void Refused(TimedChallenge challenge, NodeId peer) => LogBusy(peer.Brief, challenge.Slice);
+
+    /// <inheritdoc/>
+    protected override async Task<Answer?> AnswerAsync(
+        TimedChallenge challenge, NodeId peer, CancellationToken stopping)
+    {
+        var seen = await inbox.AskAsync(core => core is null || !core.Nodes.ContainsKey(peer) ? null : new Standing(
+            core.Network, core.Held.TryGetValue(challenge.Model, out var held) && held.Contains(challenge.Slice),
+            core.View?.Models.FirstOrDefault(m => m.Entry.ModelId == challenge.Model)?.Holders
+                .Any(h => h.Node == peer && h.Verified.Contains(challenge.Slice)) ?? false), stopping);
+        if (seen is null) return null;
+        if (!seen.Held || !custody.StateOf(challenge.Model, challenge.Slice).Held)
+            return TimedAnswer.Make(key, seen.Network, challenge, AnswerState.NotHeld, null);
+        // Who does not hold the slice could not judge the hash: nothing is read for it.
+        var hash = seen.PeerHolds && !gate.IsPaused && _budget.TryTake(peer) ? Hash(challenge, stopping) : null;
+        if (hash is null) LogBusy(peer.Brief, challenge.Slice);
+        return TimedAnswer.Make(
+            key, seen.Network, challenge, hash is null ? AnswerState.Busy : AnswerState.Held, hash);
+    }
+
+    private Core.Common.Values.Hash256? Hash(TimedChallenge challenge, CancellationToken stopping)
+    {
+        if (custody.ContentOf(challenge.Model) is not { } content) return null;
+        var layout = SliceLeaves.Of(content.Metainfo, content.Entry.PiecesPerSlice);
+        var runs = SpanDraw.Of(layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Spans);
+        try
+        {
+            return SpanHash.Of(custody, challenge, layout, runs, stopping);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
+            return null;
+        }
+    }
+
+    [LoggerMessage(3030, LogLevel.Debug, "{Peer} asks for more timed hashes than it may; slice {Slice} is not hashed")]
+    private partial void LogBusy(string peer, int slice);
+
+    [LoggerMessage(3031, LogLevel.Warning, "{Model}: slice {Slice} cannot be hashed: {Problem}")]
+    private partial void LogNotReadable(string model, int slice, string problem);
+}

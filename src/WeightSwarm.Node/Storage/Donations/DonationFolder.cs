@@ -1,0 +1,98 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>What lies where inside a donation. Nothing else in the folder is the daemon's.</summary>
+public static class DonationFolder
+{
+    /// <summary>The name of the .torrent in a metadata folder.</summary>
+    internal const string TorrentFile = "model.torrent";
+
+    /// <summary>The save folder of a model: DONATION/models/MODEL-ID.</summary>
+    public static string OfModel(string donation, Hash256 model) =>
+        Path.Combine(Models(donation), model.ToString());
+
+    /// <summary>The folder of a model's recovery metadata, next to the folder of its files.</summary>
+    /// <param name="saveFolder">See <see cref="OfModel"/>.</param>
+    /// <param name="torrentName">The name of the folder of its files, which the result never collides with.</param>
+    public static string GetMetadataFolder(string saveFolder, string torrentName) => Path.Combine(
+        saveFolder, MetadataNames.First(name => !name.Equals(torrentName, StringComparison.OrdinalIgnoreCase)));
+
+    /// <summary>The names that <see cref="GetMetadataFolder"/> chooses from.</summary>
+    internal static IReadOnlyList<string> MetadataNames { get; } = ["recovery", "recovery-metadata"];
+
+    /// <summary>The folder of all models.</summary>
+    public static string Models(string donation) => Path.Combine(donation, "models");
+
+    /// <summary>Where released data rests before it is deleted.</summary>
+    public static string Trash(string donation) => Path.Combine(donation, "trash");
+
+    /// <summary>Where bytes that turned out to be bad are kept for a while.</summary>
+    public static string Quarantine(string donation) => Path.Combine(donation, "quarantine");
+
+    /// <summary>The recovery instructions. The name is specific because the folder may have the owner's files too.
+    /// </summary>
+    internal static string GetReadme(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
+
+    /// <summary>The folders whose contents count against the quota.</summary>
+    internal static string[] ListDataFolders(string donation) =>
+        [Models(donation), Trash(donation), Quarantine(donation)];
+
+    /// <summary>The save folders that exist in a donation.</summary>
+    internal static IEnumerable<(Hash256 Model, string Folder)> ListModels(string donation)
+    {
+        if (!Directory.Exists(Models(donation))) yield break;
+        foreach (var folder in Directory.GetDirectories(Models(donation)))
+            if (Hash256.TryParseHex(Path.GetFileName(folder), out var model))
+                yield return (model, folder);
+    }
+
+    /// <summary>Whether a folder was donated to any node, even if its marker is damaged or lost.</summary>
+    public static bool IsDonation(string folder) =>
+        File.Exists(DonationMarker.PathIn(folder)) || ListModels(folder).Any();
+
+    /// <summary>Whether a folder, under any name, is a save folder with recovery metadata.</summary>
+    internal static bool HasMetadata(string folder) =>
+        MetadataNames.Any(name => File.Exists(Path.Combine(folder, name, TorrentFile)));
+
+    /// <summary>Whether a file name is slice-NNNNN, as in <see cref="FileForm.Cut"/>.</summary>
+    internal static bool IsSliceFile(string name) =>
+        name.Split('-') is ["slice", { Length: 5 } number] && number.All(char.IsAsciiDigit);
+
+    /// <summary>
+    /// Bytes that models, trash and quarantine take on the disk, by blocks: sparse files count what they hold, hard
+    /// links once, links are not followed. Entries that vanish meanwhile count nothing.
+    /// </summary>
+    public static long CountBytes(string donation, CancellationToken cancellation)
+    {
+        long total = 0;
+        var linked = new HashSet<(ulong, ulong)>();
+        var folders = new Stack<string>(ListDataFolders(donation));
+        while (folders.TryPop(out var folder))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (FileFacts.Of(folder) is not { Kind: FileKind.Folder } own) continue;
+            total += own.BlockBytes;
+            foreach (var path in EntriesOf(folder))
+            {
+                if (FileFacts.Of(path) is not { } facts) continue;
+                if (facts.Kind == FileKind.Folder) folders.Push(path);
+                else if (facts.Links < 2 || linked.Add((facts.Device, facts.Inode))) total += facts.BlockBytes;
+            }
+        }
+        return total;
+    }
+
+    private static string[] EntriesOf(string folder)
+    {
+        try
+        {
+            return Directory.GetFileSystemEntries(folder);
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return [];
+        }
+    }
+}

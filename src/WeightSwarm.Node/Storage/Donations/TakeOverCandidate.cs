@@ -1,0 +1,74 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>A folder that the owner wants to take over, as found on the disk.</summary>
+/// <param name="Path">Absolute, links resolved.</param>
+/// <param name="Marker">Null if it is missing or damaged.</param>
+/// <param name="UsedBytes">The size of its contents, by blocks.</param>
+/// <param name="CutFiles">See <see cref="DonationMarker.CutFiles"/>.</param>
+/// <param name="Refusal">The reason that no node could take it over as it is; otherwise null.</param>
+internal sealed record TakeOverCandidate(
+    string Path, DonationMarker? Marker, long UsedBytes, bool CutFiles, DonateResult? Refusal)
+{
+    /// <summary>The donation at a path: the folder itself, or the one that the system service made in it.</summary>
+    public static string Locate(string path)
+    {
+        var real = DonationPaths.Resolve(path);
+        var nested = System.IO.Path.Combine(real, ServiceSandbox.Subfolder);
+        return Directory.Exists(nested) && !DonationFolder.IsDonation(real) ? DonationPaths.Resolve(nested) : real;
+    }
+
+    /// <summary>Checks every name in the donation. Reads no weights, and changes nothing.</summary>
+    /// <exception cref="IOException">The disk fails.</exception>
+    public static TakeOverCandidate Inspect(string given, CancellationToken cancellation)
+    {
+        var path = Locate(given);
+        TakeOverCandidate Reject(DonateResult refusal) => new(path, null, 0, false, refusal);
+        if (Directory.Exists(path) && CheckEntry(path, path) is { } closed) return Reject(closed);
+        if (!DonationFolder.IsDonation(path))
+            return Reject(DonateResult.Refused(
+                DonateOutcome.NotFound,
+                $"{path} is not a donated folder, so there is nothing to take over: check that its disk is mounted. " +
+                $"`weightswarm ls --wide --from {ShellText.Word(path)}` finds donations below it"));
+        var hasSliceFiles = false;
+        var pending = new Stack<string>(DonationFolder.ListDataFolders(path));
+        while (pending.TryPop(out var entry))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (CheckEntry(entry, path) is { } refusal) return Reject(refusal);
+            hasSliceFiles |= DonationFolder.IsSliceFile(System.IO.Path.GetFileName(entry));
+            if (!Directory.Exists(entry)) continue;
+            foreach (var child in Directory.EnumerateFileSystemEntries(entry)) pending.Push(child);
+        }
+        var marker = TryReadMarker(path);
+        return new TakeOverCandidate(
+            path, marker, DonationFolder.CountBytes(path, cancellation), marker?.CutFiles ?? hasSliceFiles, null);
+    }
+
+    private static DonateResult? CheckEntry(string entry, string donation)
+    {
+        if (FileFacts.Of(entry) is not { } facts) return null;
+        // The daemon would write through a link, to wherever the disk's last owner pointed it.
+        if (facts.Kind is not (FileKind.File or FileKind.Folder))
+            return DonateResult.Refused(
+                DonateOutcome.NotOurs,
+                $"{entry} is a link or a special file, which a donation never contains: move it out of {donation}");
+        if (Posix.WhyNotWritable(entry) is not { } reason) return null;
+        var fault = DonationRules.NotWritable(donation, $"{entry}: {reason}", Posix.IsReadOnly(entry));
+        return DonateResult.Refused(
+            DonateOutcome.Away, $"{fault}. `weightswarm restore --from` works without write access");
+    }
+
+    private static DonationMarker? TryReadMarker(string path)
+    {
+        try
+        {
+            return DonationMarker.Read(path) is { Node: not null } marker ? marker : null;
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }
+}

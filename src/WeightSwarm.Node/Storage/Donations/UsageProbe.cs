@@ -1,0 +1,47 @@
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>
+/// Detects a daemon that uses a donation: the caller creates a file, and the owner deletes it at its next check. A lock
+/// would need an open file, which would keep an idle disk from being unmounted.
+/// </summary>
+internal static class UsageProbe
+{
+    private const string FileName = ".weightswarm-probe";
+
+    // Owners check their donations every second.
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5), Interval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Whether a daemon responded within five seconds.</summary>
+    /// <exception cref="IOException">The folder is not writable.</exception>
+    public static async Task<bool> IsAnsweredAsync(string donation, TimeProvider time, CancellationToken cancellation)
+    {
+        var path = Path.Combine(donation, FileName);
+        File.Delete(path);
+        File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write).Dispose();
+        try
+        {
+            var started = time.GetTimestamp();
+            while (File.Exists(path) && time.GetElapsedTime(started) < Timeout)
+                await Task.Delay(Interval, time, cancellation);
+            return !File.Exists(path);
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
+
+    /// <summary>Responds to a probe, if there is one.</summary>
+    public static void Answer(string donation)
+    {
+        var path = Path.Combine(donation, FileName);
+        try
+        {
+            if (File.Exists(path)) File.Delete(path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // If the folder is then taken over, the new marker makes this daemon stop using it.
+        }
+    }
+}

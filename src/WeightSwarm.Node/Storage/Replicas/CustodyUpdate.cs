@@ -1,0 +1,80 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Repair;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>What is looked at every second, because nothing tells of it: volumes, origins, twins, progress, files
+/// that are here twice, and what has to go.</summary>
+internal sealed class CustodyUpdate(
+    SwarmInbox inbox, DonationLedger ledger, CustodyTable table, HoldingBook holdings, ModelTorrents torrents,
+    TwinTorrents twins, DonationVolumes volumes, OriginFeeds origins, TrashBin trash, DonationReturns returns,
+    FileMerger merger, CustodyReconciler reconciler, ModelDeletion deletion, StrayReader strays, SliceImporter importer)
+{
+    // Of the network, as it was when something was demanded last.
+    private Pace? _pace;
+    private bool _isClockSuspect;
+
+    /// <summary>One look at everything.</summary>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        await volumes.UpdateAsync(stopping);
+        await deletion.UpdateAsync(stopping);
+        await ReconcileAsync(stopping);
+        await holdings.CountEndedAsync(stopping);
+        await origins.PublishUsableAsync(stopping);
+        foreach (var custody in table.Models.Values)
+        {
+            strays.Update(custody);
+            importer.Update(custody, stopping);
+            if (!custody.IsShared) continue;
+            await twins.UpdateAsync(custody, stopping);
+            holdings.PublishProgress(custody);
+            // A doubt that mending has waited for may end without a fetch of its own.
+            if (!custody.Mending.IsEmpty) await torrents.PrioritiseAsync(custody, stopping);
+            if (custody.Wanted.Count > 0) await torrents.ConnectAsync(custody, stopping);
+            await origins.UpdateAsync(custody, stopping);
+            await torrents.LiftBansAsync(custody, stopping);
+        }
+        merger.Update(stopping);
+        await ReleaseAsync(stopping);
+        holdings.PublishRoom();
+    }
+
+    /// <summary>Applies changes of the catalogue and of the stored entries.</summary>
+    public Task ReconcileAsync(CancellationToken stopping)
+    {
+        returns.MarkHandovers();
+        return reconciler.RunAsync(stopping);
+    }
+
+    /// <summary>The demands end first: the core would give up again what comes back. Answers how many slices
+    /// did.</summary>
+    public int EndDrain()
+    {
+        if (_pace is not null) returns.PublishDemands(ledger.Look(), _pace, _isClockSuspect);
+        return trash.TakeBackDrained();
+    }
+
+    /// <summary>What owners and volumes want back is demanded first; then the trash is emptied; then donations
+    /// end.</summary>
+    private async Task ReleaseAsync(CancellationToken stopping)
+    {
+        (var pace, _isClockSuspect) = await inbox.AskAsync(
+            core => (core is null ? Pace.Real : core.Charter?.Policy.Pace, core?.WhyClockSuspect is not null),
+            stopping);
+        // A node that is joining does not know yet which of its models the network lists.
+        if (pace is null) return;
+        _pace = pace;
+        var donations = ledger.Look();
+        returns.PublishDemands(donations, pace, _isClockSuspect);
+        await trash.UpdateAsync(donations, pace, stopping);
+        await returns.EndAsync(donations, pace, stopping);
+    }
+}

@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>Chooses the entry, manifest and .torrent that a local model is kept under.</summary>
+internal sealed partial class EntryResolver(
+    NodeStore store, CustodyTable table, SwarmInbox inbox, FetchQueue queue, ModelContents contents,
+    ILogger<EntryResolver> log)
+{
+    private readonly ConcurrentDictionary<Hash256, bool> _fetching = [];
+
+    /// <summary>
+    /// Returns the content under the network's entry if the network shares the model, else under the stored one.
+    /// Metadata that is missing is fetched in the background; the result is then provisional, or null.
+    /// </summary>
+    public (ModelContent? Content, bool IsFinal) Resolve(Hash256 model, Listing listing, CancellationToken stopping)
+    {
+        var stored = store.Entries.Get(model);
+        if ((listing.IsSeeded ? listing.Entry : stored ?? listing.Entry) is not { } wanted)
+        {
+            LogUnknown(model);
+            return (null, true);
+        }
+        if (!wanted.Active) wanted = wanted with { Active = true };
+        var (content, problem) = Read(wanted);
+        if (content is not null) return (content, true);
+        LogUnusable(wanted.Model, problem);
+        if (listing.IsSeeded && _fetching.TryAdd(model, true)) queue.Begin(() => FetchAsync(wanted, stopping));
+        if (stored is null) return (null, false);
+        // The info-hash fixes every piece, so the old .torrent serves until the new one arrives.
+        var provisional = wanted with
+        {
+            ManifestHash = stored.ManifestHash,
+            MetainfoHash = stored.MetainfoHash,
+            MetainfoBytes = stored.MetainfoBytes,
+        };
+        return (Read(provisional).Content ?? Read(stored).Content, false);
+    }
+
+    private (ModelContent? Content, string Problem) Read(Entry entry) =>
+        table.ContentOf(entry.ModelId) is { } loaded && loaded.Entry.MetainfoHash == entry.MetainfoHash
+        && EntryCheck.Fault(entry, loaded.Metainfo, loaded.Manifest) is null
+            ? (LocalEntryStore.AreEqual(loaded.Entry, entry) ? loaded : loaded with { Entry = entry }, "")
+            : ModelContents.Read(store.Content, entry);
+
+    private async Task<FetchQueue.Work?> FetchAsync(Entry entry, CancellationToken stopping)
+    {
+        try
+        {
+            var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), stopping);
+            await contents.GetAsync(entry, holders, stopping);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)
+        {
+            if (!stopping.IsCancellationRequested) LogUnusable(entry.Model, e.Message);
+        }
+        _fetching.TryRemove(entry.ModelId, out _);
+        return null;
+    }
+
+    [LoggerMessage(2030, LogLevel.Warning, "No entry is known for the model {Model}; its files are kept")]
+    private partial void LogUnknown(Hash256 model);
+
+    [LoggerMessage(2033, LogLevel.Warning, "The entry of {Model} cannot be used yet: {Problem}")]
+    private partial void LogUnusable(string model, string problem);
+}

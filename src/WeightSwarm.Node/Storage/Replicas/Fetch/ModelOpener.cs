@@ -1,0 +1,140 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+
+namespace WeightSwarm.Node.Storage.Replicas.Fetch;
+
+/// <summary>
+/// Models that the plan wants and of which nothing is here: first their manifest and .torrent are brought, then they
+/// get a folder in a donation.
+/// </summary>
+internal sealed partial class ModelOpener(
+    SwarmInbox inbox, FetchQueue queue, ModelContents contents, NodeStore store, DonationLedger ledger,
+    CustodyTable table, CustodyWarnings warnings, TrashBin trash, ModelTorrents torrents, IdenticalFiles identical,
+    LocalModels locals, Listings listings, ILogger<ModelOpener> log)
+{
+    // The slices that wait for the content of their model.
+    private readonly SortedDictionary<Hash256, SortedSet<int>> _waiting = [];
+
+    /// <summary>Brings what is needed to fetch a slice. The end comes back as
+    /// <see cref="FetchQueue.Prepared"/>.</summary>
+    public void Prepare(Hash256 model, int slice, CancellationToken stopping)
+    {
+        if (!_waiting.TryGetValue(model, out var slices))
+        {
+            _waiting[model] = slices = [];
+            queue.Begin(() => PrepareAsync(model, stopping));
+        }
+        slices.Add(slice);
+    }
+
+    /// <summary>The plan does not want a slice any more.</summary>
+    public void Forget(Hash256 model, int slice) => _waiting.GetValueOrDefault(model)?.Remove(slice);
+
+    /// <summary>Cancels the slices that wait for the content of a model (null: of any), and returns them.</summary>
+    public IReadOnlyList<(Hash256 Model, int Slice)> Cancel(Hash256? model)
+    {
+        var cancelled = _waiting.Where(waiting => model is null || waiting.Key == model)
+            .SelectMany(waiting => waiting.Value.Select(slice => (waiting.Key, slice))).ToList();
+        foreach (var (id, slice) in cancelled) Forget(id, slice);
+        return cancelled;
+    }
+
+    /// <summary>Answers the slices that are still wanted of a model that was prepared, and waits for none of them any
+    /// more.</summary>
+    public IReadOnlyCollection<int> Take(FetchQueue.Prepared prepared)
+    {
+        if (!_waiting.Remove(prepared.Model, out var slices)) return [];
+        if (prepared.Content is null) LogNotPrepared(prepared.Model, prepared.Problem);
+        return slices;
+    }
+
+    /// <summary>
+    /// The model as it is here; one that is not yet gets a folder on the donation with most room. Null when none has
+    /// room for one slice, or the folder cannot be used.
+    /// </summary>
+    /// <param name="content">The model.</param>
+    /// <param name="sliceBytes">The size of its largest slice that is wanted.</param>
+    /// <param name="stopping">Ends the call.</param>
+    public async Task<ModelCustody?> OpenAsync(ModelContent content, long sliceBytes, CancellationToken stopping)
+    {
+        // While it was prepared the owner may have added the model: it is here, in place, and is not to be replaced.
+        if (table.Models.TryGetValue(content.Entry.ModelId, out var known)) return known;
+        if (!(await listings.FindAsync(content.Entry.ModelId, stopping)).Shares(content.Entry)) return null;
+        if (await ChooseAsync(content, sliceBytes, stopping) is not { } donation) return null;
+        var folder = DonationFolder.OfModel(donation.Path, content.Entry.ModelId);
+        var key = new LocalModelKey(content.Entry.ModelId, folder);
+        DiskFiles files;
+        try
+        {
+            Directory.CreateDirectory(folder);
+            locals.SaveEntry(content.Entry);
+            files = locals.OpenFiles(content, key, donation.Id);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            warnings.Set(new CustodyWarnings.Files(folder),
+                $"{content.Entry.Model}: {folder} cannot be made: {e.Message}",
+                $"Look whose the folders above are: `namei -l {ShellText.Word(folder)}`");
+            return null;
+        }
+        store.Models.Add(key, donation.Id, []);
+        var custody = new ModelCustody(content, key, donation.Id, SliceStates.AllMissing(content.Entry))
+        {
+            SaveFolder = folder,
+            DiskFiles = files,
+            // An earlier run may have left verified pieces there that were not a whole slice yet.
+            ChecksFirst = Directory.EnumerateFileSystemEntries(folder).Any(),
+        };
+        await locals.OnCreatedAsync(content, donation.Id, folder, stopping);
+        return await torrents.AddAsync(custody, here: null, stopping) ? custody : null;
+    }
+
+    /// <summary>A donation with room, best one that has the model's files; where none has any room, the one whose
+    /// trash makes the most of it.</summary>
+    private async Task<Donation?> ChooseAsync(ModelContent content, long bytes, CancellationToken stopping)
+    {
+        if (ledger.Choose(bytes, identical.DonationsFor(content)) is { } roomy) return roomy;
+        var fullest = ledger.Look().Where(d => d is { State: DonationState.Present, Rests: false })
+            .MaxBy(d => d.RoomBytes + table.SpareBytesIn(d.Donation.Id))?.Donation;
+        return fullest is not null && await trash.MakeRoomAsync(fullest.Id, bytes, stopping) ? fullest : null;
+    }
+
+    private async Task<FetchQueue.Work?> PrepareAsync(Hash256 model, CancellationToken stopping)
+    {
+        try
+        {
+            var (entry, holders) = await inbox.AskAsync(core => (
+                core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model)?.Entry,
+                SourcePeers.Holders(core, model)), stopping);
+            var (content, problem) = entry is null
+                ? (null, "the entry is no longer in the catalogue")
+                : await contents.GetAsync(entry, holders, stopping);
+            return new FetchQueue.Prepared(model, content, problem);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The state folder's volume is full or faulty: it is tried again when the plan wants the model again.
+            return new FetchQueue.Prepared(model, null, $"its manifest and .torrent cannot be kept: {e.Message}");
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            LogPreparationStopped(model);
+            return null;
+        }
+    }
+
+    [LoggerMessage(2001, LogLevel.Warning, "Cannot fetch {Model} yet: {Problem}")]
+    private partial void LogNotPrepared(Hash256 model, string problem);
+
+    [LoggerMessage(2003, LogLevel.Debug, "Stopped while preparing {Model}")]
+    private partial void LogPreparationStopped(Hash256 model);
+}

@@ -1,0 +1,51 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+
+/// <summary>Which files of a model a slice lies in. Files begin on piece boundaries, so each piece is in one
+/// file.</summary>
+internal static class SliceFiles
+{
+    /// <summary>
+    /// Brings a slice's files, and the folders that name them, to the disk for good: what was written before this call
+    /// survives a power cut after it.
+    /// </summary>
+    /// <exception cref="IOException">A file is missing, or the disk is faulty.</exception>
+    public static void Sync(HeldModel model, int slice)
+    {
+        var root = model.Root;
+        var folders = new SortedSet<string>(StringComparer.Ordinal) { Path.GetDirectoryName(root)!, root };
+        var (first, count) = model.Content.Entry.PiecesOf(slice);
+        foreach (var file in model.Files.Of(first, count))
+        {
+            var path = Path.Combine(root, file.Path);
+            Durable.FlushFile(path);
+            for (var folder = Path.GetDirectoryName(path)!; folders.Add(folder) && folder.Length > root.Length;)
+                folder = Path.GetDirectoryName(folder)!;
+        }
+        foreach (var folder in folders) Durable.FlushFolder(folder);
+    }
+
+    /// <summary>The slices that a file is part of; all of them when the path is none of the model's files.</summary>
+    public static IEnumerable<int> SlicesOf(Metainfo metainfo, Entry entry, string path, string saveFolder)
+    {
+        var relative = Path.GetRelativePath(Path.Combine(saveFolder, metainfo.Name), path);
+        var file = metainfo.Files.FirstOrDefault(f => f.Path == relative)
+            ?? metainfo.Files.OrderByDescending(f => f.Path.Length)
+                .FirstOrDefault(f => path.EndsWith("/" + f.Path, StringComparison.Ordinal));
+        return SlicesOf(metainfo, entry, file?.Path ?? "");
+    }
+
+    /// <summary>As the other, for a path relative to the model's folder.</summary>
+    public static IEnumerable<int> SlicesOf(Metainfo metainfo, Entry entry, string relativePath)
+    {
+        var file = metainfo.Files.FirstOrDefault(f => f.Path == relativePath);
+        if (file is null) return Enumerable.Range(0, entry.Slices);
+        if (file.Pieces == 0) return [];
+        var first = entry.SliceOf(file.FirstPiece);
+        return Enumerable.Range(first, entry.SliceOf(file.FirstPiece + file.Pieces - 1) - first + 1);
+    }
+}

@@ -1,0 +1,227 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.InPlace;
+
+/// <summary>
+/// An owner's files are the owner's: they may change or vanish at any time, and are never written to. The store keeps
+/// which slices were verified, and the stamps that the files had then; what is served and advertised of them is what
+/// still has its stamp.
+/// </summary>
+internal sealed partial class FilesInPlace(
+    NodeStore store, StateFolder state, FetchQueue queue, CustodyTable table, CustodyWarnings warnings,
+    HoldingBook holdings, ModelTorrents torrents, LocalModels locals, FileRecogniser recogniser,
+    InPlaceFindings findings, ILogger<FilesInPlace> log)
+{
+    private const int MaxNamed = 5;
+
+    // In place, but nothing is served now because files have changed.
+    private readonly SortedDictionary<Hash256, ModelContent> _changed = [];
+
+    /// <summary>The owner has added a model, or a part of its files, and they have just been hashed.</summary>
+    /// <exception cref="IOException">It is a part, and a donation has some of the model already.</exception>
+    public async Task AdoptAsync(FetchQueue.Adopt adopt, CancellationToken stopping)
+    {
+        var entry = adopt.Content.Entry;
+        var key = new LocalModelKey(entry.ModelId, adopt.SourceFolder);
+        if (table.Models.TryGetValue(entry.ModelId, out var known))
+        {
+            if (known.LocalKey != key && known.Held.Count == entry.Slices
+                && InPlaceFolder.Changes(known.LocalKey.Folder, known.Files).IsEmpty) return;
+            if (!known.InPlace && adopt.Slices.Count < entry.Slices)
+                throw new IOException($"{entry.Model} is kept in a donation of this node already");
+            await torrents.LeaveAsync(known, stopping);
+        }
+        _changed.Remove(entry.ModelId);
+        ForgetOldPlaces(key);
+        locals.SaveEntry(entry);
+        store.Models.Add(key, donation: null, adopt.Files);
+        store.Unshared.Remove(entry.ModelId);
+        foreach (var slice in adopt.Slices.Slices) store.Models.MarkSliceVerified(key, slice);
+        foreach (var slice in store.Scrubs.Doubted(key)) holdings.EndDoubt(key, slice);
+        findings.Set(key, []);
+        warnings.End(new CustodyWarnings.Files(key.Folder));
+        await ServeUnchangedAsync(
+            adopt.Content, new LocalModel(key, Donation: null, adopt.Slices, adopt.Files), [], adopt.Slices, stopping);
+        queue.SignalInPlace();
+    }
+
+    /// <summary>Nothing of a model is served from the owner's files any more, now or after a new start.</summary>
+    public async Task ForgetAsync(Hash256 model, CancellationToken stopping)
+    {
+        if (table.Models.TryGetValue(model, out var known) && known.InPlace)
+        {
+            holdings.PublishDropped(model);
+            await torrents.LeaveAsync(known, stopping);
+        }
+        _changed.Remove(model);
+        // The links go first: after a crash, the rebuilder would adopt the folder that they lead to.
+        InPlaceFolder.Unlink(InPlaceFolder.Of(state, model));
+        foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
+        {
+            locals.Forget(local.Key);
+            warnings.End(new CustodyWarnings.Files(local.Key.Folder));
+            PlacedFiles.Remove(state, local.Key.Folder);
+        }
+        queue.SignalInPlace();
+    }
+
+    /// <summary>Takes up what an earlier run served in place.</summary>
+    public async Task ResumeAsync(ModelContent content, LocalModel local, CancellationToken stopping)
+    {
+        if (table.Models.ContainsKey(local.Key.Model) || IsNothing(local.Verified, local.Key)) return;
+        local = await recogniser.RecogniseAsync(content, local, stopping);
+        var changes = Compare(local);
+        var served = Unchanged(content, local.Verified, changes);
+        Warn(content.Entry, local.Key, changes);
+        await ServeUnchangedAsync(content, local, changes, served, stopping);
+        // The network still has this node's word of the last run.
+        holdings.PublishLost(local.Key.Model, local.Verified.Slices.Except(served.Slices));
+    }
+
+    /// <summary>Compares an owner's files with their stamps, and withdraws slices or takes them up again.</summary>
+    public async Task LookAsync(LocalModelKey key, CancellationToken stopping)
+    {
+        var known = table.Models.GetValueOrDefault(key.Model);
+        var content = known is null ? _changed.GetValueOrDefault(key.Model) : known.Content;
+        if (content is null || store.Models.Find(key) is not { InPlace: true } local) return;
+        if (store.Entries.Get(key.Model) is { } entry && !LocalEntryStore.HaveSameSlices(entry, content.Entry)) return;
+        // While the files were away, a donation of this node may have begun another copy.
+        var other = known?.LocalKey == key ? null : known;
+        if (other is not null && !other.GivesWayTo(local.Verified)) return;
+        local = await recogniser.RecogniseAsync(content, local, stopping);
+        if (other is not null)
+        {
+            var back = Unchanged(content, local.Verified, InPlaceFolder.Changes(key.Folder, local.Files));
+            if (!other.GivesWayTo(back)) return;
+            holdings.PublishLost(key.Model, other.Held.Slices);
+            await torrents.GiveWayAsync(other, stopping);
+        }
+        await ServeAsItIsAsync(content, local, stopping);
+    }
+
+    /// <summary>
+    /// Whether what the engine complains of is that the owner changed this file, or (null) any: then the slices are
+    /// withdrawn already, and may be served again when the file is back.
+    /// </summary>
+    public async Task<bool> IsOwnersDoingAsync(ModelCustody custody, string? file, CancellationToken stopping)
+    {
+        if (!custody.InPlace) return false;
+        await LookAsync(custody.LocalKey, stopping);
+        if (!table.Has(custody)) return true;
+        return file is not null && InPlaceFolder.Changes(custody.LocalKey.Folder, custody.Files)
+            .Any(change => file.EndsWith($"/{change.Path}", StringComparison.Ordinal));
+    }
+
+    private async Task ServeAsItIsAsync(ModelContent content, LocalModel local, CancellationToken stopping)
+    {
+        var key = local.Key;
+        var known = table.Models.GetValueOrDefault(key.Model);
+        if (known is not null) known.Files = local.Files;
+        var changes = Compare(local);
+        var served = Unchanged(content, local.Verified, changes);
+        Warn(content.Entry, key, changes);
+        if (known is null ? IsNothing(served, key) : known.Held.Equals(served)) return;
+        // First of all the network is told; then the engine lets go of the files.
+        if (known is not null)
+        {
+            holdings.PublishLost(key.Model, known.Held.Slices.Except(served.Slices));
+            await torrents.LeaveAsync(known, stopping);
+        }
+        try
+        {
+            await ServeUnchangedAsync(content, local, changes, served, stopping);
+        }
+        catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
+        {
+            holdings.PublishLost(key.Model, served.Slices);
+            _changed[key.Model] = content;
+            warnings.Set(new CustodyWarnings.Files(key.Folder),
+                $"{content.Entry.Model}: not served from {key.Folder} any more: {e.Message}",
+                $"When that is mended, `weightswarm add {ShellText.Word(key.Folder)}`", key.Model);
+        }
+    }
+
+    private ImmutableArray<FileChange> Compare(LocalModel local)
+    {
+        var changes = InPlaceFolder.Changes(local.Key.Folder, local.Files);
+        findings.Set(local.Key, changes);
+        return changes;
+    }
+
+    /// <summary>The model lies whole in a new place: where nothing of it is as it was, it was moved away from
+    /// there.</summary>
+    private void ForgetOldPlaces(LocalModelKey key)
+    {
+        warnings.EndOf(key.Model);
+        foreach (var old in store.Models.List().Where(m => m.InPlace && m.Key.Model == key.Model && m.Key != key))
+            if (InPlaceFolder.Changes(old.Key.Folder, old.Files).Length == old.Files.Length)
+            {
+                store.Models.Remove(old.Key);
+                PlacedFiles.Remove(state, old.Key.Folder);
+            }
+    }
+
+    private async Task ServeUnchangedAsync(
+        ModelContent content, LocalModel local, ImmutableArray<FileChange> changes, SliceSet served,
+        CancellationToken stopping)
+    {
+        var model = content.Entry.ModelId;
+        _changed.Remove(model);
+        if (IsNothing(served, local.Key))
+        {
+            _changed[model] = content;
+            return;
+        }
+        var unchanged = local.Files.Select(file => file.Path).Except(changes.Select(change => change.Path)).ToHashSet();
+        var isWhole = content.Metainfo.Files.All(file => file.Bytes == 0 || unchanged.Contains(file.Path));
+        if (!isWhole)
+            InPlaceFolder.LinkUnchanged(
+                content.Metainfo, local.Key.Folder, InPlaceFolder.OfUnchanged(state, model), unchanged);
+        await locals.ServeAsync(content, local with { Verified = served }, isWhole, stopping);
+    }
+
+    /// <summary>What is in doubt is not served, but has to be with the engine to be read.</summary>
+    private bool IsNothing(SliceSet served, LocalModelKey key) =>
+        served.IsEmpty && store.Scrubs.Doubted(key).Count == 0 && !store.Models.Marks.Has(key, FolderMark.Scan);
+
+    private static SliceSet Unchanged(ModelContent content, SliceSet verified, ImmutableArray<FileChange> changes) =>
+        SliceSet.Of(verified.Slices.Except(changes.SelectMany(
+            change => SliceFiles.SlicesOf(content.Metainfo, content.Entry, change.Path))));
+
+    private void Warn(Entry entry, LocalModelKey key, ImmutableArray<FileChange> changes)
+    {
+        var about = new CustodyWarnings.Files(key.Folder);
+        if (changes.IsEmpty)
+        {
+            if (warnings.End(about)) LogUnchanged(entry.Model, key.Folder);
+            return;
+        }
+        var folder = PlacedFiles.OwnersFolder(state, key.Folder);
+        var more = changes.Length > MaxNamed ? $", and {changes.Length - MaxNamed} more" : "";
+        var what = string.Join(", ", changes.Take(MaxNamed).Select(change => change.Reason)) + more;
+        var isNew = warnings.Set(
+            about, $"{entry.Model}: no longer served whole from {folder}: {what}",
+            Directory.Exists(key.Folder) && folder == key.Folder
+                ? "Put the files back as they were; or serve what is there now, and end this, with " +
+                    $"`weightswarm add {ShellText.Word(folder)}`"
+                : "Put the files back as they were; or end this with "
+                    + $"`weightswarm unshare {ShellText.Word(entry.Model)}`",
+            key.Model);
+        if (isNew) LogChanged(entry.Model, folder, what);
+    }
+
+    [LoggerMessage(2020, LogLevel.Warning, "{Model} is no longer served whole from {Folder}: {Change}")]
+    private partial void LogChanged(string model, string folder, string change);
+
+    [LoggerMessage(2022, LogLevel.Information, "{Model}: the files in {Folder} are as they were, and served again")]
+    private partial void LogUnchanged(string model, string folder);
+}

@@ -1,0 +1,94 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.InPlace;
+
+/// <summary>Takes up models that are on this machine already: what the store says of them is served and
+/// advertised.</summary>
+internal sealed class LocalModels(
+    NodeStore store, DonationLedger ledger, StateFolder state, HoldingBook holdings,
+    ModelTorrents torrents, StrayReader strays, IEnumerable<IModelFolderObserver> observers)
+{
+    /// <summary>Every model of which the store knows something in a donation.</summary>
+    public IReadOnlyList<LocalModel> In(Guid donation) => [.. store.Models.List().Where(m => m.Donation == donation)];
+
+    /// <summary>Serves what is verified of a model.</summary>
+    /// <param name="content">The model.</param>
+    /// <param name="local">Where it lies, and which of its slices are verified.</param>
+    /// <param name="isWhole">False for an owner's folder in which some files have changed: then the engine sees only
+    /// the others.</param>
+    /// <param name="stopping">Ends the call.</param>
+    /// <exception cref="TorrentEngineException">The engine refuses it.</exception>
+    public async Task ServeAsync(ModelContent content, LocalModel local, bool isWhole, CancellationToken stopping)
+    {
+        var (entry, folder) = (content.Entry, local.Key.Folder);
+        if (local.InPlace) InPlaceFolder.Link(content.Metainfo, folder, InPlaceFolder.Of(state, entry.ModelId));
+        var custody = CustodyOf(content, local, isWhole);
+        if (!await torrents.AddAsync(custody, here: null, stopping))
+            throw new TorrentEngineException($"{entry.Model} cannot be served from {folder}; see the log");
+        holdings.PublishHeld(custody);
+        if (!custody.InPlace) holdings.PublishTrash(custody);
+        if (custody.NeedsScan) strays.Begin(custody, stopping);
+    }
+
+    /// <summary>Stores the entry of a model that is not loaded and is about to get a folder.</summary>
+    public void SaveEntry(Entry entry)
+    {
+        if (store.Entries.Get(entry.ModelId) is { } stored && !LocalEntryStore.HaveSameSlices(stored, entry))
+            holdings.PublishDropped(entry.ModelId);
+        store.Entries.Replace(entry);
+    }
+
+    /// <summary>Notifies the observers of a new model folder in a donation.</summary>
+    public async Task OnCreatedAsync(ModelContent content, Guid donation, string folder, CancellationToken stopping)
+    {
+        foreach (var observer in observers) await observer.OnCreatedAsync(content, donation, folder, stopping);
+    }
+
+    /// <summary>Notifies the observers that the folder of an unloaded model is about to be deleted.</summary>
+    public async Task OnDeletingAsync(Guid donation, CancellationToken stopping)
+    {
+        foreach (var observer in observers) await observer.OnDeletingAsync(donation, stopping);
+    }
+
+    /// <summary>Removes a folder from the store, and with the last one the entry. No file is touched.</summary>
+    public void Forget(LocalModelKey key)
+    {
+        store.Models.Remove(key);
+        store.Entries.Remove(key.Model);
+    }
+
+    /// <summary>Gets the file layout of a folder, and records it there if the entry no longer implies it.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public DiskFiles OpenFiles(ModelContent content, LocalModelKey key, Guid? donation)
+    {
+        var areCut = donation is { } id && ledger.CutsFiles(id);
+        if (areCut && store.Models.Marks.GetNumber(key, FolderMark.Cut) is { } pieces)
+            DiskFiles.PinCut(key.Folder, (int)pieces);
+        return DiskFiles.Open(content, areCut, key.Folder);
+    }
+
+    private ModelCustody CustodyOf(ModelContent content, LocalModel local, bool isWhole)
+    {
+        var (key, entry) = (local.Key, content.Entry);
+        var trash = local.InPlace ? SliceSet.Empty : store.Trash.Of(key);
+        var doubted = SliceSet.Of(store.Scrubs.Doubted(key));
+        return new ModelCustody(
+            content, key, local.Donation, new SliceStates(entry.Model, entry.Slices, local.Verified, trash, doubted))
+        {
+            SaveFolder = !local.InPlace ? key.Folder
+                : isWhole ? InPlaceFolder.Of(state, key.Model)
+                : InPlaceFolder.OfUnchanged(state, key.Model),
+            DiskFiles = OpenFiles(content, key, local.Donation),
+            Files = local.Files,
+            Partial = store.Models.Marks.GetPartial(key),
+            NeedsScan = store.Models.Marks.Has(key, FolderMark.Scan),
+            Unread = local.InPlace ? SliceSet.Empty : SliceSet.All(entry.Slices),
+        };
+    }
+}

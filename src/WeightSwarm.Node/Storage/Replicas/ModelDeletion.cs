@@ -1,0 +1,99 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Repair;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Deletes a model from all donations on the owner's order, without proofs of other copies. The holding is retracted
+/// and the order is stored before any file is deleted, so that after a crash, or when a disk comes back, the deletion
+/// resumes and nothing that is gone is advertised. Files are only unlinked: other hard links keep their bytes.
+/// </summary>
+internal sealed partial class ModelDeletion(
+    NodeStore store, DonationLedger ledger, CustodyTable table, CustodyWarnings warnings, HoldingBook holdings,
+    IdenticalFiles identical, LocalModels locals, DonationVolumes volumes, ModelLoader loader, Clock clock,
+    SliceImporter importer, ILogger<ModelDeletion> log)
+{
+    private const long RetryMs = 60_000;
+
+    private long _retryAtMs = long.MinValue;
+
+    /// <summary>Deletes a model. Folders that cannot be deleted now keep <see cref="FolderMark.Delete"/>.</summary>
+    public async Task DeleteAsync(Hash256 model, CancellationToken stopping)
+    {
+        var linked = table.Models.TryGetValue(model, out var custody)
+            ? DonatedFile.Of(custody).SelectMany(identical.OtherNamesOf).ToList() : [];
+        // The store does not list a second copy on a disk that was taken over.
+        foreach (var donation in ledger.Look().Where(d => d.State != DonationState.Away).Select(d => d.Donation))
+            if (DonationFolder.OfModel(donation.Path, model) is var folder && Directory.Exists(folder))
+                store.Models.Add(new LocalModelKey(model, folder), donation.Id, []);
+        holdings.PublishRoom();
+        await loader.UnloadAsync(model, stopping);
+        store.Models.BeginDeleting(model);
+        foreach (var local in store.Models.ListFolders(model)) await EraseAsync(local, stopping);
+        store.Entries.Remove(model);
+        IdenticalFiles.NoteUnlinked(linked);
+        await holdings.CountEndedAsync(stopping);
+        holdings.PublishRoom();
+    }
+
+    /// <summary>Resumes unfinished deletions.</summary>
+    public async Task UpdateAsync(CancellationToken stopping)
+    {
+        if (clock.Now.MonotonicMs < _retryAtMs) return;
+        foreach (var key in store.Models.Marks.List(FolderMark.Delete))
+            if (store.Models.Find(key) is { } local)
+                await EraseAsync(local, stopping);
+    }
+
+    private async Task EraseAsync(LocalModel local, CancellationToken stopping)
+    {
+        if (local.Donation is not { } id || ledger.Look(id) is not { State: not DonationState.Away } status) return;
+        var (key, about) = (local.Key, new CustodyWarnings.Files(local.Key.Folder));
+        try
+        {
+            await locals.OnDeletingAsync(id, stopping);
+            await Task.Run(() => EraseFiles(local, status.Donation.Path), stopping);
+            // An older backup of the store must not vouch for these files. This comes last because it needs free space.
+            volumes.MakeCurrent(id);
+            ledger.RaiseGeneration(id);
+            locals.Forget(key);
+            warnings.End(about);
+            LogDeleted(key.Folder);
+        }
+        catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
+        {
+            _retryAtMs = clock.Now.MonotonicMs + RetryMs;
+            warnings.Set(about, $"{key.Folder} cannot be deleted: {e.Message}",
+                $"This is retried every minute. Check who owns the files: `ls -lR {ShellText.Word(key.Folder)}`");
+        }
+        await ledger.RecountAsync(id, stopping);
+    }
+
+    private void EraseFiles(LocalModel local, string donation)
+    {
+        importer.WaitForWrite();
+        var (model, folder) = local.Key;
+        var quarantine = DonationFolder.Quarantine(donation);
+        if (Directory.Exists(quarantine))
+            foreach (var piece in Directory.GetFiles(quarantine, $"*-{model.ToString()[..16]}-*"))
+                File.Delete(piece);
+        if (!Directory.Exists(folder)) return;
+        if (store.Entries.Get(model) is { } entry && ModelContents.Read(store.Content, entry).Content is { } content)
+            SliceEraser.EraseAll(content, locals.OpenFiles(content, local.Key, local.Donation), folder);
+        else
+            Directory.Delete(folder, recursive: true);
+        Durable.FlushFolder(DonationFolder.Models(donation));
+    }
+
+    [LoggerMessage(2035, LogLevel.Information, "Deleted the model in {Folder} on the owner's order")]
+    private partial void LogDeleted(string folder);
+}

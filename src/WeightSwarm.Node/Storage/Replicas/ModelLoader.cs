@@ -1,0 +1,64 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Repair;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>Loads local models from the store into custody, and unloads them. No weights are changed.</summary>
+internal sealed partial class ModelLoader(
+    NodeStore store, SwarmInbox inbox, FetchQueue queue, CustodyTable table, HoldingBook holdings,
+    ModelTorrents torrents, ModelOpener opener, FilesInPlace inPlace, DonationVolumes volumes,
+    ILogger<ModelLoader> log)
+{
+    /// <summary>
+    /// Loads the fullest usable folder of a model; among the owner's folders, the least changed. Returns false after
+    /// an error that is worth a retry.
+    /// </summary>
+    public async Task<bool> LoadAsync(ModelContent content, CancellationToken stopping)
+    {
+        var failed = false;
+        foreach (var local in store.Models.ListFolders(content.Entry.ModelId).OrderByDescending(m => m.Verified.Count)
+            .ThenBy(m => InPlaceFolder.Changes(m.Key.Folder, m.Files).Length))
+        {
+            try
+            {
+                await (local.InPlace
+                    ? inPlace.ResumeAsync(content, local, stopping) : volumes.ResumeAsync(content, local, stopping));
+            }
+            catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
+            {
+                LogNotLoaded(content.Entry.Model, e.Message);
+                failed = true;
+            }
+        }
+        return !failed;
+    }
+
+    /// <summary>Retracts a model's holding, cancels its fetches and releases, and removes its torrents.</summary>
+    public async Task UnloadAsync(Hash256 model, CancellationToken stopping)
+    {
+        holdings.PublishDropped(model);
+        await CancelOrdersAsync(model, stopping);
+        if (table.Models.TryGetValue(model, out var custody)) await torrents.GiveWayAsync(custody, stopping);
+    }
+
+    /// <summary>Cancels the fetches and releases of a model (null: of any) that have not started.</summary>
+    public async Task CancelOrdersAsync(Hash256? model, CancellationToken stopping)
+    {
+        // After this round trip, every order that the core based on earlier reports is in the queue.
+        await inbox.AskAsync(_ => true, stopping);
+        queue.DiscardOrders(model);
+        foreach (var (id, slice) in opener.Cancel(model)) holdings.PublishFailed(id, slice);
+    }
+
+    [LoggerMessage(2031, LogLevel.Error, "{Model} is not served for now: {Problem}")]
+    private partial void LogNotLoaded(string model, string problem);
+}

@@ -1,0 +1,106 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+
+namespace WeightSwarm.Node.Storage.Replicas.Repair;
+
+/// <summary>
+/// Finds what the disk has and the store does not know: after the database was lost, the models of donated folders and
+/// the links to folders that were added in place are still there, and so are the models of a disk that was taken over.
+/// Those with a known entry are handed to custody to be verified; everything else is left alone.
+/// </summary>
+internal sealed partial class CustodyRebuilder(
+    NodeStore store, DonationLedger ledger, StateFolder state, SwarmInbox inbox, ModelContents contents,
+    FetchQueue custody, CustodyTable table, Clock clock, HostFailure failure, ILogger<CustodyRebuilder> log)
+    : BackgroundLoop(failure)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>A change in one of these triggers a search before its interval is over.</summary>
+    private sealed record Inputs(object Entries, int Donations, int Catalogued, Pace Pace);
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var inputs = await ReadInputsAsync(stopping);
+            try
+            {
+                await RebuildAsync(stopping);
+            }
+            catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
+            {
+                // A donation's volume may go at any time; what it has is looked for again when it is back.
+                LogNotReadable(e.Message);
+            }
+            var dueMs = clock.Now.MonotonicMs + inputs.Pace.PlanMs;
+            do await Task.Delay(PollInterval, clock.Time, stopping);
+            while (clock.Now.MonotonicMs < dueMs && inputs == await ReadInputsAsync(stopping));
+        }
+    }
+
+    private Task<Inputs> ReadInputsAsync(CancellationToken cancellation)
+    {
+        var (entries, donations) = (store.Entries.Snapshot, ledger.Look().Count(d => d.State == DonationState.Present));
+        return inbox.AskAsync(
+            core => new Inputs(
+                entries, donations, core?.View?.Models.Length ?? 0, core?.Charter?.Policy.Pace ?? Pace.Real),
+            cancellation);
+    }
+
+    private async Task RebuildAsync(CancellationToken cancellation)
+    {
+        var known = store.Models.List();
+        var inPlace = known.Where(m => m.InPlace).Select(m => m.Key.Model).ToHashSet();
+        var folders = known.Select(m => m.Key).ToHashSet();
+        foreach (var (model, saveFolder) in Below(Path.Combine(state.FolderPath, "in-place")))
+            if (!inPlace.Contains(model) && InPlaceFolder.OwnersFolder(saveFolder) is { } owners)
+                await RebuildAsync(new LocalModelKey(model, owners), donation: null, cancellation);
+        foreach (var donation in ledger.Look().Where(d => d.State == DonationState.Present).Select(d => d.Donation))
+            foreach (var (model, folder) in Below(DonationFolder.Models(donation.Path)))
+                if (!folders.Contains(new LocalModelKey(model, folder)))
+                    await RebuildAsync(new LocalModelKey(model, folder), donation.Id, cancellation);
+    }
+
+    private async Task RebuildAsync(LocalModelKey key, Guid? donation, CancellationToken cancellation)
+    {
+        if ((table.ContentOf(key.Model) ?? await FindContentAsync(key.Model, cancellation)) is not { } content) return;
+        ImmutableArray<FileInPlace> files =
+            donation is null ? InPlaceFolder.StampsNow(content.Manifest, key.Folder) : [];
+        // An owner's disk that is not there now is looked at again.
+        if (donation is null && files.IsEmpty) return;
+        custody.Post(new FetchQueue.Rebuild(new LocalModel(key, donation, SliceSet.Empty, files), content.Entry));
+    }
+
+    private async Task<ModelContent?> FindContentAsync(Hash256 model, CancellationToken cancellation)
+    {
+        var stored = store.Entries.Get(model);
+        if (stored is not null && ModelContents.Read(store.Content, stored).Content is { } content) return content;
+        // The folder of a deleted model remains if somebody put other files into it.
+        if (stored is null && store.Unshared.List().Contains(model)) return null;
+        var (listing, holders) = await inbox.AskAsync(
+            core => (Listing.Find(core, model), SourcePeers.Holders(core, model)), cancellation);
+        return listing.Entry is { } entry ? (await contents.GetAsync(entry, holders, cancellation)).Content : null;
+    }
+
+    private static IEnumerable<(Hash256 Model, string Folder)> Below(string folder)
+    {
+        if (!Directory.Exists(folder)) yield break;
+        foreach (var path in Directory.EnumerateDirectories(folder))
+            if (Hash256.TryParseHex(Path.GetFileName(path), out var model))
+                yield return (model, path);
+    }
+
+    [LoggerMessage(2040, LogLevel.Warning, "Cannot look for files that the store does not know: {Problem}")]
+    private partial void LogNotReadable(string problem);
+}

@@ -1,0 +1,29 @@
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas.Repair;
+
+/// <summary>Delays the daemon's start until the local models are loaded.</summary>
+internal sealed partial class CustodyResumer(
+    NodeStore store, SwarmInbox inbox, FetchQueue custody, ILogger<CustodyResumer> log) : IHostedService
+{
+    /// <inheritdoc/>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        inbox.Post(new CoreInput.Tick());
+        if (store.InDoubt > 0) LogInDoubt(store.InDoubt);
+        await custody.ReconcileAsync().WaitAsync(cancellationToken);
+        inbox.Post(new CoreInput.TakenUp());
+    }
+
+    /// <inheritdoc/>
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    [LoggerMessage(2032, LogLevel.Warning,
+        "The last run ended with its system: {Slices} slices that were verified shortly before are read again")]
+    private partial void LogInDoubt(int slices);
+}

@@ -1,0 +1,170 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.Repair;
+
+/// <summary>
+/// Donations go and come back with their volumes. While one is away nothing of it is served, and all of it stays
+/// recorded: the network hears that it is away, and counts it like an absent node's copies. Absence never means that
+/// nothing is held.
+/// </summary>
+internal sealed partial class DonationVolumes(
+    NodeStore store, DonationLedger ledger, SwarmInbox inbox, Listings listings, CustodyTable table,
+    HoldingBook holdings, ModelTorrents torrents, LocalModels locals, SliceFetcher fetcher, StrayReader strays,
+    ILogger<DonationVolumes> log)
+{
+    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(5);
+    private static readonly DonationFault _mountedAnew = new(DonationCause.Away, "it was mounted anew", "");
+
+    private readonly HashSet<Guid> _away = [];
+
+    /// <summary>The volume on which each was last seen.</summary>
+    private readonly Dictionary<Guid, ulong> _volumes = [];
+
+    /// <summary>Donations whose generation was raised in this run, since their volume was last away.</summary>
+    private readonly HashSet<Guid> _current = [];
+
+    /// <summary>Donations that were found to be newer than the store.</summary>
+    private readonly HashSet<Guid> _ahead = [];
+
+    /// <summary>Looks which volumes have gone, and which are back.</summary>
+    public async Task UpdateAsync(CancellationToken stopping)
+    {
+        foreach (var status in ledger.Look())
+        {
+            var id = status.Donation.Id;
+            if (status.State == DonationState.Away)
+            {
+                if (_away.Add(id)) await WentAwayAsync(status, stopping);
+                continue;
+            }
+            var isMountedAnew = _volumes.TryGetValue(id, out var before) && before != status.Volume;
+            _volumes[id] = status.Volume;
+            // Between two looks it was away and came back: what is open of it still belongs to the old mount.
+            if (isMountedAnew && !_away.Contains(id))
+                await WentAwayAsync(status with { Fault = _mountedAnew }, stopping);
+            if (_away.Remove(id) || isMountedAnew) await CameBackAsync(status.Donation, stopping);
+        }
+    }
+
+    /// <summary>Whether a fault is that of a volume which is not there: that takes nothing away.</summary>
+    public async Task<bool> IsAwayAsync(ModelCustody custody, CancellationToken stopping)
+    {
+        if (custody.Donation is not { } id || ledger.Look(id) is not { State: DonationState.Away }) return false;
+        await UpdateAsync(stopping);
+        return true;
+    }
+
+    /// <summary>Takes up what an earlier run held in a donation, now or when its volume is there.</summary>
+    /// <exception cref="TorrentEngineException">The engine refuses it.</exception>
+    public async Task ResumeAsync(ModelContent content, LocalModel local, CancellationToken stopping)
+    {
+        if (table.Models.ContainsKey(local.Key.Model) || store.Models.Marks.Has(local.Key, FolderMark.Delete)) return;
+        var donation = local.Donation!.Value;
+        if (ledger.Look(donation) is not { State: not DonationState.Away })
+        {
+            _away.Add(donation);
+            await PublishAwayAsync(local, stopping);
+            return;
+        }
+        MakeCurrent(donation);
+        var current = store.Models.Find(local.Key) ?? local;
+        await locals.ServeAsync(content, current, isWhole: true, stopping);
+        holdings.PublishLost(local.Key.Model, local.Verified.Slices.Except(current.Verified.Slices));
+        inbox.Post(new CoreInput.SlicesAway(local.Key.Model, SliceSet.Empty));
+        // After a rescue every start looks: the last one may have ended before it was done.
+        if (_ahead.Contains(donation) || store.Rescue is not null)
+            strays.Begin(table.Models[local.Key.Model], stopping);
+    }
+
+    /// <summary>What the store did not know of a donation was found.</summary>
+    public Task FoundAsync(FetchQueue.Strays found, CancellationToken stopping) => strays.FoundAsync(found, stopping);
+
+    private async Task WentAwayAsync(DonationStatus status, CancellationToken stopping)
+    {
+        var donation = status.Donation;
+        _current.Remove(donation.Id);
+        LogAway(donation.Path, status.Reason);
+        var patience = _patience;
+        foreach (var custody in table.Models.Values.Where(c => c.Donation == donation.Id).ToList())
+        {
+            await fetcher.GiveUpAllAsync(custody, stopping);
+            // What hangs for one model hangs for all.
+            if (!await torrents.LeaveAsync(custody, patience, stopping)) patience = TimeSpan.Zero;
+        }
+        foreach (var local in locals.In(donation.Id)) await PublishAwayAsync(local, stopping);
+    }
+
+    private async Task PublishAwayAsync(LocalModel local, CancellationToken stopping)
+    {
+        if (store.Entries.Get(local.Key.Model) is { } entry
+            && (await listings.FindAsync(local.Key.Model, stopping)).Shares(entry)) holdings.PublishAway(local);
+    }
+
+    private async Task CameBackAsync(Donation donation, CancellationToken stopping)
+    {
+        LogBack(donation.Path);
+        foreach (var local in locals.In(donation.Id))
+        {
+            if (store.Entries.Get(local.Key.Model) is not { } entry
+                || ModelContents.Read(store.Content, entry).Content is not { } content) continue;
+            try
+            {
+                await ResumeAsync(content, local, stopping);
+            }
+            catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
+            {
+                LogNotBack(entry.Model, e.Message);
+            }
+        }
+    }
+
+    /// <summary>
+    /// A store that is older than the folder is a backup that was put back. What it calls verified may have been given
+    /// up since, or found bad; and what it calls given up may have been taken back, and be the last copy now. All of it
+    /// is read before it is vouched for, and nothing of it is deleted.
+    /// </summary>
+    public void MakeCurrent(Guid donation)
+    {
+        if (!_current.Add(donation) || !ledger.RaiseGeneration(donation)) return;
+        _ahead.Add(donation);
+        foreach (var local in locals.In(donation))
+        {
+            // Loaded before the first check of this donation, so fetched in this run.
+            if (table.Models.GetValueOrDefault(local.Key.Model)?.LocalKey == local.Key) continue;
+            LogOldStore(local.Key.Folder);
+            var trashed = store.Trash.List().Where(item => item.Key == local.Key).Select(item => item.Slice).ToList();
+            foreach (var slice in local.Verified.Slices.Concat(trashed))
+            {
+                store.Scrubs.Doubt(local.Key, slice);
+                store.Models.WithdrawSlice(local.Key, slice);
+            }
+            // The store forgets only what is being emptied. What is in doubt by then is never deleted.
+            store.Trash.BeginEmptying(local.Key, trashed);
+            store.Trash.Emptied(local.Key, trashed);
+        }
+    }
+
+    [LoggerMessage(2090, LogLevel.Warning, "the donation {Folder} is away: {Reason}")]
+    private partial void LogAway(string folder, string reason);
+
+    [LoggerMessage(2091, LogLevel.Information, "the donation {Folder} is back")]
+    private partial void LogBack(string folder);
+
+    [LoggerMessage(2092, LogLevel.Error, "{Model} is not served although its volume is back: {Problem}")]
+    private partial void LogNotBack(string model, string problem);
+
+    [LoggerMessage(2093, LogLevel.Warning,
+        "the store is older than {Folder}, as after a backup was put back: all of it is read again")]
+    private partial void LogOldStore(string folder);
+}

@@ -1,0 +1,61 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Handles demands for the space of models that the catalogue does not list. No node copies those, so the release rule
+/// cannot apply: they stay until the owner deletes them or a deadline that the owner gave has passed.
+/// </summary>
+internal sealed class UnlistedReleases(CustodyTable table, HoldingBook holdings, TrashBin trash)
+{
+    /// <summary>Returns the demand without the unlisted models.</summary>
+    public ReleaseDemand KeepCatalogued(ReleaseDemand demand) =>
+        demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
+
+    /// <summary>Sets every <see cref="ModelCustody.BlockedRelease"/>, and moves overdue slices to the trash.</summary>
+    /// <param name="demands">All current demands.</param>
+    /// <param name="nowMs">Unix milliseconds; null if the clock is suspect.</param>
+    public void Update(IEnumerable<ReleaseDemand> demands, long? nowMs)
+    {
+        Dictionary<ModelCustody, BlockedRelease> blocked = [];
+        foreach (var demand in demands.Where(demand => demand.From.Keys.Any(IsUnlisted)))
+        {
+            // The deadline of a full volume is automatic, not an order.
+            var isOverdue = demand.Reason != ReleaseReason.LowSpace && nowMs >= demand.DeadlineUnixMs;
+            foreach (var slices in Choose(demand).GroupBy(chosen => chosen.Custody, chosen => chosen.Slice))
+                if (isOverdue) Release(slices.Key, slices, demand.Reason);
+                else blocked.TryAdd(slices.Key, new BlockedRelease(demand.Reason, SliceSet.Of(slices)));
+        }
+        foreach (var (_, custody) in table.Models) custody.BlockedRelease = blocked.GetValueOrDefault(custody);
+    }
+
+    private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ListingState.Catalogued;
+
+    /// <summary>Catalogued models go first, since other nodes can take them over.</summary>
+    private IEnumerable<(ModelCustody Custody, int Slice)> Choose(ReleaseDemand demand)
+    {
+        var wanted = demand.Bytes;
+        foreach (var (model, slices) in demand.From.OrderBy(held => IsUnlisted(held.Key)))
+            foreach (var slice in slices.Slices)
+            {
+                if (wanted <= 0) yield break;
+                wanted -= table.Models[model].Entry.SliceBytes(slice);
+                if (IsUnlisted(model)) yield return (table.Models[model], slice);
+            }
+    }
+
+    private void Release(ModelCustody custody, IEnumerable<int> slices, ReleaseReason reason)
+    {
+        var model = custody.Entry.ModelId;
+        holdings.PublishDropped(model);
+        foreach (var slice in slices)
+            trash.Put(new CoreOutput.MoveToTrash(model, slice, reason, CopiesLeft: 0, Unproven: true));
+        holdings.PublishHeld(custody);
+        holdings.PublishTrash(custody);
+    }
+}

@@ -1,0 +1,149 @@
+using WeightSwarm.Core.Content.Formats;
+
+namespace WeightSwarm.Tests.Core.Content.Formats;
+
+/// <summary>Pickles put together opcode by opcode (see Lib/pickletools.py); none is ever loaded.</summary>
+public class PickleParserTests
+{
+    [Fact]
+    public void Run_Tensors_AreNoDanger()
+    {
+        var parser = Scan(WeightBytes.TorchPickle());
+        Assert.Equal((null, null), (parser.Fault, parser.Danger));
+    }
+
+    [Fact]
+    public void Run_OldFormatOfTorch_EndsWhereItsTensorsDo()
+    {
+        var file = WeightBytes.OldTorch();
+        foreach (var chunk in (int[])[1, 7, 1000])
+        {
+            var parser = Feeder.Run(new PickleParser("f", file.Length), file, chunk);
+            Assert.Equal((null, null), (parser.Fault, parser.Danger));
+        }
+        for (var length = 1; length < file.Length; length++)
+            Assert.NotNull(Feeder.Run(new PickleParser("f", length), file.AsSpan(0, length)).Fault);
+    }
+
+    [Theory]
+    [InlineData("TORCH")]
+    [InlineData("L119547037146038801333356L\n")]
+    public void Run_OldFormatOfTorch_ImportsWithoutProto_AreSeen(string magic)
+    {
+        object[] number = magic == "TORCH" ? WeightBytes.TorchMagic : [magic];
+        var file = WeightBytes.Pickle([.. number, ".", "K", 1, ".", "}.", "cos\nsystem\n(S'id'\ntR.", "]."]);
+        Assert.Equal(["os.system"], Scan(file).Suspicious.AsEnumerable());
+    }
+
+    [Fact]
+    public void Run_RawNumbers_AreNotTakenForAPickle()
+    {
+        const int Seed = 3;
+        var random = new Random(Seed);
+        var data = new byte[4000];
+        for (var i = 0; i < 3000; i++)
+        {
+            random.NextBytes(data);
+            (data[0], data[1]) = (0x80, (byte)(2 + i % 4));
+            var parser = Scan(data);
+            Assert.False(parser.Fault is not null && parser.IsMeant, $"seed {Seed}, file {i}");
+            Assert.False(parser.HasName, $"seed {Seed}, file {i}");
+        }
+    }
+
+    [Theory]
+    [InlineData("torch", "per_channel_affine_float_qparams")]
+    [InlineData("torch", "uint4")]
+    [InlineData("torch.cuda", "HalfStorage")]
+    [InlineData("torch.sparse", "FloatTensor")]
+    public void Run_WhatTorchItselfAllows_IsNoDanger(string module, string name) =>
+        Assert.Null(Scan(WeightBytes.Pickle(0x80, 2, $"c{module}\n{name}\n.")).Danger);
+
+    public static TheoryData<string, byte[]> Malicious => new()
+    {
+        { "os.system", WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR.") },
+        { "posix.system", WeightBytes.Pickle(0x80, 2, "cposix\nsystem\nX", 2, 0, 0, 0, "id", 0x85, "R.") },
+        { "os.system", WeightBytes.Pickle(0x80, 4, 0x8C, 2, "os", 0x8C, 6, "system", 0x93, 0x8C, 2, "id", 0x85, "R.") },
+        { "os.system", WeightBytes.Pickle("(S'id'\nios\nsystem\n.") },
+        { "builtins.eval", WeightBytes.Pickle(
+            0x80, 4, 0x8C, 8, "builtins", 0x94, "0", 0x8C, 4, "eval", "q", 7, "0h", 0, "h", 7, 0x93, ".") },
+        { "builtins.eval", WeightBytes.Pickle("Vbuiltins\np1\n0Veval\np22\n0g1\ng22\n", 0x93, ".") },
+        { "os.system", WeightBytes.Pickle(
+            "(", "X", 2, 0, 0, 0, "os", "lX", 2, 0, 0, 0, "os", "T", 6, 0, 0, 0, "system", 0x93, ".") },
+        { "os.system", WeightBytes.Pickle("X", 2, 0, 0, 0, "os", "2U", 6, "system", 0x93, ".") },
+        { "torch._utils.os.system", WeightBytes.Pickle(0x80, 4, "ctorch._utils\nos.system\n.") },
+        { "torch.load", WeightBytes.Pickle(0x80, 2, "ctorch\nload\n.") },
+        { "torch.hub.load", WeightBytes.Pickle(0x80, 2, "ctorch.hub\nload\n.") },
+        { "os.system", [.. WeightBytes.TorchPickle(), .. WeightBytes.Pickle(0x80, 2, "cos\nsystem\n.")] },
+    };
+
+    [Theory]
+    [MemberData(nameof(Malicious))]
+    public void Run_OtherImports_AreNamed(string import, byte[] pickle)
+    {
+        foreach (var chunk in (int[])[1, 2, 1000])
+        {
+            var parser = Scan(pickle, chunk);
+            Assert.Contains(import, parser.Suspicious);
+            Assert.Contains(import, parser.Danger, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void Run_WhatCannotBeFollowed_IsDangerous()
+    {
+        Lost("texts that cannot be followed", 0x80, 4, "K", 1, "K", 2, 0x93, ".");
+        Lost("texts that cannot be followed", 0x80, 4, "h", 9, 0x8C, 1, "x", 0x93, ".");
+        Lost("texts that cannot be followed", 0x8C, 2, "os", "(", 0x8C, 6, "system", 0x93, ".");
+        Lost("texts that cannot be followed", "V\\u006fs\nVsystem\n", 0x93, ".");
+        Lost("registry of extensions", 0x80, 2, 0x82, 1, ".");
+        Lost("more from its stack than there is", 0x80, 2, "R.");
+        Lost("mark from its stack", 0x80, 2, "K", 1, "t.");
+        Lost("two ways of numbering", 0x80, 4, "K", 1, "q", 0, 0x94, ".");
+        Lost("index that is no number", "K", 1, "pxyz\n.");
+    }
+
+    [Fact]
+    public void Run_Truncated_IsAFault()
+    {
+        var pickle = WeightBytes.TorchPickle();
+        for (var length = 1; length < pickle.Length; length++) Assert.NotNull(Scan(pickle[..length]).Fault);
+    }
+
+    [Fact]
+    public void Run_NoOpcode_SaysWhere()
+    {
+        var fault = Scan(WeightBytes.Pickle(0x80, 2, "K", 1, 0xFF)).Fault;
+        Assert.Equal((4, "a pickle has no opcode 0xFF"), (fault!.Offset, fault.What));
+    }
+
+    [Fact]
+    public void Run_LargeBytes_AreSkippedUnread()
+    {
+        var parser = new PickleParser("f");
+        parser.Feed(WeightBytes.Pickle(0x80, 4, 0x8E, 0, 0, 0, 0, 0, 1, 0, 0));
+        Assert.Equal(11 + (1L << 40), parser.Offset);
+        parser.Feed("."u8);
+        parser.End();
+        Assert.Null(parser.Fault);
+    }
+
+    [Fact]
+    public void Run_ManyMarksAndFailingPops_TakesLinearTime()
+    {
+        // A search for the last mark at every opcode would take hours here, and nobody would see the end of the test.
+        byte[] file = [.. Enumerable.Repeat((byte)'N', 1 << 20), .. Enumerable.Repeat((byte)'t', 1 << 20), (byte)'.'];
+        Assert.Contains("mark", Scan(file).Danger, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Run_ProtocolFour_FollowsMemoAndFrames() => Assert.Null(Scan(WeightBytes.Pickle(
+        0x80, 4, 0x95, 9, 0, 0, 0, 0, 0, 0, 0, 0x8C, 11, "collections", 0x94, 0x8C, 11, "OrderedDict", 0x94, 0x93, 0x94,
+        ")R(", "h", 0, "h", 1, 0x93, ")Re.")).Danger);
+
+    private static void Lost(string why, params object[] opcodes) =>
+        Assert.Contains(why, Scan(WeightBytes.Pickle(opcodes)).Danger, StringComparison.Ordinal);
+
+    private static PickleParser Scan(byte[] file, int chunk = int.MaxValue) =>
+        Feeder.Run(new PickleParser("f"), file, chunk);
+}

@@ -1,0 +1,148 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Node.State.Store;
+using Record = WeightSwarm.Core.Protocol.Records.Record;
+
+namespace WeightSwarm.Tests.Core.Content.Models;
+
+/// <summary>What an entry says of its weights travels whole, and only within its limits.</summary>
+public sealed class EntryFactsTests : IDisposable
+{
+    private readonly NodeKey _key = NodeKey.Generate();
+
+    private static readonly Facts _facts = new()
+    {
+        Parameters = 1L << 60,
+        Dtypes = [new("BF16", 5, 10), new("other", 1, 0)],
+        Architecture = "LlamaForCausalLM",
+        ShardsPresent = 2,
+        ShardsExpected = 3,
+        BrokenFiles = 1,
+        Hazards = [HazardLabels.ContainsPickle],
+        Missing = ["d/model-00002-of-00003.safetensors"],
+        Related = new([new("org/base", ["base-model", "tokenizer"])], ["org/older"]),
+    };
+
+    public void Dispose() => _key.Dispose();
+
+    [Fact]
+    public void Facts_ThroughARecord_AreTheSame()
+    {
+        var read = RecordBodies.Entry(RecordOf(RecordBodies.Entry(Entry(_facts)))).Facts!;
+        Assert.Equal(_facts.Dtypes.AsEnumerable(), read.Dtypes);
+        Assert.Equal(_facts.Hazards.AsEnumerable(), read.Hazards);
+        Assert.Equal(_facts.Missing.AsEnumerable(), read.Missing);
+        Assert.Equal(
+            _facts with { Dtypes = [], Hazards = [], Missing = [], Related = RelatedModels.None },
+            read with { Dtypes = [], Hazards = [], Missing = [], Related = RelatedModels.None });
+        Assert.Equal(_facts.Related.MadeFrom.AsEnumerable(), read.Related.MadeFrom);
+        Assert.Equal("org/base", Assert.Single(read.Related.Needed).Model);
+        Assert.Equal(["base-model", "tokenizer"], read.Related.Needed[0].Parts.AsEnumerable());
+    }
+
+    [Fact]
+    public void Missing_OfAnotherPrograms_IsReadAsFarAsItMakesSense()
+    {
+        var body = RecordBodies.Entry(Entry(_facts));
+        body.Facts.Missing.Clear();
+        body.Facts.Missing.AddRange(["../x", "\u001b[31m", "", "a", .. Enumerable.Repeat(new string('b', 200), 20)]);
+        var record = RecordOf(body);
+        Assert.True(RecordBodies.IsWellFormed(record));
+        Assert.Equal(
+            ["a", .. Enumerable.Repeat(new string('b', 200), 5)],
+            RecordBodies.Entry(record).Facts!.Missing.AsEnumerable());
+    }
+
+    [Fact]
+    public void Needed_OfAnotherPrograms_IsReadAsFarAsItMakesSense()
+    {
+        var body = RecordBodies.Entry(Entry(_facts));
+        body.Facts.Needed.Clear();
+        foreach (var name in new[] { "/etc/passwd", "\u001b[31m", "", "a/b" })
+            body.Facts.Needed.Add(new V1.NeededModel { Model = name, Parts = { "No Label", "vae", "vae" } });
+        body.Facts.Needed.Add(new V1.NeededModel { Model = "a/c" });
+        var longName = $"{new string('o', 90)}/{new string('m', 92)}";
+        body.Facts.Needed.AddRange(
+            Enumerable.Repeat(new V1.NeededModel { Model = longName, Parts = { "code" } }, 20));
+        body.Facts.MadeFrom.AddRange(Enumerable.Repeat("a/d", 90));
+        var record = RecordOf(body);
+        Assert.True(RecordBodies.IsWellFormed(record));
+        var related = RecordBodies.Entry(record).Facts!.Related;
+        Assert.Equal("a/b", related.Needed[0].Model);
+        Assert.Equal(["vae"], related.Needed[0].Parts.AsEnumerable());
+        Assert.Equal(6, related.Needed.Length);
+        Assert.True(related.MadeFrom.Length <= RelatedModels.MaxModels);
+    }
+
+    [Fact]
+    public void Facts_OfAnOlderEntry_AreNull() =>
+        Assert.Null(RecordBodies.Entry(RecordOf(RecordBodies.Entry(Entry(null)))).Facts);
+
+    [Fact]
+    public void IsWellFormed_FactsBeyondTheirLimits_IsFalse()
+    {
+        Assert.True(IsSound(_ => { }));
+        Assert.False(IsSound(f => f.Parameters++));
+        Assert.False(IsSound(f => f.Architecture = new string('x', 65)));
+        Assert.False(IsSound(f => f.Architecture = "\u001b[31m"));
+        Assert.False(IsSound(f => f.ShardsExpected = 1));
+        Assert.False(IsSound(f => f.ShardsExpected = uint.MaxValue));
+        Assert.False(IsSound(f => f.BrokenFiles = uint.MaxValue));
+        Assert.False(IsSound(f => f.Dtypes[0].Dtype = ""));
+        Assert.False(IsSound(f => f.Dtypes[0].Dtype = "a b"));
+        Assert.False(IsSound(f => f.Dtypes[0].Bytes = ulong.MaxValue));
+        Assert.False(IsSound(f => f.Dtypes.AddRange(Enumerable.Repeat(f.Dtypes[0], 7))));
+        Assert.False(IsSound(f => f.Hazards.Add("Not A Label")));
+        Assert.False(IsSound(f => f.Hazards.AddRange(Enumerable.Repeat("x", 8))));
+    }
+
+    [Fact]
+    public void Entry_OfMostSlicesWithFullFacts_FitsItsEnvelope()
+    {
+        var leaves = Enumerable.Repeat(65_536, 4096).ToArray();
+        var facts = _facts with
+        {
+            Architecture = new string('x', 64),
+            Dtypes = [.. Enumerable.Repeat(new DtypeCount(new string('T', 16), 1L << 60, 1L << 60), Facts.MaxDtypes)],
+            Hazards = [.. Enumerable.Repeat(new string('h', 32), 8)],
+            Missing = [.. Enumerable.Repeat(new string('m', 128), 8)],
+        };
+        var entry = Entry(facts) with { SliceLeaves = [.. leaves], Pieces = 4096 * 64, Bytes = 4096L << 30 };
+        var record = RecordOf(RecordBodies.Entry(entry));
+        Assert.True(RecordBodies.IsWellFormed(record));
+        Assert.InRange(record.Bytes.Length, 12_000, EnvelopeCodec.MaxBytes);
+    }
+
+    private bool IsSound(Action<V1.Facts> change)
+    {
+        var body = RecordBodies.Entry(Entry(_facts));
+        change(body.Facts);
+        return RecordBodies.IsWellFormed(RecordOf(body));
+    }
+
+    private Record RecordOf(IMessage body) => EnvelopeCodec.Write(
+        _key, new NetworkId(Hash256.Of([1])), RecordKind.Entry, Hash256.Of([2]).ToArray(), body, 1, 1, 1000);
+
+    private static Entry Entry(Facts? facts) => new()
+    {
+        ModelId = Hash256.Of([2]),
+        Model = "org/model",
+        Revision = "r",
+        InfoHashV1 = [.. new byte[20]],
+        ManifestHash = Hash256.Of([3]),
+        MetainfoHash = Hash256.Of([4]),
+        MetainfoBytes = 1,
+        PieceLength = 16 << 20,
+        Pieces = 64,
+        PiecesPerSlice = 64,
+        Bytes = 1 << 30,
+        Files = 1,
+        Licence = "MIT",
+        SliceLeaves = [65_536],
+        Facts = facts,
+    };
+}

@@ -1,0 +1,46 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Tests.Core.Content.Provenance;
+
+/// <summary>An entry may name a proof, and is an entry without one.</summary>
+public sealed class EntryProofTests
+{
+    [Fact]
+    public void Hash_IsCarried_AndAnyOtherLengthIsNone()
+    {
+        var proof = Hash256.Of("proof"u8);
+        var body = EntryBodies.Entry(Entry(proof));
+        Assert.Equal(proof, Back(body).ProofHash);
+
+        Assert.Empty(EntryBodies.Entry(Entry(null)).ProofHash);
+        Assert.Null(Back(EntryBodies.Entry(Entry(null))).ProofHash);
+
+        body.ProofHash = ByteString.CopyFrom(1, 2, 3);
+        Assert.Null(Back(body).ProofHash);
+        Assert.True(EntryBodies.IsSound(body, body.InfoHashV2.Span), "an entry is refused for its proof");
+    }
+
+    private static Entry Back(V1.Entry body) => EntryBodies.Entry(V1.Entry.Parser.ParseFrom(body.ToByteArray()));
+
+    private static Entry Entry(Hash256? proof) => new()
+    {
+        ModelId = Hash256.Of("model"u8),
+        Model = "org/model",
+        Revision = "main",
+        InfoHashV1 = [.. new byte[20]],
+        ManifestHash = default,
+        MetainfoHash = default,
+        MetainfoBytes = 1,
+        PieceLength = 1 << 20,
+        Pieces = 1,
+        PiecesPerSlice = 1,
+        Bytes = 1,
+        Files = 1,
+        Licence = "MIT",
+        SliceLeaves = [1],
+        ProofHash = proof,
+    };
+}

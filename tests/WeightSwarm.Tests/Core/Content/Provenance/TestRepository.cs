@@ -1,0 +1,119 @@
+using System.Globalization;
+using System.Text;
+using Google.Protobuf;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Provenance;
+
+namespace WeightSwarm.Tests.Core.Content.Provenance;
+
+/// <summary>A repository in memory: what git would make of some files.</summary>
+internal sealed class TestRepository
+{
+    private readonly Dictionary<string, byte[]> _trees = [], _blobs = [];
+    private readonly List<ManifestFile> _files = [];
+    private readonly SortedDictionary<string, (string Mode, string Id)> _items = new(StringComparer.Ordinal);
+
+    /// <summary>Text between the root folder and the committer.</summary>
+    public string Parents { get; init; } = "";
+
+    public string Signature { get; init; } = "";
+
+    /// <summary>A file that the repository has itself.</summary>
+    public TestRepository Small(string path, string text, string mode = "100644", bool isInModel = true)
+    {
+        var bytes = Encoding.UTF8.GetBytes(text);
+        _items[path] = (mode, Keep(_blobs, "blob", bytes));
+        if (isInModel) Add(path, Hash256.Of(bytes), bytes.Length);
+        return this;
+    }
+
+    /// <summary>A file for which a pointer stands in the repository.</summary>
+    public TestRepository Large(string path, long bytes, string mode = "100644")
+    {
+        var sha256 = Hash256.Of(Encoding.UTF8.GetBytes(path));
+        _items[path] = (mode, Keep(_blobs, "blob", GitObject.PointerTo(sha256, bytes)));
+        Add(path, sha256, bytes);
+        return this;
+    }
+
+    /// <summary>Another repository's commit in a folder's place.</summary>
+    public TestRepository Submodule(string path)
+    {
+        _items[path] = ("160000", new string('a', 40));
+        return this;
+    }
+
+    /// <summary>What the model has at a path, whatever the repository has there.</summary>
+    public TestRepository InModel(string path, Hash256 sha256, long bytes)
+    {
+        _files.RemoveAll(file => file.Path == path);
+        Add(path, sha256, bytes);
+        return this;
+    }
+
+    public Manifest Manifest()
+    {
+        var message = new V1.Manifest();
+        message.Files.AddRange(_files.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)).Select(
+            file => new V1.ManifestFile
+            {
+                Path = file.Path,
+                Bytes = (ulong)file.Bytes,
+                Sha256 = ByteString.CopyFrom(file.Sha256.ToArray()),
+                PiecesRoot = ByteString.CopyFrom(file.PiecesRoot.ToArray()),
+            }));
+        return WeightSwarm.Core.Content.Models.Manifest.Parse(message.ToByteArray()).Manifest!;
+    }
+
+    public byte[] Commit() => Encoding.UTF8.GetBytes(
+        $"tree {Tree("")}\n{Parents}author Ann <ann@example.org> 1700000000 +0100\n"
+            + $"committer Hub <hub@example.org> 1700000060 +0000\n{Signature}\nUpload the model\n\nIn words.\n");
+
+    public CommitProof Proof(bool followsLinks = false)
+    {
+        var commit = Commit();
+        return CommitProof.Gather(
+            commit, Manifest().Files.Select(file => file.Path), id => Of(_trees, id),
+            id => followsLinks ? Of(_blobs, id) : null);
+    }
+
+    public string Revision => GitObject.IdOf("commit", Commit());
+
+    private static ReadOnlyMemory<byte>? Of(Dictionary<string, byte[]> objects, string id)
+    {
+        if (objects.TryGetValue(id, out var bytes)) return bytes;
+        return null;
+    }
+
+    private static string Keep(Dictionary<string, byte[]> objects, string type, byte[] bytes)
+    {
+        var id = GitObject.IdOf(type, bytes);
+        objects[id] = bytes;
+        return id;
+    }
+
+    private void Add(string path, Hash256 sha256, long bytes) =>
+        _files.Add(new ManifestFile(path, bytes, sha256, sha256));
+
+    // In git's order: a folder stands where its name with a slash would.
+    private string Tree(string folder)
+    {
+        var here = new SortedDictionary<string, (string Mode, string Id)>(StringComparer.Ordinal);
+        foreach (var (path, item) in _items.Where(item => item.Key.StartsWith(folder, StringComparison.Ordinal)))
+        {
+            var name = path[folder.Length..].Split('/')[0];
+            if (folder.Length + name.Length == path.Length) here[name] = item;
+            else if (!here.ContainsKey(name + "/")) here[name + "/"] = ("40000", Tree($"{folder}{name}/"));
+        }
+        using var tree = new MemoryStream();
+        foreach (var (name, (mode, id)) in here)
+        {
+            tree.Write(Encoding.UTF8.GetBytes(string.Create(
+                CultureInfo.InvariantCulture, $"{mode} {name.TrimEnd('/')}\0")));
+            tree.Write(Convert.FromHexString(id));
+        }
+        return Keep(_trees, "tree", tree.ToArray());
+    }
+}

@@ -1,0 +1,91 @@
+using Google.Protobuf;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Records;
+using WeightSwarm.Core.Replication.OriginChecks;
+using WeightSwarm.Simulation.World;
+using WeightSwarm.Tests.Core.Protocol.Records;
+using Record = WeightSwarm.Core.Protocol.Records.Record;
+
+namespace WeightSwarm.Tests.Core.Replication.OriginChecks;
+
+/// <summary>Holders of one model who hear each other at once, at the real pace in virtual time.</summary>
+internal sealed class WatchedModel
+{
+    private static readonly Entry _entry =
+        TestRecords.EntryValue("org/model") with { Origin = "https://hub.example/org/model/resolve/main/" };
+
+    private readonly RecordSet _records = new(TestRecords.Network, TestRecords.Founder);
+    private readonly SwarmViewBuilder _views = new(TestRecords.Founder.Id);
+    private readonly OriginDuty[] _duties;
+    private ulong _seq;
+
+    public WatchedModel(int holders, int copies = 5)
+    {
+        Holders = [.. Enumerable.Range(1, holders).Select(number => new SimKey(7, number))
+            .OrderBy(key => OriginView.LotOf(_entry.ModelId, key.Id))];
+        _duties = [.. Holders.Select(_ => new OriginDuty())];
+        Offer(TestRecords.Charter(TestRecords.Founder, new Policy(copies, Pace.Real, DomainRule.Node, 1 << 30)));
+        Offer(TestRecords.Of(TestRecords.Founder, RecordKind.Entry, Id, RecordBodies.Entry(_entry), 400 * Day));
+        // Past the set, so that they need no renewals.
+        var holding = new V1.Holding { Verified = ByteString.CopyFrom(SliceSet.All(4).ToBitmap()) };
+        foreach (var key in Holders) _views.Accepted(TestRecords.Of(key, RecordKind.Holding, Id, holding), Now);
+    }
+
+    public static byte[] Id => _entry.ModelId.ToArray();
+
+    /// <summary>In the order of the draw.</summary>
+    public IReadOnlyList<SimKey> Holders { get; }
+
+    public Instant Now { get; private set; } = TestRecords.Now;
+
+    /// <summary>What a holder sees, by its place in the draw; null: it is off, or knows nothing of origins.</summary>
+    public Func<int, OriginState?> Sees { get; set; } = _ => OriginState.There;
+
+    /// <summary>Who looked when, Unix milliseconds.</summary>
+    public List<(int Holder, long AtMs)> Looks { get; } = [];
+
+    public SwarmView View => _views.Build(_ => null, [])!;
+
+    public OriginState? Believed => View.Models[0].Origin.Verdict?.State;
+
+    public int Target => View.Models[0].Target(View.Policy);
+
+    private static long Day => TestRecords.Day;
+
+    public void Restart(int holder) => _duties[holder] = new OriginDuty();
+
+    /// <summary>Publishes a report; fails unless it is accepted.</summary>
+    public void Report(SimKey author, byte[] subject, IMessage body) => Offer(
+        TestRecords.Of(author, RecordKind.OriginReport, subject, body, Pace.Real.LeaseTtlMs, ++_seq, Now.UnixMs));
+
+    /// <summary>Lets time pass; answers all that was believed meanwhile, in order.</summary>
+    public List<OriginState?> Pass(long ms)
+    {
+        List<OriginState?> believed = [Believed];
+        for (var end = Now.UnixMs + ms; Now.UnixMs < end; Now = Now.Plus(10 * TestRecords.Minute))
+        {
+            foreach (var record in _records.Expire(Now)) _views.Ended(record, Now);
+            for (var holder = 0; holder < Holders.Count; holder++) Turn(holder);
+            if (Believed != believed[^1]) believed.Add(Believed);
+        }
+        return believed;
+    }
+
+    private void Turn(int holder)
+    {
+        var (duty, key) = (_duties[holder], Holders[holder]);
+        if (Sees(holder) is not { } state || duty.Next(View with { Self = key.Id }, Now) is not { } task) return;
+        if (task.IsLook) Looks.Add((holder, Now.UnixMs));
+        if ((task.IsLook ? duty.Seen(task, state, "", Pace.Real, Now) : task.Own) is { } finding)
+            Report(key, Id, OriginReports.Write(finding));
+    }
+
+    private void Offer(Record record)
+    {
+        Assert.Equal(Acceptance.Accepted, _records.Offer(record, Now));
+        _views.Accepted(record, Now);
+    }
+}

@@ -1,0 +1,65 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Api.Dashboard.Models;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Tests.Node.Api.Dashboard.Models;
+
+public sealed class ModelSectionsTests
+{
+    private const string Hostile = "<script>alert(1)</script>";
+
+    private static readonly DateTimeOffset _now = new(2026, 6, 15, 12, 0, 0, TimeSpan.FromHours(2));
+
+    [Theory]
+    [InlineData("https://hub.example/org/model", true)]
+    [InlineData("javascript:alert(1)", false)]
+    [InlineData(Hostile, false)]
+    public void Source_IsALink_OnlyWhereItIsAnAddress(string source, bool isLink)
+    {
+        var page = OriginSection.Of(
+            new ShowReply { Model = new ModelInfo { Source = source, Licence = Hostile } }, proof: null,
+            new OriginInfo { Words = Hostile }, DateTimeOffset.UnixEpoch).ToString();
+        Assert.Equal(isLink, page.Contains("<a ", StringComparison.Ordinal));
+        Assert.DoesNotContain("<script", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Parts_OfALargeModel_AreDrawnInAFewStrokes()
+    {
+        var why = new WhyReply { Model = new ModelInfo { TargetCopies = 2 } };
+        for (uint part = 0; part < 5000; part++)
+            why.Slices.Add(new WhySlice
+            {
+                Slice = part,
+                Copies = { new WhyCopy { NodeId = "a", Counted = part < 4000, Verified = part < 1000 } },
+            });
+        var row = PartRow.Of(why, "a", isHere: false);
+        Assert.Equal(
+            [("checked", 0, 1000), ("unchecked", 1000, 3000), ("idle", 4000, 1000)],
+            row.Runs(mostAlone: 60).Select(run => (run.Kind, run.First, run.Count)));
+        Assert.Equal("1000 parts checked, 3000 parts not checked yet, 1000 parts not counted", row.Words());
+        Assert.Equal("5000 parts not there", PartRow.Of(why, "b", isHere: false).Words());
+    }
+
+    [Theory]
+    [InlineData("3 all the time.", 3, 3)]
+    [InlineData("3 now; at the worst 1, 5 June.", 3, 2, 1, 3)]
+    [InlineData("1 now, fewer than before.", 1, 3, 2)]
+    public void History_BeginsWithWhatItShows(string words, int copies, params int[] past)
+    {
+        var page = HistorySection.Of(
+            [.. past.Select((count, at) => Past(count, daysAgo: 11 - at))], copies, target: 3, _now).ToString();
+        Assert.Contains(words, page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void History_HasAGap_WhereNobodyLooked()
+    {
+        var page = HistorySection.Of([Past(3, daysAgo: 300), Past(2, daysAgo: 10)], 2, target: 3, _now).ToString();
+        Assert.Equal(2, page.Split("class=\"line\" d=\"")[1].Split('"')[0].Count(c => c == 'M'));
+    }
+
+    private static PastCopies Past(int copies, int daysAgo) =>
+        new(Hash256.Of([1]), _now.AddDays(-daysAgo).ToUnixTimeMilliseconds(), copies);
+}

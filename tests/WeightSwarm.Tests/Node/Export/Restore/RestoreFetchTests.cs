@@ -1,0 +1,55 @@
+using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Tests.Node.Storage.Scrub;
+using WeightSwarm.Tests.Support;
+using WeightSwarm.Tests.Torrent;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Tests.Node.Export.Restore;
+
+/// <summary>With real engines, whose bans are what is tested.</summary>
+public sealed class RestoreFetchTests : EngineContract<LibtorrentMaker>
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private readonly ModelContent _content = ScrubbedModel.At("/").Content;
+
+    [Fact]
+    public async Task OnlyHolderSentAWrongPiece_AndMendsIt_TheRestoreEnds()
+    {
+        var held = Path.Combine(Folder.Make("holder"), _content.Metainfo.Name);
+        ScrubbedModel.Write(held);
+        var holder = await StartAsync();
+        await holder.AddAndCheckAsync(new TorrentSpec
+        {
+            Metainfo = _content.Metainfo.ToEngineBytes(),
+            SaveFolder = Folder.Make("holder"),
+            ReadOnly = true,
+        });
+        var right = ScrubbedModel.Files[0].Content[0];
+        PutFirstByte(held, (byte)~right);
+        // As behind a router: a holder that dials back would get round its ban.
+        await using var engine = await LibtorrentEngine.CreateAsync(
+            LibtorrentMaker.Options with { Settings = ["enable_incoming_tcp=0"] });
+        using var staging = RestoreStaging.Open(_content.Entry, Folder.Make("target"));
+        var fetch = new RestoreFetch(
+            engine, RestoreSelection.Of(_content, []), staging, new Clock(TimeProvider.System), _ => { });
+
+        var running = fetch.RunAsync(
+            _ => Task.FromResult(new RestoreSources([holder.Address], TooFew: false)), Patience, default);
+        await Eventually.True(() => fetch.GotWrongPiece, Patience, () => "no wrong piece came");
+        PutFirstByte(held, right);
+
+        Assert.True(await running);
+        Assert.False(fetch.GotWrongPiece, "it ended although no ban was lifted");
+        Assert.All(ScrubbedModel.Files, file => Assert.Equal(
+            file.Content, File.ReadAllBytes(Path.Combine(staging.Files, _content.Metainfo.Name, file.Path))));
+    }
+
+    private static void PutFirstByte(string folder, byte value)
+    {
+        using var file = File.OpenWrite(Path.Combine(folder, ScrubbedModel.Files[0].Path));
+        file.WriteByte(value);
+    }
+}

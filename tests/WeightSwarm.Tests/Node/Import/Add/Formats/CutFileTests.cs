@@ -1,0 +1,60 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Node.Import.Add.Formats;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Tests.Core.Content.Formats;
+
+namespace WeightSwarm.Tests.Node.Import.Add.Formats;
+
+/// <summary>Files that were cut by size are looked at as the file that they were.</summary>
+public sealed class CutFileTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+    private readonly byte[] _whole = GgufWriter.Small(3, false);
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("m.gguf.part1of3", "m.gguf.part2of3", "m.gguf.part3of3")]
+    [InlineData("m.gguf-split-a", "m.gguf-split-b", "m.gguf-split-c")]
+    [InlineData("m.gguf.001", "m.gguf.002", "m.gguf.003")]
+    public void Inspect_AllPieces_SaysWhatTheFileSays(params string[] names)
+    {
+        Cut(names);
+        var facts = Inspect();
+        Assert.Empty(facts.Faults);
+        Assert.Equal((515, 3, 3, "llama"), (facts.Facts.Parameters, facts.Facts.ShardsPresent,
+            facts.Facts.ShardsExpected, facts.Facts.Architecture));
+        Assert.Equal([HazardLabels.SafeFormatsOnly], facts.Facts.Hazards.AsEnumerable());
+    }
+
+    [Theory]
+    [InlineData("m.gguf.part2of3", "m.gguf.part1of3", "m.gguf.part2of3", "m.gguf.part3of3")]
+    [InlineData("m.gguf-split-b", "m.gguf-split-a", "m.gguf-split-b", "m.gguf-split-c")]
+    // Nothing but the header of the whole says that there is a third piece.
+    [InlineData("m.gguf-split-c", "m.gguf-split-a", "m.gguf-split-b", "m.gguf-split-c")]
+    public void Inspect_PieceThatLacks_IsNamed(string gone, params string[] names)
+    {
+        Cut(names);
+        File.Delete(_folder.Path(gone));
+        var facts = Inspect();
+        Assert.Empty(facts.Faults);
+        Assert.Equal([gone], facts.Facts.Missing.AsEnumerable());
+        Assert.Equal((2, 3), (facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
+    }
+
+    [Fact]
+    public void Inspect_PieceThatIsTooShort_IsAFaultOfThatPiece()
+    {
+        Cut("m.gguf.001", "m.gguf.002", "m.gguf.003");
+        _folder.Write("m.gguf.002", new byte[5]);
+        Assert.Equal("m.gguf.002", Assert.Single(Inspect().Faults).File);
+    }
+
+    private void Cut(params string[] names)
+    {
+        var size = (_whole.Length + names.Length - 1) / names.Length;
+        foreach (var (name, piece) in names.Zip(_whole.Chunk(size))) _folder.Write(name, piece);
+    }
+
+    private ModelFacts Inspect() => ModelInspector.Inspect(FolderScan.Run(_folder.Root));
+}

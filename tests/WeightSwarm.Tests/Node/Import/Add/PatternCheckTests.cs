@@ -1,0 +1,43 @@
+using WeightSwarm.Core.Content.Metadata;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Tests.Node.Import.Add;
+
+public sealed class PatternCheckTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    public PatternCheckTests()
+    {
+        foreach (var name in new[] { "a.gguf", "b.gguf", "README.md", ".env", "old/c.bin" }) _folder.Write(name, [1]);
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void Run_PatternsThatDoWhatTheySay_SaysNothing() => Assert.Empty(Run([".env"], ["*.bin", "b.gguf"]));
+
+    [Fact]
+    public void Run_PatternsThatNameNothing_WarnsOfEach()
+    {
+        var notes = Run([".netrc"], ["*.safetensor"]);
+        Assert.Equal(2, notes.Length);
+        Assert.Contains("--exclude '*.safetensor'", notes[0], StringComparison.Ordinal);
+        Assert.Contains("--include '.netrc'", notes[1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Run_InclusionMeantToLeaveOthersOut_IsRefused()
+    {
+        var refusal = Assert.Throws<ControlException>(() => Run(["*.gguf"], []));
+        Assert.Contains("--exclude GLOB", refusal.Message, StringComparison.Ordinal);
+    }
+
+    private string[] Run(string[] include, string[] exclude)
+    {
+        var order = new AddOrder(_folder.Root, "", "", "", 0) { Include = include, Exclude = exclude };
+        return [.. PatternCheck.Run(order, FolderScan.Run(_folder.Root, new FileChoice(include, exclude)))];
+    }
+}

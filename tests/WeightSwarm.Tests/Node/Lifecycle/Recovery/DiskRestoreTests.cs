@@ -1,0 +1,113 @@
+using System.Diagnostics;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Tests.Node.State.Store;
+using WeightSwarm.V1;
+using static WeightSwarm.Tests.Node.Lifecycle.Recovery.TestDisks;
+
+namespace WeightSwarm.Tests.Node.Lifecycle.Recovery;
+
+public sealed class DiskRestoreTests : IDisposable
+{
+    private readonly TempFolder _temp = new();
+    private readonly List<string> _warnings = [];
+
+    private string Target => _temp.At("out");
+
+    public void Dispose() => _temp.Dispose();
+
+    [Fact]
+    public async Task Restore_CombinesSparseCutOldAndDamagedDisks()
+    {
+        var damaged = Write(_temp.At("a", "weightswarm"), ..4);
+        Damage(damaged, 3);
+        Write(_temp.At("b"), 3..9, cut: 3, metadata: false);
+        var old = Write(_temp.At("c"), 9.., metadata: false);
+        Assert.Empty(await RestoreAsync(_temp.At("a"), _temp.At("b"), Path.Combine(old, TorrentName)));
+        AssertRestored(Target);
+        Assert.Equal([$"{damaged} has 1 damaged or unfinished piece"], _warnings);
+    }
+
+    [Fact]
+    public async Task Restore_NamesMissingRanges_AndContinuesWithTheNextDisk()
+    {
+        MissingRange[] expected = [new(Weights, 3 * Piece, Piece, 2, 2), new(Weights, 5 * Piece, 6 * Piece + 7, 3, 6)];
+        Assert.Equal(expected, await RestoreAsync(Write(_temp.At("a"), ..4)));
+        Assert.StartsWith(".weightswarm-", Path.GetFileName(Assert.Single(Directory.GetFileSystemEntries(Target))));
+        Directory.Move(Write(_temp.At("b"), 4.., cut: 2), _temp.At("renamed"));
+        Assert.Empty(await RestoreAsync(_temp.At("renamed")));
+        AssertRestored(Target);
+    }
+
+    [Theory]
+    [InlineData(MetadataFiles.Torrent, "no-metainfo")]
+    [InlineData(MetadataFiles.Entry, "no-such-model")]
+    public async Task DamagedMetadata_IsTakenFromAnotherDisk(string name, string code)
+    {
+        var disk = Write(_temp.At("a"), ..);
+        using (var file = File.OpenWrite(Path.Combine(disk, "recovery", name))) file.SetLength(1L << 40);
+        Assert.Equal(code, (await Assert.ThrowsAsync<ControlException>(() => RestoreAsync(disk))).Code);
+        Assert.Null(List(verify: false, disk).PresentBytes);
+        Assert.Empty(await RestoreAsync(disk, Write(_temp.At("b"), ..1)));
+        AssertRestored(Target);
+    }
+
+    [Fact]
+    public async Task DamagedManifest_IsRebuiltFromTheChecksums()
+    {
+        var disk = Write(_temp.At("a"), ..);
+        File.WriteAllText(Path.Combine(disk, "recovery", MetadataFiles.Manifest), "rotten");
+        Assert.Empty(await RestoreAsync(disk));
+        AssertRestored(Target);
+    }
+
+    [Fact]
+    public async Task Restore_NeverOverwritesAFile()
+    {
+        Directory.CreateDirectory(Target);
+        File.WriteAllText(Path.Combine(Target, "empty"), "mine");
+        var error = await Assert.ThrowsAsync<ControlException>(() => RestoreAsync(Write(_temp.At("a"), ..)));
+        Assert.Equal(("exists", "mine"), (error.Code, File.ReadAllText(Path.Combine(Target, "empty"))));
+    }
+
+    [Fact]
+    public void List_SeesHoles_AndSeesDamageOnlyWhenVerifying()
+    {
+        var disk = Write(_temp.At("a"), ..7);
+        Damage(disk, 2);
+        Assert.Equal(100 + 6 * Piece, List(verify: false, disk).PresentBytes);
+        Assert.Equal(100 + 5 * Piece, List(verify: true, disk).PresentBytes);
+    }
+
+    [Fact]
+    public async Task ShellStepsInTheReadme_CombineSparseAndCutDisks()
+    {
+        Assert.Equal(1, await RunReadmeAsync(Write(_temp.At("a"), 3..9, cut: 3)));
+        Assert.Equal(1, await RunReadmeAsync(Write(_temp.At("b"), 9..)));
+        Assert.Equal(0, await RunReadmeAsync(Write(_temp.At("c"), ..3)));
+        AssertRestored(Target);
+    }
+
+    private async Task<int> RunReadmeAsync(string disk)
+    {
+        var script = File.ReadLines(Path.Combine(disk, "recovery", MetadataFiles.Readme))
+            .SkipWhile(line => !line.Contains("while IFS")).TakeWhile(line => line.Length > 0);
+        using var shell = Process.Start(new ProcessStartInfo("sh", ["-c", string.Join('\n', script)])
+        {
+            WorkingDirectory = Path.Combine(disk, "recovery"),
+            Environment = { ["OUT"] = Target },
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        await shell.WaitForExitAsync();
+        return shell.ExitCode;
+    }
+
+    private DiskListing List(bool verify, string disk) =>
+        Assert.Single(DiskListing.List([disk], verify, _ => { }, _warnings.Add, default));
+
+    private async Task<IReadOnlyList<MissingRange>> RestoreAsync(params string[] disks) =>
+        (await DiskRestoreHandler.RunAsync(
+            new RestoreRequest { Model = "model", Folder = Target }, disks, _ => { }, _warnings.Add, default)).Missing;
+}

@@ -1,0 +1,148 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.Monitoring.Notifications;
+
+/// <summary>Years of a receiver in a moment: a look each minute, and what it is told.</summary>
+public sealed class NoticeRuleTests
+{
+    private const long Minute = 60_000, Hour = 60 * Minute;
+
+    private readonly NoticeTimes _times = NoticeTimes.Of(Pace.Real);
+    private Sightings _seen = new();
+    private Told _told = Told.Nothing;
+    private long _nowMs = 1_800_000_000_000;
+    private long _monotonicMs = 86_400_000;
+    private bool _isReachable = true;
+
+    [Fact]
+    public void Trouble_IsToldOnce_AndOnceThatItIsOver()
+    {
+        var away = Away("/a");
+        Assert.Equal(["+donation-away"], Run(24 * Hour, _ => [away]));
+        Assert.Equal(["-donation-away"], Run(24 * Hour, _ => []));
+        Assert.Equal(["+donation-away"], Run(24 * Hour, _ => [away]));
+    }
+
+    [Fact]
+    public void Trouble_OfAMoment_IsNotTold() => Assert.Empty(Run(Hour, minute => minute < 3 ? [Away("/a")] : []));
+
+    [Fact]
+    public void Storm_IsOneMessage()
+    {
+        var storm = Enumerable.Range(0, 50).Select(disk => Away($"/{disk}")).ToArray();
+        Assert.Equal([string.Concat(Enumerable.Repeat("+donation-away", 50))], Run(Hour, _ => storm));
+    }
+
+    [Fact]
+    public void NewOnesAllTheTime_RingLessAndLess()
+    {
+        // Each minute of a night another disk.
+        var messages = Run(8 * Hour, minute => [.. Enumerable.Range(0, (int)minute).Select(disk => Away($"/{disk}"))]);
+        Assert.InRange(messages.Count, 4, 7);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(7)]
+    [InlineData(40)]
+    [InlineData(100)]
+    public void Flapping_DoesNotRingAllNight(int minutes)
+    {
+        var messages = Run(24 * Hour, minute => minute / minutes % 2 == 0 ? [Away("/a")] : []);
+        Assert.InRange(messages.Count, 1, 6);
+        Assert.StartsWith("+", messages[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Restart_RepeatsNothing()
+    {
+        Assert.Single(Run(Hour, _ => [Away("/a")]));
+        _seen = new Sightings();
+        // The first looks of a daemon that just started find less than there is.
+        Assert.Empty(Run(Hour, minute => minute < 5 ? [] : [Away("/a")]));
+    }
+
+    [Fact]
+    public void Undelivered_IsInTheNextTry_UnlessItIsOver()
+    {
+        _isReachable = false;
+        Run(Hour, _ => [Away("/a"), Away("/b")]);
+        Run(Hour, _ => [Away("/b")]);
+        _isReachable = true;
+        Assert.Equal(["+donation-away"], Run(Hour, _ => [Away("/b")]));
+    }
+
+    [Fact]
+    public void AnotherModelAtRisk_IsNews_ThoughTheTroubleIsTheSame()
+    {
+        Run(Hour, _ => [AtRisk("org/a")]);
+        var message = Assert.Single(Run(Hour, _ => [AtRisk("org/a", "org/b")]));
+        Assert.Equal("+model-at-risk", message);
+        Assert.Equal("org/b", _told.Troubles.Single(trouble => trouble.ToldMs == _told.SentMs).About);
+    }
+
+    [Fact]
+    public void Danger_IsToldAgainEachWeek_AndOtherThingsAreNot() => Assert.Equal(
+        ["+model-at-risk+donation-away", "+model-at-risk", "+model-at-risk"],
+        Run(15 * 24 * Hour, _ => [AtRisk("org/a"), Away("/a")]));
+
+    [Fact]
+    public void Notes_AreNeverTold() => Assert.Empty(Run(
+        24 * Hour, _ => [new Trouble(TroubleKinds.PortsClosed, "", "Closed", "Open them")]));
+
+    [Fact]
+    public void Danger_ReportedWithTheClockAhead_IsStillRepeatedWeekly()
+    {
+        Run(Hour, _ => [AtRisk("org/a")]);
+        _nowMs -= 300 * 24 * Hour;
+        Assert.Equal(2, Run(8 * 24 * Hour, _ => [AtRisk("org/a")]).Count);
+    }
+
+    [Fact]
+    public void Retry_AfterTheClockIsSetBack_IsNotPostponed()
+    {
+        var (deliveries, receiver) = (new Deliveries(), new Receiver("https://example.org/hook", IsForLife: false));
+        deliveries.Fail(receiver, "timeout", _times, _nowMs);
+        Assert.True(deliveries.IsBackingOff(receiver.Address, _times, _nowMs));
+        Assert.False(deliveries.IsBackingOff(receiver.Address, _times, _nowMs - 300 * 24 * Hour));
+    }
+
+    [Fact]
+    public void Clock_ThatIsPutBack_DoesNotSilenceIt()
+    {
+        Run(Hour, _ => [Away("/a")]);
+        _nowMs -= 300 * 24 * Hour;
+        Assert.Single(Run(Hour, _ => [Away("/a"), Away("/b")]));
+    }
+
+    /// <summary>Looks each minute; answers the messages, + for what began and - for what is over.</summary>
+    private List<string> Run(long ms, Func<long, Trouble[]> present)
+    {
+        var messages = new List<string>();
+        for (var minute = 0L; minute * Minute < ms; minute++)
+        {
+            _nowMs += Minute;
+            _monotonicMs += Minute;
+            var matters = Matter.Of(present(minute));
+            _seen.Look(matters, _monotonicMs, _times.GapMs);
+            if (NoticeRule.Due(_told, matters, _seen, _times, _monotonicMs, _nowMs) is not { } news || !_isReachable)
+                continue;
+            _told = NoticeRule.After(_told, news, _times, _nowMs);
+            messages.Add(string.Concat(
+                news.Begun.Select(m => $"+{m.Trouble.Kind.Name}").Concat(news.Over.Select(t => $"-{t.Name}"))));
+        }
+        return messages;
+    }
+
+    private static Trouble Away(string path) =>
+        new(TroubleKinds.DonationAway, path, $"The donation {path} is away", "Mount it: `sudo mount -a`");
+
+    private static Trouble AtRisk(params string[] models) =>
+        new(TroubleKinds.ModelAtRisk, "", $"{models.Length} at risk", "See `weightswarm why MODEL`")
+        {
+            Things = models,
+        };
+}

@@ -1,0 +1,113 @@
+using System.Text;
+using System.Text.Json;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.Monitoring.Notifications;
+
+/// <summary>What people read on their phone, and programs get.</summary>
+public sealed class NoticeTests
+{
+    private static readonly Trouble _away = new(
+        TroubleKinds.DonationAway, "/mnt/usb", "The donation /mnt/usb is away: there is no such folder",
+        "Mount it: `sudo mount -a`")
+    {
+        SinceMs = 1_714_979_289_010,
+    };
+
+    [Fact]
+    public void OneTrouble_SaysWhatWhichAndHow()
+    {
+        var notice = Notice.Of(new News([.. Matter.Of([_away])], [], 0), "nas");
+        Assert.Equal("""
+            WeightSwarm on nas: donation away
+
+            The donation /mnt/usb is away: there is no such folder. Mount it: `sudo mount -a`.
+            """, notice.Text);
+    }
+
+    [Fact]
+    public void Several_ComeTogether_WithWhatIsOver_AndWhatElseThereIs()
+    {
+        var risk = new Trouble(
+            TroubleKinds.ModelAtRisk, "", "2 models with one copy or none: org/a, org/b",
+            "Look: `weightswarm why org/a`")
+        {
+            Things = ["org/a", "org/b"],
+        };
+        var news = new News(
+            [Matter.Of([risk])[1], .. Matter.Of([_away])],
+            [new ToldTrouble("disk-full", "/srv", "The donation /srv takes nothing new", 1, 1, 0)], 1);
+        Assert.Equal("""
+            WeightSwarm on nas: model at risk, donation away; disk full: over
+
+            2 models with one copy or none: org/a, org/b. New: org/b. Look: `weightswarm why org/a`.
+
+            The donation /mnt/usb is away: there is no such folder. Mount it: `sudo mount -a`.
+
+            It is over: The donation /srv takes nothing new.
+
+            1 other thing may need you: `weightswarm status`.
+            """, Notice.Of(news, "nas").Text);
+    }
+
+    [Fact]
+    public void LastOneOver_MeansAllIsWell() => Assert.StartsWith(
+        "WeightSwarm on nas: all is well again\n",
+        Notice.Of(new News([], [new ToldTrouble("disk-full", "/srv", "Full", 1, 1, 0)], 0), "nas").Text,
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void Storm_StaysShort()
+    {
+        var storm = Enumerable.Range(0, 500).Select(disk => _away with { About = $"/{disk}" });
+        var notice = Notice.Of(new News([.. Matter.Of(storm)], [], 0), "nas");
+        Assert.InRange(notice.Text.Length, 100, 2000);
+        Assert.Contains("490 other things", notice.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void ManyThatAreOver_AreOneLine()
+    {
+        var over = Enumerable.Range(0, 5).Select(n => new ToldTrouble("model-at-risk", $"org/{n}", "At risk", 1, 1, 0));
+        Assert.EndsWith(
+            "\n\nIt is over for org/0, org/1, org/2 and 2 more: model at risk.",
+            Notice.Of(new News([], [.. over], 0), "nas").Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void TextOfOthers_StaysText()
+    {
+        var hostile = _away with
+        {
+            Text = "The hub says\r\nBcc: all@example.org\r\n\r\n<!channel> @everyone \u202Eevil",
+        };
+        var notice = Notice.Of(new News([.. Matter.Of([hostile])], [], 0), "nas\r\nBcc: x");
+        Assert.DoesNotContain('\r', notice.Text);
+        Assert.DoesNotContain('\n', notice.Title);
+        Assert.Equal(3, notice.Text.Split('\n').Length);
+        Assert.DoesNotContain('\u202E', notice.Text);
+        var text = Json(notice).GetProperty("text").GetString()!;
+        Assert.DoesNotContain("<!channel>", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("@everyone", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Json_HasTheTextOfChatTools_AndTheTroublesOfDoctor()
+    {
+        var json = Json(Notice.Of(new News([.. Matter.Of([_away])], [], 0), "nas"));
+        Assert.Equal("weightswarm.notice/1", json.GetProperty("schema").GetString());
+        Assert.Equal("attention", json.GetProperty("gravity").GetString());
+        Assert.StartsWith("WeightSwarm on nas: ", json.GetProperty("text").GetString(), StringComparison.Ordinal);
+        var trouble = json.GetProperty("troubles")[0];
+        Assert.Equal(
+            ["name", "gravity", "about", "text", "remedy", "command", "since"],
+            trouble.EnumerateObject().Select(field => field.Name));
+        Assert.Equal("sudo mount -a", trouble.GetProperty("command").GetString());
+        Assert.Equal("2024-05-06T07:08:09.010Z", trouble.GetProperty("since").GetString());
+    }
+
+    private static JsonElement Json(Notice notice) =>
+        JsonDocument.Parse(Encoding.UTF8.GetString(NoticeJson.Of(notice, "node", 1))).RootElement;
+}

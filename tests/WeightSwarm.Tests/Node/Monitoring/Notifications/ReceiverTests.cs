@@ -1,0 +1,76 @@
+using WeightSwarm.Node.Monitoring.Notifications;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Tests.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.Monitoring.Notifications;
+
+public sealed class ReceiverTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("anna@example.org", ReceiverKind.Mail)]
+    [InlineData("root@localhost", ReceiverKind.Mail)]
+    [InlineData("https://chat.example.org/hooks/abc?x=1", ReceiverKind.Webhook)]
+    [InlineData("/usr/local/bin/tell-me", ReceiverKind.Command)]
+    public void Address_SaysHow(string address, ReceiverKind kind) =>
+        Assert.Equal(kind, Receiver.Parse(address)?.Kind);
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("/")]
+    [InlineData("anna")]
+    [InlineData("tell-me")]
+    [InlineData("ftp://example.org/x")]
+    [InlineData("file:///etc/passwd")]
+    [InlineData("https://")]
+    [InlineData("Anna <anna@example.org>")]
+    [InlineData("anna@example.org\r\nBcc: eve@example.org")]
+    [InlineData("anna@example.org, eve@example.org")]
+    public void Address_OfNobody_IsRefused(string address) => Assert.Null(Receiver.Parse(address));
+
+    [Fact]
+    public void Name_OfAWebhook_KeepsItsSecret() => Assert.Equal(
+        "https://chat.example.org/…", Receiver.Parse("https://me:secret@chat.example.org/hooks/abc")?.Name);
+
+    [Fact]
+    public void Store_KeepsWhoWasToldWhat_AndForgetsItWithTheReceiver()
+    {
+        var told = new Told(5, 7, [new ToldTrouble("disk-full", "/srv", "Full", 5, 2, 0)]);
+        using (var store = StoreFiles.Open(_folder))
+        {
+            store.Notices.Add(new Receiver("a@example.org"));
+            store.Notices.Add(new Receiver("https://example.org/", IsForLife: true));
+            store.Notices.Save("a@example.org", told);
+        }
+        using var again = StoreFiles.Open(_folder);
+        Assert.Equal(
+            [new Receiver("a@example.org"), new Receiver("https://example.org/", IsForLife: true)],
+            again.Notices.Receivers());
+        var read = again.Notices.ToldTo("a@example.org");
+        Assert.Equal((told.SentMs, told.GapMs), (read.SentMs, read.GapMs));
+        Assert.Equal(told.Troubles.AsEnumerable(), read.Troubles);
+        again.Notices.Remove("a@example.org");
+        Assert.Single(again.Notices.Receivers());
+        Assert.Empty(again.Notices.ToldTo("a@example.org").Troubles);
+    }
+
+    [Fact]
+    public void Shell_IsNoReceiver() =>
+        Assert.Contains("take the message for commands", CommandRunner.Fault("/bin/sh"), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Program_GetsTheMessage_AsItIs()
+    {
+        var (program, got) = (_folder.At("tell"), _folder.At("got"));
+        File.WriteAllText(
+            program, $"#!/bin/sh\n{{ cat; echo \"$#\"; echo \"$WEIGHTSWARM_TITLE\"; }} >'{got}'\necho thanks\n");
+        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        var notice = new Notice("$(touch /x) `id`", "a;b & \"c\" 'd'", new News([], [], 0));
+        var delivery = await CommandRunner.RunAsync(program, notice, CancellationToken.None);
+        Assert.Equal(new Delivery(true, "ended with 0: thanks"), delivery);
+        Assert.Equal($"{notice.Text}\n0\n{notice.Title}\n", File.ReadAllText(got));
+    }
+}

@@ -1,0 +1,102 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Tests.Core.Replication.Audits;
+using WeightSwarm.Tests.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.Networking.Manifests;
+
+/// <summary>Models whose files are cut where slices end.</summary>
+public sealed class DiskFilesTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+    private readonly AuditedModel _model = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    private ModelContent Content => new(_model.Entry, _model.Manifest, _model.Metainfo);
+
+    private DiskFiles Cut => DiskFiles.Cut(_model.Metainfo, _model.Entry);
+
+    private string PathOf(DiskFile file) => Path.Combine(_folder.Root, "save", _model.Metainfo.Name, file.Path);
+
+    private byte[] BytesOf(DiskFile file)
+    {
+        var index = file.Pieces == 0
+            ? Enumerable.Range(0, _model.Metainfo.Files.Length).First(i => _model.Metainfo.Files[i].Path == file.Path)
+            : _model.Metainfo.FileOf(file.FirstPiece);
+        var start = (file.FirstPiece - _model.Metainfo.Files[index].FirstPiece) * _model.Metainfo.PieceLength;
+        return _model.ContentOf(index).Slice((int)start, (int)file.Bytes).ToArray();
+    }
+
+    private void WriteAll()
+    {
+        foreach (var file in Cut.All)
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(PathOf(file))!);
+            File.WriteAllBytes(PathOf(file), BytesOf(file));
+        }
+    }
+
+    [Fact]
+    public void Whole_IsAsTheTorrent() => Assert.Equal(
+        _model.Metainfo.Files.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)),
+        DiskFiles.Whole(_model.Metainfo).All.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)));
+
+    [Fact]
+    public void Cut_HasEveryPieceOnce_AndNoFileInTwoSlices()
+    {
+        Assert.Equal(_model.Metainfo.Bytes, Cut.All.Sum(file => file.Bytes));
+        Assert.Equal(
+            Enumerable.Range(0, _model.Metainfo.Pieces),
+            Cut.All.SelectMany(file => Enumerable.Range(file.FirstPiece, file.Pieces)));
+        foreach (var file in Cut.All.Where(file => file.Pieces > 0))
+        {
+            Assert.Equal(
+                _model.Entry.SliceOf(file.FirstPiece), _model.Entry.SliceOf(file.FirstPiece + file.Pieces - 1));
+            Assert.All(Enumerable.Range(file.FirstPiece, file.Pieces), piece => Assert.Equal(file, Cut.Of(piece)));
+        }
+        Assert.Contains(Cut.All, file => file.Path == "g/slice-00003");
+        Assert.Contains(Cut.All, file => file.Path == "a");
+    }
+
+    [Fact]
+    public void ArrivedFiles_AreCutWhereSlicesEnd_AndOthersAreDeleted()
+    {
+        foreach (var file in DiskFiles.Whole(_model.Metainfo).All)
+        {
+            var path = _folder.At("new", file.Path);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            File.WriteAllBytes(path, BytesOf(file));
+        }
+        File.WriteAllText(_folder.At("new", "secret.key"), "none of the model's");
+
+        ArrivedFiles.Place(_folder.At("new"), _folder.At("save"), _model.Metainfo, Cut);
+
+        Assert.All(Cut.All, file => Assert.Equal(BytesOf(file), File.ReadAllBytes(PathOf(file))));
+        Assert.False(Directory.Exists(_folder.At("new")));
+        Assert.True(SliceEraser.EraseAll(Content, Cut, _folder.At("save")));
+    }
+
+    [Fact]
+    public void Erase_AnySlices_LeavesExactlyTheOthers()
+    {
+        var random = new SplitMix64(12);
+        for (var round = 0; round < 30; round++)
+        {
+            WriteAll();
+            var all = Enumerable.Range(0, _model.Entry.Slices).ToList();
+            var gone = SliceSet.Of(all.Where(_ => random.Below(2) == 0));
+            var kept = SliceSet.Of(all.Except(gone.Slices));
+            Assert.Equal(0, SliceEraser.Erase(Content, Cut, _folder.At("save"), gone, kept));
+            foreach (var file in Cut.All.Where(file => file.Pieces > 0))
+                if (kept.Contains(_model.Entry.SliceOf(file.FirstPiece)))
+                    Assert.Equal(BytesOf(file), File.ReadAllBytes(PathOf(file)));
+                else Assert.False(File.Exists(PathOf(file)), $"{file.Path} is still there (round {round})");
+        }
+        Assert.True(SliceEraser.EraseAll(Content, Cut, _folder.At("save")));
+        Assert.False(Directory.Exists(_folder.At("save")));
+    }
+}

@@ -1,0 +1,40 @@
+using System.Runtime.InteropServices;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Tests.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.Platform.Linux;
+
+public sealed class OpenFlagsTests : IDisposable
+{
+    private const int TooManyLinks = 40; // ELOOP
+
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    /// <summary>Of arch/arm64/include/uapi/asm/fcntl.h and include/uapi/asm-generic/fcntl.h.</summary>
+    [Theory]
+    [InlineData(Architecture.X64, 0x4000, 0x10000, 0x20000)]
+    [InlineData(Architecture.Arm64, 0x10000, 0x4000, 0x8000)]
+    public void On_EachProcessor_AreItsOwn(Architecture processor, int direct, int folder, int noFollow) =>
+        Assert.Equal(new OpenFlags(direct, folder, noFollow), OpenFlags.On(processor));
+
+    [Fact]
+    public void Here_MeanWhatTheySay()
+    {
+        File.WriteAllText(_folder.At("file"), "");
+        File.CreateSymbolicLink(_folder.At("link"), _folder.At("file"));
+        Assert.Equal(LinuxFiles.NotAFolder, ErrorOf("file", OpenFlags.Here.Folder));
+        Assert.Equal(TooManyLinks, ErrorOf("link", OpenFlags.Here.NoFollow));
+        Assert.Throws<IOException>(() => Durable.FlushFolder(_folder.At("file")));
+        Durable.FlushFolder(_folder.Root);
+    }
+
+    private int ErrorOf(string name, int flags)
+    {
+        var descriptor = Libc.Open(_folder.At(name), flags, 0);
+        if (descriptor < 0) return Marshal.GetLastPInvokeError();
+        _ = Libc.Close(descriptor);
+        return 0;
+    }
+}

@@ -1,0 +1,52 @@
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Tests.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.Platform.Linux;
+
+/// <summary>What the daemon says of folders that its service's sandbox keeps from it.</summary>
+public sealed class ServiceSandboxTests
+{
+    private const string Mounts =
+        "291 0 254:0 / / ro,relatime shared:1 master:1 - ext4 /dev/vda rw\n" +
+        "312 291 0:62 / /home ro,nosuid,nodev shared:105 - tmpfs tmpfs rw\n" +
+        "313 312 254:0 /home/ann/my\\040models /home/ann/my\\040models ro shared:106 master:1 - ext4 /dev/vda rw\n";
+
+    [Fact]
+    public void Home_ThatIsHidden_IsNamed_WithTheCommandThatShowsIt()
+    {
+        var sandbox = new ServiceSandbox(Mounts, "/var/lib/weightswarm");
+        Assert.Contains("sees no home folders", sandbox.WhyNotReadable("/home/ann"), StringComparison.Ordinal);
+        Assert.Contains("`sudo weightswarm service install --read '/home/ann/a b'`",
+            sandbox.WhyNotReadable("/home/ann/a b"), StringComparison.Ordinal);
+        Assert.Contains("`sudo weightswarm service install --folder /home/ann/m`",
+            sandbox.WhyNotWritable("/home/ann/m"), StringComparison.Ordinal);
+        Assert.Null(sandbox.WhyNotReadable("/home/ann/my models/m"));
+        Assert.Null(sandbox.WhyNotReadable("/homes/ann"));
+    }
+
+    [Fact]
+    public void Home_OfAMachineWithoutTheSandbox_IsNoMatterOfIts()
+    {
+        var sandbox = new ServiceSandbox(
+            "291 0 254:0 / / rw shared:1 - ext4 /dev/vda rw\n292 291 254:1 / /home rw - ext4 /dev/vdb rw\n", null);
+        Assert.Null(sandbox.WhyNotReadable("/home/ann/m"));
+        Assert.Null(sandbox.WhyNotWritable("/home/ann/m"));
+        Assert.Null(sandbox.WhyNotLasting("/tmp/m"));
+    }
+
+    [Fact]
+    public void Folder_ThatIsDeletedByTheSystem_IsNoPlaceForADonation()
+    {
+        var sandbox = new ServiceSandbox(Mounts, "/var/lib/weightswarm");
+        Assert.Contains("'/tmp/m'", sandbox.WhyNotLasting("/tmp/m"), StringComparison.Ordinal);
+        Assert.Null(sandbox.WhyNotLasting("/mnt/tmp/m"));
+    }
+
+    [Fact]
+    public void Folder_WithOneOfTheDaemonsOwn_MeansItself_WhileItCanBeWritten()
+    {
+        using var folder = new TempFolder();
+        Directory.CreateDirectory(folder.At(ServiceSandbox.Subfolder));
+        Assert.Equal(folder.At(""), ServiceSandbox.OwnFolderIn(folder.At("")));
+    }
+}

@@ -1,0 +1,54 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Tests.Node.Platform.Runtime;
+
+public sealed class NodeLookupTests
+{
+    // The first two share 16 characters.
+    private static readonly NodeId _one = Node(1, 2), _twin = Node(1, 3), _other = Node(200, 200);
+
+    [Fact]
+    public void Find_ByEnoughOfAnId_IsThatNode()
+    {
+        var id = _other.ToString();
+        foreach (var text in new[] { id, id[..8], id[..8].ToUpperInvariant(), $" {id[..12]}… " })
+            Assert.Equal(_other, Find(text));
+        Assert.Equal(_one, Find(_one.ToString()));
+    }
+
+    [Fact]
+    public void Find_WhatSeveralBeginWith_NamesThemSoThatTheyCanBeTold()
+    {
+        var error = Assert.Throws<ControlException>(() => Find(_one.ToString()[..10]));
+        Assert.Equal((ControlExit.Usage, "ambiguous"), (error.Exit, error.Code));
+        var named = error.Message.Split(" may mean ")[1].Split(';')[0].Split(", ");
+        Assert.Equal(new[] { _one, _twin }.Order(), named.Select(Find).Order());
+    }
+
+    [Theory]
+    [InlineData(0, 4, "")]
+    [InlineData(0, 10, "x")]
+    public void Find_WhatIsNearlyOne_AsksForIt(int start, int length, string added)
+    {
+        var error = Assert.Throws<ControlException>(() => Find(_other.ToString()[start..length] + added));
+        Assert.Equal((ControlExit.NotFound, "no-such-node"), (error.Exit, error.Code));
+        Assert.Contains($"did you mean {_other.Brief}? `weightswarm peers`", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("zzzzzzzzzz")]
+    public void Find_SomethingElse_SaysWhereToLook(string text)
+    {
+        var error = Assert.Throws<ControlException>(() => Find(text));
+        Assert.Equal("no-such-node", error.Code);
+        Assert.Contains("; `weightswarm peers` lists them", error.Message, StringComparison.Ordinal);
+    }
+
+    private static NodeId Find(string text) => NodeLookup.Find(text, [_one, _twin, _other], "node", "peers");
+
+    private static NodeId Node(byte first, byte last) =>
+        new(new Hash256([.. Enumerable.Repeat(first, 10), .. Enumerable.Repeat(last, 22)]));
+}

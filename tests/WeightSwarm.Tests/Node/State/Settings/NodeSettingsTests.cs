@@ -1,0 +1,207 @@
+using System.Collections.Immutable;
+using System.Net;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.State.Settings;
+
+public sealed class NodeSettingsTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("weightswarm-settings-").FullName;
+
+    private string Path => _folder + "/weightswarm.toml";
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public void Settings_NobodySet_AreTheStandardOnes()
+    {
+        var settings = NodeSettings.Read(SettingInput.Nothing);
+        Assert.Empty(settings.Faults);
+        Assert.Equal(6890, settings.Get<int>(SettingTable.GossipPort));
+        Assert.Empty(settings.GetAll<string>(SettingTable.DhtNodes));
+        Assert.Equal("default", $"{settings.Of(SettingTable.Listen).Place}");
+        Assert.Empty(LimitSettings.Rules(settings));
+    }
+
+    [Fact]
+    public void Settings_SetTwice_HoldAsTheFlagThenTheEnvironmentThenTheFileSay()
+    {
+        Write("[network]\ngossip-port = 1\ntorrent-port = 2\nhttp-port = 3\n");
+        var settings = NodeSettings.Read(Input(
+            new()
+            {
+                ["WEIGHTSWARM_GOSSIP_PORT"] = "11",
+                ["WEIGHTSWARM_TORRENT_PORT"] = "12",
+                ["WEIGHTSWARM_LISTEN"] = "",
+            },
+            ("--gossip-port", "21")));
+        Assert.Empty(settings.Faults);
+        Assert.Equal(("21", "--gossip-port"), Told(settings, SettingTable.GossipPort));
+        Assert.Equal(("12", "WEIGHTSWARM_TORRENT_PORT"), Told(settings, SettingTable.TorrentPort));
+        Assert.Equal(("3", $"{Path}:4"), Told(settings, SettingTable.HttpPort));
+        Assert.False(settings.IsSet(SettingTable.Listen), "an empty variable sets nothing");
+    }
+
+    [Theory]
+    [InlineData("debug", LogLevel.Debug)]
+    [InlineData("info", LogLevel.Information)]
+    [InlineData("3", LogLevel.Warning)]
+    [InlineData("loud", LogLevel.Information)]
+    public void LogLevel_OfTheVariable_IsTakenAsItEverWas(string text, LogLevel level)
+    {
+        var settings = NodeSettings.Read(SettingInput.Nothing with { Environment = _ => text });
+        Assert.Equal(level, settings.Get<LogLevel>(SettingTable.LogLevel));
+        Assert.DoesNotContain(settings.Faults, fault => fault.Setting == SettingTable.LogLevel.Name);
+    }
+
+    [Fact]
+    public void Limits_OfTheFile_AreRulesInItsOrderWithTheDefaultLast()
+    {
+        Write("""
+            [limits]
+            upload = "5 MB/s"
+
+            [[limits.schedule]]
+            when = ["mon-fri 08:00-18:00", "sat"]
+            upload = "500kB"
+
+            [[limits.schedule]]
+            when = "22:00-06:00"
+            download = "unlimited"
+            """);
+        var rules = LimitSettings.Rules(Valid()).ToList();
+        Assert.Equal(["mon-fri 08:00-18:00; sat", "22:00-06:00", ""], rules.Select(rule => rule.When));
+        Assert.Equal([500_000, null, 5_000_000], rules.Select(rule => rule.Up));
+        Assert.Equal([null, 0, null], rules.Select(rule => rule.Down));
+    }
+
+    [Fact]
+    public void Faults_OfAllPlaces_AreToldAtOnceWithLineValueAndRemedy()
+    {
+        Write("""
+            [limits]
+            upload = fast
+            downlaod = "5 MB/s"
+            download = "5 kB/s"
+            [network]
+            gossip_port = 7000
+            upload = 3
+            [[limits.schedule]]
+            upload = "1 MB/s"
+            """);
+        var settings = NodeSettings.Read(Input(
+            new() { ["WEIGHTSWARM_LISTEN"] = "here" }, ("--http-port", "65536")));
+        Assert.Equal(
+            [
+                "WEIGHTSWARM_LISTEN: 'here' is not an IP address: write one such as 0.0.0.0, 127.0.0.1 or ::",
+                "--http-port: '65536' is not a port: write a number from 0 to 65535",
+                $"{Path}:2: a text needs quotes: write upload = \"fast\"",
+                $"{Path}:3: limits.downlaod: there is no such setting; did you mean download below [limits]?",
+                $"{Path}:4: limits.download: '5 kB/s' is not a rate: write a size per second from 10.0 kB to 2.1 GB, "
+                    + "such as 5 MB/s, or unlimited",
+                $"{Path}:6: network.gossip_port: there is no such setting; did you mean gossip-port below [network]?",
+                $"{Path}:7: network.upload: there is no such setting; did you mean upload below [limits]?",
+                $"{Path}:8: limits.schedule.when: it is missing: write when = \"mon-fri 08:00-18:00\" below "
+                    + "[[limits.schedule]]",
+            ],
+            settings.Faults.Select(fault => $"{fault}"));
+    }
+
+    [Theory]
+    [InlineData("upload = 5 MB/s # fast", "a text needs quotes: write upload = \"5 MB/s\"")]
+    [InlineData("upload = “5 MB/s”", "a text needs quotes: write upload = \"5 MB/s\"")]
+    [InlineData("upload: 5 MB/s", "write upload = \"5 MB/s\"")]
+    [InlineData("upload\u00A0= \"5 MB/s\"", "a space in it is not a plain one")]
+    [InlineData("upload =", "upload has no value")]
+    [InlineData("upload", "write NAME = VALUE")]
+    [InlineData("upload = \"1 MB\"\nupload = \"2 MB\"", "upload stands above already")]
+    [InlineData("upload = \"C:\\Users\"", "write upload = 'C:\\Users'")]
+    [InlineData("[network", "a section is written as [name]")]
+    [InlineData("upload = [\"1 MB\", \"2 MB\"]", "it takes one value")]
+    [InlineData("schedule = 3", "there is no such setting")]
+    [InlineData("schedule.when = \"sat\"", "it belongs below [[limits.schedule]]")]
+    public void Line_ThatIsNone_IsExplained(string line, string problem)
+    {
+        Write($"[limits]\n{line}\n");
+        var fault = Assert.Single(NodeSettings.Read(Input([])).Faults);
+        Assert.Contains(problem, fault.Problem, StringComparison.Ordinal);
+        Assert.Equal(line.Contains('\n', StringComparison.Ordinal) ? 3 : 2, fault.Place.Line);
+    }
+
+    [Theory]
+    [InlineData("\n", "utf-8", false)]
+    [InlineData("\r\n", "utf-8", true)]
+    [InlineData("\r", "utf-8", false)]
+    [InlineData("\r\n", "utf-16", true)]
+    public void File_AsPeopleSaveIt_IsRead(string end, string encoding, bool hasMark)
+    {
+        var text = "# Größe, 速さ\n[limits]\n\tupload\t=\t'5 MB/s'\t# schnell\n"
+            .Replace("\n", end, StringComparison.Ordinal);
+        var code = Encoding.GetEncoding(encoding);
+        File.WriteAllBytes(Path, [.. hasMark ? code.GetPreamble() : [], .. code.GetBytes(text)]);
+        Assert.Equal(5_000_000, Valid().Get<int>(SettingTable.Upload));
+    }
+
+    [Fact]
+    public void File_InAnOldEncoding_IsReadWhereOnlyRemarksHaveSuchLetters()
+    {
+        File.WriteAllText(Path, "# für zu Hause\n[limits]\nupload = '5 MB/s'\n", Encoding.Latin1);
+        Assert.Equal(5_000_000, Valid().Get<int>(SettingTable.Upload));
+        File.WriteAllText(Path, "[limits]\nupload = '5 MB/s' # für zu Hause\n", Encoding.Latin1);
+        Assert.Contains("not in UTF-8", Assert.Single(NodeSettings.Read(Input([])).Faults).Problem,
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void File_Missing_IsAFaultOnlyWhereItWasNamed()
+    {
+        Assert.Contains("there is no such file", Assert.Single(NodeSettings.Read(Input([])).Faults).Problem,
+            StringComparison.Ordinal);
+        Assert.Empty(NodeSettings.Read(Input([]) with { IsNamed = false }).Faults);
+    }
+
+    [Theory]
+    [InlineData(null, "", StateFolder.OfSystem, "/etc/weightswarm/weightswarm.toml", false)]
+    [InlineData(null, "", "/home/ann/state", "/home/ann/.config/weightswarm/weightswarm.toml", false)]
+    [InlineData(null, "/v.toml", StateFolder.OfSystem, "/v.toml", true)]
+    [InlineData("/o.toml", "/v.toml", StateFolder.OfSystem, "/o.toml", true)]
+    public void File_OfADaemon_IsTheNamedOneOrThatOfItsState(
+        string? named, string variable, string state, string file, bool isNamed)
+    {
+        var variables = new Dictionary<string, string> { ["HOME"] = "/home/ann", ["WEIGHTSWARM_CONFIG"] = variable };
+        var input = SettingInput.Of(named, state, variables.GetValueOrDefault);
+        Assert.Equal((file, isNamed), (input.File, input.IsNamed));
+    }
+
+    [Fact]
+    public void Table_IsWhole()
+    {
+        foreach (var setting in SettingTable.All)
+        {
+            if (setting.Standard.Length > 0) Assert.NotNull(setting.Kind.Read(setting.Standard));
+            if (setting.Example.Length > 0) Assert.NotNull(setting.Kind.Read(setting.Example));
+            Assert.True((setting.Standard + setting.Example).Length > 0, $"{setting.Name} has nothing to show");
+        }
+        Assert.Equal(SettingTable.All.Length, SettingTable.All.Select(setting => setting.Name).Distinct().Count());
+        Assert.Equal(IPAddress.IPv6Any, NodeSettings.Read(SettingInput.Nothing).Get<IPAddress>(SettingTable.Listen));
+    }
+
+    private static (string Text, string Place) Told(NodeSettings settings, Setting setting) =>
+        (settings.Of(setting).Text, $"{settings.Of(setting).Place}");
+
+    private void Write(string text) => File.WriteAllText(Path, text);
+
+    private NodeSettings Valid()
+    {
+        var settings = NodeSettings.Read(Input([]));
+        Assert.Empty(settings.Faults);
+        return settings;
+    }
+
+    private SettingInput Input(Dictionary<string, string> variables, params (string Name, string Text)[] flags) => new(
+        Path, true, variables.GetValueOrDefault,
+        flags.ToImmutableDictionary(flag => flag.Name, flag => ImmutableArray.Create(flag.Text)));
+}

@@ -1,0 +1,316 @@
+using System.Net;
+using System.Text;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.State.Store;
+
+/// <summary>A damaged database does not keep a node down, and what it loses is as little as can be.</summary>
+public sealed class DatabaseRescueTests : IDisposable
+{
+    private const long Now = 1_800_000_000_000;
+    private const int Page = 4096;
+
+    private static readonly NetworkId _network = new(Hash256.Of("network"u8));
+    private static readonly LocalModelKey _donated = new(Hash256.Of("donated"u8), "/disk/models/donated");
+    private static readonly LocalModelKey _inPlace = new(Hash256.Of("in place"u8), "/home/me/model");
+
+    private static readonly Donation _donation =
+        new(Guid.Parse("11111111-2222-3333-4444-555555555555"), "/disk", 5_000, 100, Now, Returning: false);
+
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    private string DatabasePath => StoreFiles.DatabaseIn(_folder);
+
+    /// <summary>The last 1 to 32 pages cut off or read as zeros, and odd lengths as sectors and files have
+    /// them.</summary>
+    public static TheoryData<bool, int> Damages()
+    {
+        var damages = new TheoryData<bool, int>();
+        foreach (var isCut in new[] { true, false })
+        {
+            foreach (var pages in Enumerable.Range(1, 16)) damages.Add(isCut, pages * 2 * Page);
+            foreach (var bytes in new[] { 1, 512, 5_000, 70_001, int.MaxValue }) damages.Add(isCut, bytes);
+        }
+        return damages;
+    }
+
+    [Theory]
+    [MemberData(nameof(Damages))]
+    public void Open_EndOfFileLost_GoesOnFromTheCopy(bool isCut, int bytes)
+    {
+        var last = Fill(withCopy: true);
+        LoseEnd(isCut, bytes);
+        var damaged = File.ReadAllBytes(DatabasePath);
+
+        using var store = StoreFiles.Open(_folder);
+
+        if (store.Rescue is not { } rescue)
+        {
+            Assert.True(bytes < Page, $"the last {bytes} bytes matter");
+            return;
+        }
+        Assert.NotNull(rescue.CopyMs);
+        Assert.Equal(damaged, File.ReadAllBytes(rescue.Aside));
+        AssertOwnersThings(store);
+        Assert.Equal(500, store.Records.Count());
+        Assert.True(store.Sequence.Next(0) > last, "a number was given a second time");
+    }
+
+    [Theory]
+    [MemberData(nameof(Damages))]
+    public void Open_EndOfFileLostWithoutACopy_KeepsWhatCanBeRead(bool isCut, int bytes)
+    {
+        var last = Fill(withCopy: false);
+        LoseEnd(isCut, bytes);
+
+        using var store = StoreFiles.Open(_folder);
+
+        Assert.True(store.Sequence.Next(0) > last, "a number was given a second time");
+        // Of a file that is lost whole nothing can be read; else the small tables at its begin can.
+        if (bytes != int.MaxValue) AssertOwnersThings(store);
+        if (store.Rescue is null) return;
+        Assert.True(store.IsAnew);
+        Assert.Empty(store.Models.List());
+    }
+
+    /// <summary>In a small file the list of tables itself lies near the end.</summary>
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(true, 10)]
+    [InlineData(false, 10)]
+    [InlineData(false, 25)]
+    public void Open_EndOfASmallFileLostWithoutACopy_FindsTheNetworkAndTheDonations(bool isCut, int pages)
+    {
+        var last = Fill(withCopy: false, records: 3);
+        LoseEnd(isCut, pages * Page);
+        using var store = StoreFiles.Open(_folder);
+        Assert.NotNull(store.Rescue);
+        Assert.Equal(_network, store.Membership.Get()?.Network);
+        Assert.Equal(_donation, Assert.Single(store.Donations.List()));
+        Assert.True(store.Sequence.Next(0) > last, "a number was given a second time");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Open_NoiseAnywhere_Starts(bool withCopy)
+    {
+        const ulong seed = 20_261_220;
+        var random = new SplitMix64(seed);
+        var last = Fill(withCopy);
+        var whole = File.ReadAllBytes(DatabasePath);
+        for (var round = 0; round < 40; round++)
+        {
+            using var folder = CopyOfAll();
+            var bytes = (byte[])whole.Clone();
+            var at = (int)(random.Next() % (ulong)bytes.Length);
+            var length = Math.Min(bytes.Length - at, 1 + (int)(random.Next() % (3 * Page)));
+            for (var n = at; n < at + length; n++) bytes[n] = (byte)random.Next();
+            File.WriteAllBytes(StoreFiles.DatabaseIn(folder), bytes);
+
+            using var store = StoreFiles.Open(folder);
+            var about = $"seed {seed}, round {round}: {length} bytes at {at}";
+            Assert.True(store.Sequence.Next(0) > last, about);
+            if (withCopy && store.Rescue is not null) AssertOwnersThings(store);
+            Assert.True(store.Records.LoadAll().Count <= 500, about);
+            _ = (store.Membership.Get(), store.Donations.List(), store.Models.List(), store.Peers.Load(10));
+        }
+    }
+
+    [Fact]
+    public void Open_FromTheCopy_VouchesForNothingThatWasNotRead()
+    {
+        Fill(withCopy: true);
+        LoseEnd(isCut: true, 10 * Page);
+        using var store = StoreFiles.Open(_folder);
+        Assert.True(store.Models.Find(_inPlace)!.Verified.IsEmpty);
+        Assert.Equal([0, 1], store.Scrubs.Doubted(_inPlace));
+        // The folder's own number is higher, and says that the store is an old one: then all of it is read.
+        Assert.Equal(0, store.Donations.Generation(_donation.Id));
+    }
+
+    [Fact]
+    public void Open_DatabaseGoneBesideItsCopy_GoesOnFromThat()
+    {
+        Fill(withCopy: true);
+        File.Delete(DatabasePath);
+        using var store = StoreFiles.Open(_folder);
+        AssertOwnersThings(store);
+    }
+
+    [Fact]
+    public void Open_CopyDamagedToo_KeepsWhatCanBeRead()
+    {
+        Fill(withCopy: true);
+        LoseEnd(isCut: true, 10 * Page);
+        File.WriteAllText(DatabasePath + ".copy", "no database either");
+        using var store = StoreFiles.Open(_folder);
+        Assert.Null(store.Rescue!.CopyMs);
+        AssertOwnersThings(store);
+    }
+
+    [Fact]
+    public void Open_EmptiedFileBesideItsLog_KeepsTheLog()
+    {
+        using var store = StoreFiles.Open(_folder);
+        store.Records.Upsert(Records(10));
+        using var crashed = StoreFiles.CopyOf(_folder);
+        File.WriteAllBytes(StoreFiles.DatabaseIn(crashed), []);
+        var log = File.ReadAllBytes(StoreFiles.DatabaseIn(crashed) + "-wal");
+
+        using var after = StoreFiles.Open(crashed);
+
+        Assert.Equal(log, File.ReadAllBytes(after.Rescue!.Aside + "-wal"));
+    }
+
+    [Fact]
+    public void Open_NothingCanBeSetAside_NamesTheFileAndTheRemedy()
+    {
+        Fill(withCopy: true);
+        LoseEnd(isCut: true, 10 * Page);
+        // Something that cannot be replaced by a file has the copy's name.
+        File.Delete(DatabasePath + ".copy");
+        Directory.CreateDirectory(DatabasePath + ".copy/in-the-way");
+        var before = StoreFiles.Fingerprint(_folder);
+
+        var error = Assert.Throws<StoreCorruptException>(() => StoreFiles.Open(_folder));
+
+        Assert.Equal(DatabasePath, error.DatabasePath);
+        Assert.Contains(DatabasePath, error.Message, StringComparison.Ordinal);
+        Assert.Contains("cannot be set aside", error.Message, StringComparison.Ordinal);
+        Assert.Contains("start the daemon again", error.Message, StringComparison.Ordinal);
+        Assert.Equal(before, StoreFiles.Fingerprint(_folder));
+    }
+
+    [Fact]
+    public void Open_DamagedAgainAndAgain_KeepsThreeFiles_AndNoneOnceTheOwnerWasTold()
+    {
+        Fill(withCopy: false);
+        for (var time = 1; time <= 5; time++)
+        {
+            LoseEnd(isCut: true, 2 * Page);
+            using var store = StoreFiles.Open(_folder);
+            Assert.EndsWith($".damaged-{time}", store.Rescue!.Aside, StringComparison.Ordinal);
+            AssertOwnersThings(store);
+        }
+        Assert.Equal(3, Aside().Count(path => char.IsDigit(path[^1])));
+        using (var store = StoreFiles.Open(_folder))
+        {
+            store.EndRescue();
+            Assert.Null(store.Rescue);
+        }
+        Assert.Empty(Aside());
+        using var later = StoreFiles.Open(_folder);
+        Assert.Null(later.Rescue);
+    }
+
+    [Fact]
+    public async Task SaveCopy_WhileOthersWrite_HasAllThatWasWrittenBefore()
+    {
+        using var store = StoreFiles.Open(_folder);
+        store.Records.Upsert(Records(3_000));
+        using var stop = new CancellationTokenSource();
+        var writer = Task.Run(() =>
+        {
+            while (!stop.IsCancellationRequested) store.Sequence.JumpAbove(store.Sequence.Next(Now) + 2_000);
+        });
+        for (var n = 0; n < 5; n++) store.SaveCopy(CancellationToken.None);
+        await stop.CancelAsync();
+        await writer;
+        Assert.Equal(["ok", "3000"], StoreFiles.Sql(
+            DatabasePath + ".copy", "PRAGMA integrity_check", "SELECT count(*) FROM record"));
+    }
+
+    [Fact]
+    public void SaveCopy_OfADamagedDatabase_IsRefused_AndTheOldCopyStays()
+    {
+        Fill(withCopy: true);
+        var copy = File.ReadAllBytes(DatabasePath + ".copy");
+        using (var store = StoreFiles.Open(_folder))
+        {
+            LoseEnd(isCut: false, 20 * Page);
+            Assert.Throws<StoreCorruptException>(() => store.SaveCopy(CancellationToken.None));
+        }
+        Assert.Equal(copy, File.ReadAllBytes(DatabasePath + ".copy"));
+        using var again = StoreFiles.Open(_folder);
+        AssertOwnersThings(again);
+    }
+
+    [Fact]
+    public async Task OwnersChange_IsToldOfWhatOnlyThisMachineKnows()
+    {
+        using var store = StoreFiles.Open(_folder);
+        Assert.True(await HasChangedAsync(store), "a start makes a copy");
+        store.Records.Upsert(Records(10));
+        Assert.False(await HasChangedAsync(store));
+        store.Limits.Save([new LimitRule([], 5, 5)]);
+        Assert.True(await HasChangedAsync(store));
+        store.Limits.Save([]);
+        Assert.True(await HasChangedAsync(store));
+        store.Donations.Save(_donation);
+        store.Drain.Save(new DrainOrder(Now, null));
+        Assert.True(await HasChangedAsync(store));
+        store.Drain.Save(null);
+        Assert.True(await HasChangedAsync(store));
+        Assert.False(await HasChangedAsync(store));
+    }
+
+    private static Task<bool> HasChangedAsync(NodeStore store) =>
+        store.OwnersChangeAsync(TimeSpan.Zero, CancellationToken.None);
+
+    private ulong Fill(bool withCopy, int records = 500)
+    {
+        using var store = StoreFiles.Open(_folder);
+        store.Membership.Join(
+            _network, new byte[] { 1, 2, 3 }, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:7"), null)]);
+        store.Donations.Save(_donation);
+        store.Labels.Save(new NodeLabels("me", "home", 0, ""));
+        store.Records.Upsert(Records(records));
+        store.Models.Add(_donated, _donation.Id, []);
+        store.Models.Add(_inPlace, donation: null, []);
+        foreach (var key in new[] { _donated, _inPlace })
+        {
+            store.Models.MarkSliceVerified(key, 0);
+            store.Models.MarkSliceVerified(key, 1);
+        }
+        store.Donations.SaveGeneration(_donation.Id, 4);
+        if (withCopy) store.SaveCopy(CancellationToken.None);
+        // After the copy, by a clock that stands.
+        for (var n = 0; n < 5_000; n++) store.Sequence.Next(Now);
+        return store.Sequence.Next(Now);
+    }
+
+    private void LoseEnd(bool isCut, int bytes)
+    {
+        using var file = File.OpenWrite(DatabasePath);
+        var left = Math.Max(0, file.Length - bytes);
+        var length = file.Length;
+        file.SetLength(left);
+        if (!isCut) file.SetLength(length);
+    }
+
+    private static void AssertOwnersThings(NodeStore store)
+    {
+        Assert.Equal(_network, store.Membership.Get()?.Network);
+        Assert.Equal(_donation, Assert.Single(store.Donations.List()));
+        Assert.Equal("home", store.Labels.Get().Site);
+    }
+
+    private IEnumerable<string> Aside() => Directory.EnumerateFiles(_folder.Root, "*.damaged-*");
+
+    private TempFolder CopyOfAll()
+    {
+        var copy = new TempFolder();
+        foreach (var path in Directory.EnumerateFiles(_folder.Root)) File.Copy(path, copy.At(Path.GetFileName(path)));
+        return copy;
+    }
+
+    private static IEnumerable<StoredRecord> Records(int count) => Enumerable.Range(0, count).Select(
+        n => new StoredRecord(
+            new RecordRegister(NodeId.Of(Encoding.ASCII.GetBytes($"{n}")), Kind: 3, Subject: default),
+            Seq: 1, ExpiresMs: 1, new byte[] { 1, 2, 3 }.Concat(new byte[700]).ToArray()));
+}

@@ -1,0 +1,17 @@
+namespace WeightSwarm.Tests.Node.State.Store;
+
+/// <summary>A wall clock that can be set independently of the monotonic clock.</summary>
+internal sealed class ManualTime(long unixMs) : TimeProvider
+{
+    private long _monotonicMs;
+
+    public long UnixMs { get; set; } = unixMs;
+
+    public override long TimestampFrequency => 1000;
+
+    public override long GetTimestamp() => _monotonicMs;
+
+    public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(UnixMs);
+
+    public void Advance(long ms) => (_monotonicMs, UnixMs) = (_monotonicMs + ms, UnixMs + ms);
+}

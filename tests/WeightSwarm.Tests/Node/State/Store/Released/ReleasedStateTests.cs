@@ -1,0 +1,71 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Tests.Node.State.Store.Released;
+
+/// <summary>What users stored with the released program opens whole.</summary>
+public sealed class ReleasedStateTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+    private readonly string _state;
+
+    public ReleasedStateTests() => _state = ReleasedState.UnpackInto(_folder.Root);
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void Keys_OfTheReleasedProgram_AreTheSameIdentity()
+    {
+        using var state = StateFolder.Acquire(_state);
+        using var key = NodeKey.LoadOrCreate(state.NodeKeyPath);
+        Assert.Equal(ReleasedState.Node, $"{key.Id}");
+        using var store = NodeStore.Open(_state, StoreFiles.Time);
+        var network = store.Membership.Get()!.Network;
+        Assert.Equal(ReleasedState.Network, $"{network}");
+        Assert.True(File.Exists(state.FounderKeyPath(network)), "the founder's key is found");
+    }
+
+    [Fact]
+    public void Store_OfTheReleasedProgram_HoldsWhatItHeld()
+    {
+        using var store = NodeStore.Open(_state, StoreFiles.Time);
+        Assert.True(store.ClosedCleanly);
+        Assert.Equal(
+            [(ReleasedState.TheirModel, false, SliceSet.Of([0])), (ReleasedState.OwnModel, true, SliceSet.Of([0]))],
+            store.Models.List().Select(m => ($"{m.Key.Model}", m.InPlace, m.Verified)));
+        Assert.All(store.Models.List(), model => Assert.True(Directory.Exists(model.Key.Folder), model.Key.Folder));
+        Assert.NotEmpty(store.Records.LoadAll());
+        Assert.Equal(4, store.Content.List().Count);
+        Assert.All(store.Content.List(), hash =>
+            Assert.Equal(ContentOutcome.Found, store.Content.Read(hash).Outcome));
+    }
+
+    [Fact]
+    public void Donation_OfTheReleasedProgram_IsPresent()
+    {
+        using var key = NodeKey.LoadOrCreate(Path.Combine(_state, "node.key"));
+        using var store = NodeStore.Open(_state, StoreFiles.Time);
+        var ledger = new DonationLedger(store.Donations, key.Id, _state, new LinuxVolumes(), StoreFiles.Time);
+        var donation = Assert.Single(ledger.Look());
+        Assert.Equal(DonationState.Present, donation.State);
+        Assert.Equal(
+            (Path.Combine(_state, "donation"), 50_000_000L, false),
+            (donation.Donation.Path, donation.Donation.QuotaBytes, donation.Donation.Returning));
+        Assert.False(ledger.RaiseGeneration(donation.Donation.Id), "the store is as new as the folder");
+    }
+
+    [Fact]
+    public void Settings_OfTheReleasedProgram_AreKept()
+    {
+        using var store = NodeStore.Open(_state, StoreFiles.Time);
+        Assert.Equal(
+            [("mon-fri 08:00-18:00", 2_000_000, null), ("", null, 5_000_000)],
+            store.Limits.Load().Select(rule => (rule.When, rule.Up, rule.Down)));
+        Assert.Equal(new NodeLabels("acme", "attic", 3320, "DE"), store.Labels.Get());
+        var declined = Assert.Single(store.Declines.Load());
+        Assert.Equal(
+            (1, "CC-BY-NC-*", 200_000_000_000L, "no room"),
+            (declined.Number, declined.Rule.Licence, declined.Rule.LargerThan, declined.Rule.Reason));
+    }
+}

@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Tests.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.Storage.Donations;
+
+public sealed class OwnersRoomTests : IDisposable
+{
+    private const long Start = 1_800_000_000_000, Minute = 60_000, Hour = 60 * Minute, Day = 24 * Hour;
+
+    private readonly Guid _donation = Guid.NewGuid();
+    private readonly TempFolder _folder = new();
+    private readonly RunningTime _time = new(Start);
+    private readonly NodeStore _store;
+    private OwnersRoom _room;
+
+    public OwnersRoomTests()
+    {
+        _store = NodeStore.Open(_folder.Root, _time);
+        _room = new OwnersRoom(_store.Shortages, new Clock(_time));
+    }
+
+    [Fact]
+    public void ShortDip_GivesNothingUp()
+    {
+        Assert.Null(After(0));
+        Assert.Null(After(59 * Minute));
+        Assert.Null(_room.Consider(_donation, null, Pace.Real));
+        Assert.Null(After(59 * Minute));
+    }
+
+    [Fact]
+    public void Shortage_ThatLasts_GivesUp_AndTheOwnerWinsAfterAWeek()
+    {
+        Assert.Null(After(0));
+        Assert.Equal(Start + Hour + 7 * Day, After(Hour)!.DeadlineUnixMs);
+        Assert.Equal(Start + Hour + 7 * Day, After(3 * Day)!.DeadlineUnixMs);
+        Assert.Null(_room.Consider(_donation, null, Pace.Real));
+        Assert.Null(After(0));
+    }
+
+    [Fact]
+    public void TimeInWhichTheDaemonIsOff_DoesNotCount()
+    {
+        After(0);
+        After(2 * Day);
+        _time.Advance(30 * Day);
+        _room = new OwnersRoom(_store.Shortages, new Clock(_time));
+        Assert.Equal(Start + 37 * Day + Hour, After(0)!.DeadlineUnixMs);
+    }
+
+    [Fact]
+    public void OtherReasons_WaitForNothing()
+    {
+        var drain = Demand(ReleaseReason.Drain);
+        Assert.Same(drain, _room.Consider(_donation, drain, Pace.Real));
+    }
+
+    public void Dispose()
+    {
+        _store.Dispose();
+        _folder.Dispose();
+    }
+
+    private ReleaseDemand? After(long ms)
+    {
+        _time.Advance(ms);
+        return _room.Consider(_donation, Demand(ReleaseReason.LowSpace), Pace.Real);
+    }
+
+    private static ReleaseDemand Demand(ReleaseReason reason) =>
+        new("/disk", reason, 1, null, ImmutableSortedDictionary<Hash256, SliceSet>.Empty);
+
+    /// <summary>Both clocks stand until they are moved on.</summary>
+    private sealed class RunningTime(long unixMs) : TimeProvider
+    {
+        private long _passedMs;
+
+        public override long TimestampFrequency => 1000;
+
+        public void Advance(long ms) => _passedMs += ms;
+
+        public override long GetTimestamp() => _passedMs;
+
+        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(unixMs + _passedMs);
+    }
+}

@@ -1,0 +1,39 @@
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+
+namespace WeightSwarm.Tests.Node.Storage.Replicas.Seeding;
+
+public sealed class AnnounceRoundTests
+{
+    private const int Minute = 60_000;
+
+    [Fact]
+    public void Take_GivesRareModelsFirst_ThenTheOthers_ThenAllTwins_AndEachOnce()
+    {
+        var round = new AnnounceRound();
+        List<AnnouncedModel> models = [new("c", "c-1", 7), new("b", "", 7), new("rare", "rare-1", 1)];
+        Assert.Equal(["rare", "b"], round.Take(models, 2));
+        models.Add(new AnnouncedModel("new", "new-1", 0));
+        Assert.Equal(["new", "c", "new-1", "rare-1", "c-1"], round.Take(models, 50));
+        Assert.Empty(round.Take(models, 50));
+        Assert.Equal(7, new AnnounceRound().Take(models, 50).Count);
+    }
+
+    [Theory]
+    [InlineData(1, 15)]
+    [InlineData(900, 15)]
+    [InlineData(1500, 25)]
+    [InlineData(4000, 25)]
+    [InlineData(15_000, 25)]
+    [InlineData(60_000, 100)]
+    public void Length_OfARound_IsBelowWhatTheDhtRemembers_AsLongAsThatIsPossible(int torrents, int minutes) =>
+        Assert.InRange(AnnounceRound.LengthMs(torrents), (minutes - 1) * Minute, minutes * Minute);
+
+    [Fact]
+    public void Gap_IsNeverLongerThanASecond_SoThatFewTorrentsAreFoundAtOnce()
+    {
+        Assert.Equal(1000, AnnounceRound.GapMs(0));
+        Assert.Equal(1000, AnnounceRound.GapMs(10));
+        Assert.Equal(375, AnnounceRound.GapMs(4000));
+        Assert.Equal(100, AnnounceRound.GapMs(1_000_000));
+    }
+}

@@ -1,0 +1,33 @@
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Tests.Node.Storage.Scrub;
+
+public sealed class ReadSpeedTests
+{
+    private const long MiB = 1 << 20;
+
+    private readonly ReadSpeed _speed = new();
+
+    [Fact]
+    public void Speed_IsSaid_WhenEnoughWasRead_AndFollowsTheDisk()
+    {
+        Read(pieces: 15, MiB, ms: 1000);
+        Assert.Empty(_speed.All);
+        Read(pieces: 1, MiB, ms: 1000);
+        Assert.Equal(("/disk", MiB), Assert.Single(_speed.All));
+        Read(pieces: 1000, MiB, ms: 10);
+        Assert.InRange(Assert.Single(_speed.All).BytesPerSecond, 90 * MiB, 100 * MiB);
+    }
+
+    [Fact]
+    public void SmallPieces_SayNothing()
+    {
+        Read(pieces: 10_000, 16 * 1024, ms: 20);
+        Assert.Empty(_speed.All);
+    }
+
+    private void Read(int pieces, long bytes, long ms)
+    {
+        for (var n = 0; n < pieces; n++) _speed.Add("/disk", bytes, ms);
+    }
+}
