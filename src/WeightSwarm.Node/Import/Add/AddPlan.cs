@@ -6,34 +6,33 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>What one <c>add</c> is about: what was asked for, filled up with what the folder says of itself.</summary>
-/// <param name="Name">
-/// ORG/MODEL; null where neither the owner nor the folder says it: then it can only join a catalogued model.
-/// </param>
-/// <param name="Revision">Empty: derived from the content.</param>
-/// <param name="Licence">SPDX; empty where neither the owner nor the model card says it.</param>
-/// <param name="Scan">The model's files; complete.</param>
-/// <param name="Notes">For the owner.</param>
+/// <summary>The inputs of one <c>add</c>: the request, completed with the folder's own metadata.</summary>
+/// <param name="Name">ORG/MODEL. Null if neither the owner nor the folder gives one; the folder can then only join a
+/// catalogued model.</param>
+/// <param name="Revision">Empty if it is to be derived from the content.</param>
+/// <param name="Licence">SPDX identifier; empty if neither the owner nor the model card gives one.</param>
+/// <param name="Scan">A complete scan of the model's files.</param>
+/// <param name="Notes">Messages for the owner.</param>
 internal sealed record AddPlan(
     ModelName? Name, string Revision, string Licence, FolderScanResult Scan, IReadOnlyList<string> Notes)
 {
-    /// <summary>What was scanned.</summary>
+    /// <summary>The scanned file or folder.</summary>
     public required string Path { get; init; }
 
-    /// <summary>Which of its files count.</summary>
+    /// <summary>The include and exclude patterns.</summary>
     public required FileChoice Choice { get; init; }
 
     /// <summary>How much of its commit the folder has, if the folder supplied the revision.</summary>
     public Extent Extent { get; init; }
 
-    /// <summary>What the place calls it, though that is no whole name; may be empty.</summary>
+    /// <summary>The name implied by the location, even if it lacks an organisation; may be empty.</summary>
     public string PartOfName { get; init; } = "";
 
-    /// <summary>Why the model card's licence was not taken; empty where it was, or says none.</summary>
+    /// <summary>Why the model card's licence was not used; empty if it was used or the card has none.</summary>
     public string CardProblem { get; init; } = "";
 
-    /// <summary>Checks what was asked for, before anything else is looked at.</summary>
-    /// <exception cref="ControlException">A name, a licence, a revision or a pattern is none.</exception>
+    /// <summary>Validates the request without touching the disk.</summary>
+    /// <exception cref="ControlException">The name, licence, revision or a pattern is invalid.</exception>
     public static void Check(AddOrder order)
     {
         if (order.Name.Length > 0) _ = NameOf(order.Name);
@@ -43,8 +42,8 @@ internal sealed record AddPlan(
         _ = ChoiceOf(order);
     }
 
-    /// <summary>Looks at the disk; reads no weights.</summary>
-    /// <exception cref="ControlException">The order is wrong, or the path is no model.</exception>
+    /// <summary>Builds the plan by scanning the path; reads no weights.</summary>
+    /// <exception cref="ControlException">The request is invalid, or the path is not a model.</exception>
     public static AddPlan Of(AddOrder order, CancellationToken cancellation)
     {
         var given = GivenLicence(order.Licence);
@@ -60,7 +59,8 @@ internal sealed record AddPlan(
         if (order.Donation is null) notes.AddRange(DonatedFilesCheck.Run(scan, order.Force));
         var card = CardLicence(scan.Root);
         if (given.Length > 0 && card?.Licence is { } other && !IsSame(given, other))
-            notes.Add($"warning: the model card says {other}, and --licence says {given}, which is what is catalogued");
+            notes.Add(
+                $"warning: the model card says {other}, but --licence says {given}; the catalogue uses --licence");
         var licence = given.Length > 0 ? given
             : (card is null ? FileLicence.Of(scan, cancellation) : card.Licence) ?? "";
         var (revision, extent) = RevisionOf(order, source, scan);
@@ -74,19 +74,19 @@ internal sealed record AddPlan(
         };
     }
 
-    /// <summary>The same folder or file once more, with the same files left out.</summary>
+    /// <summary>Rescans the same path with the same patterns.</summary>
     public FolderScanResult ScanAgain(CancellationToken cancellation) => FolderScan.Run(Path, Choice, cancellation);
 
-    /// <summary>The refusal to add what has no name.</summary>
+    /// <summary>Creates the error for a model without a name.</summary>
     public ControlException Nameless() => Usage(
         "no-name",
         PartOfName.Length == 0
-            ? $"'{Path}' does not say which model it is: give its name with --name ORG/MODEL"
-            : $"'{Path}' says only '{PartOfName}', without an organisation: give the whole name with --name "
-                + $"ORG/{PartOfName}");
+            ? $"cannot tell which model '{Path}' is: give its name with --name ORG/MODEL"
+            : $"'{Path}' gives only the name '{PartOfName}', without an organisation: give the full name with --name " +
+                $"ORG/{PartOfName}");
 
-    /// <summary>The models at a path, each with the order that adds it alone.</summary>
-    /// <exception cref="ControlException">It is not clear which revision is meant.</exception>
+    /// <summary>Splits a request into one request per model at its path.</summary>
+    /// <exception cref="ControlException">The revision is ambiguous.</exception>
     public static IReadOnlyList<AddOrder> Orders(AddOrder order)
     {
         var sources = ModelSource.At(order.Path, order.Revision);
@@ -97,8 +97,8 @@ internal sealed record AddPlan(
     }
 
     /// <summary>
-    /// A revision that was asked for goes first. One that the place tells belongs to the name that it tells: whoever
-    /// gives another name, or files that were changed, has something else.
+    /// Chooses the revision. An explicit one takes precedence. One derived from the location applies only with the
+    /// location's own name and unchanged files.
     /// </summary>
     private static (string Revision, Extent Extent) RevisionOf(
         AddOrder order, ModelSource source, FolderScanResult scan)
@@ -125,7 +125,7 @@ internal sealed record AddPlan(
             ? LicenceSpellings.OfCard(card.Licences, card.LicenceName)
             : null;
 
-    /// <summary>Whether two licences are one: GPL-3.0 is the older spelling of GPL-3.0-only.</summary>
+    /// <summary>Whether two licences are equivalent: GPL-3.0 is the older spelling of GPL-3.0-only.</summary>
     public static bool IsSame(string left, string right) =>
         left.Replace("-only", "", StringComparison.Ordinal) == right.Replace("-only", "", StringComparison.Ordinal);
 
@@ -146,8 +146,9 @@ internal sealed record AddPlan(
 
     private static ControlException Several(string path, IReadOnlyCollection<ModelSource> sources) => Usage(
         "several-models",
-        $"'{path}' holds {sources.Count} models: {string.Join(", ", sources.Take(20).Select(source => source.Name))}; "
-            + "add one of their folders, or all of them without --name");
+        $"'{path}' contains {sources.Count} models: " +
+        $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; add one of their folders, or all of " +
+        $"them without --name");
 
     private static ControlException Usage(string code, string message) => new(ControlExit.Usage, code, message);
 

@@ -3,12 +3,12 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>The model card in a folder.</summary>
+/// <summary>Finds and reads the model card in a folder.</summary>
 internal static class CardFile
 {
     private const string Name = "README.md";
 
-    /// <summary>Its path, in whatever letter case it is written; null where there is none.</summary>
+    /// <summary>Returns the card's path, ignoring letter case, or null if there is no card.</summary>
     public static string? Find(string folder)
     {
         try
@@ -22,7 +22,7 @@ internal static class CardFile
         }
     }
 
-    /// <summary>Its front matter; null where there is no card, or none in it.</summary>
+    /// <summary>Reads the card's front matter; null if there is no card or no front matter.</summary>
     public static ModelCard? Read(string folder) =>
         Find(folder) is { } path ? ModelCard.Read(SmallFile.Bytes(path, ModelCard.MaxBytes)) : null;
 }

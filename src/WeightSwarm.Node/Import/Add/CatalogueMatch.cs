@@ -12,18 +12,18 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>Entries that a folder may be, before any of its bytes is read.</summary>
-/// <param name="Named">Active ones of the name (and the revision) that was given.</param>
-/// <param name="Alike">Those of any name with as many files and bytes.</param>
+/// <summary>Catalogue entries that may match a folder, found without reading its files.</summary>
+/// <param name="Named">Active entries with the given name (and revision).</param>
+/// <param name="Alike">Entries of any name with the same number of files and bytes.</param>
 internal sealed record Candidates(ImmutableArray<Entry> Named, ImmutableArray<Entry> Alike);
 
-/// <summary>Finds out which model of the catalogue an owner's folder is, and in what it differs from one.</summary>
+/// <summary>Matches an owner's folder against the catalogue and describes any differences.</summary>
 internal sealed class CatalogueMatch(SwarmInbox inbox, NodeStore store, ModelContents contents)
 {
-    // Each may have to be asked of other nodes.
+    // Each comparison may have to fetch a manifest from other nodes.
     private const int MaxCompared = 8;
 
-    /// <summary>What the folder may be, by its name and its size.</summary>
+    /// <summary>Finds the entries that match the folder by name or by size.</summary>
     public Task<Candidates> CandidatesAsync(
         ModelName? name, string revision, FolderScanResult scan, CancellationToken cancellation) => inbox.AskAsync(
         core =>
@@ -37,8 +37,8 @@ internal sealed class CatalogueMatch(SwarmInbox inbox, NodeStore store, ModelCon
         cancellation);
 
     /// <summary>
-    /// Drops the named entries that are other selections from the same commit: they lack a file of the folder, and
-    /// agree with it on the rest. The folder is then no damaged copy of them, and may be added beside them.
+    /// Drops named entries that are other selections from the same commit: they lack one of the folder's files and
+    /// agree on the rest. The folder is not a damaged copy of those, and may be added alongside them.
     /// </summary>
     public async Task<Candidates> ExceptSelectionsAsync(
         Candidates candidates, FolderScanResult scan, CancellationToken cancellation)
@@ -56,8 +56,8 @@ internal sealed class CatalogueMatch(SwarmInbox inbox, NodeStore store, ModelCon
     }
 
     /// <summary>
-    /// The entry of a folder that this node serves whole, when every file still is what was hashed, with what is served
-    /// of the folder; else null. Files that are left out today may have been catalogued earlier.
+    /// Returns the entry and the served files if this node serves the complete folder and no file changed since it was
+    /// hashed; otherwise null. Files that are excluded now may have been catalogued earlier.
     /// </summary>
     public async Task<(Entry Entry, FolderScanResult Scan)?> ServedAsync(
         FolderScanResult scan, CancellationToken cancellation)
@@ -77,8 +77,8 @@ internal sealed class CatalogueMatch(SwarmInbox inbox, NodeStore store, ModelCon
     }
 
     /// <summary>
-    /// The folder with those of its spare files that a catalogued model has, by names and sizes; null when no model was
-    /// catalogued with such.
+    /// Extends the scan with the spare files that a catalogued model includes, matched by name and size; null if no
+    /// model includes any.
     /// </summary>
     public async Task<FolderScanResult?> WithSpareAsync(
         ModelName name, FolderScanResult scan, CancellationToken cancellation)
@@ -100,12 +100,12 @@ internal sealed class CatalogueMatch(SwarmInbox inbox, NodeStore store, ModelCon
         return null;
     }
 
-    /// <summary>The entry of these files: the same layout under the same name, or the same files otherwise.</summary>
+    /// <summary>Finds the entry with the same info hash (layout and name) or the same manifest (files).</summary>
     public Task<Entry?> ExactAsync(HashedModel model, CancellationToken cancellation) => inbox.AskAsync(
         core => Entries(core).FirstOrDefault(
             e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash), cancellation);
 
-    /// <summary>An entry's manifest and .torrent, from this node or from a holder.</summary>
+    /// <summary>Gets an entry's manifest and .torrent from this node or from a holder.</summary>
     public async Task<(ModelContent? Content, string Problem)> ContentAsync(
         Entry entry, CancellationToken cancellation)
     {
@@ -115,12 +115,9 @@ internal sealed class CatalogueMatch(SwarmInbox inbox, NodeStore store, ModelCon
     }
 
     /// <summary>
-    /// In what the files differ from the nearest of some entries: "org/model@r1: 'a.bin' is missing"; null when no
-    /// manifest can be had to compare with.
+    /// Describes how the files differ from the closest of several entries of one name, as in "org/model@r1: 'a.bin' is
+    /// missing". Returns null if no manifest is available.
     /// </summary>
-    /// <param name="entries">Of one name.</param>
-    /// <param name="differences">Of one manifest.</param>
-    /// <param name="cancellation">Ends the fetching of manifests.</param>
     public async Task<string?> NearestAsync(
         ImmutableArray<Entry> entries, Func<Manifest, IReadOnlyList<string>> differences,
         CancellationToken cancellation)
@@ -138,25 +135,25 @@ internal sealed class CatalogueMatch(SwarmInbox inbox, NodeStore store, ModelCon
             : null;
     }
 
-    /// <summary>Why a folder that is to join the holders of a model cannot.</summary>
+    /// <summary>Creates the error that explains why a folder cannot join a model's holders.</summary>
     public async Task<ControlException> RefusalAsync(
         AddOrder order, string cardProblem, ImmutableArray<Entry> named,
         Func<Manifest, IReadOnlyList<string>> differences, CancellationToken cancellation)
     {
         if (named.IsEmpty) return NoLicence(order.Name, cardProblem);
         var difference = await NearestAsync(named, differences, cancellation)
-            ?? $"{order.Name}, whose list of files no reachable node has";
+            ?? $"{order.Name}, whose file list is not available from any reachable node";
         return new ControlException(
             ControlExit.VerificationFailed, "differs",
-            $"'{order.Path}' is not the catalogued {difference}; put that right to join its holders "
-                + "(or name another --revision, and its --licence, to have it added as that)");
+            $"'{order.Path}' is not the catalogued {difference}; fix that to join its holders (or add it as another " +
+            $"--revision, with its --licence)");
     }
 
-    /// <summary>Nothing says under which licence a new model may be passed on.</summary>
+    /// <summary>Creates the error for a new model with no known licence.</summary>
     public static ControlException NoLicence(string name, string cardProblem) => new(
         ControlExit.Usage, "no-licence",
-        $"{name} is not catalogued yet: name the licence to add it, such as --licence Apache-2.0"
-            + (cardProblem.Length == 0 ? "" : $"; its model card does not help: {cardProblem}"));
+        $"{name} is not catalogued yet: specify its licence to add it, such as --licence Apache-2.0"
+            + (cardProblem.Length == 0 ? "" : $"; the licence in its model card cannot be used: {cardProblem}"));
 
     private static IEnumerable<Entry> Entries(SwarmCore? core) => core?.View?.Models.Select(m => m.Entry) ?? [];
 }

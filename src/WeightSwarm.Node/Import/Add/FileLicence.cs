@@ -7,22 +7,24 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>The licence of a model whose card says none, as its other files say it.</summary>
+/// <summary>Detects a model's licence from its other files when the card names none.</summary>
 internal static class FileLicence
 {
     private static readonly string[] _names = ["LICENSE", "LICENSE.txt", "LICENSE.md", "LICENCE"];
 
-    /// <summary>SPDX, by the text of a licence beside the weights, or by a GGUF file; null: neither says it.</summary>
+    /// <summary>
+    /// Returns the SPDX identifier from a licence file beside the weights or from a GGUF header, or null.
+    /// </summary>
     public static string? Of(FolderScanResult scan, CancellationToken cancellation) =>
         _names.Select(name => OfText(Path.Combine(scan.Root, name))).FirstOrDefault(licence => licence is not null)
             ?? scan.Files.Where(file => FileForms.Of(file.Path, []) == FileForm.Gguf).Take(1)
                 .Select(file => OfGguf(file.FullPath, cancellation)).FirstOrDefault();
 
-    /// <summary>The same of a file with the text of a licence.</summary>
+    /// <summary>Identifies the licence in a licence text file; null if it is not recognised.</summary>
     public static string? OfText(string path) =>
         LicenceText.Read(Encoding.UTF8.GetString(SmallFile.Bytes(path, LicenceText.MaxBytes)));
 
-    /// <summary>The same of a GGUF file, whose header may name its licence.</summary>
+    /// <summary>Reads the licence from a GGUF header; null if there is none.</summary>
     public static string? OfGguf(string path, CancellationToken cancellation)
     {
         if (FileStamp.Of(path) is not { Kind: FileKind.File } stamp) return null;

@@ -5,16 +5,15 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// Refuses folders that somebody still writes to: a download or a copy that is under way looks whole between two
-/// writes.
+/// Rejects folders that are still being written. A download or copy in progress can look complete between two writes.
 /// </summary>
 internal sealed class FolderAtRest(Clock clock)
 {
-    // A writer that the system does not tell of writes again within that time, if it is at work.
+    // An active writer that the system cannot report is expected to write again within this time.
     private static readonly TimeSpan _pause = TimeSpan.FromSeconds(2);
 
-    /// <summary>Refuses files that another program has open for writing.</summary>
-    /// <exception cref="ControlException">There is one.</exception>
+    /// <summary>Rejects files that another program has open for writing.</summary>
+    /// <exception cref="ControlException">A file is open for writing.</exception>
     public static void CheckWriters(FolderScanResult scan)
     {
         foreach (var file in scan.Files)
@@ -23,10 +22,10 @@ internal sealed class FolderAtRest(Clock clock)
     }
 
     /// <summary>
-    /// Refuses a folder in which anything came, went or changed since it was scanned. Where it cannot be known whether
-    /// a file that was written just now has a writer, waits a little first.
+    /// Rejects a folder in which a file was added, removed or changed since the scan. Waits briefly first if a file was
+    /// just modified and its writers cannot be detected.
     /// </summary>
-    /// <exception cref="ControlException">Something did.</exception>
+    /// <exception cref="ControlException">The folder changed.</exception>
     public async Task CheckAsync(FolderScanResult scan, Func<FolderScanResult> again, CancellationToken cancellation)
     {
         CheckWriters(scan);
@@ -35,14 +34,17 @@ internal sealed class FolderAtRest(Clock clock)
             await Task.Delay(_pause, clock.Time, cancellation);
         var now = await Task.Run(again, cancellation);
         if (now.Outcome != ScanOutcome.Complete)
-            throw Changed($"'{scan.Root}' changed while it was read: {now.Reason}");
+            throw Changed($"'{scan.Root}' changed while it was being read: {now.Reason}");
         var before = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         foreach (var file in now.Files)
         {
-            if (!before.Remove(file.Path, out var old)) throw Changed($"'{file.FullPath}' came while others were read");
-            if (!file.Stamp.HasBytesOf(old.Stamp)) throw Changed($"'{file.FullPath}' changed while others were read");
+            if (!before.Remove(file.Path, out var old))
+                throw Changed($"'{file.FullPath}' appeared while the folder was being read");
+            if (!file.Stamp.HasBytesOf(old.Stamp))
+                throw Changed($"'{file.FullPath}' changed while the folder was being read");
         }
-        if (before.Values.FirstOrDefault() is { } gone) throw Changed($"'{gone.FullPath}' went while others were read");
+        if (before.Values.FirstOrDefault() is { } gone)
+            throw Changed($"'{gone.FullPath}' disappeared while the folder was being read");
     }
 
     private static bool? IsWritten(ScannedFile file)
@@ -59,5 +61,6 @@ internal sealed class FolderAtRest(Clock clock)
     }
 
     private static ControlException Changed(string what) => new(
-        ControlExit.VerificationFailed, "changed", $"{what}; nothing was catalogued: let it finish, and add it again");
+        ControlExit.VerificationFailed, "changed",
+        $"{what}; nothing was catalogued: wait for the writing to finish, then add it again");
 }

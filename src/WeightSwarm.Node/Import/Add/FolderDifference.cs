@@ -4,20 +4,20 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>In what a folder differs from a catalogued model, file by file.</summary>
+/// <summary>Lists the differences between a folder and a catalogued model, file by file.</summary>
 internal static class FolderDifference
 {
     private const int MaxNamed = 5;
 
-    /// <summary>By names and sizes alone; nothing is read.</summary>
+    /// <summary>Compares names and sizes without reading the files.</summary>
     public static IReadOnlyList<string> Of(Manifest manifest, FolderScanResult scan) =>
         Of(manifest, scan.Files.Select(file => (file.Path, file.Bytes, (Hash256?)null)));
 
-    /// <summary>By names, sizes and content.</summary>
+    /// <summary>Compares names, sizes and hashes.</summary>
     public static IReadOnlyList<string> Of(Manifest manifest, Manifest found) =>
         Of(manifest, found.Files.Select(file => (file.Path, file.Bytes, (Hash256?)file.Sha256)));
 
-    /// <summary>The first few in one sentence.</summary>
+    /// <summary>Joins the first few differences into one sentence.</summary>
     public static string Text(IReadOnlyList<string> differences)
     {
         var more = differences.Count > MaxNamed ? $", and {differences.Count - MaxNamed} more" : "";
@@ -36,7 +36,7 @@ internal static class FolderDifference
             else if (here.Sha256 is { } sha256 && sha256 != file.Sha256)
                 differences.Add($"'{file.Path}' has SHA-256 {sha256}, not {file.Sha256}");
         }
-        differences.AddRange(left.Keys.Order(StringComparer.Ordinal).Select(path => $"'{path}' is no part of it"));
+        differences.AddRange(left.Keys.Order(StringComparer.Ordinal).Select(path => $"'{path}' is not part of it"));
         return differences;
     }
 }

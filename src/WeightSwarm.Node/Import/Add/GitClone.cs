@@ -5,14 +5,14 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// What a clone of a repository knows of itself, read from git's own files without running git: where it came from, and
-/// whether its files are still those of the commit. See gitformat-index(5) and gitrepository-layout(5).
+/// Reads a clone's origin, and whether its files still match the commit, from git's files without running git. See
+/// gitformat-index(5) and gitrepository-layout(5).
 /// </summary>
 internal static class GitClone
 {
     private const int FixedBytes = 62;
 
-    /// <summary>The address that it was cloned from; null where that is not known.</summary>
+    /// <summary>Returns the URL of the origin remote, or null if it is unknown.</summary>
     public static string? Remote(string folder)
     {
         if (Repository(folder) is not { } git) return null;
@@ -25,7 +25,7 @@ internal static class GitClone
         return null;
     }
 
-    /// <summary>The commit that is checked out, if these files are as they were checked out; else null.</summary>
+    /// <summary>Returns the checked-out commit if the scanned files are unmodified, otherwise null.</summary>
     public static string? CommitOf(FolderScanResult scan)
     {
         if (Repository(scan.Root) is not { } git || Head(git) is not { } commit) return null;
@@ -37,16 +37,16 @@ internal static class GitClone
             : null;
     }
 
-    /// <summary>The paths in a clone's index, checked out or not; null for a folder that is no clone.</summary>
+    /// <summary>Lists the paths in the index, checked out or not; null if the folder is not a clone.</summary>
     public static IEnumerable<string>? ListFiles(string folder) =>
         Repository(folder) is { } git ? Index(Path.Combine(git, "index"))?.Keys : null;
 
-    /// <summary>The folder with the objects of a clone; null for a folder that is none.</summary>
+    /// <summary>Returns the clone's objects folder; null if the folder is not a clone.</summary>
     public static string? Objects(string folder) =>
         Repository(folder) is { } git && Path.Combine(Shared(git), "objects") is var objects
             && Directory.Exists(objects) ? objects : null;
 
-    /// <summary>The folder ".git", or the one that a file of that name leads to.</summary>
+    /// <summary>Finds the ".git" folder, or the folder that a ".git" file points to.</summary>
     private static string? Repository(string folder)
     {
         var git = Path.Combine(folder, ".git");
@@ -55,7 +55,7 @@ internal static class GitClone
         return to is null ? null : Path.GetFullPath(Path.Combine(folder, to[7..].Trim()));
     }
 
-    /// <summary>Where a further working tree (git-worktree(1)) keeps what it has in common with the first.</summary>
+    /// <summary>Returns the folder that a linked working tree (git-worktree(1)) shares with the main one.</summary>
     private static string Shared(string git) =>
         SmallFile.Lines(Path.Combine(git, "commondir")) is [{ Length: > 0 } common, ..]
             ? Path.GetFullPath(Path.Combine(git, common))
@@ -75,7 +75,7 @@ internal static class GitClone
     private static string? Commit(string text) =>
         Core.Common.Names.ModelName.IsCommit(text.Trim()) ? text.Trim() : null;
 
-    /// <summary>Size and time of change of each file when git last looked; null for a form not read here.</summary>
+    /// <summary>Reads each file's size and modification time from the index; null for an unsupported format.</summary>
     private static Dictionary<string, (uint Bytes, uint ModifiedSeconds)>? Index(string path) =>
         ParseIndex(SmallFile.Bytes(path));
 
@@ -93,7 +93,7 @@ internal static class GitClone
             var length = bytes.AsSpan(name).IndexOf((byte)0);
             if (length < 0) return null;
             files[Encoding.UTF8.GetString(bytes, name, length)] = (Number(bytes, at + 36), Number(bytes, at + 8));
-            // One to eight zeros fill up the entry.
+            // Each entry is padded with one to eight zeros.
             at += (name - at + length) / 8 * 8 + 8;
         }
         return files;

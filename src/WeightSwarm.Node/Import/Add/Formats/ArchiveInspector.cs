@@ -6,8 +6,8 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Node.Import.Add.Formats;
 
 /// <summary>
-/// Looks into a zip archive (torch.save, TorchScript, Keras, NumPy's .npz): its directory, and the members that may be
-/// pickles or settings. Inflating stops at a limit, so that a small archive cannot cost much.
+/// Inspects a zip archive (torch.save, TorchScript, Keras, NumPy's .npz): its directory and the members that may be
+/// pickles or configuration. Decompression is limited, to guard against zip bombs.
 /// </summary>
 internal sealed class ArchiveInspector(string path, FileBytes bytes, CancellationToken cancellation)
 {
@@ -18,8 +18,8 @@ internal sealed class ArchiveInspector(string path, FileBytes bytes, Cancellatio
     private readonly List<Hazard> _hazards = [];
     private long _inflatable = MaxInflated;
 
-    /// <summary>What there is to say of the archive.</summary>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <summary>Inspects the archive.</summary>
+    /// <exception cref="IOException">The archive cannot be read.</exception>
     public FileFinding Inspect()
     {
         var tail = (int)Math.Min(ZipEnd.TailBytes, bytes.Length);
@@ -31,10 +31,10 @@ internal sealed class ArchiveInspector(string path, FileBytes bytes, Cancellatio
         if (directory.Fault is not null) return Finding(directory.Fault);
         if (directory.HasCode) _hazards.Add(new Hazard(HazardLabels.ContainsCode, path, "has TorchScript code"));
         if (directory.HasMore)
-            Dangerous($"has more than {ZipDirectoryParser.MaxMembers} pickles, of which not all were read");
+            Dangerous($"has more than {ZipDirectoryParser.MaxMembers} pickles, and not all were read");
         Fault? fault = null;
         foreach (var member in directory.Members) fault ??= Member(member);
-        if (directory.Members.IsEmpty) _hazards.Add(Unknown.Of(path, "is an archive of files that are not known here"));
+        if (directory.Members.IsEmpty) _hazards.Add(Unknown.Of(path, "is an archive of unrecognised files"));
         return Finding(fault);
     }
 
@@ -47,7 +47,7 @@ internal sealed class ArchiveInspector(string path, FileBytes bytes, Cancellatio
             + BinaryPrimitives.ReadUInt16LittleEndian(local.AsSpan(28));
         var start = member.Offset + LocalHeaderBytes + names;
         if (start + member.Bytes > bytes.Length)
-            return new Fault(path, bytes.Length, $"the member '{member.Name}' reaches beyond the end of the file");
+            return new Fault(path, bytes.Length, $"the member '{member.Name}' extends beyond the end of the file");
         if (member.Name.EndsWith(".npy", StringComparison.Ordinal)) return Array(member, start);
         return member.Name == "config.json" ? Settings(member, start) : Pickle(member, start, 0);
     }
@@ -60,7 +60,7 @@ internal sealed class ArchiveInspector(string path, FileBytes bytes, Cancellatio
         return null;
     }
 
-    /// <summary>One of NumPy's arrays: a pickle only where its elements are objects.</summary>
+    /// <summary>Inspects a NumPy array, which is a pickle only if its elements are objects.</summary>
     private Fault? Array(ZipMember member, long start)
     {
         var head = new HeadParser(path);
@@ -74,29 +74,29 @@ internal sealed class ArchiveInspector(string path, FileBytes bytes, Cancellatio
     {
         var parser = new PickleParser(path, start: from);
         var problem = Read(member, start, parser, out var broken);
-        _hazards.Add(new Hazard(HazardLabels.ContainsPickle, path, $"holds the pickle {member.Name}"));
+        _hazards.Add(new Hazard(HazardLabels.ContainsPickle, path, $"contains the pickle {member.Name}"));
         var danger = parser.Danger ?? problem ?? parser.Fault?.What;
-        if (danger is not null) Dangerous($"holds the pickle {member.Name}, and {danger}");
+        if (danger is not null) Dangerous($"contains the pickle {member.Name}, and {danger}");
         if (broken) return new Fault(path, start, $"the member '{member.Name}' is damaged: {problem}");
         if (parser.Fault is not { } fault) return null;
         var within = member.Method == Stored ? fault.Offset : 0;
         return fault with { Offset = start + within, What = $"in '{member.Name}', {fault.What}" };
     }
 
-    /// <summary>Feeds a parser from a member; null, or why it did not see all of it.</summary>
+    /// <summary>Feeds a member to a parser. Returns null, or the reason it could not be read in full.</summary>
     private string? Read(ZipMember member, long start, ChunkParser parser, out bool broken)
     {
         broken = false;
         if (member.IsEncrypted) return "it is encrypted";
         if (member.Method is not (Stored or Deflated))
-            return $"it is packed by method {member.Method}, which is not read here";
+            return $"it is compressed with unsupported method {member.Method}";
         using var packed = new MemberStream(bytes.Slice(start, member.Bytes));
         using Stream stream = member.Method == Stored ? packed : new DeflateStream(packed, CompressionMode.Decompress);
         var most = member.Method == Stored ? long.MaxValue : _inflatable;
         try
         {
             if (HeaderReader.Run(stream, parser, most, cancellation)) return null;
-            return $"it inflates to more than {MaxInflated} bytes, of which not all were read";
+            return $"it decompresses to more than {MaxInflated} bytes and was not read in full";
         }
         catch (InvalidDataException e)
         {

@@ -2,14 +2,14 @@ using WeightSwarm.Core.Content.Formats;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
 
-/// <summary>What the owner of a model should hear about its weights.</summary>
+/// <summary>Formats the results of inspecting a model's weights as notes for its owner.</summary>
 internal static class FactNotes
 {
     private const int MaxOfAKind = 8;
 
     public static IEnumerable<string> Of(ModelFacts facts) =>
     [
-        .. Some(facts.Faults.Select(f => $"broken, and preserved as it is: {f}")),
+        .. Some(facts.Faults.Select(f => $"broken, but preserved as is: {f}")),
         .. Some(facts.MissingShards.Select(path => $"missing: '{path}'")),
         .. Some(facts.Hazards.Where(h => h.Label != HazardLabels.ContainsPickle)
             .Concat(facts.Hazards.Where(h => h.Label == HazardLabels.ContainsPickle))

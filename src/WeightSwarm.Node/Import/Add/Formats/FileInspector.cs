@@ -3,24 +3,24 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
 
-/// <summary>Looks at one file of a model: its name, its first bytes, and its header where it has one.</summary>
-/// <param name="path">Relative to the model, or a member's name in an archive.</param>
+/// <summary>Inspects one file of a model: its name, its first bytes and its header, if any.</summary>
+/// <param name="path">Path relative to the model, or the name of an archive member.</param>
 /// <param name="bytes">The whole file.</param>
 /// <param name="packing">How the model's parameters are packed into its tensors.</param>
-/// <param name="depth">In how many archives it lies.</param>
-/// <param name="cancellation">Ends the work within one chunk.</param>
+/// <param name="depth">Archive nesting depth.</param>
+/// <param name="cancellation">Checked after each chunk.</param>
 internal sealed class FileInspector(
     string path, FileBytes bytes, Quantisation packing, int depth, CancellationToken cancellation)
 {
     private const long SearchedForKeras = 1 << 20;
     private const int DeepestArchive = 3;
-    // So much that makes sense as a pickle, and does not end as one, is called a dangerous one without reading on.
+    // Data that parses as a pickle for this long without ending is reported as dangerous without reading further.
     private const long MaxGuessed = 64 << 20;
 
     private readonly List<Hazard> _hazards = [];
 
-    /// <summary>What there is to say of the file.</summary>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <summary>Inspects the file.</summary>
+    /// <exception cref="IOException">The file cannot be read.</exception>
     public FileFinding Inspect()
     {
         var head = bytes.Read(0, FileSignature.HeadBytes);
@@ -53,7 +53,7 @@ internal sealed class FileInspector(
             case FileForm.Packed:
                 return new PackedInspector(path, bytes, cancellation).Inspect(head, FileForms.IsPickledName(path));
             case FileForm.Numpy: return Numpy(head);
-            case FileForm.Unknown or FileForm.Tar: return Plain(Unknown.Of(path, "is of no form that is known here"));
+            case FileForm.Unknown or FileForm.Tar: return Plain(Unknown.Of(path, "has an unrecognised format"));
             default: return FileForms.IsTextForWeights(path, head) ? Text() : Plain();
         }
     }
@@ -74,7 +74,7 @@ internal sealed class FileInspector(
             Tensors = parser.Totals,
             Architecture = parser.Architecture,
             Splits = parser.Splits,
-            Note = parser.IsUnderstood ? "" : $"is GGUF of version {parser.Version}, which is not understood here",
+            Note = parser.IsUnderstood ? "" : $"uses unsupported GGUF version {parser.Version}",
         };
     }
 
@@ -94,7 +94,7 @@ internal sealed class FileInspector(
         return Broken(parser.Fault) with { Shards = [.. parser.Shards.Select(s => s with { File = Beside(s.File) })] };
     }
 
-    // It is no weight file: what is wrong with it is worth a note, and no reason to refuse the model.
+    // Not a weight file, so a fault only produces a note and does not reject the model.
     private FileFinding Config()
     {
         if (bytes.Length > ConfigParser.LargestFile) return Plain() with { Note = "is too large to be read" };
@@ -116,7 +116,7 @@ internal sealed class FileInspector(
         var end = Hdf5Header.EndOfFile(head);
         if (end > bytes.Length)
             return Broken(new Fault(
-                path, bytes.Length, $"the file is truncated: it ends here, and its header says at {end}"));
+                path, bytes.Length, $"the file is truncated: it ends here, but its header says it ends at {end}"));
         var parser = new KerasSettingsParser(path, SearchedForKeras);
         Run(parser);
         return Plain([.. Keras.Hazards(path, parser)]);
@@ -125,9 +125,9 @@ internal sealed class FileInspector(
     private FileFinding Archive()
     {
         var finding = new ArchiveInspector(path, bytes, cancellation).Inspect();
-        // Other programs write archives that only they read, such as one with bytes behind its end.
+        // Some programs write non-standard archives, for example with trailing bytes.
         return finding.Fault is not { } fault || !FileForms.IsForeignArchive(path) ? finding
-            : Plain(Unknown.Of(path, "is an archive that cannot be read here")) with { Note = fault.What };
+            : Plain(Unknown.Of(path, "is an archive that cannot be read")) with { Note = fault.What };
     }
 
     private FileFinding Numpy(ReadOnlySpan<byte> head)
@@ -142,8 +142,8 @@ internal sealed class FileInspector(
     {
         var parser = new PickleParser(path, bytes.Length);
         HeaderReader.Run(bytes, parser, form == FileForm.Pickle ? bytes.Length : MaxGuessed, cancellation);
-        // Without its first opcode, PROTO, it is a pickle only if it names something to import: raw numbers may look
-        // like one for a while. What follows the import does not matter, for a loader has obeyed by then.
+        // Without the leading PROTO opcode, treat it as a pickle only if it names an import: raw numbers can resemble a
+        // pickle for a while. What follows the import is irrelevant, because a loader has run it by then.
         var isPickle = form == FileForm.Pickle ? parser.Fault is null || parser.IsMeant
             : parser.HasName || parser.Offset >= MaxGuessed;
         if (isPickle)
@@ -153,7 +153,7 @@ internal sealed class FileInspector(
             };
         if (FileForms.IsTextForWeights(path, head)) return Text();
         return FileSignature.IsHarmless(path, head)
-            ? Plain() : Plain(Unknown.Of(path, "holds numbers of no form that is known here"));
+            ? Plain() : Plain(Unknown.Of(path, "contains binary data in an unrecognised format"));
     }
 
     private void NoteCode(ReadOnlySpan<byte> head)
@@ -161,10 +161,12 @@ internal sealed class FileInspector(
         if (FileSignature.Program(head) is { } program)
             _hazards.Add(new Hazard(HazardLabels.ContainsCode, path, $"is {program}"));
         else if (FileForms.IsCodeName(path))
-            _hazards.Add(new Hazard(HazardLabels.ContainsCode, path, "is code by its name"));
+            _hazards.Add(new Hazard(HazardLabels.ContainsCode, path, "is code, judging by its name"));
     }
 
-    /// <summary>What stands there in place of the file, or null.</summary>
+    /// <summary>
+    /// Describes the placeholder (such as a pointer or an error page) found instead of the file, or null.
+    /// </summary>
     private string? StandInFor(FileForm form, ReadOnlySpan<byte> head)
     {
         if (StandIn.PointerText(head, bytes.Length) is { } pointer) return pointer;
@@ -173,8 +175,8 @@ internal sealed class FileInspector(
         var answer = isWeights || FileForms.IsWrittenByPrograms(path)
             ? StandIn.Answer(head, bytes.Length, isWeights) : null;
         if (path.EndsWith(".json", StringComparison.Ordinal) && StandIn.IsErrorAlone(head, bytes.Length))
-            answer = "a server's error in JSON";
-        return answer is null ? null : $"{answer} stands in its place; download the file itself";
+            answer = "a JSON error from a server";
+        return answer is null ? null : $"it contains {answer} instead; download the actual file";
     }
 
     private string Beside(string name) => path[..(path.LastIndexOf('/') + 1)] + name;
@@ -182,7 +184,7 @@ internal sealed class FileInspector(
     private void Run(ChunkParser parser) => HeaderReader.Run(bytes, parser, bytes.Length, cancellation);
 
     private FileFinding Text() =>
-        Broken(Fault.OfFile(path, "text stands in its place; download the file itself"));
+        Broken(Fault.OfFile(path, "it contains text instead; download the actual file"));
 
     private FileFinding Plain(params Hazard[] hazards) => new() { Path = path, Hazards = [.. hazards] };
 

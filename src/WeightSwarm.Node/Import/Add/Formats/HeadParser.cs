@@ -2,10 +2,10 @@ using WeightSwarm.Core.Content.Formats;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
 
-/// <summary>Keeps the first bytes of what it is fed: enough to say what it is.</summary>
+/// <summary>Captures the first bytes of its input, enough to identify the format.</summary>
 internal sealed class HeadParser(string file) : ChunkParser(file, FileSignature.HeadBytes)
 {
-    /// <summary>The first <see cref="FileSignature.HeadBytes"/>, or all.</summary>
+    /// <summary>Up to <see cref="FileSignature.HeadBytes"/> bytes.</summary>
     public byte[] Bytes { get; private set; } = [];
 
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast)

@@ -3,17 +3,16 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
 
-/// <summary>Feeds parsers from files: only what they ask for is read.</summary>
+/// <summary>Feeds parsers from files, reading only the ranges they need.</summary>
 internal static class HeaderReader
 {
-    // A header is mostly read whole, so a few pages more cost nothing; a large one should not take many calls.
+    // Headers are usually read in full, so a few extra pages are free; large ones should not take many reads.
     private const int FirstBytes = 16 << 10, ChunkBytes = 256 << 10;
 
-    /// <summary>Feeds a parser until it is done or the file ends.</summary>
-    /// <param name="bytes">The file.</param>
-    /// <param name="parser">Starts at its own offset.</param>
-    /// <param name="end">The offset that counts as the end of the file.</param>
-    /// <param name="cancellation">Ends the work within one chunk.</param>
+    /// <summary>
+    /// Feeds a parser, from its own offset, until it is done or reaches the offset <paramref name="end"/> or the end of
+    /// the file. Cancellation is checked after each chunk.
+    /// </summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public static void Run(FileBytes bytes, ChunkParser parser, long end, CancellationToken cancellation)
     {
@@ -36,8 +35,8 @@ internal static class HeaderReader
     }
 
     /// <summary>
-    /// As the other one, from a stream that cannot seek, such as one that inflates. False when the parser wanted more
-    /// than <paramref name="mostBytes"/> of it.
+    /// Feeds a parser from a non-seekable stream, such as a decompressor. Returns false if the parser needed more than
+    /// <paramref name="mostBytes"/>.
     /// </summary>
     /// <exception cref="InvalidDataException">The stream is damaged.</exception>
     public static bool Run(Stream stream, ChunkParser parser, long mostBytes, CancellationToken cancellation)
@@ -48,7 +47,7 @@ internal static class HeaderReader
             cancellation.ThrowIfCancellationRequested();
             var read = stream.Read(buffer);
             if (read == 0) parser.End();
-            // What the parser skips is read and dropped.
+            // Bytes that the parser skips are read and discarded.
             var dropped = (int)Math.Clamp(parser.Offset - at, 0, read);
             parser.Feed(buffer.AsSpan(dropped, read - dropped));
             at += read;

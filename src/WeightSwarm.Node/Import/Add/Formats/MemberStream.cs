@@ -2,7 +2,7 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
 
-/// <summary>Bytes that are read forwards.</summary>
+/// <summary>A forward-only stream over a range of a file.</summary>
 internal sealed class MemberStream(FileBytes bytes) : Stream
 {
     private long _at;

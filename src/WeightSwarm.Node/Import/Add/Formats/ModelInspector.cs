@@ -3,18 +3,19 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
 
-/// <summary>Reads the headers of a model's files, and nothing else of them.</summary>
+/// <summary>Inspects a model's files by reading only their headers.</summary>
 internal static class ModelInspector
 {
     /// <summary>
-    /// What the files of a complete scan say. A file that cannot be read is not reported here: hashing meets it next.
+    /// Inspects the files of a complete scan. An unreadable file is not a fault here: hashing, which comes next,
+    /// reports it.
     /// </summary>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <exception cref="OperationCanceledException">The inspection was cancelled.</exception>
     public static ModelFacts Inspect(FolderScanResult scan, CancellationToken cancellation = default)
     {
         var findings = new SortedDictionary<string, FileFinding>(StringComparer.Ordinal);
         var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
-        // Settings first: they say how the weights beside them are packed.
+        // Configuration files first: they specify how the weights beside them are packed.
         foreach (var file in scan.Files.Where(file => FileForms.Of(file.Path, []) == FileForm.Config))
             findings[file.Path] = Inspect(file.Path, [file], new Quantisation(), cancellation);
         foreach (var cut in PartSet.Of(files.Keys))
@@ -27,8 +28,8 @@ internal static class ModelInspector
     }
 
     /// <summary>
-    /// Names that are no part of the model and may say that something is not whole: aria2 keeps its notes on a folder
-    /// beside it, and of a single file the scan lists nothing else.
+    /// Lists names outside the model that may indicate an incomplete download. aria2 keeps a folder's control file
+    /// beside the folder, and the scan of a single file lists no other names.
     /// </summary>
     private static IEnumerable<string> NamesBeside(FolderScanResult scan)
     {
@@ -50,8 +51,8 @@ internal static class ModelInspector
     }
 
     /// <summary>
-    /// Looks at the pieces of one file as at the file that they were cut from; of the findings the first piece has what
-    /// the file says. While one lacks, each is only counted.
+    /// Inspects the parts of a split file as one file, and reports the results on the first part. If a part is missing,
+    /// the others are only counted.
     /// </summary>
     private static IEnumerable<FileFinding> Parts(
         PartSet cut, Dictionary<string, ScannedFile> files, CancellationToken cancellation)
@@ -61,7 +62,7 @@ internal static class ModelInspector
             ? Inspect(cut.Whole, parts, new Quantisation(), cancellation)
             : new FileFinding { Path = cut.Whole, Form = FileForms.Of(cut.Whole, []) };
         var (needed, fault) = (whole.Needed, whole.Fault);
-        // The pieces but the last have one size. When the last has it, too, another one followed it.
+        // All parts but the last have the same size. If the last has that size too, a further part is missing.
         var isCutShort = fault is not null && fault.Offset >= parts.Sum(part => part.Bytes);
         if (isCutShort && cut.Next is { } next && parts.TrueForAll(part => part.Bytes == parts[0].Bytes))
             (needed, fault) = ([.. needed, new NeededFile(next, 0)], null);

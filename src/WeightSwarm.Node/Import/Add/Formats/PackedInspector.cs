@@ -5,33 +5,33 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Node.Import.Add.Formats;
 
 /// <summary>
-/// Looks into one compressed file, such as joblib's: inflates it up to a limit where .NET can, and else says that
-/// nobody knows what is in it.
+/// Inspects a compressed file, such as joblib's. Decompresses up to a limit if .NET supports the format, and otherwise
+/// reports the content as unknown.
 /// </summary>
 internal sealed class PackedInspector(string path, FileBytes bytes, CancellationToken cancellation)
 {
     private const long MaxInflated = 256 << 20;
 
-    /// <summary>What there is to say of the file.</summary>
-    /// <param name="head">Its first bytes.</param>
-    /// <param name="isPickled">By its name it holds pickles.</param>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <summary>Inspects the file.</summary>
+    /// <param name="head">The file's first bytes.</param>
+    /// <param name="isPickled">Whether the file name indicates a pickle.</param>
+    /// <exception cref="IOException">The file cannot be read.</exception>
     public FileFinding Inspect(ReadOnlySpan<byte> head, bool isPickled)
     {
         var by = FileSignature.Compression(head);
         var inner = new HeadParser(path);
         if (by == PackedBy.Other || !Run(by, inner))
-            return Finding(isPickled, [Unknown.Of(path, "is compressed, and was not looked into")]);
+            return Finding(isPickled, [Unknown.Of(path, "is compressed and was not inspected")]);
         if (FileSignature.IsPickle(inner.Bytes) || isPickled)
         {
             var pickle = new PickleParser(path);
             var isWhole = Run(by, pickle);
             if (pickle.IsMeant && isWhole) return Finding(false, Pickles.Hazards(path, pickle));
-            return Finding(true, [Unknown.Of(path, "is a compressed pickle of which not all could be read")]);
+            return Finding(true, [Unknown.Of(path, "is a compressed pickle that could not be read in full")]);
         }
         return FileForms.Of("", inner.Bytes) == FileForm.Other
             ? Finding(isPickled, [])
-            : Finding(isPickled, [Unknown.Of(path, "is compressed, and what it holds is not looked into")]);
+            : Finding(isPickled, [Unknown.Of(path, "is compressed, and its content was not inspected")]);
     }
 
     private bool Run(PackedBy by, ChunkParser parser)

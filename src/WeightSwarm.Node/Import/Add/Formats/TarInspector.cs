@@ -6,8 +6,8 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Node.Import.Add.Formats;
 
 /// <summary>
-/// Looks into a tar archive, in which NeMo and the first versions of torch keep pickles (POSIX.1-2017, pax, and GNU's
-/// forms of it): each member is looked at as a file.
+/// Inspects each member of a tar archive (POSIX.1-2017, pax or GNU) as a file. NeMo and early versions of torch store
+/// pickles in tar archives.
 /// </summary>
 internal sealed class TarInspector(string path, FileBytes bytes, int depth, CancellationToken cancellation)
 {
@@ -16,11 +16,11 @@ internal sealed class TarInspector(string path, FileBytes bytes, int depth, Canc
     private const int LongestPax = 64 << 10;
 
     private readonly List<Hazard> _hazards = [];
-    // What the header before a member says of its size, which the member's own has no room for.
+    // The next member's size from a pax header, used when it does not fit in the member's own header.
     private long? _size;
 
-    /// <summary>What there is to say of the archive.</summary>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <summary>Inspects the archive.</summary>
+    /// <exception cref="IOException">The archive cannot be read.</exception>
     public FileFinding Inspect()
     {
         Fault? fault = null;
@@ -32,7 +32,7 @@ internal sealed class TarInspector(string path, FileBytes bytes, int depth, Canc
             if (header.AsSpan().IndexOfAnyExcept((byte)0) < 0) break;
             if (members == MaxMembers)
             {
-                _hazards.Add(Unknown.Of(path, $"has more than {MaxMembers} members, of which not all were looked at"));
+                _hazards.Add(Unknown.Of(path, $"has more than {MaxMembers} members, and not all were inspected"));
                 break;
             }
             var size = _size ?? Size(header.AsSpan(124, 12));
@@ -57,13 +57,15 @@ internal sealed class TarInspector(string path, FileBytes bytes, int depth, Canc
         var finding = new FileInspector(name, content, new Quantisation(), depth + 1, cancellation).Inspect();
         foreach (var hazard in finding.Hazards)
             if (_hazards.Count < FileFinding.MaxHazards)
-                _hazards.Add(new Hazard(hazard.Label, path, $"holds '{name}', which {hazard.Why}"));
-        // Raw numbers follow the pickles of torch's first format, so only what has a directory or a header is judged.
+                _hazards.Add(new Hazard(hazard.Label, path, $"contains '{name}', which {hazard.Why}"));
+        // In torch's first format raw numbers follow the pickles, so only formats with a directory or header can fail.
         if (finding is { Fault: { } inner, Form: not (FileForm.Pickle or FileForm.PerhapsPickle) })
             fault = Fault.OfFile(path, $"its member {inner}");
     }
 
-    /// <summary>Octal digits, or after a first bit that is set a number of 11 bytes; negative for neither.</summary>
+    /// <summary>
+    /// Parses octal digits, or an 11-byte binary number if the first bit is set. Negative if invalid.
+    /// </summary>
     private static long Size(ReadOnlySpan<byte> field)
     {
         if ((field[0] & 0x80) == 0)

@@ -4,17 +4,14 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Add.Formats;
 
-/// <summary>Whether weights may be preserved: reads their headers, and refuses what is structurally broken.</summary>
+/// <summary>Reads the headers of weight files and rejects those that are structurally broken.</summary>
 internal static class WeightCheck
 {
     private const int MaxNamed = 5;
 
-    /// <summary>What the headers of a complete scan say.</summary>
-    /// <param name="scan">A complete scan.</param>
-    /// <param name="force">Take broken files, too.</param>
-    /// <param name="cancellation">Ends the work within one chunk.</param>
-    /// <exception cref="ControlException">A weight file is broken, and it is not forced.</exception>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <summary>Inspects the files of a complete scan. With <paramref name="force"/>, accepts broken files.</summary>
+    /// <exception cref="ControlException">A weight file is broken and force is off.</exception>
+    /// <exception cref="OperationCanceledException">The check was cancelled.</exception>
     public static ModelFacts Run(FolderScanResult scan, bool force, CancellationToken cancellation = default)
     {
         var facts = ModelInspector.Inspect(scan, cancellation);
@@ -22,7 +19,7 @@ internal static class WeightCheck
         return facts;
     }
 
-    /// <summary>Refuses weights that are broken, unless it is forced.</summary>
+    /// <summary>Rejects broken weights unless <paramref name="force"/> is set.</summary>
     /// <exception cref="ControlException">A weight file is broken.</exception>
     public static void Refuse(ModelFacts facts, bool force)
     {
@@ -31,6 +28,6 @@ internal static class WeightCheck
         var more = facts.Faults.Length > MaxNamed ? $"; and {facts.Faults.Length - MaxNamed} more files" : "";
         throw new ControlException(
             ControlExit.VerificationFailed, "broken-weights",
-            $"{named}{more}; fetch it again, or preserve it as it is with --force");
+            $"{named}{more}; download it again, or preserve it as is with --force");
     }
 }

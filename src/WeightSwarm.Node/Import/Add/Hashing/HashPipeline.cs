@@ -9,10 +9,10 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Import.Add.Hashing;
 
 /// <summary>
-/// Equal threads share the files of a model. A thread takes a file for the length of one piece, reads it block by
-/// block, and hashes each block all three ways while it is in the processor's cache. Only where there are fewer files
-/// than threads does it leave the piece's own hashes to others, in a buffer: then one big file keeps them all busy,
-/// too. (SHA-256 of a whole file is a chain, so no more than one thread can be at it.)
+/// Hashes a model's files on a set of identical worker threads. A worker takes a file for one piece, reads it block by
+/// block, and computes all three hashes of each block while it is in the CPU cache. If there are fewer files than
+/// workers, it passes the piece to other workers in a buffer, so that a single large file also keeps them all busy. (A
+/// file's SHA-256 is sequential, so only one thread can compute it at a time.)
 /// </summary>
 internal sealed class HashPipeline
 {
@@ -20,7 +20,7 @@ internal sealed class HashPipeline
     private const int BlockBytes = 1 << 17;
     private const int MaxOpenFiles = 8;
     private const long ReadAheadBytes = 8 << 20;
-    // What a disk must read ahead by itself, so that it is not asked to.
+    // A disk with at least this much read-ahead of its own needs no explicit read-ahead requests.
     private const long MinOwnReadAheadBytes = 1 << 20;
 
     private readonly object _lock = new();
@@ -53,7 +53,7 @@ internal sealed class HashPipeline
         _cancellation = cancellation;
         _totalBytes = files.Sum(file => file.Bytes);
         _mostBuffers = (int)Math.Min(workers * BufferBytesPerWorker / pieceLength, 3 * (workers - 1) + 1);
-        // Of a model whose files lie on several volumes, the first one's says enough: it is only advice.
+        // Read-ahead is only a hint, so checking the first file's volume is enough.
         _isReadAhead = files.Length > 0 &&
             VolumeReadAhead.Bytes(files[0].Stamp.Device) >= MinOwnReadAheadBytes;
         _files = new HashedFileState[files.Length];
@@ -71,19 +71,19 @@ internal sealed class HashPipeline
     /// <summary>SHA-1 of every piece.</summary>
     public ReadOnlyMemory<byte> PiecesV1 => _piecesV1;
 
-    /// <summary>How many bytes an earlier run had hashed.</summary>
+    /// <summary>Number of bytes already hashed by an earlier run.</summary>
     public long KeptBytes { get; private set; }
 
-    /// <summary>What the torrent says of each file.</summary>
+    /// <summary>Returns the torrent data of each file.</summary>
     public IReadOnlyList<HashedFile> Hashed() => [.. _files.Select(file => file.Hashed())];
 
-    /// <summary>SHA-256 of each file.</summary>
+    /// <summary>Returns the SHA-256 of each file.</summary>
     public IReadOnlyList<Hash256> Sha256() => [.. _files.Select(file => file.Sha256)];
 
-    /// <summary>What to keep of each file for a later run.</summary>
+    /// <summary>Returns the journal entry of each file, for use by a later run.</summary>
     public IEnumerable<IngestedFile> Kept() => _files.Select(file => file.ToKept());
 
-    /// <summary>Null when every byte is hashed, else why not.</summary>
+    /// <summary>Hashes all files. Returns null on success, otherwise the failure.</summary>
     public async Task<HashResult?> RunAsync()
     {
         await using var stop = _cancellation.Register(Stop).ConfigureAwait(false);
@@ -108,7 +108,7 @@ internal sealed class HashPipeline
         return true;
     }
 
-    // Threads of their own: they block on disks and on each other, which pool threads should not.
+    // Dedicated threads, because workers block on disks and on each other, which pool threads should not.
     private Task StartWorker() => Task.Factory.StartNew(
         () =>
         {
@@ -136,8 +136,8 @@ internal sealed class HashPipeline
     }
 
     /// <summary>
-    /// Waits for work: a file of which to read a piece, hashing it on the way or (piece given) into a buffer; or, file
-    /// null, a piece to hash. False when there is no more.
+    /// Waits for work; returns false when there is none left. With only a file, the worker reads and hashes its next
+    /// piece; with both, it reads that piece into the buffer; with only a buffer, it hashes it.
     /// </summary>
     private bool Next(out HashedFileState? file, out PieceBuffer? piece)
     {
@@ -168,7 +168,7 @@ internal sealed class HashPipeline
         return true;
     }
 
-    /// <summary>A buffer, if other threads have no file of their own and too few pieces to hash; else null.</summary>
+    /// <summary>Returns a buffer if other workers have no file and too few pieces to hash, otherwise null.</summary>
     private PieceBuffer? TakeBuffer()
     {
         var idle = _workers - _reading - _idle.Count - Math.Min(_unopened.Count, MaxOpenFiles - _open);
@@ -179,7 +179,7 @@ internal sealed class HashPipeline
         return new PieceBuffer(ArrayPool<byte>.Shared.Rent((int)_pieceLength));
     }
 
-    /// <summary>Reads one piece of a file; false when something is wrong with the file.</summary>
+    /// <summary>Reads the next piece of a file; false if the file changed or is unreadable.</summary>
     private bool Advance(HashedFileState file, PieceBuffer? piece, PieceHasher hasher, byte[] block)
     {
         int length;
@@ -193,7 +193,7 @@ internal sealed class HashPipeline
         }
         catch (FileNotFoundException)
         {
-            return Changed(file, "since it was listed: it is gone");
+            return Changed(file, "since it was listed: it no longer exists");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -218,7 +218,7 @@ internal sealed class HashPipeline
     {
         var offset = file.NextPiece * _pieceLength;
         piece?.Begin(file, file.NextPiece, length);
-        // The disk works on what comes later while this thread hashes.
+        // Let the disk read ahead while this thread hashes.
         if (!_isReadAhead)
             LinuxFiles.ReadAhead(file.Handle!, offset + Math.Max(ReadAheadBytes, _pieceLength), length);
         for (var done = 0; done < length;)
@@ -228,7 +228,7 @@ internal sealed class HashPipeline
             for (var filled = 0; filled < wanted;)
             {
                 var read = RandomAccess.Read(file.Handle!, target[filled..], offset + done + filled);
-                if (read == 0) return Changed(file, "while it was read: it became shorter");
+                if (read == 0) return Changed(file, "while it was being read: it became shorter");
                 filled += read;
             }
             file.Chain(target);
@@ -243,7 +243,7 @@ internal sealed class HashPipeline
     {
         var stamp = file.File.Stamp;
         if (FileStamp.Of(file.Handle!) != stamp || FileStamp.Of(file.File.FullPath) != stamp)
-            return Changed(file, "while it was read");
+            return Changed(file, "while it was being read");
         if (file.EndChain()) _journal?.Keep(file.ToKept());
         return true;
     }
@@ -272,7 +272,7 @@ internal sealed class HashPipeline
     }
 
     private bool Changed(HashedFileState file, string when) => Fail(
-        HashOutcome.Changed, $"'{file.File.FullPath}' changed {when}; let it rest and add it again");
+        HashOutcome.Changed, $"'{file.File.FullPath}' changed {when}; wait until it stops changing, then add it again");
 
     private bool Fail(HashOutcome outcome, string reason)
     {

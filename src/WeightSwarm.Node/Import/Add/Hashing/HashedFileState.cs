@@ -8,13 +8,13 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Import.Add.Hashing;
 
 /// <summary>
-/// The hashes of one file in the making. One thread at a time reads it, in sequence, and hashes the whole file; its
-/// pieces are hashed by any thread in any order.
+/// Hashing state of one file. One thread at a time reads the file sequentially and computes its SHA-256; any thread can
+/// hash its pieces, in any order.
 /// </summary>
-/// <param name="file">What was scanned.</param>
-/// <param name="pieceLength">Bytes.</param>
-/// <param name="v1">Room for SHA-1 of each of its pieces.</param>
-/// <param name="padded">Its last v1 piece is filled up with zeros.</param>
+/// <param name="file">The scanned file.</param>
+/// <param name="pieceLength">Piece length in bytes.</param>
+/// <param name="v1">Receives the SHA-1 of each piece.</param>
+/// <param name="padded">Whether the last v1 piece is padded with zeros.</param>
 internal sealed class HashedFileState(ScannedFile file, long pieceLength, Memory<byte> v1, bool padded) : IDisposable
 {
     private readonly int _pieces = (int)PieceLength.Count(file.Bytes, pieceLength);
@@ -26,14 +26,14 @@ internal sealed class HashedFileState(ScannedFile file, long pieceLength, Memory
     public ScannedFile File => file;
     /// <summary>The piece to read next.</summary>
     public int NextPiece { get; set; }
-    /// <summary>Every byte was read, and none changed meanwhile.</summary>
+    /// <summary>Whether the file was read to its end without changing.</summary>
     public bool IsRead { get; private set; }
-    /// <summary>Open while it is read.</summary>
+    /// <summary>Open while the file is being read.</summary>
     public SafeFileHandle? Handle { get; set; }
-    /// <summary>SHA-256 of the whole file, once all is read.</summary>
+    /// <summary>SHA-256 of the file; valid once it has been read.</summary>
     public Hash256 Sha256 { get; private set; }
 
-    /// <summary>Prepares for the file's pieces.</summary>
+    /// <summary>Initialises the hash state for an opened file.</summary>
     public void Begin(SafeFileHandle handle)
     {
         Handle = handle;
@@ -42,10 +42,10 @@ internal sealed class HashedFileState(ScannedFile file, long pieceLength, Memory
         _left = _pieces + 1;
     }
 
-    /// <summary>The next block of the whole file's hash.</summary>
+    /// <summary>Appends the next block to the file's SHA-256.</summary>
     public void Chain(ReadOnlySpan<byte> block) => _whole!.AppendData(block);
 
-    /// <summary>Ends the whole file's hash; true when every hash of the file is known.</summary>
+    /// <summary>Finishes the file's SHA-256; true if all of the file's hashes are now known.</summary>
     public bool EndChain()
     {
         Sha256 = new Hash256(_whole!.GetHashAndReset());
@@ -54,7 +54,7 @@ internal sealed class HashedFileState(ScannedFile file, long pieceLength, Memory
         return Interlocked.Decrement(ref _left) == 0;
     }
 
-    /// <summary>The v1 and v2 hashes of a piece that went into the hasher; true when every hash is known.</summary>
+    /// <summary>Stores the v1 and v2 hashes of the piece in the hasher; true if all hashes are now known.</summary>
     public bool EndPiece(int index, PieceHasher hasher)
     {
         var leaves = hasher.End(padded, v1.Span.Slice(index * Sha1.Size, Sha1.Size));
@@ -63,12 +63,14 @@ internal sealed class HashedFileState(ScannedFile file, long pieceLength, Memory
         return Interlocked.Decrement(ref _left) == 0;
     }
 
-    /// <summary>What to keep of it for a later run; once every hash is known.</summary>
+    /// <summary>Creates the journal entry for a later run. Requires all hashes to be known.</summary>
     public IngestedFile ToKept() => new(
         file.FullPath, file.Bytes, file.Stamp.ModifiedNs, file.Stamp.ChangedNs, file.Stamp.Inode, Sha256, _root,
         v1.ToArray(), _layer);
 
-    /// <summary>Takes the hashes that an earlier run kept, instead of reading; false when they do not fit.</summary>
+    /// <summary>
+    /// Restores the hashes from an earlier run instead of reading; false if their sizes do not match.
+    /// </summary>
     public bool TryTake(IngestedFile kept)
     {
         var layer = _pieces > 1 ? _pieces * Hash256.Size : 0;
@@ -78,7 +80,7 @@ internal sealed class HashedFileState(ScannedFile file, long pieceLength, Memory
         return true;
     }
 
-    /// <summary>What the torrent says of the file; once every hash is known.</summary>
+    /// <summary>Returns the file's torrent data. Requires all hashes to be known.</summary>
     public HashedFile Hashed()
     {
         var root = _pieces > 1 ? MerkleTree.LargeFileRoot(_layer, pieceLength) : _root;

@@ -4,8 +4,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Import.Add.Hashing;
 
 /// <summary>
-/// Which files of one <c>add</c> are hashed already: those that an earlier run kept and that have the same stamp now,
-/// and those that this run finishes. Small files are written together, since every write waits for the disk.
+/// Records which files of an <c>add</c> are already hashed: those saved by an earlier run whose stamp is unchanged, and
+/// those finished by this run. Entries for small files are batched, because every write waits for the disk.
 /// </summary>
 internal sealed class IngestJournal
 {
@@ -20,14 +20,14 @@ internal sealed class IngestJournal
     private long _pendingBytes;
     private long _lastWrite = Environment.TickCount64;
 
-    /// <summary>With what an earlier run kept under that key.</summary>
+    /// <summary>Loads the entries that an earlier run saved under the key.</summary>
     public IngestJournal(IngestStore store, IngestKey key)
     {
         (_store, _key) = (store, key);
         _kept = store.Load(key).ToDictionary(file => file.Path, StringComparer.Ordinal);
     }
 
-    /// <summary>The hashes of a file that has not changed since they were made, or null.</summary>
+    /// <summary>Returns a file's saved hashes, or null if there are none or the file has changed.</summary>
     public IngestedFile? Find(ScannedFile file)
     {
         if (!_kept.TryGetValue(file.FullPath, out var kept)) return null;
@@ -35,7 +35,7 @@ internal sealed class IngestJournal
         return stamp == (file.Bytes, file.Stamp.ModifiedNs, file.Stamp.ChangedNs, file.Stamp.Inode) ? kept : null;
     }
 
-    /// <summary>Keeps a finished file, within two seconds of work or 256 MiB.</summary>
+    /// <summary>Records a finished file. Writes are batched for up to two seconds of work or 256 MiB.</summary>
     public void Keep(IngestedFile file)
     {
         lock (_lock)
@@ -47,7 +47,7 @@ internal sealed class IngestJournal
         }
     }
 
-    /// <summary>Writes what has not been written yet.</summary>
+    /// <summary>Writes the pending entries.</summary>
     public void Flush()
     {
         lock (_lock)

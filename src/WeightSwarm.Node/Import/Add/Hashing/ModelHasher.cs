@@ -9,30 +9,30 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Import.Add.Hashing;
 
 /// <summary>
-/// Hashes a model in one pass in which every file is read once: SHA-1 of v1's pieces, BEP 52's trees, and SHA-256 of
-/// each file. See <see cref="HashPipeline"/> for how the threads share the work. With a journal, a run that was cut
-/// short goes on with the next file: what was read of the file in hand is read again, since the state of a SHA-256
-/// cannot be saved with the framework's hashes.
+/// Computes the SHA-1 of v1 pieces, the BEP 52 trees and each file's SHA-256, reading every file once. See
+/// <see cref="HashPipeline"/> for the threading. With a journal, an interrupted run resumes after the finished files; a
+/// partly read file is read again, because .NET cannot save the state of a SHA-256.
 /// </summary>
 internal sealed class ModelHasher
 {
     private readonly int _workers;
 
-    /// <summary>Hashes with so many threads, 1 to 64; 0 takes one per processor.</summary>
+    /// <summary>Creates a hasher with 1 to 64 threads; 0 means one per processor.</summary>
     public ModelHasher(int workers = 0)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(workers);
         _workers = Math.Clamp(workers == 0 ? Environment.ProcessorCount : workers, 1, 64);
     }
 
-    /// <summary>Hashes what a complete scan found. Memory: at most 64 MiB of buffers per thread.</summary>
+    /// <summary>Hashes the files of a complete scan, using at most 64 MiB of buffers per thread.</summary>
     /// <param name="scan">A complete scan.</param>
     /// <param name="torrentName">See <see cref="ModelName.TorrentName"/>.</param>
-    /// <param name="progress">Called by one thread at a time, bytes never fewer than before.</param>
-    /// <param name="pieceLength">Bytes; null for <see cref="PieceLength.For"/>.</param>
-    /// <param name="ingest">Where finished files are kept and looked for; null: nowhere.</param>
-    /// <param name="cancellation">Ends the work within one piece.</param>
-    /// <exception cref="OperationCanceledException">It was cancelled; finished files are kept.</exception>
+    /// <param name="progress">Called by one thread at a time; the byte count never decreases.</param>
+    /// <param name="pieceLength">Piece length in bytes; null uses <see cref="PieceLength.For"/>.</param>
+    /// <param name="ingest">Store for the hashes of finished files; null disables resuming.</param>
+    /// <param name="cancellation">Checked after each piece.</param>
+    /// <exception cref="OperationCanceledException">Hashing was cancelled; the hashes of finished files are
+    /// saved.</exception>
     public async Task<HashResult> HashAsync(
         FolderScanResult scan, string torrentName, IProgress<WeightProgress>? progress = null,
         long? pieceLength = null, IngestStore? ingest = null, CancellationToken cancellation = default)
@@ -52,15 +52,15 @@ internal sealed class ModelHasher
     }
 
     /// <summary>
-    /// Hashes one file of a model whose other files are not here yet, and keeps the hashes for the <c>add</c> of the
-    /// whole, which then does not read it again.
+    /// Hashes one file of a model whose other files have not arrived yet, and saves the hashes so that the later
+    /// <c>add</c> does not read it again.
     /// </summary>
-    /// <param name="file">As it is now, and will be then.</param>
-    /// <param name="key">With which the whole will be hashed.</param>
-    /// <param name="journal">Of that key; where the hashes are kept, and those of an earlier run are.</param>
-    /// <param name="cancellation">Ends the work within one piece.</param>
+    /// <param name="file">Must not change before the <c>add</c>.</param>
+    /// <param name="key">The key with which the complete model will be hashed.</param>
+    /// <param name="journal">The journal for that key, including entries from earlier runs.</param>
+    /// <param name="cancellation">Checked after each piece.</param>
     /// <returns>SHA-256 of the file.</returns>
-    /// <exception cref="IOException">It cannot be read, or changes.</exception>
+    /// <exception cref="IOException">The file cannot be read or has changed.</exception>
     internal async Task<Hash256> HashFileAsync(
         ScannedFile file, IngestKey key, IngestJournal journal, CancellationToken cancellation)
     {
@@ -89,8 +89,8 @@ internal sealed class ModelHasher
     }
 
     /// <summary>
-    /// About how long the .torrent becomes, in which each file stands twice with its path, and once with its padding. A
-    /// manifest is always shorter, and has the same limit.
+    /// Estimates the size of the .torrent, which lists each file twice with its path and once as padding. The manifest
+    /// has the same limit and is always smaller.
     /// </summary>
     private static long MetainfoBytes(FolderScanResult scan, long pieceLength) => scan.Files.Sum(file =>
     {
@@ -101,12 +101,12 @@ internal sealed class ModelHasher
 
     private static HashResult TooLong(FolderScanResult scan, long bytes) => new(
         HashOutcome.Unsuitable,
-        $"'{scan.Root}' has {scan.Files.Length} files, whose .torrent would have about {bytes} bytes; "
-            + $"{Metainfo.MaxBytes} is the limit; pack some of them together",
+        $"'{scan.Root}' has {scan.Files.Length} files, so its .torrent would be about {bytes} bytes; the limit is " +
+        $"{Metainfo.MaxBytes}; pack some of the files into an archive",
         null);
 
     private static HashResult TooManyPieces(FolderScanResult scan, long pieces, long length) => new(
         HashOutcome.Unsuitable,
-        $"'{scan.Root}' has {pieces} pieces of {length} bytes; {Metainfo.MaxPieces} is the limit; split the model",
+        $"'{scan.Root}' has {pieces} pieces of {length} bytes; the limit is {Metainfo.MaxPieces}; split the model",
         null);
 }

@@ -5,7 +5,7 @@ internal sealed class PieceBuffer(byte[] memory)
 {
     public byte[] Memory => memory;
     public HashedFileState File { get; private set; } = null!;
-    /// <summary>Which piece of its file.</summary>
+    /// <summary>Index of the piece within its file.</summary>
     public int Index { get; private set; }
     public int Length { get; private set; }
 
