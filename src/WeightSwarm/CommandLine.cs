@@ -8,7 +8,7 @@ using WeightSwarm.Cli.Usage;
 
 namespace WeightSwarm.Cli;
 
-/// <summary>The whole command line: the verbs, what all of them share, and how a run of one ends.</summary>
+/// <summary>Builds the command tree and global options, runs a command and reports its errors.</summary>
 internal sealed class CommandLine
 {
     private readonly Terminal _terminal;
@@ -16,8 +16,8 @@ internal sealed class CommandLine
 
     private readonly Option<string?> _state = new("--state")
     {
-        Description = "The daemon's state folder (default: WEIGHTSWARM_STATE, or ~/.local/state/weightswarm if "
-            + "it is there, or the system service's)",
+        Description = "State folder of the daemon (default: WEIGHTSWARM_STATE, else ~/.local/state/weightswarm if it " +
+        "exists, else that of the system service)",
         HelpName = "DIR",
         Recursive = true,
     };
@@ -30,23 +30,23 @@ internal sealed class CommandLine
 
     private readonly Option<bool> _wide = new("--wide", "-v")
     {
-        Description = "Show all that is known, and all columns of tables, however narrow the terminal is",
+        Description = "Show all details and all table columns, regardless of terminal width",
         Recursive = true,
     };
 
-    /// <param name="terminal">Where it prints.</param>
-    /// <param name="machine">What <c>service</c> installs on.</param>
-    /// <param name="daemon">Runs a daemon until it is stopped; null: there is no such verb.</param>
+    /// <param name="terminal">The terminal to print to.</param>
+    /// <param name="machine">The machine that <c>service</c> installs on.</param>
+    /// <param name="daemon">Runs the daemon until it is stopped; null omits the <c>daemon</c> command.</param>
     public CommandLine(Terminal terminal, Machine machine, DaemonRunner? daemon)
     {
         _terminal = terminal;
         _verbs = new Verbs(this, machine, daemon);
     }
 
-    /// <summary>The verbs and their options.</summary>
+    /// <summary>The root command with all subcommands.</summary>
     public RootCommand Root => field ??= RootWith(_verbs.All);
 
-    /// <summary>Parses and runs one command line; every way to end is an exit code.</summary>
+    /// <summary>Parses and runs a command line and returns the exit code.</summary>
     public async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
         if (args.Length == 0 && _terminal.OutIsTerminal)
@@ -68,7 +68,7 @@ internal sealed class CommandLine
         return await parsed.InvokeAsync(configuration, cancellation);
     }
 
-    /// <summary>Makes a verb do its work: reads its options, runs it, and reports how it ended.</summary>
+    /// <summary>Sets a command's action, which reads the options, runs the command and reports errors.</summary>
     public void Bind<TOptions>(
         Command command, Func<ParseResult, TOptions> options, Func<TOptions, Session, Task<ExitCode>> run) =>
         command.SetAction(async (parsed, cancellation) =>
@@ -102,7 +102,7 @@ internal sealed class CommandLine
     private RootCommand RootWith(IEnumerable<Command> verbs)
     {
         var root = new RootCommand(
-            "Keeps openly released model weights alive: shares them, and sees to it that there are enough copies.")
+            "Keeps open model weights available by sharing them and maintaining enough copies.")
         {
             _state, _json, _wide,
         };
@@ -111,14 +111,14 @@ internal sealed class CommandLine
         return root;
     }
 
-    /// <summary>With the verbs that are named alone, as far as they make sense of the words; else with all.</summary>
+    /// <summary>Parses with only the commands named in the arguments; falls back to all if that fails.</summary>
     private ParseResult Parse(string[] args)
     {
         var parsed = Parse(RootWith(_verbs.Named(args)), args);
         return parsed.CommandResult.Parent is not null && UsageProblem.Of(parsed) is null ? parsed : Parse(Root, args);
     }
 
-    // No response files: '@' is an ordinary character of a file name.
+    // Disable response files: '@' is a valid character in a file name.
     private static ParseResult Parse(RootCommand root, string[] args) =>
         root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
 

@@ -5,26 +5,25 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>accept N</c>: takes back a rule of <c>decline</c>.</summary>
+/// <summary><c>accept N</c>: removes a rule created by <c>decline</c>.</summary>
 internal static class AcceptCommand
 {
-    /// <param name="Number">Of the rule.</param>
     internal sealed record Options(uint Number);
 
     public static Command Create(CommandLine commandLine)
     {
         var number = new Argument<uint>("N")
         {
-            Description = "Its number, as 'declined' lists it",
+            Description = "Rule number, as listed by 'declined'",
             CustomParser = result =>
             {
                 var text = result.Tokens[0].Value;
                 if (uint.TryParse(text, out var value) && value > 0) return value;
-                result.AddError($"'{text}' is not the number of a rule: 'weightswarm declined' lists them");
+                result.AddError($"'{text}' is not a rule number: 'weightswarm declined' lists the rules");
                 return 0;
             },
         };
-        var command = new Command("accept", "Take back what was declined; 'proposals accept' is another matter")
+        var command = new Command("accept", "Remove a 'decline' rule (for proposals, see 'proposals accept')")
         {
             number,
         };
@@ -38,7 +37,7 @@ internal static class AcceptCommand
         var reply = await daemon.Client.AcceptAsync(new AcceptRequest { Number = options.Number }, daemon.Unary());
         DeclineReport.Print("accept", session, reply, text =>
         {
-            text.Line($"Rule {reply.Number} is taken back; {Plural.Format(reply.Rules.Count, "rule")} left.");
+            text.Line($"Removed rule {reply.Number}; {Plural.Format(reply.Rules.Count, "rule")} left.");
             if (reply.Rules.Count > 0) DeclineReport.WriteList(text, reply);
         });
         return ExitCode.Ok;

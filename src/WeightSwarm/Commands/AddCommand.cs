@@ -7,18 +7,18 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Commands;
 
 /// <summary>
-/// <c>add PATH</c>: hashes a model, catalogues it unless it is catalogued already, and seeds it where it lies.
-/// <c>add ORG/MODEL</c> is <see cref="AddFromHub"/>.
+/// <c>add PATH</c>: hashes a model, catalogues it if necessary, and seeds it in place. For <c>add ORG/MODEL</c>, see
+/// <see cref="AddFromHub"/>.
 /// </summary>
 internal static class AddCommand
 {
-    /// <param name="Path">Absolute.</param>
-    /// <param name="Name">ORG/MODEL; empty: as the folder says.</param>
-    /// <param name="Licence">As people write it; empty: as the model card says.</param>
-    /// <param name="Revision">Empty: as the folder says, or derived from the content.</param>
-    /// <param name="Copies">0: the network's.</param>
-    /// <param name="Force">Preserve weight files that are structurally broken, too.</param>
-    /// <param name="Origin">URL under which the files lie by their paths; empty: none.</param>
+    /// <param name="Path">Absolute path.</param>
+    /// <param name="Name">ORG/MODEL; empty to infer it from the folder.</param>
+    /// <param name="Licence">The licence as typed; empty to read it from the model card.</param>
+    /// <param name="Revision">Empty to infer it from the folder or derive it from the content.</param>
+    /// <param name="Copies">0 for the network's default.</param>
+    /// <param name="Force">Add the model even if a weight file is malformed.</param>
+    /// <param name="Origin">Base URL of the files; empty for none.</param>
     internal sealed record Options(
         string Path, string Name, string Licence, string Revision, uint Copies, bool Force, string Origin)
     {
@@ -26,22 +26,21 @@ internal static class AddCommand
 
         public string[] Exclude { get; init; } = [];
 
-        /// <summary>Models of a hub, as they were typed, which then are meant in place of the path.</summary>
+        /// <summary>Hugging Face models as typed. If there are any, the path is ignored.</summary>
         public string[] Models { get; init; } = [];
 
-        /// <summary>Address of the hub; empty: the usual one.</summary>
+        /// <summary>URL of Hugging Face or a compatible server; empty for the default.</summary>
         public string Hub { get; init; } = "";
 
-        /// <summary>Patterns of the hub's files that are wanted; none: all.</summary>
+        /// <summary>Patterns that select the files to download; empty for all files.</summary>
         public string[] Files { get; init; } = [];
 
-        /// <summary>Add the models, too, without which these do not run, if nobody keeps them.</summary>
+        /// <summary>Also add required models that the network does not have.</summary>
         public bool WithNeeded { get; init; }
 
-        /// <summary>Show what would be published, and publish nothing.</summary>
         public bool DryRun { get; init; }
 
-        /// <summary>Ask nothing.</summary>
+        /// <summary>Do not ask for confirmation.</summary>
         public bool Yes { get; init; }
     }
 
@@ -49,34 +48,37 @@ internal static class AddCommand
     {
         var path = new Argument<string[]>("MODEL")
         {
-            Description = "ORG/MODEL[@REVISION], which is fetched from a hub, or several; or a PATH: the folder with "
-                + "the model's files, which are only read, one file, or a hub's cache; or a magnet link or .torrent",
+            Description = "One or more ORG/MODEL[@REVISION] to download from Hugging Face; or the PATH of a model " +
+            "folder, a single file or a Hugging Face cache (never modified); or a magnet link or .torrent file",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var from = Text("--from", "FILE", "Models of a hub, one on each line; '#' begins a remark");
-        var name = Text("--name", "ORG/MODEL", "Its name (default: as the folder says)");
+        var from = Text("--from", "FILE", "Read Hugging Face models from FILE, one per line; '#' starts a comment");
+        var name = Text("--name", "ORG/MODEL", "Model name (default: inferred from the folder)");
         var licence = Text(
-            "--licence", "SPDX", "Its licence, such as Apache-2.0 or LicenseRef-Llama (default: the model card's)");
+            "--licence", "SPDX", "Licence, such as Apache-2.0 or LicenseRef-Llama (default: from the model card)");
         licence.Aliases.Add("--license");
-        var revision = Text("--revision", "R", "Which revision it is (default: as the folder says, or by its content)");
-        var copies = CommonOptions.Copies("How many copies are wanted, 1 to 64 (default: as the network's rules say)");
-        var force = new Option<bool>("--force") { Description = "Preserve it even if a weight file is broken" };
+        var revision = Text(
+            "--revision", "R", "Revision (default: inferred from the folder, or derived from the content)");
+        var copies = CommonOptions.Copies("Number of copies to keep, 1 to 64 (default: from the network rules)");
+        var force = new Option<bool>("--force") { Description = "Add the model even if a weight file is broken" };
         var origin = Text(
             "--origin", "URL",
-            "Where the files lie on the web by their paths, such as https://huggingface.co/ORG/MODEL/resolve/COMMIT/; "
-                + "nodes fetch from there while too few have them");
-        var include = Globs("--include", "Take files that would be left out, such as .env; may be repeated");
-        var exclude = Globs("--exclude", "Leave more files out; may be repeated");
-        var hub = Text("--hub", "URL", "Which hub to fetch from (default: HF_ENDPOINT, or https://huggingface.co)");
-        var files = Globs("--files", "Fetch only these files from the hub, such as '*Q4_K_M*'; may be repeated");
+            "Base URL of the files, such as https://huggingface.co/ORG/MODEL/resolve/COMMIT/; nodes download from it " +
+            "while too few peers have them");
+        var include = Globs("--include", "Include files that are skipped by default, such as .env; may be repeated");
+        var exclude = Globs("--exclude", "Exclude matching files; may be repeated");
+        var hub = Text(
+            "--hub", "URL", "Hugging Face server or mirror to use (default: HF_ENDPOINT, or https://huggingface.co)");
+        var files = Globs("--files", "Download only matching files, such as '*Q4_K_M*'; may be repeated");
         var withNeeded = new Option<bool>("--with-needed")
         {
-            Description = "Also add, from the hub, the models that it needs to run and that nobody keeps",
+            Description = "Also add, from Hugging Face, any required models that the network does not have",
         };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Show what would be published, and stop" };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask before it is published" };
+        var dryRun = new Option<bool>(
+            "--dry-run") { Description = "Show what would be published without publishing it" };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Publish without asking for confirmation" };
         var command = new Command(
-            "add", "Have a model preserved; it is listed in the network, and shared from where it lies")
+            "add", "Add a model to the network's catalogue and share it in place")
         {
             path, from, name, licence, revision, copies, force, hub, files, origin, include, exclude, withNeeded,
             dryRun, yes,
@@ -108,10 +110,11 @@ internal static class AddCommand
         if (options.Models.Length > 0) return await AddFromHub.RunAsync(options, session);
         if (options.Hub.Length > 0 && !options.WithNeeded || options.Files.Length > 0)
             throw new CliException(
-                ExitCode.Usage, "usage", $"--hub and --files are for a model of a hub, and '{options.Path}' is a path");
+                ExitCode.Usage, "usage",
+                $"--hub and --files apply only to Hugging Face models, but '{options.Path}' is a path");
         using var daemon = await session.ConnectAsync();
         var asks = Asks(options, session);
-        // A daemon that is older than this program knows neither a preview nor patterns: it would publish everything.
+        // An older daemon ignores patterns and would publish everything; it rejects the preview instead.
         var needsPreview = options.DryRun || asks || options.WithNeeded || options.Name.Length == 0
             || options.Include.Length + options.Exclude.Length > 0;
         if (!needsPreview) return AddReport.Print(session, [await AddAsync(daemon, session, options, options.Path)]);
@@ -134,7 +137,7 @@ internal static class AddCommand
             }
             catch (Exception e) when (preview.Models.Count > 1 && ErrorOf(e) is { ExitCode: not ExitCode.Interrupted })
             {
-                // One that cannot be added is no reason to leave the others out.
+                // One failure does not stop the other models from being added.
                 var error = ErrorOf(e)!;
                 session.Say(PreviewReport.Of(model.Path, error.Message));
                 if (worst == ExitCode.Ok) worst = error.ExitCode;
@@ -150,10 +153,12 @@ internal static class AddCommand
         return worst;
     }
 
-    /// <summary>Whether somebody is there who can answer.</summary>
+    /// <summary>Whether to ask the user for confirmation.</summary>
     public static bool Asks(Options options, Session session) => session.CanAsk && !options.Yes;
 
-    /// <summary>What else would have to be added; none where nobody wants to know.</summary>
+    /// <summary>
+    /// Finds required models that are missing. Returns none if they would be neither added nor offered.
+    /// </summary>
     public static async Task<IReadOnlyList<PreviewInfo>> NeededAsync(
         DaemonConnection daemon, Session session, Options options, PreviewReply preview) =>
         options.WithNeeded || Asks(options, session) && !options.DryRun
@@ -164,8 +169,8 @@ internal static class AddCommand
     private static CliException? ErrorOf(Exception e) =>
         e as CliException ?? (e is RpcException failed ? DaemonErrors.From(failed) : null);
 
-    /// <summary>Shows what would be published, and asks once.</summary>
-    /// <exception cref="CliException">The answer is not yes.</exception>
+    /// <summary>Shows what would be published and asks for confirmation.</summary>
+    /// <exception cref="CliException">The user did not confirm.</exception>
     public static void Confirm(Session session, PreviewReply preview)
     {
         PreviewReport.Write(session.Terminal.Aside(), preview);
@@ -174,7 +179,7 @@ internal static class AddCommand
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }
 
-    /// <summary>Asks a question on the terminal.</summary>
+    /// <summary>Asks a yes/no question on the terminal.</summary>
     public static bool IsYes(Session session, string question)
     {
         session.Terminal.Error.Write(question + " [y/N] ");
@@ -185,10 +190,10 @@ internal static class AddCommand
     private static Task<AddResult> AddAsync(DaemonConnection daemon, Session session, Options options, string path) =>
         FollowAsync(session, () => daemon.Client.Add(Request(options, path), daemon.Streaming()));
 
-    /// <summary>Shows the progress of a model that is being added, and answers with what became of it.</summary>
+    /// <summary>Shows progress while a model is added, and returns the result.</summary>
     public static Task<AddResult> FollowAsync(Session session, Func<AsyncServerStreamingCall<AddEvent>> begin)
     {
-        session.AfterInterrupt = "to go on, run the same command again";
+        session.AfterInterrupt = "run the same command again to resume";
         return ProgressDisplay.ShowAsync(session.Terminal, async report =>
         {
             using var call = begin();

@@ -7,15 +7,17 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>add ORG/MODEL…</c>: the daemon fetches models from a hub, and adds them.</summary>
+/// <summary><c>add ORG/MODEL…</c>: has the daemon download models from Hugging Face and add them.</summary>
 internal static class AddFromHub
 {
-    /// <summary>What became of one of several.</summary>
+    /// <summary>The outcome for one model.</summary>
     private sealed record End(AddResult? Result, CliException? Problem);
 
-    /// <summary>The arguments of <c>add</c>, and after them what a file lists: one on each line, each once.</summary>
-    /// <param name="arguments">May be none where there is a file.</param>
-    /// <param name="file">Its path; empty: there is none.</param>
+    /// <summary>
+    /// Returns the arguments of <c>add</c> followed by the lines of the list file, without duplicates.
+    /// </summary>
+    /// <param name="arguments">May be empty if a file is given.</param>
+    /// <param name="file">Path of the list file; empty for none.</param>
     /// <exception cref="CliException">There is nothing to add, or the file cannot be read.</exception>
     public static string[] WithList(string[] arguments, string file)
     {
@@ -23,31 +25,32 @@ internal static class AddFromHub
         if (all.Length > 0) return [.. all.Distinct(StringComparer.Ordinal)];
         throw new CliException(
             ExitCode.Usage, "usage",
-            file.Length > 0 ? $"'{file}' lists no model: write one on each line, as ORG/MODEL"
-                : "say what to add: ORG/MODEL, a PATH, or --from FILE with one model on each line; "
-                    + "see 'weightswarm add --help'");
+            file.Length > 0 ? $"'{file}' lists no models: write one ORG/MODEL per line"
+                : "nothing to add: specify ORG/MODEL, a PATH, or --from FILE with one model per line; see " +
+                    "'weightswarm add --help'");
     }
 
     /// <summary>
-    /// The arguments of <c>add</c> where they are models of a hub, or a torrent; none where it is a path, as whatever
-    /// else exists is, and whatever else is given a name.
+    /// Returns the arguments if they are Hugging Face models or a torrent, and none for a path. Any other argument is a
+    /// path if it exists or a name is given.
     /// </summary>
-    /// <exception cref="CliException">There are several, and one is a path.</exception>
+    /// <exception cref="CliException">There are several arguments and one is a path or a torrent.</exception>
     public static string[] Among(string[] arguments, string name, bool hasHub)
     {
         if (arguments.Any(TorrentArgument.IsOne))
             return arguments.Length == 1 ? arguments : throw new CliException(
-                ExitCode.Usage, "usage", "add torrents one by one, each with a --name of its own");
+                ExitCode.Usage, "usage", "add torrents one at a time, each with its own --name");
         var models = name.Length > 0 ? []
             : arguments.Where(argument => !Path.Exists(argument) && (hasHub || HubNames.IsOne(argument))).ToArray();
         if (models.Length == arguments.Length || arguments.Length == 1) return models;
         throw new CliException(
             ExitCode.Usage, "usage",
-            $"'{arguments.Except(models).First()}' is a path: add paths one by one, and only models of a hub together");
+            $"'{arguments.Except(models).First()}' is a path: add paths one at a time; only Hugging Face models can " +
+            $"be added together");
     }
 
-    /// <summary>Fetches and adds models, or shows what they would be.</summary>
-    /// <exception cref="CliException">It was interrupted, which does not end the jobs.</exception>
+    /// <summary>Downloads and adds models, or previews them.</summary>
+    /// <exception cref="CliException">The command was interrupted; the jobs keep running.</exception>
     public static async Task<ExitCode> RunAsync(AddCommand.Options options, Session session)
     {
         using var daemon = await session.ConnectAsync();
@@ -62,7 +65,7 @@ internal static class AddFromHub
             var needed = await AddCommand.NeededAsync(daemon, session, options, preview);
             if (options.WithNeeded) preview.Models.AddRange(needed);
             if (options.DryRun) return PreviewReport.Print(session, preview);
-            // What is catalogued is published already.
+            // A catalogued model is already public and needs no confirmation.
             if (asks && preview.Models.Any(model => model.Alike.Length == 0)) AddCommand.Confirm(session, preview);
             if (options.WithNeeded || asks && NeededModels.AreWanted(session, needed))
                 requests.AddRange(needed.Select(model => NeededBy(options, model.Name, session)));
@@ -70,22 +73,22 @@ internal static class AddFromHub
         return await FetchAsync(daemon, session, requests, []);
     }
 
-    /// <summary>How a model is added that another one needs: whole, and as its hub has it now.</summary>
+    /// <summary>Creates the request for a required model: all files of its latest revision.</summary>
     public static AddRequest NeededBy(AddCommand.Options options, string model, Session session)
     {
         var own = options with { Licence = "", Revision = "", Origin = "", Force = false, Include = [], Exclude = [] };
         return RequestOf(own with { Files = [] }, model, session.Terminal.Environment);
     }
 
-    /// <summary>Fetches and adds models, and prints what became of them and of those that were added before.</summary>
-    /// <exception cref="CliException">It was interrupted, which does not end the jobs.</exception>
+    /// <summary>Downloads and adds models, and prints their results together with the earlier ones.</summary>
+    /// <exception cref="CliException">The command was interrupted; the jobs keep running.</exception>
     public static async Task<ExitCode> FetchAsync(
         DaemonConnection daemon, Session session, IReadOnlyList<AddRequest> requests, IReadOnlyList<AddResult> earlier)
     {
         var jobs = new ConcurrentDictionary<string, JobInfo>();
         try
         {
-            // All of them are begun at once, so that the terminal may be closed before the first has ended.
+            // Start all jobs now, so that the terminal can be closed before the first one finishes.
             var ends = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.WhenAll(requests.Select(
                 request => AddAsync(daemon, request, job => Report(report, jobs, request.Path, job)))));
             return Print(session, requests, ends, earlier);
@@ -133,7 +136,7 @@ internal static class AddFromHub
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new CliException(ExitCode.Usage, "usage", $"the list '{file}' cannot be read: {e.Message}");
+            throw new CliException(ExitCode.Usage, "usage", $"cannot read the list '{file}': {e.Message}");
         }
     }
 
@@ -196,12 +199,13 @@ internal static class AddFromHub
         if (useless is not null)
             throw new CliException(
                 ExitCode.Usage, "usage",
-                isTorrent ? $"{useless} does not go with a torrent, which is fetched and added whole"
-                    : $"{useless} is for a folder, and '{model}' is no path: choose files of a hub with --files");
+                isTorrent ? $"{useless} cannot be used with a torrent, which is always added in full"
+                    : $"{useless} applies only to folders, and '{model}' is not a path: use --files to select files " +
+                        $"from Hugging Face");
         if (isTorrent)
             return new AddRequest
             {
-                // For a daemon that is too old to know torrents: it says that there is no such path.
+                // Makes a daemon without torrent support report that the path does not exist.
                 Path = "torrent:" + model,
                 Name = options.Name,
                 Licence = options.Licence,
@@ -212,7 +216,7 @@ internal static class AddFromHub
             };
         return new AddRequest
         {
-            // For a daemon that is too old to know hubs: it says that this is no path.
+            // Makes a daemon without Hugging Face support report an invalid path.
             Path = model,
             Licence = options.Licence,
             Revision = options.Revision,

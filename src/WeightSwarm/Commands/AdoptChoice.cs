@@ -17,7 +17,8 @@ internal sealed class AdoptChoice
 
     /// <param name="found">All models on the machine.</param>
     /// <param name="arguments">Names, URLs and paths.</param>
-    /// <param name="isScan">A listing also has what is in the usual places, unless it is given names.</param>
+    /// <param name="isScan">Whether this is a scan, which includes the default locations unless names are
+    /// given.</param>
     /// <exception cref="CliException">A name matches no model.</exception>
     public static AdoptChoice Resolve(ImmutableArray<FoundModel> found, string[] arguments, bool isScan)
     {
@@ -42,8 +43,8 @@ internal sealed class AdoptChoice
         if (matches.Count == 0)
             throw new CliException(
                 ExitCode.NotFound, "no-such-model",
-                $"no model '{argument}' was found on this machine: 'weightswarm adopt --scan' lists those that are");
-        // A home-made tag of a downloaded model has that model's name.
+                $"no model '{argument}' was found on this machine: 'weightswarm adopt --scan' lists the local models");
+        // A locally created tag of a downloaded model shares that model's name.
         var hasPublic = matches.Exists(model => model.PrivateReason.Length == 0);
         _named.UnionWith(matches.Where(model => !hasPublic || model.PrivateReason.Length == 0));
         return matches;

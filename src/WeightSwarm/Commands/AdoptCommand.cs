@@ -8,35 +8,36 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>adopt</c>: finds the models that other programs keep here, and shares them where they lie.</summary>
+/// <summary><c>adopt</c>: finds models that other programs store on this machine and shares them in place.</summary>
 internal static class AdoptCommand
 {
-    /// <param name="Models">Names, or folders to look into; empty: whatever is found.</param>
-    /// <param name="Scan">Only list.</param>
-    /// <param name="Yes">Ask nothing.</param>
-    /// <param name="Licence">Empty: as the model says.</param>
+    /// <param name="Models">Model names or folders to search; empty for all models found.</param>
+    /// <param name="Scan">Only list the models.</param>
+    /// <param name="Yes">Do not ask for confirmation.</param>
+    /// <param name="Licence">Empty to use the licence that the model declares.</param>
     internal sealed record Options(string[] Models, bool Scan, bool Yes, string Licence);
 
     public static Command Create(CommandLine commandLine)
     {
         var models = new Argument<string[]>("MODEL")
         {
-            Description = "Which to share: a name from the list, or a PATH, which is searched, too",
+            Description = "Models to share: names listed by --scan, or a PATH to search",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var scan = new Option<bool>("--scan") { Description = "Only list what is here, and change nothing" };
+        var scan = new Option<bool>(
+            "--scan") { Description = "List the models on this machine without changing anything" };
         var yes = new Option<bool>("--yes", "-y")
         {
-            Description = "Ask nothing; without a MODEL, share all that the network lacks, except private work",
+            Description = "Do not ask; without a MODEL, share every model the network lacks, except private ones",
         };
         var licence = new Option<string>("--licence", "--license")
         {
-            Description = "Its licence, where neither its model card nor its files say it",
+            Description = "Licence to use if neither the model card nor the files specify one",
             HelpName = "SPDX",
             DefaultValueFactory = _ => "",
         };
         var command = new Command(
-            "adopt", "Find models that other programs keep here, and share them; they stay where they lie")
+            "adopt", "Find models stored by other programs and share them in place")
         {
             models, scan, yes, licence,
         };
@@ -60,7 +61,7 @@ internal static class AdoptCommand
         foreach (var row in skipped) session.Hint(row.SkipNotice);
         var wanted = WantedOf(rows.RemoveRange(skipped), options, survey.PrivateNetwork, session);
         var refused = options.Models.Length > 0 ? Explain(session, rows.Where(row => !row.CanBeShared)) : ExitCode.Ok;
-        if (wanted.IsEmpty && refused == ExitCode.Ok) session.Say("nothing new is shared");
+        if (wanted.IsEmpty && refused == ExitCode.Ok) session.Say("no new models were shared");
         var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
         AddReport.PrintAdopted(session, results, skipped);
         return code == ExitCode.Ok ? refused : code;
@@ -77,7 +78,7 @@ internal static class AdoptCommand
         DaemonConnection daemon, AdoptChoice choice, Options options, Session session)
     {
         var request = new SurveyRequest { Models = { choice.Models.Select(Message) } };
-        // The hub learns the models' names only when some are about to be published without having been named.
+        // Send model names to Hugging Face only if models the user did not name are about to be published.
         if (!options.Scan && !choice.Models.All(choice.IsNamed))
         {
             request.Endpoint = session.Terminal.Environment("HF_ENDPOINT") ?? "";
@@ -86,21 +87,22 @@ internal static class AdoptCommand
         return await daemon.Client.SurveyAsync(request, daemon.Streaming());
     }
 
-    /// <summary>What is to be shared: on a terminal the owner says it.</summary>
-    /// <exception cref="CliException">Nobody says it.</exception>
+    /// <summary>Selects the models to share, asking the user when interactive.</summary>
+    /// <exception cref="CliException">The run is not interactive, and neither a model nor <c>--yes</c> was
+    /// given.</exception>
     private static ImmutableArray<AdoptRow> WantedOf(
         ImmutableArray<AdoptRow> rows, Options options, bool isPrivateNetwork, Session session)
     {
         var isNamed = options.Models.Length > 0;
-        // What would be refused for lack of a name or a licence is left out, unless it is what was asked for.
+        // Unless the user named it, skip a model that would be rejected for lacking a name or licence.
         var able = rows.Where(row => row.CanBeShared && (isNamed || row.IsLacking && !row.HasNoName
             && (options.Licence.Length > 0 || !row.HasNoLicence))).ToImmutableArray();
         var asks = session.CanAsk && !options.Yes;
         if (!asks && !isNamed && !options.Yes)
             throw new CliException(
                 ExitCode.Usage, "usage",
-                "say which models are to be shared, or --yes for all that the network lacks; 'weightswarm adopt "
-                    + "--scan' lists them");
+                "specify the models to share, or --yes for all that the network lacks; 'weightswarm adopt --scan' " +
+                "lists them");
         return asks && !able.IsEmpty ? AdoptQuestion.Ask(session, able, isPrivateNetwork) : able;
     }
 
@@ -119,7 +121,7 @@ internal static class AdoptCommand
             }
             catch (RpcException e) when (!session.Cancellation.IsCancellationRequested && rows.Length > 1)
             {
-                // One that cannot be shared is no reason to leave the others out.
+                // One failure does not stop the other models from being shared.
                 var error = DaemonErrors.From(e);
                 session.Say($"{row.Title}: {error.Message}");
                 if (worst == ExitCode.Ok) worst = error.ExitCode;
@@ -128,7 +130,7 @@ internal static class AdoptCommand
         return (results, worst);
     }
 
-    /// <summary>Says of what was named why it is not shared; what is not whole makes the command fail.</summary>
+    /// <summary>Reports why named models are not being added. An incomplete model makes the command fail.</summary>
     private static ExitCode Explain(Session session, IEnumerable<AdoptRow> left)
     {
         var code = ExitCode.Ok;

@@ -4,11 +4,11 @@ using WeightSwarm.Cli.Output;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>Asks which of the models are to be shared.</summary>
+/// <summary>Asks the user which models to share.</summary>
 internal static class AdoptQuestion
 {
-    /// <summary>Shows them with numbers, and asks once.</summary>
-    /// <exception cref="CliException">The answer is none of the numbers.</exception>
+    /// <summary>Shows a numbered list and reads one answer.</summary>
+    /// <exception cref="CliException">The answer is not a valid selection.</exception>
     public static ImmutableArray<AdoptRow> Ask(Session session, ImmutableArray<AdoptRow> rows, bool isPrivateNetwork)
     {
         var error = session.Terminal.Error;
@@ -19,10 +19,10 @@ internal static class AdoptQuestion
         error.Flush();
         var answer = session.Terminal.In.ReadLine()?.Trim() ?? "";
         return Read(answer, rows) ?? throw new CliException(
-            ExitCode.Usage, "usage", $"'{answer}' names none of them: nothing was shared");
+            ExitCode.Usage, "usage", $"'{answer}' is not a valid selection: nothing was shared");
     }
 
-    /// <summary>What an answer means; null for one that means nothing.</summary>
+    /// <summary>Parses a selection such as <c>1,3-5</c>; returns null if it is invalid.</summary>
     internal static ImmutableArray<T>? Read<T>(string answer, ImmutableArray<T> rows)
     {
         answer = answer.ToLowerInvariant();

@@ -5,28 +5,28 @@ using WeightSwarm.Node.Networking.HuggingFace;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>Options and arguments that several verbs take, and the parsers of their values.</summary>
+/// <summary>Options, arguments and value parsers shared by several commands.</summary>
 internal static class CommonOptions
 {
-    /// <summary>The argument MODEL.</summary>
+    /// <summary>The MODEL argument.</summary>
     public static Argument<string> Model() => new("MODEL")
     {
         Description = "Name, name@revision, or the first 8 or more characters of an info-hash",
     };
 
-    /// <summary>The option --files: some of a model's files.</summary>
+    /// <summary>The --files option, which selects a subset of a model's files.</summary>
     public static Option<string[]> Files() => new("--files")
     {
-        Description = "Only files whose relative path matches: * within a folder, ** across; may be repeated",
+        Description = "Only files whose relative path matches (* within a folder, ** across folders); may be repeated",
         HelpName = "GLOB",
         Arity = ArgumentArity.OneOrMore,
     };
 
-    /// <summary>The globs of --files; without any, those of the file or folder in the model's URL.</summary>
+    /// <summary>Returns the --files globs or, if there are none, a glob for the path in the model's URL.</summary>
     public static string[] SelectFiles(string model, string[]? globs) =>
         globs is { Length: > 0 } ? globs : HubNames.GetPath(model) is { Length: > 0 } path ? [$"{path}/**"] : [];
 
-    /// <summary>A number of copies; 0 when it is not given.</summary>
+    /// <summary>The --copies option; 0 if omitted.</summary>
     public static Option<uint> Copies(string description)
     {
         var option = new Option<uint>("--copies") { Description = description, HelpName = "N" };
@@ -40,22 +40,22 @@ internal static class CommonOptions
         return option;
     }
 
-    /// <summary>Makes the option read a size.</summary>
+    /// <summary>Makes the option parse its value as a size.</summary>
     public static Option<ulong> Size(Option<ulong> option)
     {
         option.CustomParser = ParseSize;
         return option;
     }
 
-    /// <summary>The option --deadline: seconds, 0 when it is not given.</summary>
+    /// <summary>The --deadline option, in seconds; 0 if omitted.</summary>
     public static Option<ulong> Deadline() => new("--deadline")
     {
-        Description = "After this time, such as 36h or 7d, what has to go goes without waiting for copies elsewhere",
+        Description = "After this time, such as 36h or 7d, delete the excess without waiting for copies elsewhere",
         HelpName = "DURATION",
         CustomParser = ParseDuration,
     };
 
-    /// <summary>Reads a duration such as 90s, 30min, 36h or 7d as seconds, or reports what is wrong with it.</summary>
+    /// <summary>Parses a duration such as 90s, 30min, 36h or 7d into seconds, or adds a parse error.</summary>
     public static ulong ParseDuration(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
@@ -66,7 +66,7 @@ internal static class CommonOptions
         return 0;
     }
 
-    /// <summary>Reads a size such as 500GB or 64MiB, or reports what is wrong with it.</summary>
+    /// <summary>Parses a size such as 500GB or 64MiB, or adds a parse error.</summary>
     public static ulong ParseSize(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;

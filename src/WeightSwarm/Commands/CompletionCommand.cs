@@ -3,7 +3,7 @@ using WeightSwarm.Cli.Usage;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>completion SHELL</c> and <c>manual</c>: the command line, described for shells and for man(1).</summary>
+/// <summary><c>completion SHELL</c> and <c>manual</c>: generate completion scripts and the man page.</summary>
 internal static class CompletionCommand
 {
     internal sealed record Options(string Shell);
@@ -12,9 +12,9 @@ internal static class CompletionCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var shell = new Argument<string>("SHELL") { Description = "Which shell: bash, zsh or fish" };
+        var shell = new Argument<string>("SHELL") { Description = "Shell: bash, zsh or fish" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
-        var command = new Command("completion", "Print a script that completes this command's words in a shell")
+        var command = new Command("completion", "Print a shell completion script")
         {
             shell,
         };

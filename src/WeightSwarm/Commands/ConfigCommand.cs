@@ -7,25 +7,25 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>config</c>: what is set, where, and what is wrong with it.</summary>
+/// <summary><c>config</c>: shows, checks and reloads the settings.</summary>
 internal static class ConfigCommand
 {
-    /// <param name="File">Another file than the usual one; null: that.</param>
+    /// <param name="File">Path of the configuration file; null for the default.</param>
     internal sealed record FileOptions(string? File);
 
     internal sealed record NoOptions;
 
-    /// <summary>The option that names the configuration file.</summary>
+    /// <summary>The --config option.</summary>
     public static Option<string?> File() => new("--config")
     {
-        Description = $"The configuration file (default: {SettingInput.FileVariable}, or {SettingInput.FileOfSystem} "
-            + "for the system service and ~/.config/weightswarm/weightswarm.toml for a daemon of your own)",
+        Description = $"Configuration file (default: {SettingInput.FileVariable}, else {SettingInput.FileOfSystem} " +
+        $"for the system service or ~/.config/weightswarm/weightswarm.toml for a user's daemon)",
         HelpName = "FILE",
     };
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("config", "Show every setting, and where it comes from")
+        var command = new Command("config", "Show all settings and their sources")
         {
             CreateShow(commandLine), CreateCheck(commandLine), CreateReload(commandLine), CreateSample(commandLine),
         };
@@ -33,7 +33,7 @@ internal static class ConfigCommand
         return command;
     }
 
-    /// <summary>What holds for the running daemon; without one, or for a named file, what would.</summary>
+    /// <summary>Shows the running daemon's settings, or reads the file if one is given or no daemon runs.</summary>
     public static async Task<ExitCode> ShowAsync(FileOptions options, Session session)
     {
         using var daemon = options.File is null ? await ConnectAsync(session, mayBeBarred: false) : null;
@@ -43,20 +43,20 @@ internal static class ConfigCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>The faults of the file, and whether the running daemon has read it.</summary>
+    /// <summary>Reports errors in the file, and whether the running daemon has loaded it.</summary>
     public static async Task<ExitCode> CheckAsync(FileOptions options, Session session)
     {
         using var daemon = await ConnectAsync(session, mayBeBarred: true);
         var running = daemon is null ? null
             : await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
-        // A daemon has an environment of its own, and may have been started with another file.
+        // The daemon has its own environment and may have been started with a different file.
         var settings = running is null || options.File is not null ? Read(options.File, session)
             : NodeSettings.Read(SettingInput.Nothing with { File = running.File });
         var isSame = running?.File == settings.Input.File;
         return SettingsReport.PrintCheck(session, SettingReplies.Of(settings), isSame ? running : null);
     }
 
-    /// <summary>Lets the daemon read its settings again.</summary>
+    /// <summary>Makes the daemon reload its settings.</summary>
     public static async Task<ExitCode> ReloadAsync(NoOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();
@@ -82,7 +82,7 @@ internal static class ConfigCommand
     private static NodeSettings Read(string? file, Session session) =>
         NodeSettings.Read(SettingInput.Of(file, session.DaemonFolder, session.Terminal.Environment));
 
-    /// <summary>Null where no daemon runs, or where it does and this user may not ask it.</summary>
+    /// <summary>Returns null if no daemon is running, or on any failure if <c>mayBeDenied</c> is set.</summary>
     private static async Task<DaemonConnection?> ConnectAsync(Session session, bool mayBeBarred)
     {
         try
@@ -98,7 +98,7 @@ internal static class ConfigCommand
     private static Command CreateShow(CommandLine commandLine)
     {
         var file = File();
-        var command = new Command("show", "Show every setting, and where it comes from") { file };
+        var command = new Command("show", "Show all settings and their sources") { file };
         commandLine.Bind(command, parsed => new FileOptions(parsed.GetValue(file)), ShowAsync);
         return command;
     }
@@ -107,24 +107,24 @@ internal static class ConfigCommand
     {
         var file = new Argument<string?>("FILE")
         {
-            Description = "The configuration file (default: the daemon's)",
+            Description = "Configuration file (default: the daemon's)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var command = new Command("check", "Say what is wrong with the configuration, all at once") { file };
+        var command = new Command("check", "Check the configuration and report all errors") { file };
         commandLine.Bind(command, parsed => new FileOptions(parsed.GetValue(file)), CheckAsync);
         return command;
     }
 
     private static Command CreateReload(CommandLine commandLine)
     {
-        var command = new Command("reload", "Let the daemon read its configuration again");
+        var command = new Command("reload", "Reload the daemon's configuration");
         commandLine.Bind(command, _ => new NoOptions(), ReloadAsync);
         return command;
     }
 
     private static Command CreateSample(CommandLine commandLine)
     {
-        var command = new Command("sample", "Print a configuration file that explains every setting");
+        var command = new Command("sample", "Print a sample configuration file that documents every setting");
         commandLine.Bind(command, _ => new NoOptions(), SampleAsync);
         return command;
     }

@@ -8,26 +8,26 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>network curator add|remove|list</c>: who may add to the catalogue.</summary>
+/// <summary><c>network curator add|remove|list</c>: manages the nodes that may add to the catalogue.</summary>
 internal static class CuratorCommand
 {
-    /// <param name="Node">An id or the beginning of one.</param>
-    /// <param name="Scope">Prefix of model names; empty: all.</param>
-    /// <param name="BudgetBytes">0: no limit.</param>
-    /// <param name="TermS">Seconds from now; 0: for ever.</param>
+    /// <param name="Node">A node id or a prefix of one.</param>
+    /// <param name="Scope">Prefix of model names; empty for all.</param>
+    /// <param name="BudgetBytes">0 for no limit.</param>
+    /// <param name="TermS">Seconds from now; 0 for no expiry.</param>
     internal sealed record AddOptions(string Node, string Scope, ulong BudgetBytes, ulong TermS);
 
-    /// <param name="Node">An id or the beginning of one.</param>
-    /// <param name="SinceMs">What it added from then on is dropped; 0: nothing is.</param>
+    /// <param name="Node">A node id or a prefix of one.</param>
+    /// <param name="SinceMs">Models added from this time on are dropped; 0 drops none.</param>
     internal sealed record RemoveOptions(string Node, ulong SinceMs);
 
     internal sealed record ListOptions;
 
     public static Command Create(CommandLine commandLine)
     {
-        var list = new Command("list", "List who may add to the catalogue, and what each has added");
+        var list = new Command("list", "List the curators and how much each has added");
         commandLine.Bind(list, _ => new ListOptions(), ListAsync);
-        return new Command("curator", "Name those who may add to the catalogue beside the founder")
+        return new Command("curator", "Manage who may add to the catalogue besides the founder")
         {
             CreateAdd(commandLine), CreateRemove(commandLine), list,
         };
@@ -38,23 +38,23 @@ internal static class CuratorCommand
         var node = Node();
         var scope = new Option<string>("--scope")
         {
-            Description = "Only models whose name begins so, such as mistralai/ (default: all)",
+            Description = "Allow only models whose name starts with PREFIX, such as mistralai/ (default: all)",
             HelpName = "PREFIX",
             DefaultValueFactory = _ => "",
         };
         var budget = CommonOptions.Size(new Option<ulong>("--budget")
         {
-            Description = "At most so much in all its active models, such as 2TB; more is not cared for "
-                + "(default: no limit)",
+            Description = "Maximum total size of the curator's active models, such as 2TB; models beyond it are not " +
+            "preserved (default: no limit)",
             HelpName = "SIZE",
         });
         var term = new Option<ulong>("--for")
         {
-            Description = "Until so long from now, such as 365d (default: for ever); what it added stays",
+            Description = "How long the rights last, such as 365d; added models stay afterwards (default: no expiry)",
             HelpName = "DURATION",
             CustomParser = CommonOptions.ParseDuration,
         };
-        var command = new Command("add", "Name a curator, or change what one may do; needs the founder's key")
+        var command = new Command("add", "Add a curator or change a curator's limits (requires the founder's key)")
         {
             node, scope, budget, term,
         };
@@ -69,13 +69,13 @@ internal static class CuratorCommand
         var node = Node();
         var since = new Option<ulong>("--since")
         {
-            Description = "Drop what it added from this time on, such as 2027-03-01T12:00Z: its key was stolen then "
-                + "(default: the founder takes over all that it added)",
+            Description = "Drop models added since TIME, such as 2027-03-01T12:00Z, if the key was stolen (default: " +
+            "the founder takes over all of the curator's models)",
             HelpName = "TIME",
             CustomParser = ParseTime,
         };
         var command = new Command(
-            "remove", "Take a curator's rights away at once; needs the founder's key") { node, since };
+            "remove", "Revoke a curator's rights immediately (requires the founder's key)") { node, since };
         commandLine.Bind(command, parsed => new RemoveOptions(
             parsed.GetRequiredValue(node), parsed.GetValue(since)), RemoveAsync);
         return command;
@@ -83,7 +83,7 @@ internal static class CuratorCommand
 
     private static Argument<string> Node() => new("NODE")
     {
-        Description = "The id of its node, or 8 or more characters of its beginning; `weightswarm peers` lists them",
+        Description = "Node id, or its first 8 or more characters, as listed by 'weightswarm peers'",
     };
 
     private static ulong ParseTime(ArgumentResult result)
@@ -92,7 +92,7 @@ internal static class CuratorCommand
         const DateTimeStyles style = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
         if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, style, out var time)
             && time > DateTimeOffset.UnixEpoch) return (ulong)time.ToUnixTimeMilliseconds();
-        result.AddError($"'{text}' is not a time: write one such as 2027-03-01 or 2027-03-01T12:00Z");
+        result.AddError($"'{text}' is not a time: use a format such as 2027-03-01 or 2027-03-01T12:00Z");
         return 0;
     }
 
@@ -120,8 +120,8 @@ internal static class CuratorCommand
         var reply = await daemon.Client.RemoveCuratorAsync(
             new RemoveCuratorRequest { Node = options.Node, SinceMs = options.SinceMs }, daemon.Unary());
         session.Say(
-            $"{Plural.Format(reply.TakenOver, "model")} of it taken over by the founder, {reply.Dropped} dropped "
-            + "from the catalogue; no copy of any is deleted");
+            $"{Plural.Format(reply.TakenOver, "model")} taken over by the founder, {reply.Dropped} dropped from the " +
+            $"catalogue; no copies were deleted");
         return Print(session, reply);
     }
 

@@ -8,14 +8,14 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>Runs a daemon until it is told to stop; answers with the exit code of the process.</summary>
+/// <summary>Runs a daemon until it is stopped and returns the process exit code.</summary>
 internal delegate Task<int> DaemonRunner(DaemonOptions options, NodeSettings settings, CancellationToken cancellation);
 
 /// <summary><c>daemon</c>: runs a node in the foreground.</summary>
 internal static class DaemonCommand
 {
-    /// <param name="Config">The configuration file; null: the one at the usual place, if it is there.</param>
-    /// <param name="Flags">What was said, by the option of each setting.</param>
+    /// <param name="Config">The configuration file; null for the default file, if it exists.</param>
+    /// <param name="Flags">Values given on the command line, keyed by option name.</param>
     internal sealed record Options(string? Config, ImmutableDictionary<string, ImmutableArray<string>> Flags);
 
     public static Command Create(CommandLine commandLine, DaemonRunner daemon)
@@ -31,7 +31,7 @@ internal static class DaemonCommand
         return command;
     }
 
-    /// <exception cref="CliException">It cannot start; the message says why and what to do.</exception>
+    /// <exception cref="CliException">The daemon cannot start; the message gives the cause and a remedy.</exception>
     public static async Task<ExitCode> RunAsync(Options options, Session session, DaemonRunner daemon)
     {
         var input = SettingInput.Of(options.Config, session.StateFolder, session.Terminal.Environment);
@@ -47,7 +47,7 @@ internal static class DaemonCommand
         }
     }
 
-    /// <summary>The settings as the daemon's parts take them.</summary>
+    /// <summary>Converts the settings to the daemon's startup options.</summary>
     private static DaemonOptions Of(NodeSettings settings, string stateFolder)
     {
         var listen = settings.IsSet(SettingTable.Listen) ? settings.Get<IPAddress>(SettingTable.Listen) : null;
@@ -70,7 +70,7 @@ internal static class DaemonCommand
         var code = faults.All(fault => fault.Place.Source == SettingSource.Flag) ? "usage" : "configuration";
         return faults.Count == 1
             ? new CliException(ExitCode.Usage, code, $"{faults[0]}")
-            : new CliException(ExitCode.Usage, code, $"{faults.Count} settings are wrong")
+            : new CliException(ExitCode.Usage, code, $"{faults.Count} settings are invalid")
             {
                 Details = [.. faults.Select(fault => $"{fault}")],
             };
@@ -84,8 +84,9 @@ internal static class DaemonCommand
         _ => null,
     };
 
-    /// <summary>The option of a setting. What it says is read together with the file, so that every fault is told at
-    /// once.</summary>
+    /// <summary>
+    /// Creates a setting's option. Its value is validated with the file, so all errors are reported together.
+    /// </summary>
     private static Option Flag(Setting setting)
     {
         var isSwitch = setting.Kind == SettingKind.YesOrNo;
@@ -98,7 +99,7 @@ internal static class DaemonCommand
         return flag;
     }
 
-    /// <summary>An option without a value is a yes.</summary>
+    /// <summary>An option without a value means true.</summary>
     private static ImmutableArray<string> Texts(IReadOnlyList<Token> tokens) =>
         tokens.Count == 0 ? ["true"] : [.. tokens.Select(token => token.Value)];
 }

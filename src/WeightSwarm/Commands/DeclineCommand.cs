@@ -4,38 +4,39 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>decline</c>: models that this node does not take.</summary>
+/// <summary><c>decline</c>: adds a rule for models that this node will not store.</summary>
 internal static class DeclineCommand
 {
-    /// <param name="Licence">Pattern; empty: any.</param>
-    /// <param name="LargerThan">Bytes; 0: of any size.</param>
-    /// <param name="Name">Pattern; empty: any.</param>
-    /// <param name="Hazard">Label; empty: with or without any.</param>
-    /// <param name="Reason">For people.</param>
+    /// <param name="Licence">Licence pattern; empty for any.</param>
+    /// <param name="LargerThan">Size in bytes; 0 for any.</param>
+    /// <param name="Name">Name pattern; empty for any.</param>
+    /// <param name="Hazard">Hazard label; empty for any.</param>
+    /// <param name="Reason">Free text shown to other nodes.</param>
     internal sealed record Options(string Licence, ulong LargerThan, string Name, string Hazard, string Reason);
 
     public static Command Create(CommandLine commandLine)
     {
-        var licence = Text("--licence", "PATTERN", "By licence: an SPDX identifier, or a pattern such as CC-BY-NC-*");
+        var licence = Text(
+            "--licence", "PATTERN", "Match by licence: an SPDX identifier, or a pattern such as CC-BY-NC-*");
         var larger = CommonOptions.Size(new Option<ulong>("--larger-than")
         {
-            Description = "Models with more bytes than this, such as 200GB",
+            Description = "Match models larger than SIZE, such as 200GB",
             HelpName = "SIZE",
         });
-        var name = Text("--name", "GLOB", "By name: ORG/MODEL, or a pattern such as 'acme/*'");
-        var hazard = Text("--hazard", "LABEL", "By hazard: contains-pickle, dangerous-pickle, contains-code");
+        var name = Text("--name", "GLOB", "Match by name: ORG/MODEL, or a pattern such as 'acme/*'");
+        var hazard = Text("--hazard", "LABEL", "Match by hazard: contains-pickle, dangerous-pickle, contains-code");
         hazard.CompletionSources.Add(
             "contains-pickle", "dangerous-pickle", "contains-code", "unknown", "safe-formats-only");
-        var reason = Text("--reason", "TEXT", "Why; the other nodes see it");
+        var reason = Text("--reason", "TEXT", "Reason for the rule (visible to other nodes)");
         var command = new Command(
-            "decline", "Take no models of some licence, size, name or hazard; of several, those to which all apply")
+            "decline", "Refuse to store models by licence, size, name or hazard; all given conditions must match")
         {
             licence, larger, name, hazard, reason,
         };
         command.Validators.Add(result =>
         {
             if (new Option[] { licence, larger, name, hazard }.All(option => result.GetResult(option) is null))
-                result.AddError("give --licence, --larger-than, --name or --hazard");
+                result.AddError("specify --licence, --larger-than, --name or --hazard");
         });
         commandLine.Bind(command, parsed => new Options(
             parsed.GetValue(licence) ?? "", parsed.GetValue(larger), parsed.GetValue(name) ?? "",

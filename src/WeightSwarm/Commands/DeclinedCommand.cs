@@ -4,14 +4,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>declined</c>: the rules by which this node takes models not, with their numbers.</summary>
+/// <summary><c>declined</c>: lists this node's decline rules with their numbers.</summary>
 internal static class DeclinedCommand
 {
     internal sealed record Options;
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("declined", "List what this node declines; 'accept' takes the numbers");
+        var command = new Command("declined", "List this node's decline rules; 'accept N' removes one");
         commandLine.Bind(command, _ => new Options(), RunAsync);
         return command;
     }

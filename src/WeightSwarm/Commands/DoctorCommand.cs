@@ -10,23 +10,23 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>doctor</c>: whether all is well, and if not, what mends it; also where no daemon answers.</summary>
+/// <summary><c>doctor</c>: diagnoses problems and suggests fixes, even if the daemon is unreachable.</summary>
 internal static class DoctorCommand
 {
     private const string NetworkUnseen = "the network, donations, ports and clock";
 
-    // A daemon whose disk hangs takes a while.
+    // A daemon with a hung disk is slow to respond.
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(40);
 
     internal sealed record Options;
 
-    /// <param name="Troubles">The gravest first.</param>
-    /// <param name="Unseen">What could not be looked at, in words.</param>
+    /// <param name="Troubles">Most severe first.</param>
+    /// <param name="Unseen">Descriptions of what could not be checked.</param>
     private sealed record Findings(IReadOnlyList<TroubleInfo> Troubles, IReadOnlyList<string> Unseen);
 
     public static Command Create(CommandLine commandLine, Machine machine)
     {
-        var command = new Command("doctor", "Find what is wrong with this node, and say what mends it");
+        var command = new Command("doctor", "Check this node for problems and suggest fixes");
         commandLine.Bind(command, _ => new Options(), (_, session) => RunAsync(session, machine));
         return command;
     }
@@ -51,7 +51,7 @@ internal static class DoctorCommand
                 TroubleReport.WriteNeeds(text, troubles, now);
                 TroubleReport.WriteNotes(text, troubles, now);
                 if (unseen.Count > 0) text.Line();
-                foreach (var what in unseen) text.Hanging("Not looked at: ", what);
+                foreach (var what in unseen) text.Hanging("Not checked: ", what);
             });
         return need > 0 ? ExitCode.NeedsOwner : ExitCode.Ok;
     }
@@ -73,31 +73,31 @@ internal static class DoctorCommand
             List<Trouble> troubles =
             [
                 await look.WhyDownAsync(e), .. folder ?? [],
-                .. SettingTroubles.Of(settings.Faults, "no daemon starts"),
+                .. SettingTroubles.Of(settings.Faults, "the daemon cannot start"),
             ];
             return new Findings(
                 [.. troubles.OrderByDescending(t => t.Kind.Gravity).Select(TroubleReplies.Of), .. ahead],
                 folder is null
-                    ? [$"{session.DaemonFolder}, which is closed to you: use sudo", NetworkUnseen] : [NetworkUnseen]);
+                    ? [$"{session.DaemonFolder} (permission denied: use sudo)", NetworkUnseen] : [NetworkUnseen]);
         }
         catch (RpcException e) when (e.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Unavailable)
         {
             var silent = new Trouble(
                 TroubleKinds.DaemonSilent, session.DaemonFolder,
-                $"The daemon of {session.DaemonFolder} took a question, and does not answer",
-                "Its log says what it waits for: `journalctl -u weightswarm -n 50`. To start it anew: `sudo " +
-                "systemctl restart weightswarm`");
+                $"The daemon for {session.DaemonFolder} accepted a request but is not responding",
+                "Check its log: `journalctl -u weightswarm -n 50`. To restart it: `sudo systemctl restart " +
+                "weightswarm`");
             return new Findings([TroubleReplies.Of(silent), .. ahead], [NetworkUnseen]);
         }
     }
 
-    /// <summary>The program was replaced, and the daemon goes on with the old one until it is started anew.</summary>
+    /// <summary>Reports a daemon that still runs the old version after an upgrade.</summary>
     private static IEnumerable<TroubleInfo> OldDaemon(StatusReply reply)
     {
         if (Version.TryParse(reply.Version, out var runs) && Version.TryParse(DaemonVersion.Text, out var installed)
             && runs < installed)
             yield return TroubleReplies.Of(new Trouble(
-                TroubleKinds.OldDaemon, "", $"The daemon still runs version {runs}, and {installed} is installed",
-                "Start it anew: `sudo systemctl restart weightswarm`"));
+                TroubleKinds.OldDaemon, "", $"The daemon is still running version {runs}, but {installed} is installed",
+                "Restart it: `sudo systemctl restart weightswarm`"));
     }
 }

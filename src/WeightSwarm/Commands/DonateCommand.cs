@@ -6,35 +6,33 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>
-/// <c>donate SIZE [PATH]</c>: lets the swarm use disk space, or with size 0 takes it back. Alone it shows what is
-/// given.
-/// </summary>
+/// <summary><c>donate [SIZE [PATH]]</c>: donates disk space, reclaims it with size 0, or shows the donations.</summary>
 internal static class DonateCommand
 {
-    /// <param name="Size">How much; of which folder. Null: nothing is to change.</param>
-    /// <param name="DeadlineS">Seconds after which slices that have to go wait for nobody; 0: never.</param>
-    /// <param name="TakeOver">Adopt the folder of a node that is gone.</param>
+    /// <param name="Size">The size and folder; null to only show the donations.</param>
+    /// <param name="DeadlineS">Seconds until excess slices are deleted without waiting for handover; 0 for
+    /// never.</param>
+    /// <param name="TakeOver">Adopt the folder of a node that no longer exists.</param>
     internal sealed record Options(DonationSize? Size, ulong DeadlineS, bool TakeOver);
 
     public static Command Create(CommandLine commandLine)
     {
         var size = new Argument<string>("SIZE")
         {
-            Description = "How much, such as 500GB, or 50% or 'all' of what is free; 0 hands what it holds over to "
-                + "other nodes, then empties it; without it, 'donate' shows what is given",
+            Description = "Amount to donate: a size such as 500GB, or 50% or 'all' of the free space; 0 hands the " +
+            "data over to other nodes and empties the folder; omit it to show current donations",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var path = new Argument<string>("PATH")
         {
-            Description = "The folder (default: 'donation' in the state folder)",
+            Description = "Folder to use (default: 'donation' in the state folder)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        // `donate 500 GB PATH` has a word more.
+        // `donate 500 GB PATH` has a third argument.
         var last = new Argument<string>("LAST") { Hidden = true, Arity = ArgumentArity.ZeroOrOne };
         var deadline = CommonOptions.Deadline();
         var takeOver = CreateTakeOverOption();
-        var command = new Command("donate", "Donate disk space, change how much, or take it back")
+        var command = new Command("donate", "Donate disk space, resize a donation, or take it back")
         {
             size, path, last, deadline, takeOver,
         };
@@ -42,8 +40,8 @@ internal static class DonateCommand
         {
             if (result.GetResult(size) is not { Tokens.Count: 1 })
             {
-                if (result.GetResult(deadline) is { Implicit: false }) result.AddError("--deadline goes with SIZE");
-                if (result.GetResult(takeOver) is { Implicit: false }) result.AddError("--take-over goes with SIZE");
+                if (result.GetResult(deadline) is { Implicit: false }) result.AddError("--deadline requires SIZE");
+                if (result.GetResult(takeOver) is { Implicit: false }) result.AddError("--take-over requires SIZE");
                 return;
             }
             DonationSize.Read(result.GetValue(size)!, result.GetValue(path), result.GetValue(last), out var problem);
@@ -77,7 +75,7 @@ internal static class DonateCommand
 
     private static Option<bool> CreateTakeOverOption() => new("--take-over")
     {
-        Description = "Adopt the donated folder of a node that is gone, with the models in it",
+        Description = "Take over the donated folder of a lost node, including its models",
         Arity = ArgumentArity.Zero,
     };
 
@@ -87,7 +85,7 @@ internal static class DonateCommand
         DonationReport.Print("donate", session, reply);
         if (reply.Donations.Count == 0) return ExitCode.Ok;
         var path = reply.Donations is [var only] ? ShellText.Word(only.Path) : "PATH";
-        session.Hint($"To give more or less: weightswarm donate SIZE {path}");
+        session.Hint($"To resize it: weightswarm donate SIZE {path}");
         session.Hint($"To take it back: weightswarm donate 0 {path}");
         return ExitCode.Ok;
     }

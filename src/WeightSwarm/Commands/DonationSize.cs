@@ -3,11 +3,11 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>The words after <c>donate</c>: how much, and where.</summary>
-/// <param name="Bytes">The quota; 0 gives the folder back to its owner.</param>
-/// <param name="Share">Above 0: so many ten-thousandths of what is free, whatever <paramref name="Bytes"/>
-/// says.</param>
-/// <param name="Path">As it was typed; empty: the daemon's default folder.</param>
+/// <summary>The parsed arguments of <c>donate</c>.</summary>
+/// <param name="Bytes">The quota; 0 ends the donation.</param>
+/// <param name="Share">Share of the free space in ten-thousandths. If not 0, it overrides
+/// <paramref name="Bytes"/>.</param>
+/// <param name="Path">The path as typed; empty for the daemon's default folder.</param>
 internal sealed record DonationSize(ulong Bytes, uint Share, string Path)
 {
     private const ulong FewestBareBytes = 1_000_000;
@@ -16,13 +16,13 @@ internal sealed record DonationSize(ulong Bytes, uint Share, string Path)
     private static readonly DonationSize _none = new(0, 0, "");
 
     /// <summary>
-    /// Reads "500GB", "500 GB" in one word or two, "0,5TB", "50%" and "all". A bare number is bytes, as scripts write
-    /// them; a small one has lost its unit.
+    /// Parses "500GB", "500 GB" (one or two arguments), "0,5TB", "50%" and "all". A bare number means bytes, but a
+    /// small one is rejected because its unit was probably forgotten.
     /// </summary>
-    /// <param name="size">The first word.</param>
-    /// <param name="second">A unit or the folder; null: none.</param>
-    /// <param name="third">The folder after a unit; null: none.</param>
-    /// <param name="problem">What is wrong, with the remedy; empty when nothing is.</param>
+    /// <param name="size">The first argument.</param>
+    /// <param name="second">A unit, the folder, or null.</param>
+    /// <param name="third">The folder if a unit precedes it, or null.</param>
+    /// <param name="problem">The error message; empty on success.</param>
     public static DonationSize Read(string size, string? second, string? third, out string problem)
     {
         problem = "";
@@ -36,14 +36,14 @@ internal sealed record DonationSize(ulong Bytes, uint Share, string Path)
         }
         if (third is not null) problem = $"unknown command or option '{third}'";
         var path = second ?? "";
-        // A daemon that does not know shares refuses so many bytes, where it would take 0 for giving back.
+        // A daemon without percentage support rejects this size, whereas 0 would end the donation.
         if (ShareOf(size) is { } share) return new DonationSize(ulong.MaxValue, share, path);
         if (ByteSize.TryParseUnsigned(size, out var bytes)) return new DonationSize(bytes, 0, path);
-        problem = $"'{size}' is not a size: write a number with a unit, such as 500GB or 64MiB, or 50%, or all";
+        problem = $"'{size}' is not a size: write a number with a unit (500GB, 64MiB), a percentage (50%), or all";
         return _none;
     }
 
-    /// <summary>Of two letters or more: a folder may well be called "g".</summary>
+    /// <summary>A unit needs at least two letters, because a folder may be called "g".</summary>
     private static bool IsUnit(string word) => word == "%" ||
         word.Length > 1 && char.IsAsciiLetter(word[0]) && ByteSize.TryParseUnsigned("1" + word, out _);
 

@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>donations</c>: the donated folders, how full they are, and whether their volumes are there.</summary>
+/// <summary><c>donations</c>: lists the donated folders with their usage and volume status.</summary>
 internal static class DonationsCommand
 {
     internal sealed record Options;

@@ -5,27 +5,24 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>
-/// <c>drain</c>: hand all that is kept for others over to other nodes, see how far that is, or stop it. Somebody who
-/// only wonders what it does is told, and asked.
-/// </summary>
+/// <summary><c>drain</c>: starts, shows or cancels the handover of all data stored for the network.</summary>
 internal static class DrainCommand
 {
     /// <param name="Action">Start, show or cancel.</param>
-    /// <param name="DeadlineS">Seconds after which nothing waits for other nodes; 0: never.</param>
-    /// <param name="Asks">Whether it begins only after a question, where there is somebody to answer it.</param>
+    /// <param name="DeadlineS">Seconds until data is deleted without waiting for other nodes; 0 for never.</param>
+    /// <param name="Asks">Whether to ask for confirmation when interactive.</param>
     internal sealed record Options(DrainAction Action, ulong DeadlineS, bool Asks);
 
     public static Command Create(CommandLine commandLine)
     {
         var deadline = CommonOptions.Deadline();
-        var yes = new Option<bool>("--yes", "-y") { Description = "Begin without a question" };
-        var command = new Command("drain", "Hand over all that you keep for others, then delete it")
+        var yes = new Option<bool>("--yes", "-y") { Description = "Start without asking for confirmation" };
+        var command = new Command("drain", "Hand over all data stored for the network, then delete it")
         {
             deadline, yes,
-            Sub(commandLine, "show", "Show how far a drain is", DrainAction.Show),
+            Sub(commandLine, "show", "Show the progress of a drain", DrainAction.Show),
             Sub(
-                commandLine, "cancel", "Stop draining: keep what is still here, and bring back what is in the trash",
+                commandLine, "cancel", "Stop draining, keep the remaining data and recover data from the trash",
                 DrainAction.Cancel),
         };
         commandLine.Bind(
@@ -46,7 +43,7 @@ internal static class DrainCommand
             if (now.Draining)
             {
                 Print(session, now);
-                session.Hint("To stop it and keep what is still here: weightswarm drain cancel");
+                session.Hint("To stop draining and keep the remaining data: weightswarm drain cancel");
                 return ExitCode.Ok;
             }
             Confirm(session, now);
@@ -60,18 +57,18 @@ internal static class DrainCommand
         json => ReleaseReport.WriteDrain(json, reply),
         text => ReleaseReport.WriteDrain(text, reply, session.Terminal.Clock.GetUtcNow()));
 
-    /// <exception cref="CliException">The answer is no.</exception>
+    /// <exception cref="CliException">The user did not confirm.</exception>
     private static void Confirm(Session session, DrainReply now)
     {
         var text = session.Terminal.Aside();
         text.Line(now.SlicesLeft == 0
-            ? "This node keeps nothing for others now. While it drains, it takes nothing either."
-            : $"This hands over to other nodes all that this one keeps for others, " +
-                $"{ByteSize.FormatCompact(now.BytesLeft)}, "
-                + "and then deletes it here. That takes as long as they need to copy it; nothing new comes meanwhile.");
-        if (now.SlicesInPlace > 0) text.Line("Your own files stay, and stay shared.");
+            ? "This node stores no data for the network. While draining, it will not accept any."
+            : $"This hands over the {ByteSize.FormatCompact(now.BytesLeft)} stored for the network to other nodes, " +
+                $"then deletes it here. It takes as long as they need to copy it; no new data is accepted in the " +
+                $"meantime.");
+        if (now.SlicesInPlace > 0) text.Line("Your own files are kept and remain shared.");
         text.Line("You can stop at any time with: weightswarm drain cancel");
-        if (!AddCommand.IsYes(session, "Begin?"))
+        if (!AddCommand.IsYes(session, "Start draining?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
     }
 

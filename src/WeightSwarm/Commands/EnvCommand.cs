@@ -3,33 +3,33 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>env</c>: what has other programs load their models through the daemon.</summary>
+/// <summary><c>env</c>: prints the settings that point other programs at the daemon.</summary>
 internal static class EnvCommand
 {
-    // The first is what `env` alone prints: most programs go by these variables.
+    // The first entry is the default, because most programs read these variables.
     private static readonly (string Tool, Func<string, string[]> Lines)[] _tools =
     [
         ("transformers", ForPython),
         ("huggingface_hub", ForPython),
         ("vllm", ForPython),
-        // It would win over HF_ENDPOINT.
+        // MODEL_ENDPOINT takes precedence over HF_ENDPOINT.
         ("llama.cpp", url => [$"export MODEL_ENDPOINT={url}/"]),
         ("transformers.js", url => [$"env.remoteHost = \"{url}/\";"]),
         ("huggingface.js", url => [$"await snapshotDownload({{ repo: \"ORG/MODEL\", hubUrl: \"{url}\" }});"]),
     ];
 
-    /// <param name="Tool">Null: for all that read the environment.</param>
+    /// <param name="Tool">Null for the common environment variables.</param>
     internal sealed record Options(string? Tool);
 
     public static Command Create(CommandLine commandLine)
     {
         var tool = new Argument<string?>("TOOL")
         {
-            Description = "Which one; without it: what most of them read, for eval \"$(weightswarm env)\"",
+            Description = "Tool to configure (default: the variables most tools read, for eval \"$(weightswarm env)\")",
             Arity = ArgumentArity.ZeroOrOne,
         };
         tool.AcceptOnlyFromAmong([.. _tools.Select(one => one.Tool)]);
-        var command = new Command("env", "Print what has other programs load models through this node") { tool };
+        var command = new Command("env", "Print environment variables that point tools at this node") { tool };
         commandLine.Bind(command, parsed => new Options(parsed.GetValue(tool)), RunAsync);
         return command;
     }
@@ -52,7 +52,7 @@ internal static class EnvCommand
         return ExitCode.Ok;
     }
 
-    // Without the second, the owner's token for the hub would be sent along.
+    // The second variable stops clients from sending the user's Hugging Face token.
     private static string[] ForPython(string url) =>
         [$"export HF_ENDPOINT={url}", "export HF_HUB_DISABLE_IMPLICIT_TOKEN=1"];
 }

@@ -11,31 +11,29 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>
-/// <c>export MODEL --to TOOL</c>: another program finds the model in its own folder.
-/// </summary>
+/// <summary><c>export MODEL --to TOOL</c>: links or copies a model into another program's folder.</summary>
 internal static class ExportCommand
 {
     private static readonly Dictionary<string, Target> _targets = new()
     {
-        // The hub's clients believe a hub that says there is no such model, and look no further.
+        // If Hugging Face reports that a model does not exist, its clients do not fall back to the cache.
         ["hf-cache"] = new(UsualStores.HuggingFace, FileSelection.ForHubCache, name =>
-            $"Load it as {name}; where the hub has it no more, with HF_HUB_OFFLINE=1"),
-        ["ollama"] = new(UsualStores.Ollama, FileSelection.ForOllama, name => $"'ollama run {name}' runs it"),
+            $"Load it as {name}; set HF_HUB_OFFLINE=1 if it is no longer on Hugging Face"),
+        ["ollama"] = new(UsualStores.Ollama, FileSelection.ForOllama, name => $"Run it with 'ollama run {name}'"),
         ["lmstudio"] = new(UsualStores.LmStudio, FileSelection.ForLmStudio, name => $"It is listed as {name}"),
     };
 
-    /// <summary>A program that takes models.</summary>
-    /// <param name="Tool">As people call it.</param>
-    /// <param name="Layout">What it gets of a model; the texts are globs.</param>
-    /// <param name="Use">How a model of some name is loaded there.</param>
+    /// <summary>A program that models can be exported to.</summary>
+    /// <param name="Tool">Display name.</param>
+    /// <param name="Layout">Maps a model and file globs to the files to write.</param>
+    /// <param name="Use">Formats the instructions for loading a model of a given name.</param>
     private sealed record Target(
         string Tool, Func<LocateReply, string[], StoreLayout> Layout, Func<string, string> Use);
 
-    /// <param name="Model">Which model.</param>
-    /// <param name="To">The program.</param>
-    /// <param name="Folder">Its folder, absolute; null: where it looks.</param>
-    /// <param name="Files">Globs; empty: what the program needs.</param>
+    /// <param name="Model">The model to export.</param>
+    /// <param name="To">The target program.</param>
+    /// <param name="Folder">Absolute target folder; null for the program's default.</param>
+    /// <param name="Files">Globs; empty for the files that the program needs.</param>
     /// <param name="Copy">Copy every file instead of linking it.</param>
     internal sealed record Options(string Model, string To, string? Folder, string[] Files, bool Copy);
 
@@ -44,12 +42,13 @@ internal static class ExportCommand
         var model = CommonOptions.Model();
         var folder = new Argument<string?>("DIR")
         {
-            Description = "The program's folder of models; without it: where the program looks",
+            Description = "The program's model folder (default: its standard location)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var to = new Option<string>("--to")
         {
-            Description = "Which: hf-cache is for transformers, vLLM, llama.cpp and all that load from the hub",
+            Description =
+                "Target program; use hf-cache for transformers, vLLM, llama.cpp and other Hugging Face clients",
             HelpName = "TOOL",
             Required = true,
         };
@@ -57,7 +56,7 @@ internal static class ExportCommand
         var files = CommonOptions.Files();
         var copy = new Option<bool>("--copy")
         {
-            Description = "Copy every file instead of linking it, as is necessary for another file system",
+            Description = "Copy files instead of linking them (required for another file system)",
         };
         var command = new Command("export", "Link a model into Ollama, LM Studio or the Hugging Face cache")
         {
@@ -78,7 +77,7 @@ internal static class ExportCommand
         using var daemon = await session.ConnectAsync();
         var model = await daemon.Client.LocateAsync(new LocateRequest { Model = options.Model }, daemon.Unary());
         var layout = target.Layout(model, options.Files);
-        session.AfterInterrupt = "the same command goes on where it stopped";
+        session.AfterInterrupt = "run the same command again to resume";
         try
         {
             var outcome = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(
@@ -97,7 +96,8 @@ internal static class ExportCommand
         var environment = session.Terminal.Environment;
         return UsualStores.InUse(tool, environment, TypistHome.Of(environment, Session.IsRoot))
             ?? throw new CliException(
-                ExitCode.Usage, "no-home", $"HOME is not set, so it is not known where {tool} looks: name the folder");
+                ExitCode.Usage, "no-home",
+                $"cannot find the model folder of {tool} because HOME is not set: specify the folder");
     }
 
     private static StoreWriter.Outcome Write(
@@ -120,11 +120,11 @@ internal static class ExportCommand
             }
             return model.InPlace
                 ? $"your own files are not repaired, but `weightswarm restore {name} DIR` fetches an intact copy"
-                : "the node repairs it from other nodes if any has it: run this command again in a moment";
+                : "the node will repair it if another node has a copy: run this command again in a moment";
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
         {
-            return $"`weightswarm verify {name}` has it repaired";
+            return $"run `weightswarm verify {name}` to repair it";
         }
     }
 
@@ -133,7 +133,7 @@ internal static class ExportCommand
         StoreWriter.Outcome outcome, Func<string, string> use)
     {
         var bytes = layout.Files.Aggregate(0UL, (sum, file) => sum + file.Source.Bytes);
-        // Of a hub's cache: another revision is the main one there, or in the catalogue.
+        // Name the revision if it is not the main one in the Hugging Face cache or in the catalogue.
         var revision = to == "hf-cache" && (!model.Newest || outcome.Others.Count > 0) ? model.Commit : "";
         session.Print("export",
             json =>
@@ -153,7 +153,7 @@ internal static class ExportCommand
             {
                 var how = outcome.Copied > 0
                     ? $"{outcome.Copied} copied" + (outcome.Linked > 0 ? $" and {outcome.Linked} linked" : "")
-                    : outcome.Linked > 0 ? "no second copy was made" : "all there before";
+                    : outcome.Linked > 0 ? "no second copy was made" : "all already present";
                 text.Line($"{model.Model.Name} is in {folder}: {Plural.Format(layout.Files.Length, "file")}, "
                     + $"{ByteSize.FormatCompact(bytes)}, {how}");
                 if (outcome.OwnersFilesCopied > 0)

@@ -7,25 +7,23 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>
-/// <c>find WHAT</c>: where something survives of which people know a name, a commit, a hash or a file.
-/// </summary>
+/// <summary><c>find WHAT</c>: finds a model by name, commit, hash or file.</summary>
 internal static class FindCommand
 {
-    // Other nodes may have to be asked for lists of files.
+    // File lists may have to be fetched from other nodes.
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(45);
 
-    /// <param name="What">As it was typed.</param>
     internal sealed record Options(string What);
 
     public static Command Create(CommandLine commandLine)
     {
         var what = new Argument<string>("WHAT")
         {
-            Description = "An old or new name, a commit, a SHA-256, a magnet link, the address of a page that is gone, "
-                + "the name of a file, or a file that you have",
+            Description =
+                "A current or former name, a commit, a SHA-256, a magnet link, a dead URL, a file name, or a local " +
+                "file",
         };
-        var command = new Command("find", "Find where a lost model, revision or file survives, and how to get it")
+        var command = new Command("find", "Find a lost model, revision or file in the network, and show how to get it")
         {
             what,
         };
@@ -45,11 +43,12 @@ internal static class FindCommand
 
     private static async Task<FindRequest> RequestAsync(string what, Session session)
     {
-        // ORG/MODEL may be a folder here, too, and is then still a name.
+        // ORG/MODEL is treated as a name even if a folder with that path exists.
         if (Directory.Exists(what) && (what.StartsWith('.') || Path.IsPathRooted(what)))
             throw new CliException(
                 ExitCode.Usage, "usage",
-                $"'{what}' is a folder: `weightswarm adopt {ShellText.Word(what)}` says what the network has of it");
+                $"'{what}' is a folder: run `weightswarm adopt {ShellText.Word(what)}` to see whether the network " +
+                $"has it");
         if (!File.Exists(what)) return new FindRequest { Text = what };
         var sha256 = await ProgressDisplay.ShowAsync(
             session.Terminal, report => FileHash.OfAsync(what, report, session.Cancellation));

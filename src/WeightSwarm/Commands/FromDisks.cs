@@ -15,7 +15,7 @@ internal static class FromDisks
 {
     public static Option<string[]> CreateOption() => new("--from")
     {
-        Description = "Read these donated disks or folders directly; needs no daemon, key or network",
+        Description = "Read these donated disks or folders directly, without a daemon, key or network",
         HelpName = "DISK",
         Arity = ArgumentArity.OneOrMore,
         AllowMultipleArgumentsPerToken = true,
@@ -31,7 +31,7 @@ internal static class FromDisks
     }
 
     /// <summary>Restores or verifies a folder, and adds read errors and damage to the warnings.</summary>
-    /// <exception cref="CliException">It failed, or ranges are missing.</exception>
+    /// <exception cref="CliException">The operation failed, or byte ranges are missing.</exception>
     public static async Task<RestoreResult> RestoreAsync(
         RestoreRequest request, string[] disks, List<string> warnings, Session session)
     {

@@ -5,20 +5,20 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>health [MODEL]</c>: how many copies of each model there are, and what risk that leaves.</summary>
+/// <summary><c>health [MODEL]</c>: shows each model's number of copies and risk level.</summary>
 internal static class HealthCommand
 {
-    // Best first. Everything after "thin" makes the verb end with BelowThin.
+    // Best first. Any level after "thin" makes the command exit with BelowThin.
     private static readonly string[] _risks = ["safe", "thin", "endangered", "critical", "lost"];
 
-    /// <param name="Model">Which model; empty: all.</param>
+    /// <param name="Model">The model to show; empty for all.</param>
     internal sealed record Options(string Model);
 
     public static Command Create(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
         model.Arity = ArgumentArity.ZeroOrOne;
-        var command = new Command("health", "Show whether each model is safe, and what it lacks") { model };
+        var command = new Command("health", "Show the number of copies and the risk level of each model") { model };
         Watching.Bind(commandLine, command, parsed => new Options(parsed.GetValue(model) ?? ""), RunAsync);
         return command;
     }
@@ -91,6 +91,6 @@ internal static class HealthCommand
         json.WriteEndObject();
     }
 
-    /// <summary>Of the copies that every slice has, what is left beside the verified ones.</summary>
+    /// <summary>Returns the number of counted copies that are unaudited.</summary>
     private static uint Claimed(ModelHealth model) => model.Counted - Math.Min(model.Counted, model.Verified);
 }

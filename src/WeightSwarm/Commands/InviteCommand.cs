@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>invite</c>: what another node joins the network with, and nothing else on the line.</summary>
+/// <summary><c>invite</c>: prints an invite on a line of its own.</summary>
 internal static class InviteCommand
 {
     internal sealed record Options;
@@ -21,7 +21,7 @@ internal static class InviteCommand
         var reply = await daemon.Client.InviteAsync(new InviteRequest(), daemon.Unary());
         session.Print("invite", json => json.WriteString("invite", reply.Invite), text => text.Whole(reply.Invite));
         if (reply.Secret && session.Terminal.ErrorIsTerminal)
-            session.Hint("Keep this invite secret: whoever has it can join the network and fetch every model");
+            session.Hint("Keep this invite secret: anyone who has it can join the network and download every model");
         return ExitCode.Ok;
     }
 }

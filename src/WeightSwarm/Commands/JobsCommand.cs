@@ -6,20 +6,20 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>jobs</c>: the models that the daemon fetches.</summary>
+/// <summary><c>jobs</c>: lists and cancels the daemon's downloads.</summary>
 internal static class JobsCommand
 {
     internal sealed record ListOptions;
 
-    /// <param name="Job">Its number, or the model's name.</param>
+    /// <param name="Job">Job number or model name.</param>
     internal sealed record CancelOptions(string Job);
 
     public static Command Create(CommandLine commandLine)
     {
-        var job = new Argument<string>("JOB") { Description = "Its number, or the model's name" };
-        var cancel = new Command("cancel", "End a job, and delete what it has fetched") { job };
+        var job = new Argument<string>("JOB") { Description = "Job number or model name" };
+        var cancel = new Command("cancel", "Cancel a job and delete its partial download") { job };
         commandLine.Bind(cancel, parsed => new CancelOptions(parsed.GetRequiredValue(job)), CancelAsync);
-        var command = new Command("jobs", "List the models that are being fetched, or were this week")
+        var command = new Command("jobs", "List current downloads and those of the past week")
         {
             cancel,
         };
@@ -67,7 +67,7 @@ internal static class JobsCommand
     {
         if (reply.Jobs.Count == 0)
         {
-            text.Line("Nothing is being fetched.");
+            text.Line("No downloads in progress.");
             return;
         }
         var table = new Table(">JOB", "MODEL", "?REVISION", "?>SIZE", "STATE");

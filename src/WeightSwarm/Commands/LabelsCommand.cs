@@ -6,20 +6,20 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>labels</c>: whose the node is and where it stands, so that copies do not lie together.</summary>
+/// <summary><c>labels</c>: shows or sets the owner and location labels that define failure domains.</summary>
 internal static class LabelsCommand
 {
     internal sealed record ShowOptions;
 
-    /// <param name="Operator">Empty: none; null: as it is.</param>
-    /// <param name="Site">Empty: none; null: as it is.</param>
-    /// <param name="Asn">0: none; null: as it is.</param>
-    /// <param name="Country">Empty: none; null: as it is.</param>
+    /// <param name="Operator">Empty clears the label; null keeps it.</param>
+    /// <param name="Site">Empty clears the label; null keeps it.</param>
+    /// <param name="Asn">0 clears the label; null keeps it.</param>
+    /// <param name="Country">Empty clears the label; null keeps it.</param>
     internal sealed record SetOptions(string? Operator, string? Site, uint? Asn, string? Country);
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("labels", "Show whose this node is and where it stands; the others are told")
+        var command = new Command("labels", "Show this node's owner and location labels (visible to other nodes)")
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };
@@ -49,18 +49,19 @@ internal static class LabelsCommand
     private static Command CreateSet(CommandLine commandLine)
     {
         var (name, site) = (
-            Label("--operator", "Who runs it: give the same to all your nodes"),
-            Label("--site", "Where it stands: the same for all that a fire or a power cut would take together"));
-        var (asn, country) = (Asn(), Label("--country", "The country that it stands in, such as DE", "CODE"));
-        var command = new Command("set", "Say whose this node is and where it stands: copies of one owner or at one "
-            + "place count as one, and a network spreads them over internet providers and countries")
+            Label("--operator", "Who runs the node; use the same name on all your nodes"),
+            Label("--site", "Where the node is; use the same name for nodes that one fire or power cut would affect"));
+        var (asn, country) = (Asn(), Label("--country", "Country code, such as DE", "CODE"));
+        var command = new Command("set", "Set this node's owner and location; copies with the same operator or site " +
+            "count as one, and the network spreads copies across internet providers and countries")
         {
             name, site, asn, country,
         };
         command.Validators.Add(result =>
         {
             if (command.Options.All(option => result.GetResult(option) is null))
-                result.AddError("give one or more of --operator NAME, --site NAME, --asn NUMBER and --country CODE");
+                result.AddError(
+                    "specify at least one of --operator NAME, --site NAME, --asn NUMBER and --country CODE");
         });
         commandLine.Bind(command, parsed => new SetOptions(
             parsed.GetValue(name), parsed.GetValue(site), parsed.GetValue(asn), parsed.GetValue(country)), SetAsync);
@@ -69,7 +70,7 @@ internal static class LabelsCommand
 
     private static Command CreateClear(CommandLine commandLine)
     {
-        var command = new Command("clear", "Take all labels off");
+        var command = new Command("clear", "Remove all labels");
         commandLine.Bind(command, _ => new SetOptions("", "", 0, ""), SetAsync);
         return command;
     }
@@ -82,7 +83,7 @@ internal static class LabelsCommand
 
     private static Option<uint?> Asn() => new("--asn")
     {
-        Description = "The autonomous system of its internet provider, such as AS3320; 0 takes it off",
+        Description = "Autonomous system of the node's internet provider, such as AS3320; 0 removes the label",
         HelpName = "NUMBER",
         CustomParser = ParseAsn,
     };
@@ -92,7 +93,7 @@ internal static class LabelsCommand
         var text = result.Tokens[0].Value;
         var digits = text.StartsWith("AS", StringComparison.OrdinalIgnoreCase) ? text[2..] : text;
         if (uint.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number)) return number;
-        result.AddError($"'{text}' is not the number of an autonomous system: write one such as AS3320");
+        result.AddError($"'{text}' is not an autonomous system number: use a format such as AS3320");
         return null;
     }
 }

@@ -6,22 +6,22 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>limits</c>: how much bandwidth the daemon may use, and when.</summary>
+/// <summary><c>limits</c>: shows, sets and clears bandwidth limits and their schedules.</summary>
 internal static class LimitsCommand
 {
     internal sealed record ShowOptions;
 
-    /// <param name="Up">Bytes per second, 0 unlimited, null as it is.</param>
-    /// <param name="Down">Bytes per second, 0 unlimited, null as it is.</param>
-    /// <param name="When">Windows; empty: the default.</param>
+    /// <param name="Up">Bytes per second; 0 for unlimited, null for no change.</param>
+    /// <param name="Down">Bytes per second; 0 for unlimited, null for no change.</param>
+    /// <param name="When">Time windows; empty for the default limit.</param>
     internal sealed record SetOptions(ulong? Up, ulong? Down, string[] When);
 
-    /// <param name="When">Windows of the rule; empty: all rules.</param>
+    /// <param name="When">Time windows of the rule to remove; empty for all rules.</param>
     internal sealed record ClearOptions(string[] When);
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("limits", "Show how much bandwidth the daemon may use, and when")
+        var command = new Command("limits", "Show the bandwidth limits and their schedule")
         {
             CreateSet(commandLine), CreateClear(commandLine),
         };
@@ -56,14 +56,14 @@ internal static class LimitsCommand
 
     private static Command CreateSet(CommandLine commandLine)
     {
-        var (up, down) = (Rate("--up", "Sent to other machines"), Rate("--down", "Received from other machines"));
-        var when = When("Only then, by this machine's clock, such as \"mon-fri 08:00-18:00\", \"sat,sun\" or "
-            + "\"22:00-06:00\"; may be repeated. Without it: the default for all other times");
-        var command = new Command("set", "Limit what is sent and received, always or at some times") { up, down, when };
+        var (up, down) = (Rate("--up", "Upload limit"), Rate("--down", "Download limit"));
+        var when = When("Apply only at these local times, such as \"mon-fri 08:00-18:00\", \"sat,sun\" or " +
+            "\"22:00-06:00\"; may be repeated (default: all times that no other rule covers)");
+        var command = new Command("set", "Set upload and download limits, optionally on a schedule") { up, down, when };
         command.Validators.Add(result =>
         {
             if (result.GetResult(up) is null && result.GetResult(down) is null)
-                result.AddError("give --up RATE, --down RATE, or both");
+                result.AddError("specify --up RATE, --down RATE, or both");
         });
         commandLine.Bind(command, parsed => new SetOptions(
             parsed.GetValue(up), parsed.GetValue(down), parsed.GetValue(when) ?? []), SetAsync);
@@ -72,8 +72,8 @@ internal static class LimitsCommand
 
     private static Command CreateClear(CommandLine commandLine)
     {
-        var when = When("Only the rule of these times; without it every limit goes");
-        var command = new Command("clear", "Lift the limits") { when };
+        var when = When("Remove only the rule for these times (default: all limits)");
+        var command = new Command("clear", "Remove bandwidth limits") { when };
         commandLine.Bind(command, parsed => new ClearOptions(parsed.GetValue(when) ?? []), ClearAsync);
         return command;
     }
@@ -83,7 +83,7 @@ internal static class LimitsCommand
 
     private static Option<ulong?> Rate(string name, string what) => new(name)
     {
-        Description = $"{what}, per second: such as 2MB or 500kB, or unlimited",
+        Description = $"{what} per second, such as 2MB or 500kB, or unlimited",
         HelpName = "RATE",
         CustomParser = ParseRate,
     };

@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>ls</c>: the catalogue, and how much of each model this node holds.</summary>
+/// <summary><c>ls</c>: lists the catalogue and how much of each model this node holds.</summary>
 internal static class LsCommand
 {
     internal sealed record Options(string[] Disks, bool Verify);
@@ -15,7 +15,7 @@ internal static class LsCommand
         var from = FromDisks.CreateOption();
         var verify = new Option<bool>("--verify")
         {
-            Description = "With --from: read all data on the disks, and check it against its hashes",
+            Description = "With --from: read all data on the disks and verify its hashes",
             Arity = ArgumentArity.Zero,
         };
         var command = new Command("ls", "List the catalogued models") { from, verify };
@@ -23,7 +23,7 @@ internal static class LsCommand
         command.Validators.Add(result =>
         {
             if (result.GetResult(verify) is { Implicit: false } && result.GetResult(from) is null)
-                result.AddError("--verify goes with --from; `weightswarm verify` checks what this node holds");
+                result.AddError("--verify requires --from; use `weightswarm verify` to check this node's data");
         });
         commandLine.Bind(
             command, parsed => new Options(parsed.GetValue(from) ?? [], parsed.GetValue(verify)), RunAsync);
@@ -45,7 +45,7 @@ internal static class LsCommand
     {
         if (reply.Models.Count == 0)
         {
-            text.Line("No model is here yet: `weightswarm add ORG/MODEL`");
+            text.Line("No models yet. To add one: `weightswarm add ORG/MODEL`");
             return;
         }
         var table = new Table("NAME", "?REVISION", "?>SIZE", "HERE", "STATE");
@@ -60,7 +60,7 @@ internal static class LsCommand
         UnlistedText.WriteHint(text, reply.Models);
     }
 
-    /// <summary>How much of it is on this node, and whether from a folder of the owner's.</summary>
+    /// <summary>Formats how much of a model this node holds, and whether it is in the owner's own folder.</summary>
     private static string Here(ModelInfo model)
     {
         if (model.SlicesHeld == 0) return "-";

@@ -6,18 +6,16 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>The models without which those that are added do not run, and which nobody keeps: adds them, too.</summary>
+/// <summary>Finds the dependencies of added models that the network does not have, and offers to add them.</summary>
 internal static class NeededModels
 {
     private const int Max = 16;
 
-    /// <summary>
-    /// What adding them would come to, with what they need themselves. Of one that cannot be had it says why.
-    /// </summary>
-    /// <param name="daemon">Asks the hub.</param>
-    /// <param name="session">Where it says so.</param>
-    /// <param name="preview">What is to be added anyway.</param>
-    /// <param name="requestOf">How one is added that has this name.</param>
+    /// <summary>Previews the missing dependencies, transitively, and warns about any that cannot be added.</summary>
+    /// <param name="daemon">The daemon, which queries Hugging Face.</param>
+    /// <param name="session">The session that prints warnings.</param>
+    /// <param name="preview">The models being added.</param>
+    /// <param name="requestOf">Creates the add request for a model name.</param>
     public static async Task<IReadOnlyList<PreviewInfo>> FindAsync(
         DaemonConnection daemon, Session session, PreviewReply preview, Func<string, AddRequest> requestOf)
     {
@@ -35,16 +33,16 @@ internal static class NeededModels
         return found;
     }
 
-    /// <summary>Asks whether they are to be added, too; false where there are none.</summary>
+    /// <summary>Asks whether to add the dependencies too. Returns false if there are none.</summary>
     public static bool AreWanted(Session session, IReadOnlyList<PreviewInfo> needed)
     {
         if (needed.Count == 0) return false;
         var text = session.Terminal.Aside();
         foreach (var model in needed)
             text.Line(
-                $"To run, it also needs {model.Name}, which nobody keeps: {ByteSize.FormatCompact(model.Bytes)}, "
+                $"It also needs {model.Name}, which the network does not have: {ByteSize.FormatCompact(model.Bytes)}, "
                     + Words.OrDash(model.Licence));
-        return AddCommand.IsYes(session, needed.Count == 1 ? "Publish that, too?" : "Publish those, too?");
+        return AddCommand.IsYes(session, needed.Count == 1 ? "Publish that too?" : "Publish those too?");
     }
 
     private static async Task<PreviewInfo?> LookAsync(
@@ -58,8 +56,8 @@ internal static class NeededModels
         catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
         {
             session.Say(
-                $"{(model.Name.Length > 0 ? model.Name : model.Path)} needs {NeededText.Name(needed)} to run, which "
-                    + $"cannot be added: {DaemonErrors.From(e).Message}");
+                $"{(model.Name.Length > 0 ? model.Name : model.Path)} needs {NeededText.Name(needed)}, which cannot " +
+                $"be added: {DaemonErrors.From(e).Message}");
             return null;
         }
     }
