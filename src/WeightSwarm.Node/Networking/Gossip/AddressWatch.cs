@@ -6,9 +6,9 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Sees when this machine gets other addresses: at a start before the network is there, with another network, and over
-/// IPv6 at many homes every day. BitTorrent then listens on them, and the others are told. (libtorrent itself notices
-/// new addresses of IPv4 alone.)
+/// Detects changes to this machine's addresses, rebinds BitTorrent and notifies peers. Addresses change when the
+/// network comes up after the daemon, when the machine changes networks, and daily on many home IPv6 connections.
+/// libtorrent itself detects only new IPv4 addresses.
 /// </summary>
 internal sealed class AddressWatch(
     DaemonOptions options, EngineHost engine, NetworkService network, Clock clock, HostFailure failure)
@@ -42,7 +42,7 @@ internal sealed class AddressWatch(
         }
         catch (NetworkInformationException)
         {
-            // An interface that went while we looked: the next look finds the rest.
+            // An interface disappeared during the scan; the next poll finds the others.
             return [];
         }
     }

@@ -9,22 +9,22 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Gets manifests and .torrents by hash: from this node's store, else from peers, one after the other, until one has it
-/// whole and its hash is right.
+/// Gets manifests and .torrent files by hash: from the local store, or else from each peer in turn until one returns
+/// complete content with the right hash.
 /// </summary>
 internal sealed class ContentFetcher(ContentStore store, ContentServer parts, SessionTable sessions, SwarmInbox inbox)
 {
     private static readonly TimeSpan PartWait = TimeSpan.FromSeconds(10), SessionWait = TimeSpan.FromSeconds(5);
 
-    // An answer names its content and not who asked for it: two who ask at once would take each other's answers.
+    // Responses identify the content, not the requester, so requests for one hash must be serialised.
     private readonly ConcurrentDictionary<Hash256, Task> _turns = new();
 
-    /// <summary>The content, kept in the store from then on; null when no peer that can be reached has it.</summary>
+    /// <summary>Returns the content and saves it in the store; null if no reachable peer has it.</summary>
     /// <param name="hash">SHA-256 of the content.</param>
-    /// <param name="mostBytes">More than this is refused before it is received.</param>
-    /// <param name="holders">Nodes that ought to have it; dialled when no connected peer does.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    /// <param name="isSound">Asked of the content; what it refuses is not kept. Null: the hash is enough.</param>
+    /// <param name="mostBytes">Larger content is rejected before it is downloaded.</param>
+    /// <param name="holders">Nodes expected to have the content; dialled if no connected peer has it.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <param name="isSound">Optional validation in addition to the hash check. Rejected content is not stored.</param>
     public async Task<byte[]?> GetAsync(
         Hash256 hash, long mostBytes, IReadOnlyList<NodeId> holders, CancellationToken cancellation,
         Func<byte[], bool>? isSound = null)

@@ -11,12 +11,12 @@ using RecordKind = WeightSwarm.Core.Protocol.Records.RecordKind;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Manifests and .torrents by hash, in parts over the gossip streams: serves those that the current network refers
-/// to, and hands what comes in to whoever waits for it.
+/// Transfers manifests and .torrent files by hash, in chunks over the gossip streams. Serves content that the current
+/// network refers to, and passes incoming chunks to their waiters.
 /// </summary>
 internal sealed class ContentServer(NodeStore store, SwarmInbox inbox)
 {
-    /// <summary>Bytes in one part.</summary>
+    /// <summary>Chunk size in bytes.</summary>
     public const int PartBytes = 128 * 1024;
 
     private const int CachedContents = 8;
@@ -26,7 +26,7 @@ internal sealed class ContentServer(NodeStore store, SwarmInbox inbox)
     private readonly Lock _lock = new();
     private readonly List<(Hash256 Hash, byte[] Bytes)> _recent = [];
 
-    /// <summary>Answers a request; the store is read on a thread of its own, since it hashes what it reads.</summary>
+    /// <summary>Responds to a request. Reads the store on a pool thread, because reads are hashed.</summary>
     public void Serve(ContentGet get, Action<Frame> send)
     {
         if (!Hash256.TryRead(get.Hash.Span, out var hash)) return;
@@ -39,12 +39,12 @@ internal sealed class ContentServer(NodeStore store, SwarmInbox inbox)
         });
     }
 
-    /// <summary>A part came in; one that nobody waits for is dropped, and the answer is no.</summary>
+    /// <summary>Passes a received chunk to its waiter. Returns false, dropping the chunk, if there is none.</summary>
     public bool Received(ContentPart part) =>
         Hash256.TryRead(part.Hash.Span, out var hash) &&
         _waiting.TryRemove((hash, (long)part.Offset), out var waiter) && waiter.TrySetResult(part);
 
-    /// <summary>Waits for a part that was asked for; null when it does not come in time.</summary>
+    /// <summary>Waits for a requested chunk; null on timeout.</summary>
     public async Task<ContentPart?> WaitAsync(Hash256 hash, long offset, TimeSpan wait, CancellationToken cancellation)
     {
         var waiter = _waiting.GetOrAdd((hash, offset), _ => new(TaskCreationOptions.RunContinuationsAsynchronously));

@@ -11,9 +11,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Meets the other nodes of the network in the mainline DHT (BEP 5): announces the gossip port under the SHA-1 of the
-/// network id, and gives the core the addresses that others announced there. Anybody may announce anything: an address
-/// is worth a dial, and no more until a key of the network answers. Does nothing on loopback.
+/// Discovers other nodes of the network through the mainline DHT (BEP 5). Announces the gossip port under the SHA-1 of
+/// the network id, and passes addresses announced by others to the core. Anyone can announce anything, so an address is
+/// only a dial candidate until a member key responds there. Disabled on loopback.
 /// </summary>
 internal sealed partial class DhtRendezvous(
     DaemonOptions options, EngineHost engine, SwarmInbox inbox, GossipServer server, Reach reach, Clock clock,
@@ -32,7 +32,7 @@ internal sealed partial class DhtRendezvous(
     private NetworkId? _network;
     private bool _entered = true;
 
-    /// <summary>The key of a network in the DHT.</summary>
+    /// <summary>Returns a network's DHT key.</summary>
     public static byte[] KeyOf(NetworkId network) => Sha1.Of(network.Hash.ToArray());
 
     /// <inheritdoc/>
@@ -74,7 +74,7 @@ internal sealed partial class DhtRendezvous(
     private async Task RoundAsync(byte[] key, int port, CancellationToken stopping)
     {
         var nodes = await NodesAsync(stopping);
-        // The entrances were perhaps looked for while this machine had no network yet.
+        // The bootstrap nodes may have been resolved before this machine had a network connection.
         if (nodes == 0 && !_entered) await engine.Engine.EnterDhtAsync(stopping);
         _entered = false;
         await engine.Engine.DhtAnnounceAsync(key, port, stopping);
@@ -90,13 +90,13 @@ internal sealed partial class DhtRendezvous(
         await RememberAsync();
     }
 
-    /// <summary>Keeps what the engine knows of the DHT, for a start on which no entrance answers.</summary>
+    /// <summary>Saves the engine's DHT state, so that the node can start when no bootstrap node responds.</summary>
     private async Task RememberAsync()
     {
         try
         {
             using var patience = new CancellationTokenSource(_saveWait, clock.Time);
-            // A node that has found nobody has nothing better than what an earlier run knew.
+            // Do not overwrite the state of an earlier run with an empty routing table.
             if (await NodesAsync(patience.Token) == 0) return;
             DhtFile.Save(options.StateFolder, await engine.Engine.SaveStateAsync(patience.Token));
         }
@@ -112,14 +112,16 @@ internal sealed partial class DhtRendezvous(
 
     private bool IsUsable(IPEndPoint address) => address.Port > 0 && _rule.Allows(address.Address);
 
-    /// <summary>A stranger's word must not make this node knock at doors of its owner's own network; in a DHT of the
-    /// owner's choice there are no strangers.</summary>
+    /// <summary>
+    /// Strangers must not be able to make this node dial addresses on its owner's LAN. A DHT configured by the owner is
+    /// trusted.
+    /// </summary>
     private static AddressRule RuleFor(DaemonOptions options) =>
         new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);
 
-    [LoggerMessage(1020, LogLevel.Debug, "The DHT: {Nodes} nodes, which named {Found} addresses of this network")]
+    [LoggerMessage(1020, LogLevel.Debug, "DHT lookup: {Nodes} nodes known, {Found} addresses found for this network")]
     private partial void LogRound(long nodes, int found);
 
-    [LoggerMessage(1022, LogLevel.Information, "What is known of the DHT was not saved: {Problem}")]
+    [LoggerMessage(1022, LogLevel.Information, "Could not save the DHT state: {Problem}")]
     private partial void LogNotSaved(string problem);
 }

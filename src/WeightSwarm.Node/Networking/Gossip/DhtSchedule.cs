@@ -1,29 +1,29 @@
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// When to go to the DHT: at once and then less and less often while it leads nowhere, every half hour when all is
-/// well (BEP 5 has peers announce about as often), and at once again when the last neighbour is gone. Two halves of a
-/// network that know nothing of each other meet by the half-hourly look.
+/// Schedules DHT rounds: immediately and then with backoff while they find nothing, every half hour when connected
+/// (about the BEP 5 announce interval), and immediately when the last neighbour is lost. The half-hourly round
+/// reconnects a partitioned network.
 /// </summary>
 internal sealed class DhtSchedule
 {
-    /// <summary>Between the first two rounds.</summary>
+    /// <summary>Delay between the first two rounds.</summary>
     public const long FirstWaitMs = 2_000;
 
-    /// <summary>Between two rounds of a node without a neighbour, at most.</summary>
+    /// <summary>Maximum delay between rounds for a node without neighbours.</summary>
     public const long LongestWaitMs = 15 * 60_000;
 
-    /// <summary>Between two rounds of a node with neighbours.</summary>
+    /// <summary>Delay between rounds for a node with neighbours.</summary>
     public const long CalmWaitMs = 30 * 60_000;
 
     private long _waitMs = FirstWaitMs, _dueMs = long.MinValue;
     private bool _wasAlone = true;
     private int _port;
 
-    /// <summary>Whether it is time.</summary>
-    /// <param name="nowMs">Monotonic.</param>
-    /// <param name="alone">No neighbour is left.</param>
-    /// <param name="port">Under which this node is announced; a new one is announced at once.</param>
+    /// <summary>Whether a round is due.</summary>
+    /// <param name="nowMs">Monotonic time.</param>
+    /// <param name="alone">Whether the node has no neighbours.</param>
+    /// <param name="port">The port to announce; a change is announced immediately.</param>
     public bool IsDue(long nowMs, bool alone, int port)
     {
         if (alone && !_wasAlone || port != _port) (_waitMs, _dueMs) = (FirstWaitMs, nowMs);
@@ -31,9 +31,9 @@ internal sealed class DhtSchedule
         return nowMs >= _dueMs;
     }
 
-    /// <summary>A round was made.</summary>
-    /// <param name="nowMs">Monotonic; when it ended.</param>
-    /// <param name="nodes">Nodes of the DHT that are known; with none nobody has heard the announcement.</param>
+    /// <summary>Records a completed round.</summary>
+    /// <param name="nowMs">Monotonic time at which the round ended.</param>
+    /// <param name="nodes">Number of known DHT nodes; 0 means that the announcement reached nobody.</param>
     public void Done(long nowMs, long nodes)
     {
         var calm = !_wasAlone && nodes > 0;

@@ -3,12 +3,12 @@ using Microsoft.AspNetCore.Connections;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// The connection behind an inbound stream. It takes its turn for the handshake, and a banned peer loses it, with all
-/// that it may still send on it.
+/// The connection that carries an inbound stream. Queues for a handshake slot, and is closed if the peer is banned, so
+/// that the peer cannot keep sending on it.
 /// </summary>
 internal sealed class GossipConnection : IDisposable
 {
-    /// <summary>A handshake that takes longer does not wait for the processor, but for the peer.</summary>
+    /// <summary>A handshake that takes longer is waiting for the peer, not for the CPU.</summary>
     private static readonly TimeSpan _longestTurn = TimeSpan.FromMilliseconds(100), _farewell = TimeSpan.FromSeconds(1);
 
     private readonly ConnectionContext _connection;
@@ -23,7 +23,7 @@ internal sealed class GossipConnection : IDisposable
         _over = new Timer(_ => connection.Abort());
     }
 
-    /// <summary>Waits until there is a turn for a handshake; false when the peer has gone meanwhile.</summary>
+    /// <summary>Waits for a handshake slot; false if the peer disconnects first.</summary>
     public async Task<bool> TakeTurnAsync()
     {
         try
@@ -39,13 +39,13 @@ internal sealed class GossipConnection : IDisposable
         return true;
     }
 
-    /// <summary>The handshake is made, or waits for the peer: the next one may begin.</summary>
+    /// <summary>Releases the slot once the handshake is complete or is waiting for the peer.</summary>
     public void EndTurn()
     {
         if (Interlocked.Exchange(ref _hasTurn, 0) == 1) _turns.Release();
     }
 
-    /// <summary>Ends it a second from now, when the peer has had time to read why; nothing once it has ended.</summary>
+    /// <summary>Closes the connection, if still open, after one second so that the peer can read the reason.</summary>
     public void EndSoon() => _over.Change(_farewell, Timeout.InfiniteTimeSpan);
 
     public void Dispose()

@@ -31,15 +31,15 @@ internal sealed class DialledCall(
 }
 
 /// <summary>
-/// Opens streams: TLS 1.3 with this node's self-signed certificate. The peer's certificate is worth its key alone: the
-/// key must hash to the id that was expected, where one was.
+/// Opens outbound streams over TLS 1.3 with this node's self-signed certificate. Only the key in the peer's certificate
+/// matters: it must hash to the expected node id, if there is one.
 /// </summary>
 internal sealed partial class GossipDialer(
     X509Certificate2 certificate, GossipGate gate, ILogger<GossipDialer> log)
 {
     private static readonly TimeSpan ConnectWait = TimeSpan.FromSeconds(10), KeepAlive = TimeSpan.FromSeconds(40);
 
-    /// <summary>The stream, or null when nobody, or somebody else, answers there.</summary>
+    /// <summary>Opens a stream; null if there is no response or a different node responds.</summary>
     internal async Task<DialledCall?> DialAsync(IPEndPoint address, NodeId? expected, CancellationToken cancellation)
     {
         if (gate.Refuses(address.Address)) return null;
@@ -93,6 +93,6 @@ internal sealed partial class GossipDialer(
         },
     };
 
-    [LoggerMessage(1001, LogLevel.Debug, "No gossip with {Address}: {Reason}")]
+    [LoggerMessage(1001, LogLevel.Debug, "Could not open a gossip session with {Address}: {Reason}")]
     private partial void LogNoAnswer(IPEndPoint address, string reason);
 }

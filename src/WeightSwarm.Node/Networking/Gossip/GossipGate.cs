@@ -9,9 +9,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// The gate of the gossip port. It turns the banned away before the handshake, which is what a stranger can make this
-/// node pay for, and bounds how many connections one address and all together have, and how fast new ones come. May be
-/// used from any thread.
+/// Admission control for the gossip port. Rejects banned addresses before the expensive TLS handshake, and limits the
+/// connection rate and the number of connections, per address and in total. Thread-safe.
 /// </summary>
 internal sealed class GossipGate(Clock clock) : IDisposable
 {
@@ -19,7 +18,7 @@ internal sealed class GossipGate(Clock clock) : IDisposable
 
     private static readonly TokenRate _perHost = new(32, 1_000), _perPrivateAddress = new(128, 10_000);
 
-    // Handshakes are what costs; those who have made theirs are not to wait behind a crowd of others.
+    // Handshakes are expensive; limiting them keeps a flood of new peers from delaying established ones.
     private readonly SemaphoreSlim _handshakes = new(2, 2);
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, Visits> _visits = [];
@@ -32,7 +31,7 @@ internal sealed class GossipGate(Clock clock) : IDisposable
         public int Open;
     }
 
-    /// <summary>Refuses a peer from now on.</summary>
+    /// <summary>Adds a ban.</summary>
     public void Put(Ban ban)
     {
         lock (_lock) _bans.Put(ban, clock.Now.MonotonicMs);
@@ -44,19 +43,19 @@ internal sealed class GossipGate(Clock clock) : IDisposable
         lock (_lock) _bans = new BanList();
     }
 
-    /// <summary>Whether a peer is banned now.</summary>
+    /// <summary>Whether a peer is currently banned.</summary>
     public bool Refuses(NodeId peer)
     {
         lock (_lock) return _bans.Of(peer, clock.Now.MonotonicMs) is not null;
     }
 
-    /// <summary>Whether an address is banned now.</summary>
+    /// <summary>Whether an address is currently banned.</summary>
     public bool Refuses(IPAddress address)
     {
         lock (_lock) return _bans.Refuses(address, clock.Now.MonotonicMs);
     }
 
-    /// <summary>Runs a connection that was just accepted, or ends it before a byte of it is read.</summary>
+    /// <summary>Runs a newly accepted connection, or aborts it before reading any data.</summary>
     public async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var address = connection.RemoteEndPoint is IPEndPoint remote ? KeyOf(remote.Address) : IPAddress.None;
@@ -77,7 +76,7 @@ internal sealed class GossipGate(Clock clock) : IDisposable
         }
     }
 
-    /// <summary>Goes on with a connection whose handshake is made.</summary>
+    /// <summary>Releases the handshake slot and continues the connection pipeline.</summary>
     public static Task ShakenAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         connection.Features.Get<GossipConnection>()?.EndTurn();
@@ -87,10 +86,10 @@ internal sealed class GossipGate(Clock clock) : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _handshakes.Dispose();
 
-    /// <summary>Counts a connection in; false when there is no room, or they come too fast.</summary>
+    /// <summary>Admits a connection; false if the address is banned or a connection or rate limit is reached.</summary>
     internal bool TryEnter(IPAddress address)
     {
-        // Behind a private address, and on loopback, many nodes may live.
+        // Many nodes may share a private or loopback address.
         var shared = AddressGroup.HostOf(address) is null;
         lock (_lock)
         {
@@ -110,7 +109,7 @@ internal sealed class GossipGate(Clock clock) : IDisposable
         }
     }
 
-    /// <summary>Counts a connection out.</summary>
+    /// <summary>Records that a connection has closed.</summary>
     internal void Leave(IPAddress address)
     {
         lock (_lock)
@@ -120,7 +119,9 @@ internal sealed class GossipGate(Clock clock) : IDisposable
         }
     }
 
-    /// <summary>One host has 2^64 addresses of IPv6.</summary>
+    /// <summary>
+    /// Returns the key for per-host limits. IPv6 is masked to /64, since one host has 2^64 addresses.
+    /// </summary>
     internal static IPAddress KeyOf(IPAddress address)
     {
         if (address.IsIPv4MappedToIPv6) return address.MapToIPv4();

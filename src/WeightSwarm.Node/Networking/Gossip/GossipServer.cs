@@ -12,7 +12,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>The gossip port: mutual TLS 1.3, one service, and nothing else behind it.</summary>
+/// <summary>Serves the gossip port: a single gRPC service over mutual TLS 1.3.</summary>
 internal sealed class GossipServer(
     DaemonOptions options, X509Certificate2 certificate, SessionTable sessions, GossipGate gate) : WebServer("gossip")
 {
@@ -29,7 +29,7 @@ internal sealed class GossipServer(
                 ServerCertificate = certificate,
                 SslProtocols = SslProtocols.Tls13,
                 ClientCertificateMode = ClientCertificateMode.RequireCertificate,
-                // Self-signed by rule; the key is what counts, and its id is told to the core.
+                // Certificates are self-signed. Only the key matters; its node id is passed to the core.
                 ClientCertificateValidation = (presented, _, _) =>
                     PeerKey.Of(presented) is { } peer && !gate.Refuses(peer),
                 OnAuthenticate = (_, tls) => tls.CertificateChainPolicy = PeerKey.NoChain(),
@@ -39,7 +39,7 @@ internal sealed class GossipServer(
         });
     }
 
-    /// <summary>One stream is all that a peer needs; what a connection may have in flight fits one frame.</summary>
+    /// <summary>A peer needs only one stream, and the flow-control window fits one frame.</summary>
     private static void Limit(KestrelServerLimits limits)
     {
         limits.KeepAliveTimeout = TimeSpan.FromSeconds(20);
@@ -73,8 +73,9 @@ internal sealed class GossipServer(
             if (gate.Refuses(peer)) context.GetHttpContext().Features.Get<GossipConnection>()?.EndSoon();
         }
 
-        /// <summary>A socket on all of IPv6 and IPv4 shows an IPv4 peer as ::ffff:a.b.c.d, which nobody else could
-        /// dial.</summary>
+        /// <summary>
+        /// Unmaps ::ffff:a.b.c.d, which a dual-stack socket reports for IPv4 peers and others cannot dial.
+        /// </summary>
         private static IPAddress Plain(IPAddress? address) =>
             address is null ? IPAddress.None : address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
     }

@@ -7,21 +7,21 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>What a stream hands on.</summary>
-/// <param name="Frame">A frame came in; the action is to be called once it has been handled.</param>
-/// <param name="Offence">The peer broke a rule of the transport.</param>
+/// <summary>Callbacks for events on a stream.</summary>
+/// <param name="Frame">Called for each received frame. Invoke the action once the frame has been handled.</param>
+/// <param name="Offence">Called when the peer violates the transport protocol.</param>
 internal sealed record StreamSink(Action<Frame, Action> Frame, Action<Offence, string> Offence);
 
 /// <summary>
-/// One open stream: a bounded queue of frames towards the peer, a bounded window of frames from it, and a pump in each
-/// direction. A peer that does not read is dropped; it catches up by reconciliation when it is back.
+/// An open stream with a bounded send queue, a bounded receive window and a pump in each direction. A peer that stops
+/// reading is dropped; it catches up by reconciliation when it reconnects.
 /// </summary>
 internal sealed class GossipStream(
     SessionId id, NodeId peer, bool outbound, IPEndPoint remote, IAsyncStreamReader<Frame> reader,
         IAsyncStreamWriter<Frame> writer)
     : IDisposable
 {
-    /// <summary>Bytes towards the peer that may wait.</summary>
+    /// <summary>Maximum size of the send queue in bytes.</summary>
     public const int QueuedBytes = 8 << 20;
     private const int QueuedFrames = 4096, WindowBytes = 128 * 1024;
 
@@ -33,7 +33,7 @@ internal sealed class GossipStream(
     private long _queued;
     private volatile bool _closing, _slow, _helloSent, _helloReceived;
 
-    /// <summary>A peer that takes nothing for so long is dropped.</summary>
+    /// <summary>Write timeout, after which the peer is dropped.</summary>
     internal TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(10);
 
     public SessionId Id => id;
@@ -44,7 +44,9 @@ internal sealed class GossipStream(
     /// <summary>Whether both sides have sent their hello. Until then the peer may be a stranger.</summary>
     public bool IsEstablished => _helloSent && _helloReceived && !_closing;
 
-    /// <summary>Queues a frame; a full queue ends the stream, and after its end nothing happens.</summary>
+    /// <summary>
+    /// Queues a frame. Ends the stream if the queue is full; has no effect once the stream has ended.
+    /// </summary>
     public void Send(Frame frame)
     {
         var bytes = frame.CalculateSize();
@@ -57,7 +59,9 @@ internal sealed class GossipStream(
         End(TimeSpan.Zero);
     }
 
-    /// <summary>Reads no more, sends what is queued and a last frame with the reason, then ends.</summary>
+    /// <summary>
+    /// Stops reading, sends the queued frames and a final frame with the reason, then ends the stream.
+    /// </summary>
     public void Close(string reason)
     {
         _closing = true;
@@ -72,11 +76,11 @@ internal sealed class GossipStream(
         using var end = CancellationTokenSource.CreateLinkedTokenSource(_closed.Token, stopping);
         var sending = PumpOutAsync(end.Token);
         var receiving = PumpInAsync(sink, end.Token);
-        // What was read last may have closed the stream: then the reason still goes out.
+        // If the last frame read caused a close, let the reason be sent first.
         if (await Task.WhenAny(sending, receiving) == receiving && _closing) await sending;
         await end.CancelAsync();
         await Task.WhenAll(sending, receiving);
-        if (_slow) sink.Offence(Offence.SlowReader, "does not read what is sent to it");
+        if (_slow) sink.Offence(Offence.SlowReader, "does not read its stream");
     }
 
     public void Dispose()
@@ -94,7 +98,7 @@ internal sealed class GossipStream(
         }
         catch (ObjectDisposedException)
         {
-            // It has ended: whoever answers a peer slowly holds on to a stream for longer than it lives.
+            // Already ended: a slow responder can hold a reference after the stream is disposed.
         }
     }
 
@@ -133,7 +137,7 @@ internal sealed class GossipStream(
         catch (Exception e) when (StreamEnd.IsEnd(e))
         {
             _outgoing.Writer.TryComplete();
-            if (StreamEnd.IsGarbage(e)) sink.Offence(Offence.Malformed, "bytes that are no frame within the limits");
+            if (StreamEnd.IsGarbage(e)) sink.Offence(Offence.Malformed, "malformed or oversized frame");
         }
     }
 
@@ -145,7 +149,7 @@ internal sealed class GossipStream(
         }
         catch (ObjectDisposedException)
         {
-            // The stream ended while its last frames waited for the core.
+            // The stream ended while its last frames were still queued for the core.
         }
     }
 }

@@ -13,8 +13,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Which network this node belongs to: none, until it founds or joins one. Gives the loop its core then, and again at
-/// each start of the daemon. Starts after the servers, when the ports are known.
+/// Manages this node's network membership; the node has none until it creates or joins a network. Gives the loop its
+/// core at that point and at each daemon start. Starts after the servers, once the ports are known.
 /// </summary>
 internal sealed class NetworkService(
     DaemonOptions options, StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmInbox inbox,
@@ -23,7 +23,7 @@ internal sealed class NetworkService(
     private readonly SemaphoreSlim _one = new(1, 1);
     private readonly long _startedMs = clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Whether this node has founded or joined a network.</summary>
+    /// <summary>The network this node has created or joined; null if none.</summary>
     public NetworkId? Network => store.Membership.Get()?.Network;
 
     /// <summary>Whether this node holds the founder's key of its network.</summary>
@@ -62,7 +62,7 @@ internal sealed class NetworkService(
             store.Sequence.Next(core.WhyClockSuspect is null ? clock.Now.UnixMs : 0), clock.Now.UnixMs));
         try
         {
-            await sessions.CloseAllAsync("this node leaves the network", clock.Time);
+            await sessions.CloseAllAsync("this node is leaving the network", clock.Time);
             store.Membership.Replace(change);
             gate.ClearBans();
         }
@@ -73,7 +73,7 @@ internal sealed class NetworkService(
     }
 
     /// <summary>
-    /// The owner wants the node to hand over everything, or (null) no longer. Durable; the others are told at once.
+    /// Starts a drain, or cancels it if null. Stores the change durably and announces it immediately.
     /// </summary>
     public void Drain(DrainOrder? order)
     {
@@ -81,17 +81,17 @@ internal sealed class NetworkService(
         DescribeAgain();
     }
 
-    /// <summary>The owner says whose the node is, and where. Durable; the others are told at once.</summary>
+    /// <summary>Sets this node's owner and location. Stores the change durably and announces it immediately.</summary>
     public void Label(NodeLabels labels)
     {
         store.Labels.Save(labels);
         DescribeAgain();
     }
 
-    /// <summary>What this node says of itself has changed: the others are told.</summary>
+    /// <summary>Announces that this node's description has changed.</summary>
     public void DescribeAgain() => inbox.Post(new CoreInput.Described(Description()));
 
-    /// <summary>An invite to the network, with the addresses of this node and of some peers.</summary>
+    /// <summary>Creates an invite containing the addresses of this node and some peers.</summary>
     /// <exception cref="ControlException">The node belongs to no network.</exception>
     public async Task<Invite> InviteAsync(CancellationToken cancellation)
     {
@@ -106,8 +106,8 @@ internal sealed class NetworkService(
     /// <summary>The error for a command that needs the rules before they have arrived.</summary>
     public static ControlException NoCharter() => new(
         ControlExit.Refused, "no-charter",
-        "this node has not heard its network's rules yet: see `weightswarm peers`, and try again once it has " +
-        "met another node");
+        "this node has not received the network rules yet: see `weightswarm peers`, and try again once it has " +
+        "connected to another node");
 
     /// <summary>The error for an <c>add</c> that was started in a network which the node has left since.</summary>
     public static ControlException NetworkChanged(string model) => new(

@@ -7,15 +7,13 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Where this node tells others to reach it: over IPv4 by the ports of its router, over IPv6 by its own.
+/// The endpoints this node advertises: the router's mapped ports for IPv4, and its own ports for IPv6.
 /// </summary>
 internal sealed class OwnEndpoints(DaemonOptions options, GossipServer server, EngineHost engine, Reach reach)
 {
     private static readonly AddressRule _public = new(Public: true, Private: false, Loopback: false);
 
-    /// <summary>
-    /// IP, gossip port and BitTorrent port of each. 0.0.0.0 and :: stand for the address that peers see.
-    /// </summary>
+    /// <summary>The current endpoints. 0.0.0.0 and :: stand for the address that peers see.</summary>
     public ImmutableArray<(IPAddress Ip, int GossipPort, int TorrentPort)> Now
     {
         get
@@ -26,7 +24,7 @@ internal sealed class OwnEndpoints(DaemonOptions options, GossipServer server, E
             if (!options.IsEverywhere) return [(options.Listen, outside, outsideTorrent)];
             var all = options.ListenAddresses.Contains(IPAddress.IPv6Any) ? IPv6Addresses.Read() : [];
             var endpoints = ImmutableArray.Create((IPAddress.Any, outside, outsideTorrent));
-            // One in a private network is worth telling only if somebody comes from there, and that peers know.
+            // A private address is useful only to peers on that network, and they already see it.
             return all.Count == 0 ? endpoints
                 : endpoints.Add((all.FirstOrDefault(_public.Allows) ?? IPAddress.IPv6Any, gossip, torrent));
         }

@@ -5,12 +5,11 @@ using WeightSwarm.Core.Swarm;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>The addresses that a node's own record names.</summary>
+/// <summary>Reads addresses from a node's record.</summary>
 internal static class PeerAddresses
 {
     /// <summary>
-    /// Gossip addresses at which this node can dial another; empty for an unknown node or one that cannot be reached
-    /// from here.
+    /// Returns the gossip addresses at which a node can be dialled; empty if it is unknown or unreachable from here.
     /// </summary>
     public static IReadOnlyList<IPEndPoint> Of(SwarmCore? core, NodeId node)
     {
@@ -19,11 +18,11 @@ internal static class PeerAddresses
         return addresses.Count > 0 || !HasIPv6(core) ? addresses : [.. NodeAddresses.ForIPv6(record)];
     }
 
-    /// <summary>BitTorrent addresses; empty for an unknown node.</summary>
+    /// <summary>Returns a node's BitTorrent addresses; empty if it is unknown.</summary>
     public static IReadOnlyList<IPEndPoint> TorrentOf(SwarmCore? core, NodeId node) =>
         core is not null && core.Nodes.TryGetValue(node, out var record) ? [.. NodeAddresses.OfTorrents(record)] : [];
 
-    /// <summary>Whether there are nodes that cannot dial this one, for it has IPv6 addresses at most.</summary>
+    /// <summary>Whether some nodes cannot dial the given node, because it has only IPv6 addresses or none.</summary>
     public static bool IsHidden(SwarmCore? core, NodeId node) =>
         core is null || !core.Nodes.TryGetValue(node, out var record) || !NodeAddresses.ForAll(record).Any();
 

@@ -4,11 +4,14 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>The id behind a peer's certificate. The TLS handshake has proved that the peer has the key.</summary>
+/// <summary>
+/// Derives the node id from a peer's certificate. The TLS handshake proves that the peer has the key.
+/// </summary>
 internal static class PeerKey
 {
-    /// <summary>Spares each handshake the search for issuers, which a self-signed certificate does not have, among all
-    /// that the machine trusts.</summary>
+    /// <summary>
+    /// Creates a policy that skips the trust store search, since a self-signed certificate has no issuer.
+    /// </summary>
     public static X509ChainPolicy NoChain() => new()
     {
         TrustMode = X509ChainTrustMode.CustomRootTrust,
@@ -36,6 +39,6 @@ internal static class PeerKey
 /// <summary>Limits of the gossip protocol, in bytes.</summary>
 internal static class GossipLimits
 {
-    /// <summary>The largest frame, a content part included.</summary>
+    /// <summary>Maximum frame size, including any content chunk.</summary>
     public const int FrameBytes = 256 * 1024;
 }

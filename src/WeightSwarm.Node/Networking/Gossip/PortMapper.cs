@@ -7,9 +7,9 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Has the router lead ports of its own to gossip and BitTorrent (UPnP, NAT-PMP), and tells the others which: of two
-/// nodes in one home only one can have the usual ports, and a router that was started anew may give others. Asks nobody
-/// on loopback.
+/// Asks the router to forward the gossip and BitTorrent ports (UPnP, NAT-PMP) and announces the external ports. These
+/// can vary: only one node in a home gets the default ports, and a restarted router may assign new ones. Disabled on
+/// loopback.
 /// </summary>
 internal sealed partial class PortMapper(
     DaemonOptions options, EngineHost engine, GossipServer server, NetworkService network, SwarmInbox inbox,
@@ -36,15 +36,15 @@ internal sealed partial class PortMapper(
             var ports = (Gossip: OutsidePortOf(server.Port), Torrent: OutsidePortOf(engine.Engine.ListenPort));
             var seenAt = await inbox.AskAsync(core => core?.PublicIPv4, stopping);
             address ??= seenAt;
-            // A router with another address was started anew, and has forgotten what it was asked for. Some providers
-            // show each peer another one.
+            // A new public address means that the router restarted and lost its mappings. Some providers show each peer
+            // a different address.
             var isNew = seenAt is not null && !seenAt.Equals(address);
             if ((isNew || ports.Gossip is null) && now - askedMs >= (isNew ? NewAddressMs : AskAgainMs))
             {
                 await engine.Engine.MapPortAsync(server.Port, stopping);
                 (askedMs, address) = (now, seenAt);
             }
-            // What is asked for anew is away for a moment.
+            // A mapping disappears briefly while it is renewed, so wait for two equal readings.
             if (ports == seen && ports != told)
             {
                 LogMapped(ports.Gossip ?? 0, ports.Torrent ?? 0);
@@ -60,6 +60,6 @@ internal sealed partial class PortMapper(
     private int? OutsidePortOf(int port) => engine.Engine.OutsidePortOf(port);
 
     [LoggerMessage(1021, LogLevel.Information,
-        "The router leads its port {Gossip} to gossip, and {Torrent} to BitTorrent (0: none)")]
+        "The router forwards port {Gossip} for gossip and port {Torrent} for BitTorrent (0: none)")]
     private partial void LogMapped(int gossip, int torrent);
 }

@@ -1,22 +1,23 @@
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// How many bytes of one peer may wait for the core. While there are more, nothing is read from its stream, and TCP
-/// tells the peer to wait: a flood fills the sender's memory, not this node's. One thread enters, one leaves.
+/// Limits how many bytes from one peer may be queued for the core. Above the limit the stream is not read and TCP
+/// applies backpressure, so a flood fills the sender's memory, not this node's. Supports one entering and one leaving
+/// thread.
 /// </summary>
 internal sealed class ReceiveWindow(int bytes) : IDisposable
 {
     private readonly SemaphoreSlim _left = new(0, 1);
     private int _waiting;
 
-    /// <summary>Counts a frame in, once there is room.</summary>
+    /// <summary>Waits until the window has space, then adds a frame.</summary>
     public async ValueTask EnterAsync(int frameBytes, CancellationToken cancellation)
     {
         while (Volatile.Read(ref _waiting) >= bytes) await _left.WaitAsync(cancellation);
         Interlocked.Add(ref _waiting, frameBytes);
     }
 
-    /// <summary>Counts a frame out.</summary>
+    /// <summary>Removes a handled frame.</summary>
     public void Leave(int frameBytes)
     {
         Interlocked.Add(ref _waiting, -frameBytes);

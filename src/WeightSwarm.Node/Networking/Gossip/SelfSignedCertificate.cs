@@ -5,14 +5,14 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// The certificate that carries a node's key in mutual TLS 1.3. Nobody checks its chain or names: the other side checks
-/// that its key hashes to the node id that it expects.
+/// Creates the certificate that carries a node's key in mutual TLS 1.3. Its chain and names are not checked; the peer
+/// checks only that the key hashes to the expected node id.
 /// </summary>
 internal static class SelfSignedCertificate
 {
     /// <summary>
-    /// A fresh certificate for the key: subject CN=node id, usable by client and server, valid from a day ago (clocks
-    /// differ) for ten years. Holds the private key; dispose it after use.
+    /// Creates a client and server certificate with subject CN=node id, valid from one day ago (to allow for clock
+    /// skew) for ten years. It contains the private key, so dispose of it after use.
     /// </summary>
     public static X509Certificate2 Create(NodeKey key, TimeProvider time) => key.Use(ecdsa =>
     {
@@ -23,7 +23,8 @@ internal static class SelfSignedCertificate
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(uses, critical: false));
         var now = time.GetUtcNow();
         using var made = request.CreateSelfSigned(now.AddDays(-1), now.AddYears(10));
-        // Through PKCS#12, so that the certificate owns its key and outlives NodeKey; the key never reaches a disk.
+        // Round-trip through PKCS#12 so that the certificate owns its key and outlives NodeKey. The key is never
+        // written to disk.
         return X509CertificateLoader.LoadPkcs12(
             made.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.EphemeralKeySet);
     });

@@ -10,8 +10,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Networking.Gossip;
 
-/// <summary>All open streams: gives them numbers, tells the core of their beginning and end, and carries its
-/// frames.</summary>
+/// <summary>
+/// Tracks all open streams: assigns session ids, notifies the core when they open and close, and routes frames.
+/// </summary>
 internal sealed partial class SessionTable(
     SwarmInbox inbox, GossipDialer dialer, ILogger<SessionTable> log) : IHostedService, IDisposable
 {
@@ -21,7 +22,7 @@ internal sealed partial class SessionTable(
 
     private IEnumerable<GossipStream> Established => _streams.Values.Where(stream => stream.IsEstablished);
 
-    /// <summary>Runs an inbound stream whose peer's key is proved, until it ends.</summary>
+    /// <summary>Runs an authenticated inbound stream until it ends.</summary>
     public Task AcceptAsync(
         NodeId peer, IPEndPoint remote, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer) =>
         RunAsync(new CoreInput.SessionOpened(NextId(), peer, Outbound: false, remote), reader, writer);
@@ -50,13 +51,13 @@ internal sealed partial class SessionTable(
         }
     }
 
-    /// <summary>Sends a frame; one for a stream that has ended is dropped.</summary>
+    /// <summary>Sends a frame, or drops it if the stream has ended.</summary>
     public void Send(SessionId session, Frame frame)
     {
         if (_streams.TryGetValue(session, out var stream)) stream.Send(frame);
     }
 
-    /// <summary>Ends a stream, telling the peer why.</summary>
+    /// <summary>Closes a stream and sends the peer the reason.</summary>
     public void Close(SessionId session, string reason)
     {
         if (!_streams.TryGetValue(session, out var stream)) return;
@@ -78,24 +79,25 @@ internal sealed partial class SessionTable(
         foreach (var session in open) Close(session, reason);
     }
 
-    /// <summary>Dials in the background; a failure goes to the core.</summary>
+    /// <summary>Dials in the background and reports a failure to the core.</summary>
     public void Dial(IPEndPoint address, NodeId? expected) => _ = DialAsync(address, expected);
 
-    /// <summary>Dials a peer back in the background, says nothing to it, and tells the core whether it
-    /// answered.</summary>
+    /// <summary>
+    /// Dials a peer back in the background without sending frames, and reports the result to the core.
+    /// </summary>
     public void Knock(CoreOutput.Knock knock) => _ = KnockAsync(knock);
 
-    /// <summary>The open stream with this number; null once it has ended.</summary>
+    /// <summary>Returns the stream with this id; null once it has ended.</summary>
     internal GossipStream? Find(SessionId session) => _streams.GetValueOrDefault(session);
 
-    /// <summary>Tells the core that the peer at the other end of a stream did what it must not.</summary>
+    /// <summary>Reports a protocol violation by a stream's peer to the core.</summary>
     internal void Report(GossipStream stream, Offence offence, string what) =>
         inbox.Post(new CoreInput.Offended(stream.Id, stream.Peer, stream.Remote.Address, offence, what));
 
     /// <summary>Sends a frame to a peer after the handshake; returns 1, or 0 if there is no such stream.</summary>
     public int SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
 
-    /// <summary>The same with a frame that depends on the peer's address.</summary>
+    /// <summary>Sends a frame built from the peer's address; returns 1, or 0 if there is no such stream.</summary>
     public int SendTo(NodeId peer, Func<IPEndPoint, Frame> frame)
     {
         var streams = Established.Where(s => s.Peer == peer).Take(1).ToList();
@@ -109,7 +111,7 @@ internal sealed partial class SessionTable(
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Ends every stream, so that the server behind them can stop at once.</summary>
+    /// <summary>Ends every stream, so that the server can stop immediately.</summary>
     public Task StopAsync(CancellationToken cancellationToken) => _stopping.CancelAsync();
 
     /// <inheritdoc/>
@@ -124,7 +126,7 @@ internal sealed partial class SessionTable(
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // The daemon stops; the peer is told nothing.
+            // The daemon is stopping; the peer gets no result.
         }
     }
 
@@ -146,15 +148,15 @@ internal sealed partial class SessionTable(
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // The daemon stops; nobody waits for this dial any more.
+            // The daemon is stopping; nothing is waiting for this dial.
             inbox.Post(new CoreInput.DialFailed(address));
         }
     }
 
-    [LoggerMessage(1010, LogLevel.Debug, "A stream {Direction} {Peer} at {Remote} is open")]
+    [LoggerMessage(1010, LogLevel.Debug, "Opened a stream {Direction} {Peer} at {Remote}")]
     private partial void LogOpened(string direction, string peer, IPEndPoint remote);
 
-    [LoggerMessage(1012, LogLevel.Debug, "A stream with {Peer} is closed: {Reason}")]
+    [LoggerMessage(1012, LogLevel.Debug, "Closing the stream with {Peer}: {Reason}")]
     private partial void LogClosing(string peer, string reason);
 
     [LoggerMessage(1011, LogLevel.Debug, "A stream {Direction} {Peer} has ended")]

@@ -4,14 +4,14 @@ using Grpc.Core;
 namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>
-/// Tells why a stream between two nodes ended. Most ends are honest: a line breaks, a node stops, a call is refused.
-/// Only whole bytes that no node sends are held against a peer.
+/// Classifies why a stream between two nodes ended. Most causes are innocent: a broken connection, a stopped node, a
+/// rejected call. Only fully received data that no correct node would send counts against a peer.
 /// </summary>
 internal static class StreamEnd
 {
     /// <summary>
-    /// How gRPC's texts begin when it refuses what it has read; it has no codes for them. The texts of a message that
-    /// was cut off must never be among these: then the line broke.
+    /// Prefixes of the messages with which gRPC rejects input; it has no error codes for these. Never add the messages
+    /// for truncated input, which indicate a broken connection.
     /// </summary>
     private static readonly string[] _refusals =
     [
@@ -23,19 +23,19 @@ internal static class StreamEnd
         "Unsupported grpc-encoding value",
     ];
 
-    /// <summary>Whether an exception of a read or a write is one of the ways in which a stream between two machines
-    /// ends; anything else is a bug of this node.</summary>
+    /// <summary>
+    /// Whether a read or write exception is a normal way for a stream to end. Any other is a bug in this node.
+    /// </summary>
     public static bool IsEnd(Exception error) =>
-        // InvalidOperationException is what the server's side throws for a call that the peer has ended already.
+        // The server side throws InvalidOperationException for a call that the peer has already ended.
         error is RpcException or OperationCanceledException or IOException or InvalidDataException
             or HttpRequestException or InvalidOperationException;
 
-    /// <summary>Whether a read failed because the peer sent bytes that are no message, a message over the limit, or a
-    /// compressed one.</summary>
+    /// <summary>Whether a read failed because the peer sent an invalid, oversized or compressed message.</summary>
     public static bool IsGarbage(Exception error) => error switch
     {
         InvalidProtocolBufferException => true,
-        // Only a status that the peer gave itself comes with trailers of its own: its words are no garbage.
+        // Only a status sent by the peer has its own trailers, and that is not malformed input.
         RpcException rpc when !ReferenceEquals(rpc.Trailers, Metadata.Empty) => false,
         RpcException { Status.DebugException: { } cause } => IsGarbage(cause),
         RpcException rpc => IsRefusal(rpc.Status.Detail),

@@ -4,10 +4,10 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>Which model is meant, and which hub has it, before anybody is asked.</summary>
-/// <param name="Hub">The hub.</param>
-/// <param name="Model">ORG/MODEL, or MODEL alone for old repositories; as it was written.</param>
-/// <param name="Revision">A branch, a tag or a commit; empty: the main branch.</param>
+/// <summary>The model that the user asked for and the hub to get it from, resolved without any request.</summary>
+/// <param name="Hub">The hub to contact.</param>
+/// <param name="Model">ORG/MODEL, or just MODEL for old repositories, as the user wrote it.</param>
+/// <param name="Revision">A branch, tag or commit; empty for the main branch.</param>
 internal sealed record HubChoice(Hub Hub, string Model, string Revision)
 {
     private static readonly string[] _publicHosts = ["huggingface.co", "www.huggingface.co", "hf.co"];
@@ -22,32 +22,33 @@ internal sealed record HubChoice(Hub Hub, string Model, string Revision)
     /// </summary>
     public bool IsTrusted { get; init; } = true;
 
-    /// <summary>Reads what was asked for.</summary>
-    /// <param name="model">ORG/MODEL[@REVISION], with or without "hf:", or the address of its page.</param>
-    /// <param name="given">The hub that the owner named; empty: none.</param>
-    /// <param name="endpoint">The hub that the owner's programs use, as HF_ENDPOINT says; may be empty.</param>
-    /// <param name="options">A daemon that stays on loopback asks loopback alone.</param>
-    /// <param name="ownPort">Of this daemon's own web: no hub for it, whoever says so.</param>
-    /// <exception cref="ControlException">It is no model, or no hub that this daemon may ask.</exception>
+    /// <summary>Parses a model reference and selects the hub.</summary>
+    /// <param name="model">ORG/MODEL[@REVISION], with or without "hf:", or the URL of the model's page.</param>
+    /// <param name="given">The value of --hub; may be empty.</param>
+    /// <param name="endpoint">The value of HF_ENDPOINT; may be empty.</param>
+    /// <param name="options">A loopback-only daemon may contact only loopback hubs.</param>
+    /// <param name="ownPort">Port of this daemon's local HTTP server, which is never used as the hub.</param>
+    /// <exception cref="ControlException">The name is not a model, or this daemon may not contact the hub.</exception>
     public static HubChoice Of(string model, string given, string endpoint, DaemonOptions options, int ownPort)
     {
         var address = ModelAddress.Of(model);
         var parts = address.Name.Split('/');
         if (_otherKinds.Contains(parts[0]))
             throw ControlException.Usage(
-                "no-model", $"'{model}' is among a hub's {parts[0]}, and only models are preserved");
+                "no-model", $"'{model}' is in the {parts[0]} section; only models can be added");
         if (parts.Length > 2 || parts.Any(part => !IsPart(part)))
-            throw ControlException.Usage("bad-name", $"'{model}' is no model of a hub; write it as ORG/MODEL");
+            throw ControlException.Usage("bad-name", $"'{model}' is not a valid model name; use the form ORG/MODEL");
         var hub = given.Length > 0 ? Read(given, "--hub")
             : OfPage(model) ?? OfEndpoint(endpoint, ownPort) ?? Hub.Public;
         if (IsOwn(hub, ownPort))
             throw ControlException.Usage(
-                "own-address", $"{hub} is this daemon itself, which has only what was added; name another with --hub");
+                "own-address", $"{hub} is this daemon itself, which serves only models that were already added; " +
+                $"specify another server with --hub");
         if (options.StaysOnLoopback && !IsLoopback(hub))
             throw new ControlException(
                 ControlExit.Refused, "stays-on-loopback",
-                $"this daemon listens on {options.Listen} only, so it asks no other machine, and {hub} is one: start "
-                    + "it without --listen, or name a hub on this machine with --hub URL");
+                $"this daemon listens only on {options.Listen}, so it does not contact other machines such as {hub}: " +
+                $"start it without --listen, or specify a server on this machine with --hub URL");
         return new HubChoice(hub, address.Name, address.Revision)
         {
             Path = address.Path,
@@ -55,29 +56,29 @@ internal sealed record HubChoice(Hub Hub, string Model, string Revision)
         };
     }
 
-    /// <summary>The same at a revision; empty: at the one that it has.</summary>
-    /// <exception cref="ControlException">It has another one.</exception>
+    /// <summary>Returns a copy with the given revision; an empty revision changes nothing.</summary>
+    /// <exception cref="ControlException">A different revision is already set.</exception>
     public HubChoice At(string revision) => revision.Length == 0 ? this
         : Revision.Length == 0 || Revision == revision ? this with { Revision = revision }
         : throw ControlException.Usage(
-            "two-revisions", $"{Model}@{Revision} names a revision, and --revision {revision} another: give one");
+            "two-revisions", $"{Model}@{Revision} conflicts with --revision {revision}: specify only one revision");
 
     /// <summary>Returns the token if this hub is trusted, and reached over https or loopback; else empty.</summary>
     public string Guard(string token) =>
         IsTrusted && (Hub.Root.Scheme == Uri.UriSchemeHttps || IsLoopback(Hub)) ? token : "";
 
-    /// <summary>Whether a hub is on this machine, by its address alone: no name is looked up.</summary>
+    /// <summary>Whether a hub is on this machine, judging by its URL alone, without a DNS lookup.</summary>
     public static bool IsLoopback(Hub hub) => hub.Root.DnsSafeHost is var host
         && (host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
             || IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
     private static bool IsOwn(Hub hub, int ownPort) => hub.Root.Port == ownPort && IsLoopback(hub);
 
-    // Programs are pointed to this daemon with that variable, and it cannot fetch from itself.
+    // HF_ENDPOINT is also how tools are pointed at this daemon, which cannot fetch from itself.
     private static Hub? OfEndpoint(string endpoint, int ownPort) =>
         endpoint.Length > 0 && Read(endpoint, "HF_ENDPOINT") is var hub && !IsOwn(hub, ownPort) ? hub : null;
 
-    /// <summary>The hub of a page's address; null for a name, and for a page of the public hub.</summary>
+    /// <summary>Returns the hub that hosts a page URL; null if the text is not a URL.</summary>
     private static Hub? OfPage(string model) =>
         Uri.TryCreate(model, UriKind.Absolute, out var page) && page.Scheme is "http" or "https"
             ? _publicHosts.Contains(page.Host, StringComparer.OrdinalIgnoreCase)
@@ -88,11 +89,11 @@ internal sealed record HubChoice(Hub Hub, string Model, string Revision)
     {
         var origin = Origin.Parse(url, out var fault)
             ?? throw ControlException.Usage(
-                "bad-hub", $"{source} is '{url}', which {fault}; write it as https://huggingface.co");
+                "bad-hub", $"{source} is '{url}', which {fault}; use a URL such as https://huggingface.co");
         return new Hub(new Uri(origin.ToString()));
     }
 
-    // More than that a hub may allow or not; this much keeps the name one or two segments of a URL.
+    // Hubs may have their own rules; this check only ensures that the name is one or two URL segments.
     private static bool IsPart(string part) => part.Length is > 0 and <= 96 && part[0] != '.'
         && part.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');
 }

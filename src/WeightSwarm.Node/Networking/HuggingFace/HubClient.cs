@@ -9,8 +9,9 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
 /// <summary>
-/// Asks one hub for what it says of models. A hub that is busy or fails is asked again, at the pace that it wants;
-/// a refusal is an error with its reason. The token goes to the hub itself, and never to where it redirects.
+/// HTTP client for one hub's model API. Retries when the hub is busy or failing, honouring Retry-After, and throws with
+/// the reason when it rejects a request. The token is sent only to the hub itself, never to a redirect target on
+/// another server.
 /// </summary>
 internal sealed class HubClient : IDisposable
 {
@@ -23,26 +24,28 @@ internal sealed class HubClient : IDisposable
     private readonly Func<Pace> _pace;
     private readonly Clock _clock;
 
-    /// <param name="asked">Which hub, and the model that messages name.</param>
-    /// <param name="token">Empty: none.</param>
-    /// <param name="options">A daemon that stays on loopback connects to loopback alone.</param>
-    /// <param name="pace">The timers.</param>
-    /// <param name="clock">The time.</param>
+    /// <param name="asked">The hub to contact, and the model to name in messages.</param>
+    /// <param name="token">The access token; empty for none.</param>
+    /// <param name="options">A loopback-only daemon connects only to loopback.</param>
+    /// <param name="pace">Returns the current timing profile.</param>
+    /// <param name="clock">The clock for timeouts and retries.</param>
     public HubClient(HubChoice asked, string token, DaemonOptions options, Func<Pace> pace, Clock clock)
         : this(asked, token, RuleOf(asked.Hub, options), pace, clock)
     {
     }
 
-    /// <summary>For a hub that the owner has not named: it is asked only where the rule allows.</summary>
+    /// <summary>
+    /// Creates a client for a hub that the owner did not choose, restricted to addresses the rule allows.
+    /// </summary>
     public HubClient(HubChoice asked, string token, AddressRule rule, Func<Pace> pace, Clock clock) =>
         (_asked, _token, _pace, _clock, _http) = (asked, token, pace, clock, new OriginClient(() => rule));
 
-    /// <summary>How often a request is tried before the hub counts as unreachable.</summary>
+    /// <summary>Number of attempts before the hub is considered unreachable.</summary>
     public int MaxAttempts { get; init; } = 5;
 
     /// <summary>
-    /// What a hub, and the places that it redirects to, are asked with. A hub that the owner names may be anywhere that
-    /// the daemon goes; the public one leads to the internet alone.
+    /// Creates the HTTP client for a hub and its redirect targets. A hub chosen by the owner may be at any address the
+    /// daemon can use; Hugging Face is restricted to public addresses.
     /// </summary>
     public static OriginClient Connect(Hub hub, DaemonOptions options)
     {
@@ -50,9 +53,9 @@ internal sealed class HubClient : IDisposable
         return new OriginClient(() => rule);
     }
 
-    /// <summary>Where the hub itself may be, for what connects to it by other means.</summary>
-    /// <exception cref="OriginAddressException">Its name leads only to addresses that are not allowed.</exception>
-    /// <exception cref="SocketException">Its name leads nowhere.</exception>
+    /// <summary>Resolves a hub's allowed addresses, for callers that connect without this client.</summary>
+    /// <exception cref="OriginAddressException">The host resolves only to disallowed addresses.</exception>
+    /// <exception cref="SocketException">The host name does not resolve.</exception>
     public static Task<IPAddress[]> AddressesAsync(Hub hub, DaemonOptions options, CancellationToken cancellation) =>
         OriginClient.AllowedAsync(hub.Root.DnsSafeHost, RuleOf(hub, options), cancellation);
 
@@ -62,13 +65,13 @@ internal sealed class HubClient : IDisposable
         return new AddressRule(goesOut, isOwners && goesOut, isOwners);
     }
 
-    /// <summary>Asks for JSON; answers with it and the address of the next page, if there is one.</summary>
-    /// <exception cref="ControlException">The hub refuses, or cannot be reached for now.</exception>
+    /// <summary>Gets a JSON document and the URL of the next page, if any.</summary>
+    /// <exception cref="ControlException">The hub rejected the request or is currently unreachable.</exception>
     public Task<(JsonDocument Json, Uri? Next)> JsonAsync(Uri url, CancellationToken cancellation) =>
         AskAsync(url, HubJson.Parse, cancellation);
 
-    /// <summary>Asks for a small file.</summary>
-    /// <exception cref="ControlException">The hub refuses, or cannot be reached for now.</exception>
+    /// <summary>Downloads a small file.</summary>
+    /// <exception cref="ControlException">The hub rejected the request or is currently unreachable.</exception>
     public async Task<ReadOnlyMemory<byte>> BytesAsync(Uri url, CancellationToken cancellation) =>
         (await AskAsync(url, body => body, cancellation)).Answer;
 
@@ -77,7 +80,7 @@ internal sealed class HubClient : IDisposable
     {
         for (var attempt = 0; ; attempt++)
         {
-            var trouble = new OriginTrouble(OriginFault.Stalled, "it does not answer");
+            var trouble = new OriginTrouble(OriginFault.Stalled, "the server is not responding");
             try
             {
                 using var patience = new CancellationTokenSource(
@@ -91,7 +94,7 @@ internal sealed class HubClient : IDisposable
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
-                // Its time is over.
+                // Timed out.
             }
             catch (OriginAddressException e)
             {
@@ -120,7 +123,7 @@ internal sealed class HubClient : IDisposable
             response.Dispose();
             var next = RedirectRule.Next(url, location, out var fault);
             if (next is null || hops == RedirectRule.MaxHops)
-                throw new HttpRequestException(next is null ? fault : "it redirects again and again");
+                throw new HttpRequestException(next is null ? fault : "too many redirects");
             url = next;
         }
     }
@@ -133,13 +136,14 @@ internal sealed class HubClient : IDisposable
         var buffer = new byte[64 << 10];
         while (await body.ReadAsync(buffer, cancellation) is var read and > 0)
         {
-            if (whole.Length + read > MaxBytes) throw new JsonException($"its answer has more than {MaxBytes} bytes");
+            if (whole.Length + read > MaxBytes)
+                throw new JsonException($"the response is larger than {MaxBytes} bytes");
             whole.Write(buffer, 0, read);
         }
         return whole.ToArray();
     }
 
-    /// <summary>From a Link header (RFC 8288); it has to stay with the same server.</summary>
+    /// <summary>Reads the next page's URL from the Link header (RFC 8288). It must be on the same server.</summary>
     internal static Uri? NextPage(HttpResponseMessage response, Uri url)
     {
         if (!response.Headers.TryGetValues("Link", out var links)) return null;
@@ -150,14 +154,15 @@ internal sealed class HubClient : IDisposable
             if (open < 0 || close < open || !link[close..].Contains("rel=\"next\"", StringComparison.Ordinal)) continue;
             if (RedirectRule.Resolve(url, link[(open + 1)..close]) is { } next &&
                 next.GetLeftPart(UriPartial.Authority) == url.GetLeftPart(UriPartial.Authority)) return next;
-            throw new JsonException("the next page of its list is on another server");
+            throw new JsonException("the next page of the list is on another server");
         }
         return null;
     }
 
     private ControlException Unreachable(OriginTrouble trouble) => new(
         ControlExit.Incomplete, "hub-unreachable",
-        $"{_asked.Hub} cannot be asked for {_asked.Model} now: {trouble.Detail}"
-            + (trouble.AskedWaitMs > 0 ? $", and asks to be left alone for {(trouble.AskedWaitMs + 999) / 1000} s" : "")
+        $"could not get {_asked.Model} from {_asked.Hub}: {trouble.Detail}"
+            + (trouble.AskedWaitMs > 0 ? $", and the server asks clients to wait {(trouble.AskedWaitMs + 999) / 1000} s"
+                : "")
             + "; try again later");
 }

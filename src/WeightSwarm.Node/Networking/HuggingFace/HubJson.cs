@@ -9,11 +9,12 @@ namespace WeightSwarm.Node.Networking.HuggingFace;
 /// <summary>Parses the JSON replies of a hub, which are untrusted input.</summary>
 internal static class HubJson
 {
-    // 16 TiB. The most files of this size still add up to less than 2^63.
+    // 16 TiB. Even the maximum number of files of this size adds up to less than 2^63.
     private const long MaxFileBytes = 1L << 44;
 
     /// <summary>Parses a reply in which every string can be read.</summary>
-    /// <exception cref="JsonException">It is not JSON, or has invalid UTF-8 or an unpaired surrogate.</exception>
+    /// <exception cref="JsonException">The reply is not JSON, or has invalid UTF-8 or an unpaired
+    /// surrogate.</exception>
     public static JsonDocument Parse(ReadOnlyMemory<byte> body)
     {
         // JsonDocument decodes strings only on access, and then throws InvalidOperationException.
@@ -25,24 +26,25 @@ internal static class HubJson
         }
         catch (InvalidOperationException e)
         {
-            throw new JsonException($"its reply has invalid text: {e.Message}", e);
+            throw new JsonException($"the response contains invalid text: {e.Message}", e);
         }
         return JsonDocument.Parse(body);
     }
 
     /// <summary>Reads the description of a model; the result has no files yet.</summary>
-    /// <exception cref="ControlException">It is malformed, or the model is private, disabled or gated.</exception>
+    /// <exception cref="ControlException">The description is malformed, or the model is private, disabled or
+    /// gated.</exception>
     public static HubModel ReadModel(JsonElement root, HubChoice asked, bool hasToken)
     {
         var (name, commit) = (Text(root, "id"), Text(root, "sha"));
         if (ModelName.Parse(name, out _) is null || !ModelName.IsCommit(commit))
-            throw NoHub(asked, $"it calls the model '{name}' and its commit '{commit}'");
+            throw NoHub(asked, $"invalid model name '{name}' or commit '{commit}'");
         if (IsTrue(root, "private"))
             throw new ControlException(
                 ControlExit.Refused, "private",
-                $"{name} is private, and what is added everybody can copy; publish it on {asked.Hub} first");
+                $"{name} is private, and anyone can copy an added model; publish it on {asked.Hub} first");
         if (IsTrue(root, "disabled")) throw HubRefusal.Disabled(asked);
-        // "auto" or "manual", or false.
+        // The value is "auto", "manual" or false.
         var isGated = root.TryGetProperty("gated", out var gated) && gated.ValueKind == JsonValueKind.String;
         if (isGated && !hasToken) throw HubRefusal.Gated(asked, hasToken);
         var card = root.TryGetProperty("cardData", out var data) && data.ValueKind == JsonValueKind.Object
@@ -61,15 +63,15 @@ internal static class HubJson
     }
 
     /// <summary>Reads one page of a file list.</summary>
-    /// <exception cref="ControlException">It is malformed, or a path cannot be part of a model.</exception>
+    /// <exception cref="ControlException">The list is malformed, or a path cannot be part of a model.</exception>
     public static ImmutableArray<HubFile> ReadFiles(JsonElement list, HubChoice asked) =>
         list.ValueKind == JsonValueKind.Array
             ? [.. list.EnumerateArray().Where(entry => Text(entry, "type") == "file").Select(e => ReadFile(e, asked))]
-            : throw NoHub(asked, "its list of files is none");
+            : throw NoHub(asked, "the file list is invalid");
 
     /// <summary>The error for a server that does not speak the Hugging Face API.</summary>
     public static ControlException NoHub(HubChoice asked, string why) => new(
-        ControlExit.Failure, "no-hub", $"{asked.Hub} does not answer as a hub does: {why}");
+        ControlExit.Failure, "no-hub", $"{asked.Hub} is not a Hugging Face-compatible server: {why}");
 
     private static HubFile ReadFile(JsonElement entry, HubChoice asked)
     {
@@ -78,7 +80,7 @@ internal static class HubJson
             throw ControlException.Usage("unsuitable", $"the file '{path}' of {asked.Model} {fault}");
         var large = entry.TryGetProperty("lfs", out var lfs) && lfs.ValueKind == JsonValueKind.Object ? lfs : default;
         var bytes = Bytes(large.ValueKind == JsonValueKind.Object ? large : entry);
-        return bytes is < 0 or > MaxFileBytes ? throw NoHub(asked, $"it gives no plausible size for '{path}'")
+        return bytes is < 0 or > MaxFileBytes ? throw NoHub(asked, $"the size of '{path}' is missing or implausible")
             : new HubFile(path, bytes, Text(large, "oid"), Text(entry, "oid"));
     }
 
@@ -86,7 +88,9 @@ internal static class HubJson
         entry.TryGetProperty("size", out var size) && size.ValueKind == JsonValueKind.Number
             && size.TryGetInt64(out var bytes) ? bytes : -1;
 
-    /// <summary>As the card says; hubs repeat it as a tag, which is there without a card, too.</summary>
+    /// <summary>
+    /// Reads the licences from the model card, falling back to the tags, which exist even without a card.
+    /// </summary>
     private static ImmutableArray<string> Licences(JsonElement card, JsonElement root)
     {
         const string Tag = "license:";

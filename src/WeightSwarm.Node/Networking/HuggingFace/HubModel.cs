@@ -4,28 +4,29 @@ using WeightSwarm.Core.Content.Metadata;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>A file of a commit.</summary>
-/// <param name="Path">Relative, '/' between segments.</param>
-/// <param name="Bytes">Its length.</param>
-/// <param name="Sha256">In hex, of a large file; empty for one that lies in the repository itself.</param>
-/// <param name="GitId">In hex, of one that does: SHA-1 of "blob LENGTH", a zero and its bytes.</param>
+/// <summary>A file in a commit.</summary>
+/// <param name="Path">Relative path with '/' as the separator.</param>
+/// <param name="Bytes">File size.</param>
+/// <param name="Sha256">Hex SHA-256 of a Git LFS file; empty for a file stored directly in the repository.</param>
+/// <param name="GitId">Hex git blob id of a file stored directly: the SHA-1 of "blob LENGTH", a zero byte and the
+/// content.</param>
 internal sealed record HubFile(string Path, long Bytes, string Sha256, string GitId);
 
 /// <summary>One commit of a model, as its hub describes it.</summary>
-/// <param name="Name">ORG/MODEL as the hub spells it now, whatever was asked for.</param>
+/// <param name="Name">The hub's current spelling of ORG/MODEL, which may differ from the requested name.</param>
 /// <param name="Commit">40 hexadecimal digits.</param>
 /// <param name="Licences">The card's "license"; may be empty.</param>
 /// <param name="LicenceName">The card's "license_name"; may be empty.</param>
-/// <param name="IsGated">Whoever wants it has to accept terms first.</param>
-/// <param name="Files">All of them, or those that were chosen.</param>
+/// <param name="IsGated">Whether users must accept terms before downloading.</param>
+/// <param name="Files">All files, or the selected subset.</param>
 internal sealed record HubModel(
     string Name, string Commit, ImmutableArray<string> Licences, string LicenceName, bool IsGated,
     ImmutableArray<HubFile> Files)
 {
-    /// <summary>The model card's front matter; null where it was not asked for.</summary>
+    /// <summary>The model card's front matter; null if it was not requested.</summary>
     [JsonIgnore]
     public ModelCard? Card { get; init; }
 
-    /// <summary>Sum of the files.</summary>
+    /// <summary>Total size of the files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 }

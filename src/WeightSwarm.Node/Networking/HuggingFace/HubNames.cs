@@ -3,12 +3,12 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>Tells the names of models on hubs from everything else that people type.</summary>
+/// <summary>Distinguishes Hugging Face model references from other user input.</summary>
 public static class HubNames
 {
     private static readonly string[] _schemes = ["hf:", "http://", "https://"];
 
-    /// <summary>Whether a text is ORG/MODEL, with or without a revision, or the address of a page.</summary>
+    /// <summary>Whether a text is ORG/MODEL, with or without a revision, or a page URL.</summary>
     public static bool IsOne(string text) =>
         _schemes.Any(scheme => text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase))
             || text is not ([] or ['/' or '.' or '~', ..])

@@ -3,15 +3,14 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>Finds out what a model on a hub is now: its commit, its licence and all of its files.</summary>
+/// <summary>Reads a model's current commit, licence and file list from a hub.</summary>
 internal sealed class HubReader(HubClient client, HubChoice asked, bool hasToken)
 {
     private const int MaxFiles = 200_000, MaxPages = 4_000;
 
-    /// <summary>Asks the hub.</summary>
-    /// <exception cref="ControlException">
-    /// There is no such model, it is not for everybody, or the hub cannot be asked now.
-    /// </exception>
+    /// <summary>Fetches the model's description and files.</summary>
+    /// <exception cref="ControlException">The model does not exist or is not public, or the hub is
+    /// unreachable.</exception>
     public async Task<HubModel> ReadAsync(CancellationToken cancellation)
     {
         var (info, _) = await client.JsonAsync(asked.Hub.InfoOf(asked.Model, asked.Revision), cancellation);
@@ -30,12 +29,12 @@ internal sealed class HubReader(HubClient client, HubChoice asked, bool hasToken
         for (var page = asked.Hub.TreeOf(name, commit); page is not null;)
         {
             if (++pages > MaxPages)
-                throw HubJson.NoHub(asked, $"its list of files has more than {MaxPages} pages");
+                throw HubJson.NoHub(asked, $"the file list has more than {MaxPages} pages");
             var (list, next) = await client.JsonAsync(page, cancellation);
             using (list) files.AddRange(HubJson.ReadFiles(list.RootElement, asked));
             if (files.Count > MaxFiles)
                 throw ControlException.Usage(
-                    "too-many-files", $"{name} has more than {MaxFiles} files, which is the limit");
+                    "too-many-files", $"{name} exceeds the limit of {MaxFiles} files");
             page = next;
         }
         return files.ToImmutable();

@@ -5,13 +5,13 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
-/// <summary>Finds out which other models a model on a hub needs, before its weights are fetched.</summary>
+/// <summary>Finds the other models that a model on a hub depends on, before its weights are downloaded.</summary>
 internal sealed class HubRelated(HubClient client, Hub hub, Clock clock)
 {
-    // Whoever waits for an answer would rather go without it.
+    // A user is waiting, and this information is optional.
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(20);
 
-    /// <summary>Reads the card and the settings; what cannot be had within a short time says nothing.</summary>
+    /// <summary>Reads the model card and configuration files, ignoring any that cannot be fetched in time.</summary>
     public async Task<RelatedModels> ReadAsync(HubModel model, CancellationToken cancellation)
     {
         var small = model.Files.Where(file => file.Bytes <= RelatedReader.MaxBytes).Select(file => file.Path).ToList();
@@ -26,7 +26,7 @@ internal sealed class HubRelated(HubClient client, Hub hub, Clock clock)
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            // What was read until now counts.
+            // Use what has been read so far.
         }
         return reader.Result(model.Card);
     }
@@ -39,7 +39,7 @@ internal sealed class HubRelated(HubClient client, Hub hub, Clock clock)
         }
         catch (ControlException)
         {
-            // The download tells why a file cannot be had.
+            // The download will report why the file is unavailable.
         }
     }
 }

@@ -7,21 +7,23 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
-/// <summary>A file on a disk that holds pieces of a model.</summary>
-/// <param name="Path">Relative to the model's folder, '/' between segments.</param>
-/// <param name="Bytes">Its size when it is whole; 0 for an empty file.</param>
-/// <param name="FirstPiece">The piece that it begins with.</param>
-/// <param name="Pieces">How many pieces lie in it; 0 for an empty file.</param>
+/// <summary>A file on disk that holds pieces of a model.</summary>
+/// <param name="Path">Relative to the model's folder, with '/' as the separator.</param>
+/// <param name="Bytes">Size of the complete file.</param>
+/// <param name="FirstPiece">Index of the file's first piece.</param>
+/// <param name="Pieces">Number of pieces in the file; 0 for an empty file.</param>
 internal sealed record DiskFile(string Path, long Bytes, int FirstPiece, int Pieces);
 
 /// <summary>
-/// How a model lies on a disk: file by file, or cut. A file that belongs to several slices is a folder of its name
-/// then, with one file for each slice: a volume that gives every file all of its length at once holds a slice at the
-/// slice's size. The engine's own cutting is the same.
+/// The on-disk layout of a model: whole files, or files cut at slice boundaries. A cut file becomes a folder of the
+/// same name with one file per slice, so that a slice takes only its own size on a volume without sparse files. The
+/// engine cuts files the same way.
 /// </summary>
 internal sealed class DiskFiles
 {
-    /// <summary>A text file in a save folder with the pieces per cut, where the entry's slice size differs.</summary>
+    /// <summary>
+    /// Text file in a save folder that records the pieces per cut, if the entry's slice size differs.
+    /// </summary>
     public const string CutFileName = ".slice-pieces";
 
     private readonly ImmutableArray<DiskFile> _withPieces;
@@ -35,20 +37,20 @@ internal sealed class DiskFiles
     /// <summary>Every file, in the torrent's order.</summary>
     public ImmutableArray<DiskFile> All { get; }
 
-    /// <summary>After so many pieces files are cut; 0 where they are whole.</summary>
+    /// <summary>Number of pieces after which files are cut; 0 if they are not cut.</summary>
     public int SlicePieces { get; }
 
-    /// <summary>Cut, or as they are in the torrent.</summary>
+    /// <summary>Creates the cut or the uncut layout.</summary>
     public static DiskFiles Of(ModelContent content, bool areCut) =>
         areCut ? Cut(content.Metainfo, content.Entry) : Whole(content.Metainfo);
 
     /// <summary>Reads the layout of a save folder. Cut files keep their size when the slice size changes.</summary>
-    /// <exception cref="IOException">The disk failed.</exception>
+    /// <exception cref="IOException">Reading from the disk failed.</exception>
     public static DiskFiles Open(ModelContent content, bool areCut, string saveFolder) =>
         areCut && ReadCut(saveFolder) is { } pieces
             ? Cut(content.Metainfo, content.Entry with { PiecesPerSlice = pieces }) : Of(content, areCut);
 
-    /// <summary>Records durably how the files in a save folder are cut, unless that is recorded already.</summary>
+    /// <summary>Durably records how the files in a save folder are cut, unless that is already recorded.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
     public static void PinCut(string saveFolder, int pieces)
     {
@@ -59,14 +61,14 @@ internal sealed class DiskFiles
             replace: true);
     }
 
-    /// <summary>As they are in the torrent.</summary>
+    /// <summary>Creates the layout with files as they are in the torrent.</summary>
     public static DiskFiles Whole(Metainfo metainfo) => new([.. metainfo.Files.Select(Whole)], slicePieces: 0);
 
-    /// <summary>Cut where slices end.</summary>
+    /// <summary>Creates the layout with files cut at slice boundaries.</summary>
     public static DiskFiles Cut(Metainfo metainfo, Entry entry) => new(
         [.. metainfo.Files.SelectMany(file => Cut(file, metainfo.PieceLength, entry))], entry.PiecesPerSlice);
 
-    /// <summary>The file that a piece lies in.</summary>
+    /// <summary>Returns the file that contains a piece.</summary>
     public DiskFile Of(int piece)
     {
         var (low, high) = (0, _withPieces.Length - 1);
@@ -79,7 +81,7 @@ internal sealed class DiskFiles
         return _withPieces[low];
     }
 
-    /// <summary>The files that some pieces lie in.</summary>
+    /// <summary>Returns the files that contain a range of pieces.</summary>
     public IEnumerable<DiskFile> Of(int firstPiece, int count) => _withPieces
         .Where(file => file.FirstPiece < firstPiece + count && file.FirstPiece + file.Pieces > firstPiece);
 

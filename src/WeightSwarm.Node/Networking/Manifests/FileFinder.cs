@@ -8,21 +8,21 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
-/// <summary>Models that have a file.</summary>
-/// <param name="Models">With the files that were looked for.</param>
-/// <param name="Unread">Models whose list of files no node gave in time.</param>
+/// <summary>The result of searching manifests for files.</summary>
+/// <param name="Models">Matching models, each with its matching files.</param>
+/// <param name="Unread">Number of models whose manifest no node supplied in time.</param>
 internal sealed record FoundFiles(ImmutableArray<(Entry Entry, ImmutableArray<ManifestFile> Files)> Models, int Unread);
 
 /// <summary>
-/// Finds files in the catalogue's lists of files. A node keeps the lists of what it holds; the others it asks of nodes
-/// that have them, and keeps them from then on.
+/// Searches the catalogue's manifests for files. A node stores the manifests of the models it holds; others are fetched
+/// from their holders and then stored too.
 /// </summary>
 internal sealed class FileFinder(SwarmInbox inbox, ContentFetcher fetcher, ContentStore store, Clock clock)
 {
     private const int MaxAskedAtOnce = 4;
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(15);
 
-    /// <summary>Looks into the lists that are here; into the others only where these do not have it.</summary>
+    /// <summary>Searches the local manifests, and fetches the others only if there is no local match.</summary>
     public async Task<FoundFiles> FindAsync(
         IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation)
     {
@@ -33,8 +33,7 @@ internal sealed class FileFinder(SwarmInbox inbox, ContentFetcher fetcher, Conte
         return await AskAsync([.. lists[false]], isWanted, cancellation);
     }
 
-    /// <summary>Looks into all lists, those here first and the others in their order, for a quarter of a minute at
-    /// most.</summary>
+    /// <summary>Searches all manifests, local ones first and then the rest in order, for at most 15 seconds.</summary>
     public Task<FoundFiles> FindAllAsync(
         IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation) =>
         AskAsync([.. entries.OrderBy(entry => store.SizeOf(entry.ManifestHash) is null)], isWanted, cancellation);
@@ -64,7 +63,7 @@ internal sealed class FileFinder(SwarmInbox inbox, ContentFetcher fetcher, Conte
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            // What was found in time is an answer, and it says how much is left.
+            // Return the partial result, which includes the number of unread manifests.
         }
         return new FoundFiles([.. found], entries.Count - read);
     }

@@ -13,23 +13,21 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>
-/// Reaches holders that cannot be dialled: over the gossip stream that they keep to this node they are asked to open
-/// the BitTorrent connection themselves.
+/// Asks holders behind NAT, over their gossip stream to this node, to open the BitTorrent connection themselves.
 /// </summary>
 internal sealed class HiddenHolders(SwarmInbox inbox, SessionTable sessions, Clock clock)
 {
-    // Far below what a peer may ask for, however many models are fetched.
+    // Stays far below a peer's rate limit, however many models are being fetched.
     private const long AgainMs = 10_000, ApartMs = 400;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(NodeId Holder, Hash256 Model, int Port), long> _calledMs = [];
     private readonly Dictionary<NodeId, long> _lastMs = [];
 
-    /// <summary>Asks every one that holds any of the model and has a stream with this node, now and then while this is
-    /// repeated.</summary>
-    /// <param name="model">Which.</param>
-    /// <param name="engine">Which fetches.</param>
-    /// <param name="cancellation">Ends the call.</param>
+    /// <summary>
+    /// Sends a call to each connected holder of the model that is behind NAT. Rate-limited, so it can be invoked
+    /// repeatedly.
+    /// </summary>
     public async Task CallAsync(Hash256 model, ITorrentEngine engine, CancellationToken cancellation)
     {
         var hidden = await inbox.AskAsync(
@@ -42,8 +40,9 @@ internal sealed class HiddenHolders(SwarmInbox inbox, SessionTable sessions, Clo
             });
     }
 
-    /// <summary>Where a peer finds the engine: in the same home at this machine's port, elsewhere over IPv4 at the
-    /// router's.</summary>
+    /// <summary>
+    /// Returns the engine's port for a peer: the router's external port for public IPv4, else the local port.
+    /// </summary>
     private static int PortFor(IPEndPoint peer, ITorrentEngine engine)
     {
         var isBeyondRouter = peer.AddressFamily == AddressFamily.InterNetwork &&

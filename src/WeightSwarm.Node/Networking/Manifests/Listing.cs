@@ -30,7 +30,7 @@ internal readonly record struct Listing(ListingState State, Entry? Entry, bool I
 
     public bool IsWithdrawn => State is ListingState.WithdrawnByCurator or ListingState.WithdrawnByFounder;
 
-    /// <summary>Finds the listing; call it on the core's thread.</summary>
+    /// <summary>Finds the listing. Must be called on the core's thread.</summary>
     public static Listing Find(SwarmCore? core, Hash256 model)
     {
         if (core?.View is not { } view) return default;
@@ -44,11 +44,11 @@ internal readonly record struct Listing(ListingState State, Entry? Entry, bool I
             ? new Listing(ListingState.Proposed, RecordBodies.Proposal(proposal).Entry, isPrivate) : default;
     }
 
-    /// <summary>Whether slices that are numbered by <paramref name="local"/> may be seeded and published.</summary>
+    /// <summary>Whether slices numbered according to <paramref name="local"/> may be seeded and published.</summary>
     public bool Shares(Entry local) => IsSeeded && LocalEntryStore.HaveSameSlices(Entry!, local);
 }
 
-/// <summary>Looks listings up from any thread but the core's.</summary>
+/// <summary>Looks up listings from any thread except the core's.</summary>
 internal sealed class Listings(SwarmInbox inbox, Func<SwarmCore?, Hash256, Listing> find)
 {
     public Task<Listing> FindAsync(Hash256 model, CancellationToken cancellation) =>

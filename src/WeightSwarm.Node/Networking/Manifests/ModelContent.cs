@@ -6,20 +6,18 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
-/// <summary>What a node must have of a model before it can hold or restore any of it. Checked against each
-/// other.</summary>
+/// <summary>The metadata a node needs before it can hold or restore a model, already checked for consistency.</summary>
 /// <param name="Entry">The catalogue entry.</param>
 /// <param name="Manifest">Every file's path, size, SHA-256 and pieces root.</param>
 /// <param name="Metainfo">The parsed .torrent.</param>
 internal sealed record ModelContent(Entry Entry, Manifest Manifest, Metainfo Metainfo);
 
-/// <summary>Gets the manifest and the .torrent of an entry, from this node or its peers, and checks that all three
-/// agree.</summary>
+/// <summary>Gets an entry's manifest and .torrent, locally or from peers, and checks that all three agree.</summary>
 internal sealed class ModelContents(ContentFetcher fetcher)
 {
     private const long MaxManifestBytes = 64L << 20;
 
-    /// <summary>The content, or null and why not in words.</summary>
+    /// <summary>Returns the content, or null and the reason.</summary>
     public async Task<(ModelContent? Content, string Problem)> GetAsync(
         Entry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
@@ -35,17 +33,17 @@ internal sealed class ModelContents(ContentFetcher fetcher)
         store.Read(entry.ManifestHash).Bytes is { } manifest && store.Read(entry.MetainfoHash).Bytes is { } torrent
             ? Check(entry, manifest, torrent) : (null, "its manifest or .torrent is not on this node");
 
-    /// <summary>Parses and compares; null and the reason when anything disagrees.</summary>
+    /// <summary>Parses and cross-checks the metadata; returns null and the reason on any mismatch.</summary>
     public static (ModelContent? Content, string Problem) Check(Entry entry, byte[] manifestBytes, byte[] torrentBytes)
     {
         var parsed = Metainfo.Parse(torrentBytes);
         if (parsed.Metainfo is not { } metainfo) return (null,
-            $"the .torrent of {entry.Model} is refused: {parsed.Reason}");
+            $"the .torrent of {entry.Model} is invalid: {parsed.Reason}");
         var read = Manifest.Parse(manifestBytes);
         if (read.Manifest is not { } manifest) return (null,
-            $"the manifest of {entry.Model} is refused: {read.Reason}");
+            $"the manifest of {entry.Model} is invalid: {read.Reason}");
         return EntryCheck.Fault(entry, metainfo, manifest) is { } fault
-            ? (null, $"what was fetched of {entry.Model} is refused: {fault}")
+            ? (null, $"the metadata fetched for {entry.Model} is invalid: {fault}")
             : (new ModelContent(entry, manifest, metainfo), "");
     }
 }

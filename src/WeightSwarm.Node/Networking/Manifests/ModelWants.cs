@@ -6,15 +6,15 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Networking.Manifests;
 
 /// <summary>
-/// The models that somebody waits for now. In a very large network a node hears who holds a model only when it says
-/// that it has to do with it.
+/// Tracks the models that a caller is currently waiting for. In a very large network a node learns who holds a model
+/// only after declaring an interest in it.
 /// </summary>
 internal sealed class ModelWants(SwarmInbox inbox)
 {
     private readonly Lock _lock = new();
     private ImmutableSortedDictionary<Hash256, int> _wanted = ImmutableSortedDictionary<Hash256, int>.Empty;
 
-    /// <summary>The model is wanted until the answer is disposed of.</summary>
+    /// <summary>Declares interest in a model until the result is disposed of.</summary>
     public IDisposable Want(Hash256 model)
     {
         Change(model, 1);

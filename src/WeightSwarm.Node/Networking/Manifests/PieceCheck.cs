@@ -9,7 +9,7 @@ internal static class PieceCheck
     public static bool IsIntact(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes) =>
         metainfo.PieceHashV2(piece) == ComputeHash(metainfo, piece, bytes);
 
-    /// <summary>The hash that these bytes would have as that piece.</summary>
+    /// <summary>Computes the hash that these bytes would have as the given piece.</summary>
     public static Hash256 ComputeHash(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes)
     {
         var leaves = new byte[MerkleTree.Leaves(bytes.Length) * Hash256.Size];

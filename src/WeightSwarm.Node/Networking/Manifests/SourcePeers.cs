@@ -7,20 +7,21 @@ using WeightSwarm.Node.Networking.Gossip;
 
 namespace WeightSwarm.Node.Networking.Manifests;
 
-/// <summary>Where the pieces of a model can be had now, as gossip knows it: no tracker and no DHT is needed for
-/// this.</summary>
+/// <summary>Finds the current sources of a model's pieces from gossip alone, without a tracker or the DHT.</summary>
 internal static class SourcePeers
 {
     private const int EnoughHolders = 2;
 
-    /// <summary>BitTorrent addresses of the other present nodes that hold or fetch any of the model.</summary>
+    /// <summary>
+    /// Returns the BitTorrent addresses of other online nodes that hold or are fetching part of the model.
+    /// </summary>
     public static IReadOnlyList<IPEndPoint> Of(SwarmCore? core, Hash256 model) =>
         [.. NodesOf(core, model).SelectMany(node => PeerAddresses.TorrentOf(core, node))];
 
     /// <summary>
-    /// BitTorrent addresses, for clients that are no nodes, of present nodes that hold any of the model and can be
-    /// reached from outside: this node first, then who holds most. Of equals each model names others first, so that
-    /// one node is not in every link.
+    /// Returns the BitTorrent addresses of online, dialable holders, for use by ordinary clients. This node comes
+    /// first, then those that hold the most. Ties are broken differently for each model, so that no single node appears
+    /// in every link.
     /// </summary>
     public static IReadOnlyList<IPEndPoint> OfHolders(SwarmCore? core, Hash256 model)
     {
@@ -34,14 +35,14 @@ internal static class SourcePeers
             .SelectMany(h => PeerAddresses.TorrentOf(core, h.Node))];
     }
 
-    /// <summary>The other present nodes that hold any slice of the model, or have one in their trash.</summary>
+    /// <summary>Returns the other online nodes that hold a slice of the model or have one in their trash.</summary>
     public static IReadOnlyList<NodeId> Holders(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
         return view is null ? [] : [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(core!, n))];
     }
 
-    /// <summary>The other present nodes that hold every slice of the model.</summary>
+    /// <summary>Returns the other online nodes that hold every slice of the model.</summary>
     public static IReadOnlyList<NodeId> WholeHolders(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
@@ -50,7 +51,7 @@ internal static class SourcePeers
         return [.. whole.Select(h => h.Node).Where(n => IsPresent(core!, n))];
     }
 
-    /// <summary>Slices that no present node holds, this one included.</summary>
+    /// <summary>Returns the slices that no online node holds, including this one.</summary>
     public static SliceSet SlicesWithoutSource(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
@@ -62,8 +63,7 @@ internal static class SourcePeers
     }
 
     /// <summary>
-    /// Slices that fewer present nodes hold, this one excluded, than a fetch should lean on: where the model has an
-    /// origin, it helps.
+    /// Returns the slices with too few other online holders to rely on. The model's origin, if any, helps with these.
     /// </summary>
     public static SliceSet ThinSlices(SwarmCore? core, Hash256 model)
     {

@@ -2,19 +2,19 @@ using System.Globalization;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>A run of bytes of a file, both ends included (RFC 9110 section 14).</summary>
-/// <param name="First">From 0.</param>
-/// <param name="Last">At least <paramref name="First"/>.</param>
+/// <summary>An inclusive range of bytes in a file (RFC 9110 section 14).</summary>
+/// <param name="First">Zero-based offset of the first byte.</param>
+/// <param name="Last">Offset of the last byte; at least <paramref name="First"/>.</param>
 internal readonly record struct ByteRange(long First, long Last)
 {
     private const string Unit = "bytes=";
 
-    /// <summary>How many bytes.</summary>
+    /// <summary>Length in bytes.</summary>
     public long Length => Last - First + 1;
 
     /// <summary>
-    /// The one range that a Range header asks for, cut to the file; the whole file without a header; null for what
-    /// cannot be answered: several ranges, another unit, or bytes behind the end.
+    /// Parses a Range header and clamps it to the file; no header means the whole file. Returns null for multiple
+    /// ranges, another unit, or a range past the end.
     /// </summary>
     public static ByteRange? Asked(string? header, long fileBytes)
     {
@@ -30,7 +30,7 @@ internal readonly record struct ByteRange(long First, long Last)
         return last is { } end && end >= first ? new ByteRange(first, Math.Min(end, fileBytes - 1)) : null;
     }
 
-    /// <summary>As in a Content-Range header.</summary>
+    /// <summary>Formats the range as a Content-Range header value.</summary>
     public string ContentRange(long fileBytes) =>
         string.Create(CultureInfo.InvariantCulture, $"bytes {First}-{Last}/{fileBytes}");
 
