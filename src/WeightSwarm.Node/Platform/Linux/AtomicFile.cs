@@ -1,13 +1,13 @@
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>Files that are there whole or not at all, also after a power cut.</summary>
+/// <summary>Writes files atomically: even after a power cut, a file is either complete or absent.</summary>
 internal static class AtomicFile
 {
-    /// <summary>How temporary files end; what is left of them after a crash may be deleted.</summary>
+    /// <summary>Suffix of temporary files. Any left over after a crash may be deleted.</summary>
     internal const string TemporarySuffix = ".tmp";
 
-    /// <summary>Writes beside, syncs, renames, and syncs the folder, which must exist.</summary>
-    /// <exception cref="IOException">The disk is full or faulty, or the file is there and must not be
+    /// <summary>Writes and syncs a temporary file, renames it, and syncs the folder, which must exist.</summary>
+    /// <exception cref="IOException">The disk is full or faulty, or the file exists and must not be
     /// replaced.</exception>
     internal static void Write(string path, ReadOnlySpan<byte> bytes, UnixFileMode mode, bool replace)
     {

@@ -1,20 +1,20 @@
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>What an error of the file system means.</summary>
+/// <summary>Classifies file system errors.</summary>
 internal static class DiskFaults
 {
-    /// <summary>ENOSPC, as an <see cref="IOException"/> of the system has it.</summary>
+    /// <summary>ENOSPC, as found in the HResult of an <see cref="IOException"/>.</summary>
     public const int NoSpace = 28;
 
     private const int OverQuota = 122, WouldBlock = 11; // EDQUOT, EWOULDBLOCK of flock(2)
     private const int InputOutput = 5, Unclean = 117; // EIO, EUCLEAN
 
-    /// <summary>The volume, or the user's quota on it, is full.</summary>
+    /// <summary>Whether the volume is full or the user's quota is exhausted.</summary>
     public static bool IsNoSpace(Exception e) => e is IOException && e.HResult is NoSpace or OverQuota;
 
-    /// <summary>The disk, or the file system on it, is broken.</summary>
+    /// <summary>Whether the disk or its file system is faulty.</summary>
     public static bool IsDiskError(IOException e) => e.HResult is InputOutput or Unclean;
 
-    /// <summary>Somebody else has the file locked.</summary>
+    /// <summary>Whether the file is already locked.</summary>
     public static bool IsLocked(IOException e) => e.HResult == WouldBlock;
 }

@@ -1,10 +1,10 @@
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>Makes files and folders outlive a power cut: fsync(2).</summary>
+/// <summary>Flushes files and folders with fsync(2) so that they survive a power cut.</summary>
 internal static class Durable
 {
-    /// <summary>Returns once the bytes of a file are on the disk.</summary>
-    /// <exception cref="IOException">The system could not write them, or the file cannot be opened.</exception>
+    /// <summary>Blocks until the file's contents are on disk.</summary>
+    /// <exception cref="IOException">The file cannot be opened or flushed.</exception>
     public static void FlushFile(string path)
     {
         // Opened for reading, because an exported file is read-only.
@@ -13,8 +13,8 @@ internal static class Durable
         if (error != 0) throw new IOException($"'{path}' cannot be flushed: {LinuxFiles.Describe(error)}", error);
     }
 
-    /// <summary>Returns once the names in a folder are on the disk.</summary>
-    /// <exception cref="IOException">The system could not write them, or the folder cannot be opened.</exception>
+    /// <summary>Blocks until the folder's entries are on disk.</summary>
+    /// <exception cref="IOException">The folder cannot be opened or flushed.</exception>
     public static void FlushFolder(string path)
     {
         var error = LinuxFiles.FlushFolder(path);

@@ -1,19 +1,18 @@
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>What the file system knows of one path; links are not followed. Source: statx(2).</summary>
-/// <param name="Kind">What it is.</param>
+/// <summary>File metadata from statx(2). Symbolic links are not followed.</summary>
+/// <param name="Kind">File type.</param>
 /// <param name="Bytes">Apparent size.</param>
-/// <param name="BlockBytes">What it takes on disk: 512 times the blocks. A sparse file takes less than its
-/// size.</param>
+/// <param name="BlockBytes">Allocated size: 512 times the block count. Less than the size for a sparse file.</param>
 /// <param name="ModifiedNs">Modification time, Unix nanoseconds.</param>
-/// <param name="Device">The volume's device number; may differ after a restart of the machine.</param>
+/// <param name="Device">The volume's device number; may change after a reboot.</param>
 /// <param name="Inode">Inode number.</param>
 /// <param name="Links">Number of hard links.</param>
 public sealed record FileFacts(
     FileKind Kind, long Bytes, long BlockBytes, long ModifiedNs, ulong Device, ulong Inode, int Links)
 {
-    /// <summary>The facts, or null when there is nothing at the path.</summary>
-    /// <exception cref="IOException">The file system refuses to answer.</exception>
+    /// <summary>Reads a path's metadata. Returns null if the path does not exist.</summary>
+    /// <exception cref="IOException">The file system returned an error.</exception>
     public static FileFacts? Of(string path)
     {
         if (Posix.Statx(Path.GetFullPath(path)) is not { } stat) return null;

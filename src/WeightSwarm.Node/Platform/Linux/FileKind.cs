@@ -1,6 +1,6 @@
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>What a path stands for.</summary>
+/// <summary>The type of a file system entry.</summary>
 public enum FileKind
 {
     /// <summary>A regular file.</summary>

@@ -2,33 +2,33 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>Who owns files and folders, and who may write to them.</summary>
+/// <summary>Reads and changes the ownership and permissions of files and folders.</summary>
 public static class FileOwner
 {
     private const int NoFollow = 0x100, EmptyPath = 0x1000;  // AT_SYMLINK_NOFOLLOW, AT_EMPTY_PATH
     private const uint BasicStats = 0x7FF;
     private const uint SameGroup = uint.MaxValue;
 
-    /// <summary>The number of the user as whom this process runs.</summary>
+    /// <summary>The effective user id of this process.</summary>
     public static uint OwnUser => Libc.EffectiveUser();
 
-    /// <summary>The number of the user that a path belongs to; a link is not followed.</summary>
-    /// <exception cref="IOException">The system does not say.</exception>
+    /// <summary>Returns the id of the user who owns a path. Symbolic links are not followed.</summary>
+    /// <exception cref="IOException">The owner cannot be read.</exception>
     public static uint Of(string path) =>
         Libc.Statx(Libc.CurrentFolder, path, NoFollow, BasicStats, out var stat) == 0 ? stat.User : throw Failed(path);
 
-    /// <summary>The id of the user who owns an open file.</summary>
-    /// <exception cref="IOException">The file system fails.</exception>
+    /// <summary>Returns the id of the user who owns an open file.</summary>
+    /// <exception cref="IOException">The owner cannot be read.</exception>
     public static uint Of(SafeHandle file) =>
         Libc.Statx(Libc.CurrentFolder, LinuxFiles.PathOf(file), 0, BasicStats, out var stat) == 0
             ? stat.User : throw Failed(LinuxFiles.PathOf(file));
 
     /// <summary>
-    /// Gives a file or a folder of one user to another, and leaves its group. What belongs to anybody else stays as it
-    /// is: since the open file is asked, no link and no rename meanwhile makes root give away something else. What
-    /// is gone meanwhile is left alone.
+    /// Transfers a file or folder from one user to another and keeps its group. Entries that belong to anyone else, or
+    /// no longer exist, are skipped. The owner is checked on the open descriptor, so a concurrent link or rename cannot
+    /// trick root into giving away a different file.
     /// </summary>
-    /// <exception cref="IOException">The system refuses.</exception>
+    /// <exception cref="IOException">The owner cannot be read or changed.</exception>
     public static void Change(string path, uint from, uint to)
     {
         var descriptor = Libc.Open(
@@ -48,8 +48,8 @@ public static class FileOwner
     }
 
     /// <summary>
-    /// Lets the group do what the owner may, where this process is the system service: its group are the people who
-    /// command it, and what it writes for them is theirs to read, move and delete.
+    /// Gives the group the owner's permissions if this process is the system service. The group's members administer
+    /// the node and must be able to read, move and delete the files it writes for them.
     /// </summary>
     public static void ShareWithGroup(string path)
     {
@@ -61,7 +61,7 @@ public static class FileOwner
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // File systems without modes, as on most USB disks, refuse; there the mount says who may write.
+            // File systems without modes, as on most USB disks, reject this. Their mount options control access.
         }
     }
 

@@ -5,32 +5,32 @@ using System.Text;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// Which file system a folder lies on. The device number of its files does not tell: each subvolume of one btrfs has
-/// its own, though all share the same free space.
+/// Identifies the file system that contains a folder. The device number is not enough: each btrfs subvolume has its
+/// own, although they all share the same free space.
 /// </summary>
 internal static class FileSystems
 {
     private const string Mounts = "/proc/self/mountinfo";
 
-    /// <summary>A number that all folders on one file system share, while it stays mounted.</summary>
+    /// <summary>Returns an id shared by all folders on one file system for as long as it stays mounted.</summary>
     /// <param name="folder">Absolute; must exist.</param>
-    /// <exception cref="IOException">The system does not say.</exception>
+    /// <exception cref="IOException">The folder or the mount table cannot be read.</exception>
     public static ulong NumberOf(string folder)
     {
-        var stat = Posix.Statx(folder) ?? throw new DirectoryNotFoundException($"{folder} is not there");
+        var stat = Posix.Statx(folder) ?? throw new DirectoryNotFoundException($"{folder} does not exist");
         var device = Number(stat.DeviceMajor, stat.DeviceMinor);
-        // Disks have a number of their own; 0 stands before those that the system makes up.
+        // Major number 0 marks a virtual device; any other identifies a real disk.
         return stat.DeviceMajor != 0 || stat.Mount is not { } mount ? device
             : NumberOf(mount, File.ReadLines(Mounts)) ?? device;
     }
 
-    /// <summary>What the owner of a disk that is mounted read-only can do, with commands in backticks.</summary>
-    /// <param name="path">Absolute; lies on it.</param>
+    /// <summary>Returns advice for a disk that is mounted read-only, with commands in backticks.</summary>
+    /// <param name="path">An absolute path on the disk.</param>
     public static string HowToWrite(string path) =>
-        $"write to that disk again with `sudo mount -o remount,rw $(findmnt -no TARGET -T {ShellText.Word(path)})`; " +
-        "if it refuses, the disk has faults: see `sudo dmesg`";
+        $"remount the disk read-write with `sudo mount -o remount,rw $(findmnt -no TARGET -T " +
+        $"{ShellText.Word(path)})`; if that fails, the disk has errors: see `sudo dmesg`";
 
-    /// <summary>The same by the number of the mount; null when that is not in the list.</summary>
+    /// <summary>Returns the file system id for a mount id, or null if the mount is not listed.</summary>
     /// <param name="mount">See statx(2), stx_mnt_id.</param>
     /// <param name="mounts">Lines as in proc_pid_mountinfo(5).</param>
     internal static ulong? NumberOf(ulong mount, IEnumerable<string> mounts)
@@ -40,7 +40,7 @@ internal static class FileSystems
             return null;
         var fields = found.Split(' ');
         var dash = Array.IndexOf(fields, "-");
-        // The data sets of a ZFS pool are file systems of their own, and share its space.
+        // The datasets of a ZFS pool are separate file systems that share the pool's space.
         if (fields[dash + 1] == "zfs") return NumberOfPool(fields[dash + 2].Split('/')[0]);
         var device = fields[2].Split(':');
         return Number(uint.Parse(device[0], provider: null), uint.Parse(device[1], provider: null));

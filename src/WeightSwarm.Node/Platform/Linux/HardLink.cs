@@ -2,35 +2,35 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>What became of a link that was asked for.</summary>
+/// <summary>The result of creating a hard link.</summary>
 public enum LinkOutcome
 {
-    /// <summary>The file has a second name.</summary>
+    /// <summary>The link was created.</summary>
     Made,
-    /// <summary>The name is taken.</summary>
+    /// <summary>The link path already exists.</summary>
     Exists,
-    /// <summary>The name would be on another volume, where a file cannot have a second one.</summary>
+    /// <summary>The link would be on a different volume from the file.</summary>
     OtherVolume,
-    /// <summary>This user may not, or the volume knows no such links.</summary>
+    /// <summary>The user lacks permission, or the volume does not support hard links.</summary>
     NotPermitted,
-    /// <summary>Another reason, which the system's words tell.</summary>
+    /// <summary>Another error, described by the system's error message.</summary>
     Failed,
 }
 
-/// <summary>A second name for a file. Its bytes are there once, and stay until the last name is deleted.</summary>
+/// <summary>Creates hard links. Linked files share their data, which remains until the last link is deleted.</summary>
 public static class HardLink
 {
     private const int NotPermitted = 1, FollowLink = 0x400; // EPERM, AT_SYMLINK_FOLLOW
     private const uint Clone = 0x40049409;                  // FICLONE
 
-    /// <summary>Makes one; never replaces anything.</summary>
-    /// <param name="file">Absolute, and no symbolic link.</param>
-    /// <param name="name">Absolute; its folder exists.</param>
-    /// <param name="reason">The system's words; empty where it was made.</param>
+    /// <summary>Creates a hard link. Never replaces an existing entry.</summary>
+    /// <param name="file">Absolute path; must not be a symbolic link.</param>
+    /// <param name="name">Absolute path of the link; its folder must exist.</param>
+    /// <param name="reason">The system's error message; empty on success.</param>
     public static LinkOutcome Make(string file, string name, out string reason) =>
         ToOutcome(Libc.Link(file, name), out reason);
 
-    /// <summary>Links an open file, whatever has become of the path that it was opened by.</summary>
+    /// <summary>Links an open file, even if its original path has since changed.</summary>
     public static LinkOutcome Make(SafeHandle file, string name, out string reason) => ToOutcome(
         Libc.LinkAt(Libc.CurrentFolder, LinuxFiles.PathOf(file), Libc.CurrentFolder, name, FollowLink), out reason);
 
@@ -55,8 +55,9 @@ public static class HardLink
     }
 
     /// <summary>
-    /// Makes one, with the folders above it, that <see cref="FileFacts"/> shows as such under both names. False where
-    /// the file is no regular one of that size, the name is taken, or the volume cannot do that.
+    /// Creates a hard link and its parent folders, and checks that <see cref="FileFacts"/> reports the link under both
+    /// paths. Returns false if the file is not a regular file of that size, the link path exists, or the volume does
+    /// not support hard links.
     /// </summary>
     public static bool TryMake(string file, string name, long bytes)
     {
@@ -67,7 +68,7 @@ public static class HardLink
             if (Make(file, name, out _) != LinkOutcome.Made) return false;
             if (FileFacts.Of(file) is { Links: > 1 } first && FileFacts.Of(name) is { Links: > 1 } second
                 && first.Inode == second.Inode) return true;
-            // Some network file systems make links and hide them: a hole in the one file would be in the other, too.
+            // Some network file systems hide hard links. Punching a hole in one file would then damage the other.
             File.Delete(name);
             return false;
         }

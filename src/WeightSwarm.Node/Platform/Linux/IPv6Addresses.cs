@@ -3,15 +3,17 @@ using System.Net;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>The IPv6 addresses that this machine has, and can name to others.</summary>
+/// <summary>Lists the IPv6 addresses that this machine can advertise.</summary>
 internal static class IPv6Addresses
 {
     private const string List = "/proc/self/net/if_inet6";
 
-    // Scopes and flags of linux/if_addr.h; the second stands for addresses that change by the day for privacy.
+    // Scopes and flags from linux/if_addr.h. IFA_F_TEMPORARY marks privacy addresses, which change daily.
     private const int Everywhere = 0, Temporary = 0x01, Refused = 0x08, Deprecated = 0x20, Tentative = 0x40;
 
-    /// <summary>Those of global scope, private networks' included, that are in use; lasting ones first.</summary>
+    /// <summary>
+    /// Returns the usable global-scope addresses, including private ones, with stable addresses first.
+    /// </summary>
     public static IReadOnlyList<IPAddress> Read()
     {
         try
@@ -25,7 +27,7 @@ internal static class IPv6Addresses
         }
     }
 
-    /// <summary>The same from the lines of the kernel's list.</summary>
+    /// <summary>Extracts the usable global-scope addresses from the lines of if_inet6.</summary>
     internal static IReadOnlyList<IPAddress> Parse(IEnumerable<string> lines) =>
     [
         .. lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))

@@ -23,7 +23,7 @@ internal static class Impersonation
             var hasGroups = Libc.Syscall(SetGroups, user.Groups.Length, [.. user.Groups]) == 0;
             _ = Libc.SetFileSystemGroup(user.Groups[0]);
             _ = Libc.SetFileSystemUser(user.Id);
-            // Those two calls report no failure.
+            // setfsuid and setfsgid do not report failure.
             if (!hasGroups || Libc.SetFileSystemGroup(Query) != user.Groups[0]
                 || Libc.SetFileSystemUser(Query) != user.Id)
                 throw new UnauthorizedAccessException($"this process may not act as user {user.Id}");

@@ -3,12 +3,12 @@ using System.Runtime.InteropServices;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// The calls of the C library that the framework does not offer, each declared once; sections 2 and 3 of the manual say
-/// what they do. The error number is <see cref="Marshal.GetLastPInvokeError"/>.
+/// C library functions that .NET does not expose, documented in sections 2 and 3 of the manual. Read errno with
+/// <see cref="Marshal.GetLastPInvokeError"/>.
 /// </summary>
 internal static class Libc
 {
-    /// <summary>Paths relative to nothing: AT_FDCWD.</summary>
+    /// <summary>AT_FDCWD: resolve relative paths against the working directory.</summary>
     internal const int CurrentFolder = -100;
 
     [DllImport("libc", EntryPoint = "open", SetLastError = true)]
@@ -128,18 +128,18 @@ internal struct StatxResult
     [FieldOffset(140)] internal uint DeviceMinor;
     [FieldOffset(144)] private readonly ulong _mount;
 
-    /// <summary>What the mask has to ask for to get <see cref="Mount"/>: STATX_MNT_ID.</summary>
+    /// <summary>STATX_MNT_ID: the mask bit that requests <see cref="Mount"/>.</summary>
     internal const uint WithMount = 0x1000;
 
-    /// <summary>The number of the mount in /proc/self/mountinfo; null before Linux 5.8.</summary>
+    /// <summary>The mount id in /proc/self/mountinfo; null before Linux 5.8.</summary>
     internal readonly ulong? Mount => (Mask & WithMount) != 0 ? _mount : null;
 }
 
-/// <summary>struct statvfs as the C libraries of 64-bit systems have it.</summary>
+/// <summary>struct statvfs as laid out on 64-bit systems.</summary>
 [StructLayout(LayoutKind.Explicit, Size = 256)]
 internal struct StatvfsResult
 {
-    /// <summary>The unit of the counts; the other size in there is only how much to read at once.</summary>
+    /// <summary>f_frsize, the unit of the block counts. f_bsize is only the preferred I/O size.</summary>
     [FieldOffset(8)] internal ulong FragmentBytes;
     [FieldOffset(16)] internal ulong Blocks;
     [FieldOffset(32)] internal ulong AvailableBlocks;

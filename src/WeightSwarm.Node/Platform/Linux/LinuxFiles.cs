@@ -3,8 +3,7 @@ using System.Runtime.InteropServices;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// The few file calls of Linux that the framework does not offer. See statx(2), renameat2(2), fsync(2),
-/// posix_fadvise(2), fcntl(2).
+/// Linux file calls that .NET does not expose. See statx(2), renameat2(2), fsync(2), posix_fadvise(2), fcntl(2).
 /// </summary>
 internal static class LinuxFiles
 {
@@ -21,7 +20,7 @@ internal static class LinuxFiles
     private const int ReadAheadStep = 128 << 10;
     private const int SetSignal = 10, SetLease = 1024, ReadLease = 0, NoLease = 2, Urgent = 23, TryAgain = 11;
 
-    /// <summary>What statx(2) says of a path; null and the error number where it says no.</summary>
+    /// <summary>Calls statx(2) on a path. On failure, returns null and sets the error number.</summary>
     public static FileStamp? Stat(string path, bool followLinks, out int error)
     {
         var failed = Libc.Statx(Libc.CurrentFolder, path, followLinks ? 0 : NoFollow, BasicStats, out var stat) != 0;
@@ -29,8 +28,8 @@ internal static class LinuxFiles
         return failed ? null : Stamp(stat);
     }
 
-    /// <summary>What statx(2) says of an open file.</summary>
-    /// <exception cref="IOException">It says no.</exception>
+    /// <summary>Calls statx(2) on an open file.</summary>
+    /// <exception cref="IOException">The call failed.</exception>
     public static FileStamp Stat(SafeHandle file)
     {
         var held = false;
@@ -48,21 +47,21 @@ internal static class LinuxFiles
         }
     }
 
-    /// <summary>A path that leads to an open file or folder for as long as it stays open.</summary>
+    /// <summary>Returns a path that refers to an open file or folder for as long as it stays open.</summary>
     public static string PathOf(SafeHandle file) => $"/proc/self/fd/{file.DangerousGetHandle()}";
 
-    /// <summary>Renames a file without ever replacing another; 0 or the error number.</summary>
+    /// <summary>Renames a file without replacing another. Returns 0 or the error number.</summary>
     public static int RenameNoReplace(string from, string to)
     {
         var error = Rename(from, to, NoReplace);
-        // Some file systems of user space and of networks cannot refuse to replace.
+        // Some FUSE and network file systems do not support RENAME_NOREPLACE.
         if (error is not (Invalid or NotImplemented)) return error;
         error = Link(from, to);
         if (error == 0) File.Delete(from);
         return error is NotPermitted or NotImplemented or NotSupported ? RenameOntoOwn(from, to) : error;
     }
 
-    /// <summary>For file systems without links: an empty file takes the name if it is free, and is replaced.</summary>
+    /// <summary>Fallback without hard links: reserves the name with an empty file, then renames over it.</summary>
     private static int RenameOntoOwn(string from, string to)
     {
         var descriptor = Libc.Open(to, CreateNew | OpenFlags.CloseOnExec, OwnersAlone);
@@ -76,11 +75,11 @@ internal static class LinuxFiles
     private static int Rename(string from, string to, uint flags) =>
         Libc.Rename(Libc.CurrentFolder, from, Libc.CurrentFolder, to, flags) == 0 ? 0 : Marshal.GetLastPInvokeError();
 
-    /// <summary>A second name for a file, never replacing; 0 or the error number.</summary>
+    /// <summary>Creates a hard link without replacing anything. Returns 0 or the error number.</summary>
     private static int Link(string from, string to) =>
         Libc.Link(from, to) == 0 ? 0 : Marshal.GetLastPInvokeError();
 
-    /// <summary>fsync of a file; 0 or the error number. A file system that cannot do it reports no error.</summary>
+    /// <summary>Syncs a file. Returns 0 or the error number; 0 if the file system does not support fsync.</summary>
     public static int Flush(SafeHandle file)
     {
         var error = Libc.Fsync((int)file.DangerousGetHandle()) == 0 ? 0 : Marshal.GetLastPInvokeError();
@@ -88,8 +87,7 @@ internal static class LinuxFiles
     }
 
     /// <summary>
-    /// fsync of a folder; 0 or the error number. Some file systems of user space and of networks cannot do that, and
-    /// have nothing more to give: no error.
+    /// Syncs a folder. Returns 0 or the error number; 0 on FUSE and network file systems that do not support it.
     /// </summary>
     public static int FlushFolder(string path)
     {
@@ -100,30 +98,30 @@ internal static class LinuxFiles
         return error == Invalid ? 0 : error;
     }
 
-    /// <summary>Says that a file is read from beginning to end, so that the system reads further ahead.</summary>
+    /// <summary>Advises the kernel that the file is read sequentially, so that it reads further ahead.</summary>
     public static void ReadInOrder(SafeHandle file) => _ = Libc.Fadvise(file, 0, 0, Sequential);
 
-    /// <summary>Asks the system to read a range soon. Only advice: a refusal changes nothing.</summary>
+    /// <summary>Advises the kernel to prefetch a range. Errors are ignored.</summary>
     public static void ReadAhead(SafeHandle file, long offset, long bytes)
     {
-        // Of one call the system reads no more than a disk's read-ahead, which is 128 KiB on most.
+        // One call prefetches at most the disk's read-ahead size, usually 128 KiB.
         for (var at = 0L; at < bytes; at += ReadAheadStep)
             _ = Libc.Fadvise(file, offset + at, Math.Min(ReadAheadStep, bytes - at), WillNeed);
     }
 
-    /// <summary>Asks the system to forget what it has in memory of a range. Only advice, too.</summary>
+    /// <summary>Advises the kernel to drop a range from the page cache. Errors are ignored.</summary>
     public static void DropCached(SafeHandle file, long offset, long bytes) =>
         _ = Libc.Fadvise(file, offset, bytes, DontNeed);
 
     /// <summary>
-    /// Whether any program has the file open for writing; null where the system does not say, as for files of other
-    /// users and on network volumes.
+    /// Whether any process has the file open for writing. Null if unknown, as for other users' files and on network
+    /// volumes.
     /// </summary>
-    /// <param name="file">Open for reading alone.</param>
+    /// <param name="file">Must be open read-only.</param>
     public static bool? HasWriter(SafeHandle file)
     {
-        // A lease for reading is refused while there is a writer. One who comes in the moment that it lasts breaks it
-        // by a signal, which must not be the usual one: SIGIO ends the process, and SIGURG does nothing.
+        // A read lease is denied while there is a writer. A writer that arrives during the lease triggers a signal. The
+        // default, SIGIO, would terminate the process, so use SIGURG, which is ignored.
         _ = Libc.Fcntl(file, SetSignal, Urgent);
         if (Libc.Fcntl(file, SetLease, ReadLease) != 0)
             return Marshal.GetLastPInvokeError() == TryAgain ? true : null;
@@ -131,7 +129,7 @@ internal static class LinuxFiles
         return false;
     }
 
-    /// <summary>The system's words for an error number.</summary>
+    /// <summary>Returns the system's message for an error number.</summary>
     public static string Describe(int error) => Marshal.GetPInvokeErrorMessage(error);
 
     private static FileStamp Stamp(in StatxResult s) => new(
@@ -141,7 +139,7 @@ internal static class LinuxFiles
 
     private static long Nanoseconds(long seconds, uint nanoseconds) => seconds * 1_000_000_000 + nanoseconds;
 
-    /// <summary>What the mode of a path says it is; the mask is S_IFMT of inode(7).</summary>
+    /// <summary>Returns the file type encoded in a mode. The mask is S_IFMT from inode(7).</summary>
     internal static FileKind KindOf(ushort mode) => (mode & 0xF000) switch
     {
         0x8000 => FileKind.File,

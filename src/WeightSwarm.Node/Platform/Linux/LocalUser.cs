@@ -17,7 +17,7 @@ internal sealed record LocalUser(uint Id, ImmutableArray<uint> Groups)
 
     private static readonly Lock _accounts = new();
 
-    /// <summary>A user who owns nothing.</summary>
+    /// <summary>The unprivileged user that owns nothing.</summary>
     public static LocalUser Nobody { get; } = new(NobodyId, [NobodyId]);
 
     /// <summary>Looks up a user's groups. An id without an account gets the group of <see cref="Nobody"/>.</summary>
@@ -37,11 +37,11 @@ internal sealed record LocalUser(uint Id, ImmutableArray<uint> Groups)
     }
 
     /// <summary>Whether the mode and POSIX ACL of a file let this user read it. Its folders are not checked.</summary>
-    /// <exception cref="IOException">The file system fails.</exception>
+    /// <exception cref="IOException">The file system returned an error.</exception>
     public bool MayRead(string realPath) => Has(realPath, Read);
 
-    /// <summary>Whether this user may pass through a folder. The folders above it are not checked.</summary>
-    /// <exception cref="IOException">The file system fails.</exception>
+    /// <summary>Whether this user may traverse a folder. Parent folders are not checked.</summary>
+    /// <exception cref="IOException">The file system returned an error.</exception>
     public bool MaySearch(string realFolder) => Has(realFolder, Search);
 
     private bool Has(string path, int right)
@@ -64,7 +64,7 @@ internal sealed record LocalUser(uint Id, ImmutableArray<uint> Groups)
         var bytes = new byte[MaxAclBytes];
         var length = Libc.GetAttribute(path, "system.posix_acl_access", bytes, bytes.Length);
         List<(int, int, uint)> entries = [];
-        // A version of 4 bytes, then entries of 8.
+        // A 4-byte version, then 8-byte entries.
         for (var at = 4; at + 8 <= length; at += 8)
             entries.Add((bytes[at], bytes[at + 2], BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(at + 4))));
         return entries;

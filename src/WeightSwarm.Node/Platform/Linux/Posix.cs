@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>The few Linux calls that .NET does not offer. All paths are absolute.</summary>
+/// <summary>Linux calls that .NET does not expose. All paths are absolute.</summary>
 internal static class Posix
 {
     private const int NoFollow = 0x100;              // AT_SYMLINK_NOFOLLOW
@@ -24,15 +24,15 @@ internal static class Posix
         return bytes[..RandomAccess.Read(handle, bytes, 0)];
     }
 
-    /// <summary>What statx(2) says of a path itself (links are not followed), or null when there is nothing.</summary>
+    /// <summary>Calls statx(2) without following links. Returns null if the path does not exist.</summary>
     internal static StatxResult? Statx(string path)
     {
         if (Libc.Statx(Libc.CurrentFolder, path, NoFollow, BasicStats, out var result) == 0) return result;
         return Marshal.GetLastPInvokeError() is NoEntry or NotAFolder ? null : throw Failed("statx", path);
     }
 
-    /// <summary>The size of the volume that a path lies on, and what this process may still fill, bytes.</summary>
-    /// <exception cref="IOException">The system does not say.</exception>
+    /// <summary>Returns the size of a path's volume and the space available to this process, in bytes.</summary>
+    /// <exception cref="IOException">The call failed.</exception>
     internal static (long Total, long Free) SpaceOf(string path)
     {
         if (Libc.Statvfs(path, out var space) != 0) throw Failed("statvfs", path);
@@ -41,11 +41,11 @@ internal static class Posix
         long Bytes(ulong blocks) => (long)UInt128.Min((UInt128)blocks * space.FragmentBytes, long.MaxValue);
     }
 
-    /// <summary>Whether this process still has a terminal, for input or for output.</summary>
+    /// <summary>Whether standard input, output or error is still a terminal.</summary>
     internal static bool HasTerminal() => Enumerable.Range(0, 3).Any(descriptor => Libc.IsTerminal(descriptor) == 1);
 
-    /// <summary>Creates one folder, and never its parents.</summary>
-    /// <exception cref="IOException">It exists, its parent does not, or the disk fails.</exception>
+    /// <summary>Creates a folder without creating its parents.</summary>
+    /// <exception cref="IOException">The folder exists, its parent does not, or the disk failed.</exception>
     internal static void CreateFolder(string path)
     {
         const int Mode0777 = 0b111_111_111;
@@ -54,17 +54,17 @@ internal static class Posix
         throw new IOException($"'{path}' cannot be created: {LinuxFiles.Describe(error)}", error);
     }
 
-    /// <summary>Null when the folder can be written to; else the system's reason in words.</summary>
+    /// <summary>Returns the system's error message if the folder is not writable, otherwise null.</summary>
     internal static string? WhyNotWritable(string path) =>
         Libc.Access(path, CanWrite) == 0 ? null : new Win32Exception(Marshal.GetLastPInvokeError()).Message;
 
-    /// <summary>Whether the folder lies on a volume that is mounted read-only, for this process at least.</summary>
+    /// <summary>Whether the folder is on a volume that is mounted read-only for this process.</summary>
     internal static bool IsReadOnly(string path) =>
         Libc.Access(path, CanWrite) != 0 && Marshal.GetLastPInvokeError() == ReadOnlyVolume;
 
     /// <summary>
-    /// Gives a range of a file back to the volume: it reads as zeros from then on, the size stays. False where the
-    /// volume cannot do that. See fallocate(2).
+    /// Deallocates a range of a file with fallocate(2). The range then reads as zeros, and the file size is unchanged.
+    /// Returns false if the volume does not support this.
     /// </summary>
     /// <exception cref="IOException">The file cannot be written, or the disk is faulty.</exception>
     internal static bool PunchHole(string path, long offset, long bytes)
@@ -74,7 +74,7 @@ internal static class Posix
         return Marshal.GetLastPInvokeError() == NotSupported ? false : throw Failed("fallocate", path);
     }
 
-    /// <summary>The path with every symbolic link resolved; all of it must exist.</summary>
+    /// <summary>Resolves all symbolic links in a path, which must exist.</summary>
     internal static string RealPath(string path)
     {
         var pointer = Libc.RealPath(path, IntPtr.Zero);

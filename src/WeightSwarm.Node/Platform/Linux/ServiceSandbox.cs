@@ -3,12 +3,13 @@ using System.Runtime.InteropServices;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// What systemd's sandbox keeps from a daemon that runs as the system service, and the command that lets it in. The
-/// system's own errors mislead there: home folders seem to be empty, and disks mounted read-only, even to root.
+/// Explains access failures caused by the system service's systemd sandbox, and suggests the command that grants
+/// access. System errors are misleading in the sandbox: home folders appear empty and disks appear read-only, even to
+/// root.
 /// </summary>
 public sealed class ServiceSandbox
 {
-    /// <summary>The folder that the service gets in one that belongs to somebody else.</summary>
+    /// <summary>Name of the subfolder that the service is given inside another user's folder.</summary>
     public const string Subfolder = "weightswarm";
 
     private const int CanRead = 4, CanWrite = 2, NoAccess = 13; // R_OK, W_OK, EACCES
@@ -19,9 +20,9 @@ public sealed class ServiceSandbox
     private readonly bool _isService;
     private readonly (string Point, string Type)[] _mounts;
 
-    /// <summary>For a process that sees these mounts.</summary>
+    /// <summary>Creates the sandbox view for a given mount table.</summary>
     /// <param name="mounts">Text of /proc/self/mountinfo.</param>
-    /// <param name="stateDirectory">$STATE_DIRECTORY: systemd sets it for a service with a state folder.</param>
+    /// <param name="stateDirectory">$STATE_DIRECTORY, which systemd sets for a service with a state folder.</param>
     internal ServiceSandbox(string mounts, string? stateDirectory)
     {
         _isService = !string.IsNullOrEmpty(stateDirectory);
@@ -33,44 +34,44 @@ public sealed class ServiceSandbox
 
     private static string? StateDirectory => Environment.GetEnvironmentVariable("STATE_DIRECTORY");
 
-    /// <summary>That of this process, as it is at the moment.</summary>
+    /// <summary>Reads the current sandbox state of this process.</summary>
     public static ServiceSandbox Look() => new(File.ReadAllText("/proc/self/mountinfo"), StateDirectory);
 
-    /// <summary>Why files there cannot be read, with the remedy; null when the sandbox is not what is in the
-    /// way.</summary>
+    /// <summary>Explains why a path is unreadable and how to fix it. Null if the sandbox is not the cause.</summary>
     /// <param name="path">Absolute.</param>
     public string? WhyNotReadable(string path)
     {
         if (IsHidden(path))
-            return $"the service sees no home folders, and '{path}' lies in one: let it read that folder with " +
-                $"`sudo weightswarm service install --read {ShellText.Word(path)}`, and try again";
+            return $"'{path}' is in a home folder, which the service cannot see: grant read access with `sudo " +
+                $"weightswarm service install --read {ShellText.Word(path)}` and try again";
         if (!_isService || Libc.Access(path, CanRead) == 0 || Marshal.GetLastPInvokeError() != NoAccess) return null;
-        return $"the service's user may not read '{path}': give it the right with `sudo chmod -R o+rX " +
-            $"{ShellText.Word(path)}`, and with `chmod o+x` for folders above it that let only some users pass";
+        return $"the service's user may not read '{path}': grant access with `sudo chmod -R o+rX " +
+            $"{ShellText.Word(path)}`, and with `chmod o+x` on any restricted parent folders";
     }
 
-    /// <summary>Why nothing can be written there, with the remedy; null as for <see cref="WhyNotReadable"/>.</summary>
+    /// <summary>Explains why a path is not writable and how to fix it. Null if the sandbox is not the cause.</summary>
     /// <param name="path">Absolute; need not exist.</param>
     public string? WhyNotWritable(string path)
     {
         var isHidden = IsHidden(path);
         if (!isHidden && (!_isService || MayWrite(NearestExisting(path)))) return null;
-        var what = isHidden ? $"the service sees no home folders, and '{path}' lies in one" :
+        var what = isHidden ? $"'{path}' is in a home folder, which the service cannot see" :
             $"the service may not write to '{path}'";
-        var own = OwnFolderAbove(path) is { } folder ? $"{folder} is its own, or " : "";
-        return $"{what}: {own}`sudo weightswarm service install --folder {ShellText.Word(path)}` gives it a folder " +
-            "there, and names it";
+        var own = OwnFolderAbove(path) is { } folder ? $"use its own folder {folder}, or " : "";
+        return $"{what}: {own}run `sudo weightswarm service install --folder {ShellText.Word(path)}`, which creates " +
+            $"a folder it can write to and prints its path";
     }
 
-    /// <summary>Why a folder is no place for what is to stay, with the remedy; null when it may be one.</summary>
+    /// <summary>
+    /// Explains why a folder is unsuitable for permanent data and how to fix it. Null if it is suitable.
+    /// </summary>
     /// <param name="path">Absolute.</param>
     public string? WhyNotLasting(string path) => _isService && _temporary.Any(folder => IsWithin(path, folder))
-        ? $"the system deletes what lies in '{path}': choose a folder elsewhere"
+        ? $"'{path}' is temporary and the system deletes its contents: choose another folder"
         : null;
 
     /// <summary>
-    /// The folder that is meant where somebody names one that belongs to others: the daemon's own in it, if there is
-    /// one.
+    /// Returns the daemon's own subfolder if the path is not writable and has one; otherwise the path itself.
     /// </summary>
     /// <param name="path">Absolute.</param>
     public static string OwnFolderIn(string path)
@@ -81,7 +82,7 @@ public sealed class ServiceSandbox
 
     private bool IsHidden(string path) => _homes.Any(home => IsWithin(path, home)
         && _mounts.Any(m => m.Point == home && m.Type == "tmpfs")
-        // What the service is shown of a home folder is mounted below the empty one.
+        // Paths exposed to the service are mounted below the empty home folder.
         && !_mounts.Any(m => m.Point != home && IsWithin(m.Point, home) && IsWithin(path, m.Point)));
 
     private static string? OwnFolderAbove(string path)
@@ -103,7 +104,7 @@ public sealed class ServiceSandbox
     private static bool IsWithin(string path, string folder) =>
         path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
 
-    /// <summary>See proc_pid_mountinfo(5): the fifth field, and the first after the lone dash.</summary>
+    /// <summary>Parses the fifth field and the first one after the dash. See proc_pid_mountinfo(5).</summary>
     private static (string Point, string Type) Mount(string line)
     {
         var fields = line.Split(' ');

@@ -5,7 +5,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// <summary>Quotes values for commands that people copy into a shell. Every suggested command uses it.</summary>
 public static class ShellText
 {
-    /// <summary>A path or a name as one word, in quotes where it needs them.</summary>
+    /// <summary>Formats a path or name as one shell word, quoted if necessary.</summary>
     public static string Word(string text)
     {
         if (text.Length > 0 && text.All(c => char.IsLetterOrDigit(c) || "/.-_+@=:".Contains(c))) return text;

@@ -4,20 +4,20 @@ using Microsoft.Win32.SafeHandles;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// Whether a file system keeps holes: parts of a file to which nothing was written, and which take no room. exFAT and
-/// FAT, which most USB disks have, do not: there a file takes all of its length as soon as its last byte is written.
+/// Detects sparse file support and finds holes (unwritten ranges that use no space). exFAT and FAT, used on most USB
+/// disks, have no holes: a file occupies its full length as soon as its last byte is written.
 /// </summary>
 internal static class SparseFiles
 {
-    // More than any file system's smallest unit, and nothing that a USB stick takes long for.
+    // Larger than any file system's allocation unit, but quick to write even on a USB stick.
     private const long ProbeBytes = 4 << 20;
 
     // SEEK_DATA, SEEK_HOLE and ENXIO of lseek(2).
     private const int SeekData = 3, SeekHole = 4, NoMoreData = 6;
 
     /// <summary>
-    /// The first offset with data at or after the given one; <see cref="long.MaxValue"/> if there is none. Where the
-    /// file system cannot tell, everything is data.
+    /// Returns the first offset with data at or after the given one, or <see cref="long.MaxValue"/> if there is none.
+    /// If the file system cannot report holes, everything counts as data.
     /// </summary>
     public static long FindData(SafeFileHandle file, long offset) =>
         Libc.Seek(file, offset, SeekData) is >= 0 and var found ? found
@@ -32,9 +32,9 @@ internal static class SparseFiles
         return Libc.Seek(file, 0, SeekHole) is >= 0 and var hole && hole < facts.Bytes ? hole : null;
     }
 
-    /// <summary>Tries it with a file that is gone on return.</summary>
+    /// <summary>Tests for sparse file support using a temporary file.</summary>
     /// <param name="folder">Absolute; must exist.</param>
-    /// <exception cref="IOException">Nothing can be written there, or there is no room for the file.</exception>
+    /// <exception cref="IOException">The folder is not writable, or there is no space for the file.</exception>
     /// <exception cref="UnauthorizedAccessException">This process may not write there.</exception>
     public static bool AreKeptIn(string folder)
     {
@@ -43,7 +43,7 @@ internal static class SparseFiles
         {
             using var file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.Write);
             RandomAccess.Write(file, [1], ProbeBytes - 1);
-            // Some count the blocks of a file only when it is written out.
+            // Some file systems count a file's blocks only once it is flushed.
             RandomAccess.FlushToDisk(file);
             return FileFacts.Of(path) is { } facts && facts.BlockBytes < ProbeBytes / 2;
         }

@@ -36,7 +36,7 @@ public sealed class UserFolder : IDisposable
     public string At(string name) => $"{LinuxFiles.PathOf(_handle)}/{name}";
 
     /// <summary>Runs synchronous work on an entry's path with the permissions that apply here.</summary>
-    /// <exception cref="UnauthorizedAccessException">That user may not do it.</exception>
+    /// <exception cref="UnauthorizedAccessException">The user lacks permission.</exception>
     public T Run<T>(string name, Func<string, T> work)
     {
         try
@@ -63,12 +63,12 @@ public sealed class UserFolder : IDisposable
     }
 
     /// <summary>Creates a subfolder.</summary>
-    /// <exception cref="IOException">The name is taken, or the disk fails.</exception>
+    /// <exception cref="IOException">The name already exists, or the disk failed.</exception>
     public void Create(string name) => Check(name, path =>
         Libc.MakeFolder(path, 0b111_111_111) == 0 ? 0 : Marshal.GetLastPInvokeError());
 
-    /// <summary>Renames an entry, and never replaces another.</summary>
-    /// <exception cref="IOException">The new name is taken, or the disk fails.</exception>
+    /// <summary>Renames an entry without replacing another.</summary>
+    /// <exception cref="IOException">The new name already exists, or the disk failed.</exception>
     public void Rename(string from, string to) => Check(to, path => LinuxFiles.RenameNoReplace(At(from), path));
 
     /// <inheritdoc/>

@@ -3,13 +3,13 @@ using System.Globalization;
 namespace WeightSwarm.Node.Platform.Linux;
 
 /// <summary>
-/// How far the system reads ahead by itself on a volume. It does so in large pages, at a third of the processor time
-/// that the same bytes take when a program asks for them ahead; but on most disks only for 128 KiB.
+/// Reads the kernel's read-ahead size for a volume. Kernel read-ahead uses large pages and a third of the CPU time of
+/// explicit prefetching, but covers only 128 KiB on most disks.
 /// </summary>
 internal static class VolumeReadAhead
 {
-    /// <summary>Bytes; 0 where the system does not say.</summary>
-    /// <param name="device">Of <see cref="FileStamp"/>.</param>
+    /// <summary>Returns the read-ahead size in bytes, or 0 if unknown.</summary>
+    /// <param name="device">A device number from <see cref="FileStamp"/>.</param>
     public static long Bytes(ulong device)
     {
         var number = string.Create(CultureInfo.InvariantCulture, $"{device >> 32}:{(uint)device}");
@@ -20,7 +20,7 @@ internal static class VolumeReadAhead
     {
         try
         {
-            // A partition lies in the folder of its disk.
+            // A partition's folder is inside that of its disk.
             return Directory.Exists(link)
                 ? Read(Path.Combine(Path.GetDirectoryName(Posix.RealPath(link))!, "queue/read_ahead_kb"))
                 : null;

@@ -2,7 +2,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace WeightSwarm.Node.Platform.Linux;
 
-/// <summary>The write permission of donated files that <c>export</c> has hard-linked into another program.</summary>
+/// <summary>
+/// Controls write permission on donated files that <c>export</c> has hard-linked for another program.
+/// </summary>
 public static class WriteProtection
 {
     private const UnixFileMode AnyWrite = UnixFileMode.UserWrite | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
@@ -33,7 +35,7 @@ public static class WriteProtection
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The disk is read-only or gone, or the file belongs to another user.
+            // The disk is read-only or missing, or the file belongs to another user.
         }
     }
 }

@@ -4,13 +4,13 @@ using System.Net.Sockets;
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>
-/// Which addresses an origin may lead to. A curator writes origins, and every node of the network follows them: a name
-/// that resolves to a machine of the owner's own network would let a stranger ask it for things (SSRF). What counts as
-/// public: the special-purpose registries of RFC 6890 and RFC 8190, and multicast, are not.
+/// Restricts the addresses that an origin may resolve to. Curators choose origins and every node contacts them, so a
+/// name that resolves into the owner's LAN would allow request forgery (SSRF). Multicast and the special-purpose ranges
+/// of RFC 6890 and RFC 8190 are not public.
 /// </summary>
-/// <param name="Public">Addresses of the internet; false for a daemon that stays on loopback.</param>
-/// <param name="Private">Private networks and link-local addresses, where the owner says so.</param>
-/// <param name="Loopback">This machine.</param>
+/// <param name="Public">Allow internet addresses. False for a daemon that listens on loopback.</param>
+/// <param name="Private">Allow private and link-local addresses, if the owner opts in.</param>
+/// <param name="Loopback">Allow this machine.</param>
 internal sealed record AddressRule(bool Public, bool Private, bool Loopback)
 {
     private static readonly IPNetwork[] Locals =
@@ -26,24 +26,22 @@ internal sealed record AddressRule(bool Public, bool Private, bool Loopback)
             "2001::/23", "2001:db8::/32", "3fff::/20", "5f00::/16", "fec0::/10", "ff00::/8" }.Select(IPNetwork.Parse),
     ];
 
-    // Addresses in which an IPv4 address lies that somebody else translates to: NAT64 and 6to4.
+    // NAT64 and 6to4 addresses embed an IPv4 address that a gateway forwards to.
     private static readonly IPNetwork Nat64 = IPNetwork.Parse("64:ff9b::/96"), Nat64Local = IPNetwork
         .Parse("64:ff9b:1::/48"), SixToFour = IPNetwork.Parse("2002::/16");
 
-    /// <summary>What a daemon may reach.</summary>
-    /// <param name="listen">Where it listens; on loopback it stays on loopback.</param>
-    /// <param name="drill">
-    /// The network's pace is drill. The founder chooses that, so it opens loopback only for a daemon whose peers are
-    /// all on this machine.
-    /// </param>
-    /// <param name="local">The owner allows this machine and private networks.</param>
+    /// <summary>Creates the rule for a daemon's configuration.</summary>
+    /// <param name="listen">The listen address. A daemon on loopback connects only to loopback.</param>
+    /// <param name="drill">Whether the network uses the drill timing profile. The founder chooses that, so it allows
+    /// loopback only for a daemon whose peers are all on this machine.</param>
+    /// <param name="local">Whether the owner allows origins on this machine and in private address ranges.</param>
     public static AddressRule For(IPAddress listen, bool drill, bool local)
     {
         var stays = IPAddress.IsLoopback(listen);
         return new AddressRule(!stays, local && !stays, drill && stays || local);
     }
 
-    /// <summary>Whether a connection may be made to it.</summary>
+    /// <summary>Whether a connection to the address is allowed.</summary>
     public bool Allows(IPAddress address)
     {
         if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();
@@ -54,7 +52,7 @@ internal sealed record AddressRule(bool Public, bool Private, bool Loopback)
         var bytes = address.GetAddressBytes();
         if (Nat64.Contains(address)) return Public && Allows(new IPAddress(bytes.AsSpan(12, 4)));
         if (SixToFour.Contains(address)) return Public && Allows(new IPAddress(bytes.AsSpan(2, 4)));
-        // ::a.b.c.d, the deprecated IPv4-compatible form, leads nowhere good.
+        // Reject the deprecated IPv4-compatible form, ::a.b.c.d.
         return Public && bytes.AsSpan(0, 12).ContainsAnyExcept((byte)0);
     }
 }

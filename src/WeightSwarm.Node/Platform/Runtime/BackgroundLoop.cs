@@ -3,8 +3,8 @@ using Microsoft.Extensions.Hosting;
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>
-/// A loop that runs for the daemon's whole life. It never dies silently: when it throws, or returns while the daemon is
-/// not stopping, the host stops with its reason and a non-zero exit code.
+/// A loop that runs for the daemon's lifetime. If it throws, or returns while the daemon is not stopping, the host
+/// stops with the reason and a non-zero exit code.
 /// </summary>
 internal abstract class BackgroundLoop : IHostedService, IDisposable
 {
@@ -13,14 +13,13 @@ internal abstract class BackgroundLoop : IHostedService, IDisposable
     private Task _running = Task.CompletedTask;
     private bool _disposed;
 
-    /// <summary>With the place that failures are reported to.</summary>
     protected BackgroundLoop(HostFailure failure) => _failure = failure;
 
-    /// <summary>How the loop is called in messages.</summary>
+    /// <summary>The loop's name in messages.</summary>
     protected virtual string Name => GetType().Name;
 
     /// <summary>
-    /// The loop; ends when <paramref name="stopping"/> is cancelled, by returning or by OperationCanceledException.
+    /// Runs the loop. When <paramref name="stopping"/> is cancelled, returns or throws OperationCanceledException.
     /// </summary>
     protected abstract Task ExecuteAsync(CancellationToken stopping);
 
@@ -31,7 +30,7 @@ internal abstract class BackgroundLoop : IHostedService, IDisposable
         return Task.CompletedTask;
     }
 
-    /// <summary>Cancels the loop and waits for its end, or for the host's patience.</summary>
+    /// <summary>Cancels the loop and waits until it ends or the host's shutdown timeout expires.</summary>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         await _stopping.CancelAsync().ConfigureAwait(false);
@@ -45,10 +44,10 @@ internal abstract class BackgroundLoop : IHostedService, IDisposable
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Frees what the loop owns.</summary>
+    /// <summary>Releases the loop's resources.</summary>
     protected virtual void Dispose(bool disposing)
     {
-        // The container may know a loop under two names, and then disposes it twice.
+        // A loop registered under two service types is disposed twice.
         if (!disposing || _disposed) return;
         _disposed = true;
         _stopping.Cancel();
@@ -60,15 +59,15 @@ internal abstract class BackgroundLoop : IHostedService, IDisposable
         var stopping = _stopping.Token;
         var loop = LoopAsync(stopping);
         await loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // A clean end, with or without a cancellation: the host asked for it. Where it was out of patience, it has
-        // disposed of what the loop still used.
+        // The host requested the stop, so this is a clean exit. If the shutdown timed out, the host may have disposed
+        // of objects that the loop was still using.
         if (stopping.IsCancellationRequested && loop.Exception?.InnerException is null or ObjectDisposedException)
             return;
         _failure.Stop(Name, loop.Exception?.InnerException ?? (loop.IsCanceled
             ? new TaskCanceledException(loop)
-            : new InvalidOperationException("it ended although the daemon is not stopping")));
+            : new InvalidOperationException("it exited unexpectedly")));
     }
 
-    // What is thrown before the first wait fails the task, too.
+    // Captures exceptions thrown before the first await in the task.
     private async Task LoopAsync(CancellationToken stopping) => await ExecuteAsync(stopping).ConfigureAwait(false);
 }

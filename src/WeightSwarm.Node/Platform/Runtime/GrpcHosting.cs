@@ -7,14 +7,14 @@ namespace WeightSwarm.Node.Platform.Runtime;
 internal static class GrpcHosting
 {
     /// <summary>
-    /// Adds gRPC that neither sends nor takes compressed messages: a small one could unfold into any amount of memory.
+    /// Adds gRPC with compression disabled, because a small compressed message could expand without limit.
     /// </summary>
-    /// <param name="services">The services of one listener: the limit holds for all that it serves.</param>
-    /// <param name="maxMessageBytes">A received message that says it is larger is refused before it is read.</param>
+    /// <param name="services">The services of one listener. The limit applies to all of them.</param>
+    /// <param name="maxMessageBytes">A message that declares a larger size is rejected before it is read.</param>
     public static void AddPlainGrpc(this IServiceCollection services, int maxMessageBytes)
     {
         services.AddGrpc(options => options.MaxReceiveMessageSize = maxMessageBytes);
-        // gRPC fills an empty list with gzip and deflate when it configures itself, so the list is emptied after that.
+        // gRPC adds gzip and deflate to an empty list during configuration, so clear the list afterwards.
         services.PostConfigure<GrpcServiceOptions>(options => options.CompressionProviders.Clear());
     }
 }

@@ -3,9 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace WeightSwarm.Node.Platform.Runtime;
 
-/// <summary>
-/// Why the daemon stops itself: the first background loop that failed. The daemon's exit code comes from here.
-/// </summary>
+/// <summary>Records the first background loop failure, stops the host, and determines the daemon's exit code.</summary>
 internal sealed partial class HostFailure
 {
     private readonly Lock _lock = new();
@@ -13,22 +11,19 @@ internal sealed partial class HostFailure
     private readonly ILogger<HostFailure> _logger;
     private string? _reason;
 
-    /// <summary>For the host of that lifetime.</summary>
     public HostFailure(IHostApplicationLifetime lifetime, ILogger<HostFailure> logger) =>
         (_lifetime, _logger) = (lifetime, logger);
 
-    /// <summary>What failed first, in words; null while all is well.</summary>
+    /// <summary>A description of the first failure, or null if there was none.</summary>
     public string? Reason
     {
         get { lock (_lock) return _reason; }
     }
 
-    /// <summary>0 while all is well, else 1.</summary>
+    /// <summary>1 after a failure, otherwise 0.</summary>
     public int ExitCode => Reason is null ? 0 : 1;
 
     /// <summary>Logs the failure and stops the host.</summary>
-    /// <param name="loop">What failed.</param>
-    /// <param name="error">How.</param>
     public void Stop(string loop, Exception error)
     {
         lock (_lock) _reason ??= $"{loop} failed: {error.Message}";

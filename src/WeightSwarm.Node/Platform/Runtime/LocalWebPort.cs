@@ -1,9 +1,8 @@
 namespace WeightSwarm.Node.Platform.Runtime;
 
-/// <summary>Where the local web listens on 127.0.0.1, for those who name its address and need not know what answers
-/// there.</summary>
+/// <summary>Exposes the port of the local HTTP server on 127.0.0.1 without a dependency on the server itself.</summary>
 internal sealed class LocalWebPort
 {
-    /// <summary>Its TCP port; 0 before it listens.</summary>
+    /// <summary>The TCP port; 0 until the server is listening.</summary>
     public int Number { get; set; }
 }

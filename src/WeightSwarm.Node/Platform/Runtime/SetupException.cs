@@ -1,13 +1,13 @@
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>
-/// The daemon cannot start on this machine as it is set up. The message names what is wrong, where, and the remedy.
+/// A setup problem that prevents the daemon from starting. The message says what is wrong, where, and how to fix it.
 /// </summary>
 public sealed class SetupException : Exception
 {
-    /// <summary>With a message for the owner of the machine.</summary>
+    /// <summary>Creates the exception with a message for the machine's owner.</summary>
     public SetupException(string message) : base(message) { }
 
-    /// <summary>With a message for the owner of the machine, and what caused it.</summary>
+    /// <summary>Creates the exception with a message for the machine's owner and its cause.</summary>
     public SetupException(string message, Exception inner) : base(message, inner) { }
 }

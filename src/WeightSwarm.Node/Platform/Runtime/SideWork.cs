@@ -1,17 +1,17 @@
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>
-/// What a loop lets run beside itself because it waits long. Nobody awaits the single tasks, so a failure of any of
-/// them is the failure of them all, and the loop that owns them ends with it. May be called from any thread.
+/// Runs a loop's long-running tasks in the background. They are not awaited individually: a failure of any of them
+/// faults the group, which ends the owning loop. Thread-safe.
 /// </summary>
 internal sealed class SideWork
 {
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Never ends well: it fails with the first failure of what was started.</summary>
+    /// <summary>Faults with the first failure of any started task. Never completes successfully.</summary>
     public Task Failed => _failed.Task;
 
-    /// <summary>Starts something; returns as soon as it waits.</summary>
+    /// <summary>Starts a task and returns at its first await.</summary>
     public void Start(Func<Task> work) => _ = WatchAsync(work);
 
     private async Task WatchAsync(Func<Task> work)
@@ -22,6 +22,6 @@ internal sealed class SideWork
         else if (done.IsCanceled) _failed.TrySetException(new TaskCanceledException(done));
     }
 
-    // What is thrown before the first wait fails the task, too.
+    // Captures exceptions thrown before the first await in the task.
     private static async Task RunAsync(Func<Task> work) => await work().ConfigureAwait(false);
 }

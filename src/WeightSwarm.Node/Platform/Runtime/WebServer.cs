@@ -10,20 +10,20 @@ using Microsoft.Extensions.Hosting;
 namespace WeightSwarm.Node.Platform.Runtime;
 
 /// <summary>
-/// One listener with services of its own. Gossip, control and the local web are three of these and not three routes of
-/// one, so that no request to one port can ever reach another's services.
+/// A listener with its own services. Gossip, control and the local HTTP server each have one, so a request to one port
+/// can never reach the services of another.
 /// </summary>
 internal abstract class WebServer(string name) : IHostedService, IAsyncDisposable
 {
     private WebApplication? _app;
 
-    /// <summary>The TCP port that it has; 0 before the start and for a Unix socket.</summary>
+    /// <summary>The bound TCP port; 0 before the server starts and for a Unix socket.</summary>
     public int Port { get; private set; }
 
-    /// <summary>Says where to listen.</summary>
+    /// <summary>Configures the endpoints to listen on.</summary>
     protected abstract void Listen(KestrelServerOptions kestrel);
 
-    /// <summary>Adds the services that what answers there needs; they are this listener's alone.</summary>
+    /// <summary>Registers services that are private to this listener.</summary>
     protected virtual void AddServices(IServiceCollection services)
     {
     }
@@ -33,10 +33,10 @@ internal abstract class WebServer(string name) : IHostedService, IAsyncDisposabl
     {
     }
 
-    /// <summary>Says what answers there.</summary>
+    /// <summary>Maps the routes.</summary>
     protected abstract void Map(WebApplication app);
 
-    /// <summary>Called once it listens.</summary>
+    /// <summary>Called once the server is listening.</summary>
     protected virtual void Started()
     {
     }
@@ -67,8 +67,8 @@ internal abstract class WebServer(string name) : IHostedService, IAsyncDisposabl
         catch (IOException e) when (e.InnerException is AddressInUseException)
         {
             throw new SetupException(
-                $"the {name} port is in use ({e.Message}); " +
-                $"stop what listens there, or choose another with --{name}-port");
+                $"the {name} port is in use ({e.Message}); stop the program that uses it, or choose another with " +
+                $"--{name}-port");
         }
         Port = PortOf(_app);
         Started();

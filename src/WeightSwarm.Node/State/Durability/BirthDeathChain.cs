@@ -1,31 +1,31 @@
-#if SIMULATION // The simulator holds it against what it counts.
+#if SIMULATION // The simulator checks this against its own counts.
 namespace WeightSwarm.Simulation.Durability;
 #else
 namespace WeightSwarm.Node.State.Durability;
 #endif
 
 /// <summary>
-/// The number of copies of one group of slices over time: each copy is lost at the rate 1 / lifetime, and one copy at
-/// a time is made anew. No copy is the end. Solved by uniformisation (Jensen 1953), which adds and multiplies only what
-/// is not negative, so that a chance of 10^-15 is as exact as one of 1/2.
+/// Models the replica count of one slice group over time. Each replica is lost at rate 1 / lifetime, replicas are
+/// repaired one at a time, and zero replicas is absorbing. Solved by uniformisation (Jensen 1953), which only adds and
+/// multiplies non-negative numbers, so a probability of 10^-15 is as accurate as one of 1/2.
 /// </summary>
-/// <param name="lifetimeDays">Mean days that a copy lasts; above 0.</param>
-/// <param name="repairDays">Mean days from so many copies to one more; infinite for never.</param>
-/// <param name="most">Most copies that are looked at, at least 1; from there none is made.</param>
+/// <param name="lifetimeDays">Mean replica lifetime in days; greater than 0.</param>
+/// <param name="repairDays">Mean days to add a replica, given the current count; infinity for never.</param>
+/// <param name="most">Maximum replica count, at least 1. No replicas are added beyond it.</param>
 internal sealed class BirthDeathChain(double lifetimeDays, Func<int, double> repairDays, int most)
 {
-    /// <summary>The chance that no copy is left at some time within so many days.</summary>
-    /// <param name="copies">Copies now, 0 to the most.</param>
+    /// <summary>Returns the probability that all replicas are lost within the given number of days.</summary>
+    /// <param name="copies">The current replica count, from 0 to the maximum.</param>
     /// <param name="days">Not negative.</param>
     public double LossWithin(int copies, double days) => LossWithin(days)[copies];
 
-    /// <summary>The same for every number of copies.</summary>
+    /// <summary>Returns the loss probability for each initial replica count.</summary>
     public double[] LossWithin(double days)
     {
         var (loss, repair) = Rates();
         var fastest = Enumerable.Range(0, most + 1).Max(k => loss[k] + repair[k]);
         var steps = fastest * days;
-        // Where each number of copies has led after n jumps, weighed by the chance of n jumps.
+        // The loss probability after n jumps from each state, weighted by the probability of n jumps.
         double[] ended = [1, .. new double[most]], next = new double[most + 1], sum = new double[most + 1];
         var logWeight = -steps;
         var last = (int)Math.Ceiling(steps + (12 * Math.Sqrt(steps)) + 60);
@@ -33,7 +33,7 @@ internal sealed class BirthDeathChain(double lifetimeDays, Func<int, double> rep
         {
             var weight = Math.Exp(logWeight);
             for (var k = 0; k <= most; k++) sum[k] += weight * ended[k];
-            // Of none there are none left for certain: what it has in place of 1 is what the weights sum to.
+            // Loss is certain from state 0, so sum[0] is the total weight. Normalise by it.
             if (n == last) return [.. sum.Select(chance => chance / sum[0])];
             Jump(ended, next, loss, repair, fastest);
             (ended, next) = (next, ended);

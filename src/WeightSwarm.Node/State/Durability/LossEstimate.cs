@@ -7,9 +7,9 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Node.State.Durability;
 
 /// <summary>
-/// The chance that a model is lost within a year: that of its groups of slices, which are placed together and so fail
-/// together, each from the copies that its worst slice has now. docs/internals/durability.md says what it does not
-/// cover. Serves one view at one moment, and one thread.
+/// Estimates the probability that a model is lost within a year. Slices in a group are placed together and fail
+/// together, so each group is modelled by its least replicated slice. See docs/internals/durability.md for the
+/// limitations. Valid for one view at one instant; not thread-safe.
 /// </summary>
 internal sealed class LossEstimate(SwarmView view, Instant now, double lifetimeDays)
 {
@@ -19,7 +19,7 @@ internal sealed class LossEstimate(SwarmView view, Instant now, double lifetimeD
     private readonly Unwanted _unwanted = new(view, now);
     private readonly SortedDictionary<(int Target, int Most, bool Repairs), double[]> _solved = [];
 
-    /// <summary>From 0 to 1; 1 for a model of which a slice has no copy that counts.</summary>
+    /// <summary>Returns the loss probability, from 0 to 1. It is 1 if any slice has no replica that counts.</summary>
     public double Of(ModelView model)
     {
         var target = model.Target(view.Policy);
@@ -27,13 +27,13 @@ internal sealed class LossEstimate(SwarmView view, Instant now, double lifetimeD
         var most = Math.Max(target, groups.Max());
         var worst = Array.IndexOf(groups, groups.Min()) * Rendezvous.GroupSize(model.Entry);
         var loss = Solved(target, most, _unwanted.HasTaker(model, worst));
-        // 1 - product(1 - p), without losing what is small.
+        // Computes 1 - product(1 - p) without losing precision for small p.
         var logKept = groups.Sum(copies => Math.Log(1 - loss[copies]) is var log && loss[copies] < 1e-8
             ? -loss[copies] : log);
         return double.IsNegativeInfinity(logKept) ? 1 : logKept > -1e-8 ? -logKept : 1 - Math.Exp(logKept);
     }
 
-    /// <summary>For each group the copies of the slice that has the fewest.</summary>
+    /// <summary>Returns the lowest replica count among the slices of each group.</summary>
     private int[] Groups(ModelView model)
     {
         var size = Rendezvous.GroupSize(model.Entry);

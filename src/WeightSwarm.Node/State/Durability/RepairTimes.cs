@@ -1,28 +1,28 @@
-#if SIMULATION // The simulator holds it against what it counts.
+#if SIMULATION // The simulator checks this against its own counts.
 namespace WeightSwarm.Simulation.Durability;
 #else
 namespace WeightSwarm.Node.State.Durability;
 #endif
 
 /// <summary>
-/// How long it takes on average until the next copy is there, at the pace real: the fewer are left, the more hurried.
-/// Counted in the simulator with the planner's rules and three to six wanted copies; docs/internals/durability.md has
-/// the figures and what they rest on.
+/// Mean repair times with the real timing profile; repair is more urgent when fewer replicas remain. Measured in the
+/// simulator with the planner's rules and targets of three to six. See docs/internals/durability.md for the figures and
+/// assumptions.
 /// </summary>
 internal static class RepairTimes
 {
-    /// <summary>Mean days from so many copies to one more; infinite when all are there.</summary>
-    /// <param name="target">Wanted copies, at least 1.</param>
-    /// <param name="copies">Copies that are left, at least 1.</param>
+    /// <summary>Returns the mean days until the next replica is added; infinity if the target is met.</summary>
+    /// <param name="target">Target replica count, at least 1.</param>
+    /// <param name="copies">Remaining replicas, at least 1.</param>
     public static double MeanDays(int target, int copies) =>
         copies >= target ? double.PositiveInfinity
         : copies == 1 ? (target == 2 ? 0.2 : 0.55)
-        // Of three, two are no deficit until a third day without the other has passed, or one of them sleeps.
+        // Two of three is not a deficit until the third has been absent for three days, or one of the two is asleep.
         : (target, copies) == (3, 2) ? 1.45
         : copies == target - 1 ? 2.5
         : 2 * copies <= target ? 0.8
         : 1.3;
 
-    /// <summary>Nobody makes copies.</summary>
+    /// <summary>The repair time when no node can make a replica.</summary>
     public static double Never(int copies) => double.PositiveInfinity;
 }

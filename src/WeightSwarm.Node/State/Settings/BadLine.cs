@@ -3,39 +3,39 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>What people get wrong in TOML, in words for them: most do not know that it is called so.</summary>
+/// <summary>Explains common TOML syntax errors to users who may not know the format by name.</summary>
 internal static partial class BadLine
 {
-    /// <summary>What a reader puts in place of bytes that are no UTF-8.</summary>
+    /// <summary>The replacement character that the decoder substitutes for invalid UTF-8.</summary>
     public const char NotUtf8 = '\uFFFD';
 
     private const string Quotes = "\"'“”„‟‘’‚«»`";
 
-    /// <summary>What is wrong with a line, and what to write.</summary>
-    /// <param name="line">As it stands in the file.</param>
-    /// <param name="message">The parser's.</param>
+    /// <summary>Describes the error in a line and how to fix it.</summary>
+    /// <param name="line">The line as it appears in the file.</param>
+    /// <param name="message">The parser's error message.</param>
     public static string Explain(string line, string message)
     {
         if (line.Contains(NotUtf8, StringComparison.Ordinal))
-            return "a letter in it is not in UTF-8: save the file with that encoding";
+            return "the line contains a character that is not valid UTF-8: save the file with that encoding";
         if (line.Any(c => c != ' ' && char.GetUnicodeCategory(c) == UnicodeCategory.SpaceSeparator))
-            return "a space in it is not a plain one, as happens to text copied from web pages: type it anew";
+            return "the line contains a non-standard space, as is common in text copied from web pages: retype it";
         if (message.Contains("already defined", StringComparison.Ordinal))
-            return $"{First(line)} stands above already: keep one of the two";
-        if (line.TrimStart().StartsWith('[')) return "a section is written as [name], in a line of its own";
+            return $"{First(line)} is already defined above: remove one of the two";
+        if (line.TrimStart().StartsWith('[')) return "write a section as [name], on a line of its own";
         if (Pair().Match(line) is not { Success: true } pair)
             return Colon().Match(line) is { Success: true } colon
                 ? $"write {colon.Groups[1].Value} = {Quoted(colon.Groups[2].Value)}"
-                : "this is no setting: write NAME = VALUE, or # before a remark";
+                : "this is not a setting: write NAME = VALUE, or start a comment with #";
         var (name, value) = (pair.Groups[1].Value, pair.Groups[2].Value);
-        if (value.Length == 0) return $"{name} has no value: write one behind the =, or # before the line";
+        if (value.Length == 0) return $"{name} has no value: add one after the =, or comment out the line with #";
         if (value[0] is '"' && value.Contains('\\', StringComparison.Ordinal))
-            return $"within \"…\" a \\ has a meaning of its own: write {name} = '{value.Trim('"')}'";
-        if (value[0] is '[' or '{') return $"the list of {name} is not closed, or has no commas between its values";
-        return $"a text needs quotes: write {name} = {Quoted(value)}";
+            return $"\\ is an escape character inside \"…\": write {name} = '{value.Trim('"')}'";
+        if (value[0] is '[' or '{') return $"the list for {name} is not closed, or has no commas between its values";
+        return $"text must be quoted: write {name} = {Quoted(value)}";
     }
 
-    /// <summary>Whether a section's name begins in a line, and does not end there.</summary>
+    /// <summary>Whether the line opens a section header without closing it.</summary>
     public static bool IsOpenSection(string line) =>
         line.TrimStart().StartsWith('[') && !line.Contains(']', StringComparison.Ordinal);
 

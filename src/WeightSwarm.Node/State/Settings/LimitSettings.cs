@@ -2,10 +2,10 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>The settings of bandwidth as the rules that a command would have made of them.</summary>
+/// <summary>Converts the bandwidth settings to the same rules that a command would create.</summary>
 internal static class LimitSettings
 {
-    /// <summary>Rules of the schedule in their order, and the default last where there is one.</summary>
+    /// <summary>Returns the schedule's rules in order, followed by the default rule if one is set.</summary>
     public static IEnumerable<LimitRule> Rules(NodeSettings settings)
     {
         foreach (var item in settings.Items(SettingTable.ScheduleTimes.Section))

@@ -5,8 +5,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.State.Settings;
 
 /// <summary>
-/// The settings of the running daemon. Those that can change while it runs do so when they are read again; a file with
-/// a fault changes nothing. May be called from any thread.
+/// The settings of the running daemon. A reload applies those that can change at run time; a file with an error changes
+/// nothing. Thread-safe.
 /// </summary>
 public sealed partial class LiveSettings(NodeSettings started, Clock clock, ILogger<LiveSettings> log)
 {
@@ -14,29 +14,29 @@ public sealed partial class LiveSettings(NodeSettings started, Clock clock, ILog
     private readonly Clock _clock = clock;
     private volatile NodeSettings _latest = started;
 
-    /// <summary>As they were at the daemon's start: settings that need a restart hold from here.</summary>
+    /// <summary>The settings at startup. Settings that require a restart are read from here.</summary>
     public NodeSettings Started { get; } = started;
 
-    /// <summary>As they were last read without a fault: the others hold from here.</summary>
+    /// <summary>The last settings loaded without errors. Reloadable settings are read from here.</summary>
     public NodeSettings Latest => _latest;
 
-    /// <summary>Why they could not be read again when that was last tried; empty: they could.</summary>
+    /// <summary>The errors from the last reload; empty if it succeeded.</summary>
     public ImmutableArray<SettingFault> Refused { get; private set; } = [];
 
     /// <summary>When <see cref="Latest"/> was read, Unix milliseconds.</summary>
     public long ReadMs { get; private set; } = clock.Now.UnixMs;
 
-    /// <summary>They were read again, and may be others.</summary>
+    /// <summary>Raised after a successful reload, whether or not any value changed.</summary>
     public event Action? Changed;
 
-    /// <summary>Tells the log which file there is: an owner who edits another one finds out.</summary>
+    /// <summary>Logs the configuration file's path, so that an owner who edits the wrong file can tell.</summary>
     public void TellFile()
     {
         if (Started.HasFile) LogFile(Started.Input.File);
     }
 
-    /// <summary>Reads everything again, and tells the log what came of it.</summary>
-    /// <returns>Whether there was no fault.</returns>
+    /// <summary>Reloads all settings and logs the result.</summary>
+    /// <returns>Whether the reload succeeded.</returns>
     public bool ReadAgain()
     {
         lock (_lock)
@@ -57,22 +57,22 @@ public sealed partial class LiveSettings(NodeSettings started, Clock clock, ILog
         return true;
     }
 
-    /// <summary>What was changed, and holds after a restart.</summary>
+    /// <summary>Returns the changed settings that take effect only after a restart.</summary>
     public IEnumerable<Setting> Waiting() => SettingTable.All.Where(setting =>
         !setting.IsLive && !_latest.Of(setting).Values.SequenceEqual(Started.Of(setting).Values));
 
-    [LoggerMessage(2200, LogLevel.Information, "The configuration is {File}")]
+    [LoggerMessage(2200, LogLevel.Information, "Using configuration file {File}")]
     private partial void LogFile(string file);
 
-    [LoggerMessage(2201, LogLevel.Information, "Read the configuration again: {File}")]
+    [LoggerMessage(2201, LogLevel.Information, "Reloaded the configuration from {File}")]
     private partial void LogRead(string file);
 
-    [LoggerMessage(2202, LogLevel.Information, "{Setting} is {Value} after a restart")]
+    [LoggerMessage(2202, LogLevel.Information, "{Setting} will be {Value} after a restart")]
     private partial void LogWaiting(string setting, string value);
 
     [LoggerMessage(2203, LogLevel.Error, "{Fault}")]
     private partial void LogFault(SettingFault fault);
 
-    [LoggerMessage(2204, LogLevel.Error, "Nothing of {File} was taken over, and what held before holds on")]
+    [LoggerMessage(2204, LogLevel.Error, "No changes from {File} were applied; the previous settings remain in effect")]
     private partial void LogRefused(string file);
 }

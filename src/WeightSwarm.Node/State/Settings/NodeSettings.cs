@@ -2,18 +2,18 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>A value that somebody set, or the standard one.</summary>
-/// <param name="Setting">Which.</param>
-/// <param name="Item">Which of several sections, from 0; -1 for the others.</param>
-/// <param name="Values">As its kind reads them; one, unless the setting is a list.</param>
-/// <param name="Text">As it was written; a list has commas.</param>
-/// <param name="Place">Where.</param>
+/// <summary>A setting's explicit or default value.</summary>
+/// <param name="Setting">The setting's definition.</param>
+/// <param name="Item">Zero-based index of the repeated section; -1 if the section is not repeated.</param>
+/// <param name="Values">The parsed values; exactly one unless the setting is a list.</param>
+/// <param name="Text">The value as written; a list is comma-separated.</param>
+/// <param name="Place">The value's origin.</param>
 public sealed record SettingValue(
     Setting Setting, int Item, ImmutableArray<object> Values, string Text, SettingPlace Place);
 
 /// <summary>
-/// What holds for a daemon: options win over the environment, that over the file, that over the standard. All faults
-/// are found at once, and where there is any, the rest is not to be used. Immutable.
+/// A daemon's effective settings. Precedence is options, environment, file, defaults. All errors are collected in one
+/// pass; if there are any, the values must not be used. Immutable.
 /// </summary>
 public sealed class NodeSettings
 {
@@ -34,7 +34,7 @@ public sealed class NodeSettings
             if (setting.IsRepeated) _values.AddRange(written);
             else
             {
-                // All are read: what is wrong is told, also where something else wins over it.
+                // Parse every source, so that errors are reported even in overridden values.
                 var (flag, variable) = (OfFlag(setting), OfEnvironment(setting));
                 if ((flag ?? variable ?? written.FirstOrDefault()) is { } value) _values.Add(value);
             }
@@ -42,36 +42,36 @@ public sealed class NodeSettings
         Faults = [.. _faults.OrderBy(fault => fault.Place.Line)];
     }
 
-    /// <summary>Where they were read.</summary>
+    /// <summary>The sources that the settings were read from.</summary>
     public SettingInput Input { get; }
 
     /// <summary>Whether there is a configuration file.</summary>
     public bool HasFile => _file.IsThere;
 
-    /// <summary>What somebody set, in the order of the table.</summary>
+    /// <summary>The explicitly set values, in table order.</summary>
     public IReadOnlyList<SettingValue> Values => _values;
 
-    /// <summary>Everything that is wrong, the file's in the order of its lines.</summary>
+    /// <summary>All errors, with those from the file in line order.</summary>
     public IReadOnlyList<SettingFault> Faults { get; }
 
-    /// <summary>Reads them.</summary>
+    /// <summary>Reads the settings from all sources.</summary>
     public static NodeSettings Read(SettingInput input) => new(input);
 
-    /// <summary>The value of a setting that is no list; its standard one where nobody set it.</summary>
+    /// <summary>Returns the value of a single-valued setting, or its default if it is not set.</summary>
     public T Get<T>(Setting setting) => (T)Of(setting).Values[0];
 
-    /// <summary>The values of a list; empty where nobody set it.</summary>
+    /// <summary>Returns the values of a list setting; empty if it is not set.</summary>
     public ImmutableArray<T> GetAll<T>(Setting setting) => [.. Of(setting).Values.Cast<T>()];
 
-    /// <summary>Whether somebody set it.</summary>
+    /// <summary>Whether the setting is explicitly set.</summary>
     public bool IsSet(Setting setting) => _values.Any(value => value.Setting == setting);
 
-    /// <summary>The value of a setting that stands once, with its place.</summary>
+    /// <summary>Returns the value and origin of a setting that is not in a repeated section.</summary>
     public SettingValue Of(Setting setting) => _values.Find(value => value.Setting == setting)
         ?? new SettingValue(setting, -1, setting.Standard.Length == 0 ? [] : [setting.Kind.Read(setting.Standard)!],
             setting.Standard, SettingPlace.Standard);
 
-    /// <summary>The values of each <c>[[section]]</c>, in their order.</summary>
+    /// <summary>Returns the values of each <c>[[section]]</c>, in order.</summary>
     public IEnumerable<IReadOnlyList<SettingValue>> Items(string section) => _values
         .Where(value => value.Setting.IsRepeated && value.Setting.Section == section)
         .GroupBy(value => value.Item).OrderBy(item => item.Key).Select(item => item.ToList());
@@ -93,7 +93,7 @@ public sealed class NodeSettings
     private SettingValue? OfFile(Setting setting, SettingEntry entry) => Value(
         setting, entry.Item, entry.Texts, new SettingPlace(SettingSource.File, _file.Path, entry.Line));
 
-    /// <summary>Null, and a fault, where one of the texts is no value.</summary>
+    /// <summary>Parses the texts. If one is invalid, records an error and returns null.</summary>
     private SettingValue? Value(Setting setting, int item, ImmutableArray<string> texts, SettingPlace place)
     {
         var values = texts.Select(setting.Kind.Read).ToList();
@@ -111,8 +111,8 @@ public sealed class NodeSettings
         var setting = SettingTable.All.FirstOrDefault(setting => setting.Name == entry.Name);
         if (setting is not null && setting.IsRepeated == entry.Item >= 0) return true;
         var problem = setting is null ? $"there is no such setting; {SettingNames.Hint(entry.Name)}"
-            : setting.IsRepeated ? $"it belongs below [[{setting.Section}]], with two brackets on each side"
-            : $"it belongs below [{setting.Section}], with one bracket on each side";
+            : setting.IsRepeated ? $"it belongs under [[{setting.Section}]], with double brackets"
+            : $"it belongs under [{setting.Section}], with single brackets";
         _faults.Add(new SettingFault(
             new SettingPlace(SettingSource.File, _file.Path, entry.Line), entry.Name, string.Join(", ", entry.Texts),
             problem));
@@ -126,6 +126,6 @@ public sealed class NodeSettings
                 if (!_file.Entries.Any(entry => entry.Name == setting.Name && entry.Item == item))
                     _faults.Add(new SettingFault(
                         new SettingPlace(SettingSource.File, _file.Path, line), setting.Name, "",
-                        $"it is missing: write {setting.Key} = \"{setting.Example}\" below [[{name}]]"));
+                        $"it is missing: write {setting.Key} = \"{setting.Example}\" under [[{name}]]"));
     }
 }

@@ -1,40 +1,39 @@
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>One thing that the owner may set, and all that people are told of it. Immutable.</summary>
-/// <param name="Name">As in the file: the section, a dot, and the key.</param>
-/// <param name="Kind">What it may be.</param>
-/// <param name="Standard">What holds when nobody says anything, as it would be written; empty: nothing.</param>
-/// <param name="Sentence">What it does, for the help, the sample file and the page of the docs.</param>
+/// <summary>The definition and documentation of one setting. Immutable.</summary>
+/// <param name="Name">The name in the file: section, dot, key.</param>
+/// <param name="Kind">The type of value.</param>
+/// <param name="Standard">The default value as it would be written; empty if there is none.</param>
+/// <param name="Sentence">The description for the help, the sample file and the documentation.</param>
 public sealed record Setting(string Name, SettingKind Kind, string Standard, string Sentence)
 {
-    /// <summary>The environment's variable; empty: none.</summary>
+    /// <summary>The environment variable; empty if there is none.</summary>
     public string Variable { get; init; } = "";
 
-    /// <summary>The option of <c>weightswarm daemon</c>; empty: none.</summary>
+    /// <summary>The option of <c>weightswarm daemon</c>; empty if there is none.</summary>
     public string Flag { get; init; } = "";
 
-    /// <summary>What its variable may not be counts as if nobody had set it: daemons started that way before there was
-    /// this table.</summary>
+    /// <summary>Whether an invalid value in the environment variable is ignored, for backward compatibility.</summary>
     public bool IsLenient { get; init; }
 
-    /// <summary>It may have several values.</summary>
+    /// <summary>Whether the setting accepts several values.</summary>
     public bool IsList { get; init; }
 
-    /// <summary>Changes hold without a restart.</summary>
+    /// <summary>Whether changes apply without a restart.</summary>
     public bool IsLive { get; init; }
 
-    /// <summary>Its section may be written several times, as <c>[[section]]</c>.</summary>
+    /// <summary>Whether the section may appear several times, as <c>[[section]]</c>.</summary>
     public bool IsRepeated { get; init; }
 
-    /// <summary>Its repeated section has no meaning without it.</summary>
+    /// <summary>Whether the setting is required in each instance of its repeated section.</summary>
     public bool IsNeeded { get; init; }
 
-    /// <summary>A value to show, where <see cref="Standard"/> is none.</summary>
+    /// <summary>An example value, shown when there is no <see cref="Standard"/>.</summary>
     public string Example { get; init; } = "";
 
-    /// <summary>What stands in brackets above it.</summary>
+    /// <summary>The section name, without brackets.</summary>
     public string Section => Name[..Name.LastIndexOf('.')];
 
-    /// <summary>What stands before the equals sign.</summary>
+    /// <summary>The key before the equals sign.</summary>
     public string Key => Name[(Name.LastIndexOf('.') + 1)..];
 }

@@ -5,14 +5,14 @@ using Tomlyn.Syntax;
 
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>One value as the file has it.</summary>
-/// <param name="Name">Section, dot, key; nobody looked yet whether there is such a setting.</param>
-/// <param name="Item">Which of several sections of that name, from 0; -1: the section is no <c>[[…]]</c>.</param>
-/// <param name="Texts">One, or those of a list.</param>
-/// <param name="Line">From 1.</param>
+/// <summary>A raw value from the configuration file.</summary>
+/// <param name="Name">Section, dot, key. Not yet checked against the known settings.</param>
+/// <param name="Item">Zero-based index of the repeated section; -1 if the section is not a <c>[[…]]</c>.</param>
+/// <param name="Texts">The single value, or the elements of a list.</param>
+/// <param name="Line">One-based line number.</param>
 internal sealed record SettingEntry(string Name, int Item, ImmutableArray<string> Texts, int Line);
 
-/// <summary>What stands in a configuration file, in TOML, and which lines are none. Immutable.</summary>
+/// <summary>The parsed entries and syntax errors of a TOML configuration file. Immutable.</summary>
 internal sealed class SettingFile
 {
     private const int MaxBytes = 1_000_000;
@@ -24,24 +24,23 @@ internal sealed class SettingFile
 
     private SettingFile(string path) => Path = path;
 
-    /// <summary>Absolute.</summary>
+    /// <summary>The absolute path.</summary>
     public string Path { get; }
 
-    /// <summary>Whether there is one.</summary>
     public bool IsThere { get; private set; }
 
-    /// <summary>The values of the lines that can be read, in their order.</summary>
+    /// <summary>The values from all valid lines, in order.</summary>
     public IReadOnlyList<SettingEntry> Entries => _entries;
 
-    /// <summary>Every <c>[[section]]</c>, in their order.</summary>
+    /// <summary>Every <c>[[section]]</c>, in order.</summary>
     public IReadOnlyList<(string Name, int Item, int Line)> Items => _items;
 
-    /// <summary>Why the file, or a line of it, cannot be read.</summary>
+    /// <summary>Errors in reading the file or parsing its lines.</summary>
     public IReadOnlyList<SettingFault> Faults => _faults;
 
-    /// <summary>Reads a file, in UTF-8 or with a byte-order mark that says otherwise.</summary>
-    /// <param name="path">Absolute; empty: no file.</param>
-    /// <param name="isNeeded">A missing file is a fault.</param>
+    /// <summary>Reads a file as UTF-8, unless a byte-order mark specifies another encoding.</summary>
+    /// <param name="path">Absolute path; empty for no file.</param>
+    /// <param name="isNeeded">Whether a missing file is an error.</param>
     public static SettingFile Read(string path, bool isNeeded)
     {
         var file = new SettingFile(path);
@@ -50,19 +49,19 @@ internal sealed class SettingFile
             if (path.Length == 0) return file;
             file.IsThere = true;
             if (new FileInfo(path) is { Exists: true, Length: > MaxBytes })
-                file.Add(0, "", "it is too large for a configuration file: name another one");
+                file.Add(0, "", "it is too large for a configuration file: specify another file");
             else file.Parse(File.ReadAllText(path).Replace("\r\n", "\n").Replace('\r', '\n'));
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
             file.IsThere = false;
             if (isNeeded)
-                file.Add(0, "", "there is no such file: 'weightswarm config sample' prints one to begin with");
+                file.Add(0, "", "there is no such file: 'weightswarm config sample' prints one to start from");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             file.Add(0, "", Directory.Exists(path)
-                ? "it is a folder: name the file in it"
+                ? "it is a folder: specify the file inside it"
                 : $"user '{Environment.UserName}' cannot read it ({e.Message}): 'chmod 644' lets every user read it");
         }
         return file;
@@ -72,16 +71,17 @@ internal sealed class SettingFile
     {
         if (text.Contains('\0', StringComparison.Ordinal))
         {
-            Add(0, "", "it is no text in UTF-8: save it with that encoding");
+            Add(0, "", "it is not UTF-8 text: save it with that encoding");
             return;
         }
-        // A remark in an old encoding does no harm; elsewhere such a byte is told.
+        // Invalid UTF-8 is harmless in a comment line. Anywhere else it is reported.
         var lines = text.Split('\n').Select(line => line.TrimStart().StartsWith('#')
             ? line.Replace(BadLine.NotUtf8, '?') : line).ToArray();
         var document = SyntaxParser.Parse(string.Join('\n', lines), Path);
         foreach (var message in document.Diagnostics.OrderBy(message => message.Span.Offset))
         {
-            // One fault a line: the others come of the first. That of an open section is found in the next line, too.
+            // Report only the first error per line, since the rest follow from it. An unclosed section header also
+            // causes an error on the next line.
             var line = Math.Min(message.Span.Start.Line, lines.Length - 1);
             var isNew = _badLines.Add(line + 1);
             if (isNew && !(_badLines.Contains(line) && BadLine.IsOpenSection(lines[line - 1])))

@@ -2,10 +2,10 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>Which setting is meant by a name that is none.</summary>
+/// <summary>Suggests the intended setting for an unknown name.</summary>
 internal static class SettingNames
 {
-    /// <summary>"did you mean limits.upload?", or where all names are.</summary>
+    /// <summary>Returns a "did you mean" suggestion, or the command that lists all settings.</summary>
     public static string Hint(string name)
     {
         var wanted = Bare(name);
@@ -14,12 +14,12 @@ internal static class SettingNames
             .Select(setting => (setting, Distance: Distance(setting, wanted, key)))
             .Where(each => each.Distance <= Math.Max(1, key.Length / 3))
             .OrderBy(each => each.Distance).Select(each => each.setting).FirstOrDefault();
-        if (near is null) return "'weightswarm config sample' shows all that there are";
+        if (near is null) return "'weightswarm config sample' lists all settings";
         var section = near.IsRepeated ? $"[[{near.Section}]]" : $"[{near.Section}]";
-        return $"did you mean {near.Key} below {section}?";
+        return $"did you mean {near.Key} under {section}?";
     }
 
-    /// <summary>The right key in the wrong section is near, and so is a part of it, such as "up".</summary>
+    /// <summary>The right key in the wrong section counts as close, as does a substring such as "up".</summary>
     private static int Distance(Setting setting, string wanted, string key)
     {
         var isPart = key.Length > 1 && setting.Key.Contains(key, StringComparison.Ordinal)
