@@ -4,69 +4,67 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>What came of one challenge, for the credit of the copy.</summary>
+/// <summary>The effect of one challenge on whether a replica counts.</summary>
 public enum AuditVerdict
 {
-    /// <summary>Nothing can be said: no answer, no clear one, or not a time to judge.</summary>
+    /// <summary>Inconclusive: no answer, an unclear answer, or verdicts are suspended.</summary>
     Open,
-    /// <summary>The copy is there.</summary>
+    /// <summary>The holder proved possession.</summary>
     Passed,
-    /// <summary>The copy had failed, and has shown enough since to count again.</summary>
+    /// <summary>The replica had failed, and has since proved enough leaves to count again.</summary>
     Cleared,
-    /// <summary>The holder denies it; it is asked again once its word has had time to come.</summary>
+    /// <summary>
+    /// The holder denied the slice. It is challenged again once an updated holding could have arrived.
+    /// </summary>
     Denied,
-    /// <summary>The copy counts for nothing from now on.</summary>
+    /// <summary>The replica no longer counts.</summary>
     Failed,
 }
 
-/// <summary>Under what circumstances a challenge ended.</summary>
-/// <param name="UnixMs">When.</param>
-/// <param name="IsClaimed">The holder's holding claims the slice, and not as one on a volume that is away.</param>
-/// <param name="HolderStartMs">When the holder started, by its own record, Unix milliseconds.</param>
-/// <param name="StormBreakerOpen">Too many nodes are gone at once for this node to trust what it sees.</param>
+/// <summary>The circumstances in which a challenge ended.</summary>
+/// <param name="UnixMs">The time at which it ended.</param>
+/// <param name="IsClaimed">Whether the holding advertises the slice on an available volume.</param>
+/// <param name="HolderStartMs">The holder's start time according to its own record, in Unix milliseconds.</param>
+/// <param name="StormBreakerOpen">Whether the circuit breaker for mass outages is open.</param>
 public readonly record struct AuditMoment(long UnixMs, bool IsClaimed, long HolderStartMs, bool StormBreakerOpen);
 
 /// <summary>
-/// One auditor's verdicts: local, as those of everybody, and told to nobody as a truth. Passes, failures, unclear
-/// answers and silence are kept apart.
-/// <list type="bullet">
-/// <item>One answer with wrong bytes and the copy has no credit. No loss and no delay makes one: the bytes are
-/// signed.</item>
-/// <item>A holder that denies a slice may have taken it back, and its word not have come yet. Only if it denies it
-/// again after a while, without a restart, and still claims it, the copy has no credit.</item>
-/// <item>Silence and unclear answers never take credit away; nor does anything while the storm breaker is open.</item>
-/// <item>A burst that passes, <see cref="ClearingLeaves"/> in a row, gives the credit back.</item>
-/// </list>
-/// One thread.
+/// Tracks one auditor's verdicts, which are local and never taken over by other nodes. Passes, failures, unclear
+/// answers and missing answers are counted separately. Not thread-safe. <list type="bullet"> <item>One answer with
+/// wrong data fails the replica. Answers are signed, so loss or delay cannot cause this.</item> <item>A holder that
+/// denies a slice may have retracted it in a holding that has not arrived yet. The replica fails only if the holder
+/// denies it again later, has not restarted and still advertises it.</item> <item>Missing and unclear answers never
+/// fail a replica, and nothing does while the circuit breaker is open.</item> <item>A failed replica counts again after
+/// <see cref="ClearingLeaves"/> consecutive correct leaves.</item> </list>
 /// </summary>
 public sealed class AuditBook
 {
-    /// <summary>A copy that failed must show so many leaves in a row.</summary>
+    /// <summary>Number of consecutive correct leaves that clears a failed replica.</summary>
     public const int ClearingLeaves = 16;
 
     private readonly SortedDictionary<CopyKey, CopyAudits> _copies = [];
 
-    /// <summary>The copies that have no credit, and since when, Unix milliseconds.</summary>
+    /// <summary>The failed replicas and their failure times, in Unix milliseconds.</summary>
     public ImmutableSortedDictionary<CopyKey, long> Failed { get; private set; } =
         ImmutableSortedDictionary<CopyKey, long>.Empty;
 
-    /// <summary>Every copy of which something is known, ordered.</summary>
+    /// <summary>All replicas that have an audit history, in key order.</summary>
     public IReadOnlyDictionary<CopyKey, CopyAudits> Copies => _copies;
 
-    /// <summary>What is known of a copy.</summary>
+    /// <summary>Returns the audit history of a replica.</summary>
     public CopyAudits Of(CopyKey copy) => _copies.GetValueOrDefault(copy, CopyAudits.None);
 
-    /// <summary>Puts back what an earlier run knew.</summary>
+    /// <summary>Restores a history saved by an earlier run.</summary>
     public void Restore(CopyKey copy, CopyAudits audits) => Put(copy, audits);
 
-    /// <summary>A burst for a restart of the holder is due: not soon again.</summary>
+    /// <summary>Records that a holder's restart triggered a burst audit, so that it is not repeated soon.</summary>
     public void NoteRestart(CopyKey copy, long unixMs) => Put(copy, Of(copy) with { RestartMs = unixMs });
 
     /// <summary>
-    /// Corrects times that lie in the future after the clock was set back. Such a pass becomes stale, since its age is
-    /// unknown; such a failure stays in force and is retried as if it had happened now.
+    /// Corrects times that are in the future because the clock was set back. A pass becomes stale, since its age is
+    /// unknown. A failure stays in force and is retried as if it had happened now.
     /// </summary>
-    /// <returns>The copies that changed.</returns>
+    /// <returns>The replicas that changed.</returns>
     internal List<CopyKey> CorrectFutureTimes(long unixMs, Pace pace)
     {
         var horizon = unixMs + pace.ClockSkewMs;
@@ -83,20 +81,14 @@ public sealed class AuditBook
         return changed.ConvertAll(copy => copy.Key);
     }
 
-    /// <summary>Forgets a copy.</summary>
+    /// <summary>Deletes the audit history of a replica.</summary>
     public void Forget(CopyKey copy)
     {
         _copies.Remove(copy);
         Failed = Failed.Remove(copy);
     }
 
-    /// <summary>A challenge ended.</summary>
-    /// <param name="copy">Of which copy.</param>
-    /// <param name="outcome">How.</param>
-    /// <param name="leaves">Leaves that were asked for.</param>
-    /// <param name="moment">Under what circumstances.</param>
-    /// <param name="pace">The network's.</param>
-    /// <param name="fault">What was wrong, in words.</param>
+    /// <summary>Records the outcome of a challenge for the given number of leaves and returns the verdict.</summary>
     public AuditVerdict Enter(
         CopyKey copy, ReceiptOutcome outcome, int leaves, AuditMoment moment, Pace pace, string fault = "")
     {
@@ -145,7 +137,7 @@ public sealed class AuditBook
         }
         return moment.UnixMs - audits.DeniedMs < pace.AuditConfirmMs
             ? (audits, AuditVerdict.Denied)
-            : Failing(audits, moment, "it answers that it does not hold what it claims");
+            : Failing(audits, moment, "it denies holding a part that it advertises");
     }
 
     private void Put(CopyKey copy, CopyAudits audits)

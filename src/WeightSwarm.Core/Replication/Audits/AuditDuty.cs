@@ -2,32 +2,32 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>Why a copy is audited; of two reasons the later one in this order stands.</summary>
+/// <summary>The reason for an audit. If two apply, the later value takes precedence.</summary>
 internal enum AuditCause
 {
-    /// <summary>It is this node's turn.</summary>
+    /// <summary>This node's scheduled turn has come.</summary>
     Turn,
-    /// <summary>Its holder has restarted.</summary>
+    /// <summary>The holder has restarted.</summary>
     Restart,
-    /// <summary>It was not claimed before.</summary>
+    /// <summary>The replica is newly advertised.</summary>
     FirstHolding,
-    /// <summary>Its holder denied it.</summary>
+    /// <summary>The holder denied the slice.</summary>
     Denial,
-    /// <summary>It failed, or another of the same holder did.</summary>
+    /// <summary>This replica, or another on the same holder, failed an audit.</summary>
     Failure,
 }
 
-/// <summary>A copy that this node is to audit.</summary>
-/// <param name="Copy">Which.</param>
-/// <param name="Cause">Why.</param>
-/// <param name="DueMs">When (monotonic).</param>
-/// <param name="Leaves">Leaves in one challenge.</param>
-/// <param name="Challenges">Challenges still to be passed.</param>
-/// <param name="Tries">How often it had no clear answer.</param>
+/// <summary>A pending audit of one replica.</summary>
+/// <param name="Copy">The replica to audit.</param>
+/// <param name="Cause">The reason for the audit.</param>
+/// <param name="DueMs">Due time on the monotonic clock.</param>
+/// <param name="Leaves">Number of leaves per challenge.</param>
+/// <param name="Challenges">Number of challenges still to pass.</param>
+/// <param name="Tries">Number of attempts without a clear answer.</param>
 internal sealed record AuditDuty(
     CopyKey Copy, AuditCause Cause, long DueMs, int Leaves, int Challenges = 1, int Tries = 0);
 
-/// <summary>The duties of this node, one for a copy, in the order in which they are due.</summary>
+/// <summary>This node's pending audits, one per replica, ordered by due time.</summary>
 internal sealed class AuditDuties
 {
     private readonly SortedDictionary<CopyKey, AuditDuty> _byCopy = [];
@@ -35,12 +35,12 @@ internal sealed class AuditDuties
 
     public int Count => _byCopy.Count;
 
-    /// <summary>When (monotonic) the first is due; <see cref="long.MaxValue"/> for none.</summary>
+    /// <summary>Earliest due time (monotonic), or <see cref="long.MaxValue"/> if the queue is empty.</summary>
     public long NextDueMs { get; private set; } = long.MaxValue;
 
     public AuditDuty? Of(CopyKey copy) => _byCopy.GetValueOrDefault(copy);
 
-    /// <summary>Takes the first one out.</summary>
+    /// <summary>Removes and returns the earliest audit.</summary>
     public AuditDuty Take()
     {
         var copy = _queue.Min.Copy;
@@ -49,7 +49,7 @@ internal sealed class AuditDuties
         return duty;
     }
 
-    /// <summary>Adds one, unless there is one for a better reason.</summary>
+    /// <summary>Adds an audit, unless the replica already has one with an equal or stronger cause.</summary>
     public void Add(AuditDuty duty)
     {
         if (_byCopy.TryGetValue(duty.Copy, out var other))

@@ -8,44 +8,46 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>What speaks for a copy beside its holder's word. The first two make it verified; else it is only
-/// claimed.</summary>
+/// <summary>
+/// Evidence for a replica beyond its holding. The first two values mean verified, the rest unaudited.
+/// </summary>
 public enum CopyEvidence
 {
-    /// <summary>It is this node's own: it hashed every piece, and reads them again.</summary>
+    /// <summary>This node's own replica: it hashed every piece and scrubs them.</summary>
     Own,
-    /// <summary>An audit of it passed within two periods.</summary>
+    /// <summary>An audit passed within the last two periods.</summary>
     Audited,
-    /// <summary>Audits of it have passed, but none within two periods.</summary>
+    /// <summary>Audits have passed, but none within the last two periods.</summary>
     Stale,
-    /// <summary>No audit of it is known.</summary>
+    /// <summary>No audit is known.</summary>
     None,
-    /// <summary>No audit of it is known, and nobody may make one: no node of another failure domain is off
-    /// probation.</summary>
+    /// <summary>
+    /// No audit is known, and no auditor is eligible: all nodes in other failure domains are on probation.
+    /// </summary>
     NoAuditor,
-    /// <summary>It lies on a volume of this node that cannot be reached.</summary>
+    /// <summary>The replica is on a local volume that is unavailable.</summary>
     Away,
-    /// <summary>This node found other bytes, or that its holder denies it.</summary>
+    /// <summary>This node's audit got wrong data or a confirmed denial.</summary>
     Failed,
 }
 
 /// <summary>
-/// Which copies have been audited lately, as far as one node can know: by itself, or by a node that was drawn for it
-/// and says so. Nobody's word is taken who was not drawn. A copy is verified while its audits are fresh, and claimed
-/// otherwise; what counts for the planner does not depend on it.
+/// Determines which replicas were audited recently, either by this node or by a selected auditor that reported it.
+/// Reports from nodes that were not selected are ignored. A replica is verified while its audits are fresh and
+/// unaudited otherwise. The planner's counts do not depend on this.
 /// </summary>
-/// <param name="view">What the node sees.</param>
-/// <param name="book">Its own audits.</param>
-/// <param name="reportOf">The report of another node, or null.</param>
-/// <param name="now">The moment that is judged.</param>
+/// <param name="view">The node's view.</param>
+/// <param name="book">The node's own verdicts.</param>
+/// <param name="reportOf">Returns another node's audit report, or null.</param>
+/// <param name="now">The time of the evaluation.</param>
 public sealed class AuditFreshness(SwarmView view, AuditBook book, Func<NodeId, Record?> reportOf, Instant now)
 {
-    // A pass of two periods ago was made in this epoch, the last, or the one before.
+    // A pass within the last two periods belongs to this epoch or one of the two before it.
     private const int EpochsBack = 2;
 
     private readonly AuditSchedule _schedule = new(view, now);
 
-    /// <summary>What speaks for a copy.</summary>
+    /// <summary>Returns the evidence for a replica.</summary>
     public CopyEvidence EvidenceOf(CopyKey copy)
     {
         if (copy.Holder == view.Self) return IsAway(copy) ? CopyEvidence.Away : CopyEvidence.Own;
@@ -57,12 +59,12 @@ public sealed class AuditFreshness(SwarmView view, AuditBook book, Func<NodeId, 
             : CopyEvidence.NoAuditor;
     }
 
-    /// <summary>Whether a copy is verified; else it is claimed.</summary>
+    /// <summary>Whether a replica is verified, as opposed to unaudited.</summary>
     public bool IsVerified(CopyKey copy) => EvidenceOf(copy) <= CopyEvidence.Audited;
 
-    /// <summary>Of one slice the counted copies that are verified; the fewest over the slices of each model, by model
-    /// id.</summary>
-    /// <param name="models">Of the view.</param>
+    /// <summary>
+    /// Returns, by model id, the minimum number of counted and verified replicas over the model's slices.
+    /// </summary>
     public ImmutableSortedDictionary<Hash256, int> Fewest(IEnumerable<ModelView> models)
     {
         var nodes = new NodeIndex(view, now);
@@ -86,15 +88,15 @@ public sealed class AuditFreshness(SwarmView view, AuditBook book, Func<NodeId, 
     }
 
     /// <summary>
-    /// When a copy was last audited and passed, Unix milliseconds, 0 for never; it looks no further than it must to
-    /// find one within two periods. And how many auditors it met on the way.
+    /// Returns the time of a replica's last pass in Unix milliseconds (0 for never) and the number of auditors
+    /// examined. The search stops once it finds a pass within two periods.
     /// </summary>
     private (long PassedMs, int Auditors) LastPass(CopyKey copy)
     {
         var pace = view.Policy.Pace;
         var (oldest, newest) = (now.UnixMs - AuditReports.FreshMs(pace), now.UnixMs + pace.ClockSkewMs);
         var own = book.Of(copy).PassedMs;
-        // The wall clock was set back since: nobody knows how long ago that was.
+        // The wall clock was set back, so the age of the pass is unknown.
         var passed = own > newest ? 1 : own;
         var auditors = 0;
         var epoch = AuditSchedule.EpochOf(copy, now.UnixMs, pace);

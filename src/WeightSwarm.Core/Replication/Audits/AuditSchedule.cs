@@ -10,23 +10,18 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Who audits whom, and when; every node computes the same from the same view, and nobody is asked.
-/// <para>
-/// The auditors of a copy in one epoch are drawn by rendezvous: of the sixteen nodes with the smallest lots for
-/// ("aud", slice, holder, epoch) the first three of which no two share a failure domain, nor one with the holder.
-/// Nodes on probation are not drawn: whoever makes keys would audit himself. An epoch is one audit period of the wall
-/// clock; those of different copies begin at six different moments of it, so that the work is spread.
-/// </para>
-/// <para>
-/// The first auditor's turn comes in the first third of the epoch, the second's a third later, and the third's another
-/// third later. Who finds that one before it has passed the copy does nothing: a copy is audited once in a period as
-/// long as the first auditor is there.
-/// </para>
-/// <para>A schedule serves one view at one moment, and one thread.</para>
+/// Computes who audits whom, and when. Nodes with the same view get the same schedule without communicating. <para> A
+/// replica's auditors for an epoch are selected by rendezvous hashing: among the sixteen nodes with the lowest scores
+/// for ("aud", slice, holder, epoch), the first three that share no failure domain with each other or the holder. Nodes
+/// on probation are excluded, or anyone could create keys to audit their own replicas. An epoch is one audit period on
+/// the wall clock. Epochs start at six different offsets to spread the load. </para> <para> The first auditor's turn is
+/// in the first third of the epoch, and the others follow at intervals of a third. An auditor skips its turn if an
+/// earlier one has passed the replica, so a replica is audited once per period while its first auditor is running.
+/// </para> <para>An instance is valid for one view at one time, and is not thread-safe.</para>
 /// </summary>
 internal sealed class AuditSchedule
 {
-    /// <summary>Auditors of a copy in one epoch, at most.</summary>
+    /// <summary>Maximum number of auditors per replica and epoch.</summary>
     public const int PerCopy = 3;
 
     private const int MaxConsidered = 16, Beginnings = 6;
@@ -36,18 +31,17 @@ internal sealed class AuditSchedule
 
     private readonly NodeIndex _nodes;
 
-    /// <summary>The schedule that follows from a view.</summary>
     public AuditSchedule(SwarmView view, Instant now) => _nodes = new NodeIndex(view, now);
 
-    /// <summary>The number of the epoch that a moment belongs to, for one copy.</summary>
+    /// <summary>Returns the number of the replica's epoch that contains a time.</summary>
     public static long EpochOf(CopyKey copy, long unixMs, Pace pace) =>
         (unixMs - OffsetMs(LotOf(copy), pace)) / pace.AuditMs;
 
-    /// <summary>When an epoch of a copy begins, Unix milliseconds.</summary>
+    /// <summary>Returns the start of a replica's epoch, in Unix milliseconds.</summary>
     public static long StartMs(CopyKey copy, long epoch, Pace pace) =>
         epoch * pace.AuditMs + OffsetMs(LotOf(copy), pace);
 
-    /// <summary>The epoch of a copy at a moment, and when it began, Unix milliseconds.</summary>
+    /// <summary>Returns the replica's epoch at a time, and its start in Unix milliseconds.</summary>
     internal static (long Epoch, long StartMs) EpochAt(CopyKey copy, long unixMs, Pace pace)
     {
         var offset = OffsetMs(LotOf(copy), pace);
@@ -55,19 +49,17 @@ internal sealed class AuditSchedule
         return (epoch, epoch * pace.AuditMs + offset);
     }
 
-    /// <summary>When the turn of an auditor comes, Unix milliseconds.</summary>
-    /// <param name="copy">What is audited.</param>
-    /// <param name="epoch">Which epoch of it.</param>
-    /// <param name="place">0 for the first auditor, to 2.</param>
-    /// <param name="pace">The network's.</param>
+    /// <summary>
+    /// Returns the time of an auditor's turn in Unix milliseconds. <paramref name="place"/> is its rank, 0 to 2.
+    /// </summary>
     public static long DueMs(CopyKey copy, long epoch, int place, Pace pace) =>
         StartMs(copy, epoch, pace) + JitterMs(copy, pace.AuditMs / PerCopy) + place * pace.AuditMs / PerCopy;
 
-    /// <summary>A wait in [0, <paramref name="boundMs"/>) that differs between copies.</summary>
+    /// <summary>Returns a delay in [0, <paramref name="boundMs"/>) that differs between replicas.</summary>
     public static long JitterMs(CopyKey copy, long boundMs) =>
         (long)Math.BigMul(SplitMix64.Mix(LotOf(copy)), (ulong)boundMs, out _);
 
-    /// <summary>The next moment at which epochs of some copies begin, Unix milliseconds.</summary>
+    /// <summary>Returns the next time at which any replica's epoch starts, in Unix milliseconds.</summary>
     public static long NextBeginningMs(long unixMs, Pace pace)
     {
         var next = long.MaxValue;
@@ -79,7 +71,7 @@ internal sealed class AuditSchedule
         return next;
     }
 
-    /// <summary>The auditors, first turn first; fewer than three where there are not so many failure domains.</summary>
+    /// <summary>Returns the auditors in turn order; fewer than three if there are too few failure domains.</summary>
     public ImmutableArray<NodeId> AuditorsOf(CopyKey copy, long epoch)
     {
         var holder = _nodes.Find(copy.Holder);
@@ -97,7 +89,7 @@ internal sealed class AuditSchedule
         return ids.DrainToImmutable();
     }
 
-    /// <summary>The place of a node among the auditors of a copy, 0 for the first; -1: it is none.</summary>
+    /// <summary>Returns a node's zero-based rank among a replica's auditors, or -1 if it is not one of them.</summary>
     public int PlaceOf(NodeId auditor, CopyKey copy, long epoch)
     {
         var (self, holder) = (_nodes.Find(auditor), _nodes.Find(copy.Holder));
@@ -110,7 +102,7 @@ internal sealed class AuditSchedule
         {
             var score = Rendezvous.Draw(order, _nodes.Digests[node]);
             if (score > own || score == own && node >= self || !MayAudit(node, holder)) continue;
-            // Sixteen before it: most nodes learn that soon, and look no further.
+            // Sixteen nodes rank higher. Most nodes reach this early exit quickly.
             if (count == MaxConsidered - 1) return -1;
             count = Insert(node, order, ahead, count);
         }

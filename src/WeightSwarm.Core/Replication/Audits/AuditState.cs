@@ -9,8 +9,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// The audits of this node: what it owes, what it has asked, what came of it, and what it reports of that. Nothing here
-/// waits: the driver carries the challenges out and reports back.
+/// Runs this node's audits: tracks pending audits, open challenges and verdicts, and builds the audit report. Never
+/// blocks: the driver sends the challenges and reports their outcomes.
 /// </summary>
 internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte> secret, RecordSet records)
 {
@@ -30,23 +30,23 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
     /// <summary>This node's verdicts.</summary>
     public AuditBook Book { get; } = new();
 
-    /// <summary>Challenges that were asked for, and the leaves in them, since the start.</summary>
+    /// <summary>Number of challenges and leaves requested since startup.</summary>
     public (long Challenges, long Leaves) Asked { get; private set; }
 
-    /// <summary>When (monotonic) there is something to look for or to ask.</summary>
+    /// <summary>Time (monotonic) of the next scan or challenge.</summary>
     public long NextDueMs => Math.Min(
         _survey?.NextMs ?? long.MaxValue, _asked.Count < MaxAtOnce ? _duties.NextDueMs : long.MaxValue);
 
-    /// <summary>What an earlier run had found.</summary>
+    /// <summary>Restores the verdicts saved by an earlier run.</summary>
     public void Restore(IEnumerable<KeyValuePair<CopyKey, CopyAudits>> kept)
     {
         foreach (var (copy, audits) in kept) Book.Restore(copy, audits);
     }
 
-    /// <summary>The last report may be forgotten by some: it is published again at the next tick.</summary>
+    /// <summary>Republishes the report at the next tick, because some nodes may have dropped it.</summary>
     public void PublishAgain() => _reportsAgain |= Book.Copies.Count > 0 || _reportedMs != long.MinValue;
 
-    /// <summary>What has passed, when it is time to publish that; else null.</summary>
+    /// <summary>Returns a report of the passed audits if one is due, otherwise null.</summary>
     public V1.AuditReport? Report(Pace pace, Instant now)
     {
         if (now.MonotonicMs < ReportDueMs(pace)) return null;
@@ -55,7 +55,7 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
         return AuditReports.Write(Book.Copies, now.UnixMs, pace);
     }
 
-    /// <summary>Looks what there is to audit, if the view has changed or epochs have begun.</summary>
+    /// <summary>Scans for replicas to audit if the view has changed or new epochs have started.</summary>
     public void Survey(SwarmView view, Instant now)
     {
         _survey ??= new AuditSurvey(self, Book, _duties);
@@ -68,13 +68,13 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
         _survey.Run(view, now);
     }
 
-    /// <summary>Asks for what is due.</summary>
+    /// <summary>Issues the challenges that are due.</summary>
     public void Update(SwarmView view, Instant now)
     {
         while (_asked.Count < MaxAtOnce && _duties.NextDueMs <= now.MonotonicMs) Begin(_duties.Take(), view, now);
     }
 
-    /// <summary>A challenge ended; whether the copies that count are others now.</summary>
+    /// <summary>Handles the end of a challenge. Returns whether the set of counted replicas changed.</summary>
     public bool Ended(CoreInput.AuditEnded ended, SwarmView view, bool storm, Instant now)
     {
         if (!_asked.TryGetValue(ended.Copy, out var asked) || asked.Nonce != ended.Nonce) return false;
@@ -110,8 +110,10 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
         return verdict is AuditVerdict.Failed or AuditVerdict.Cleared;
     }
 
-    /// <summary>A copy has another hash than this node's: leaves, which the manifest judges, tell whose is
-    /// wrong.</summary>
+    /// <summary>
+    /// Schedules a burst audit after a timed hash mismatch. Leaves are verified against the manifest, so they show
+    /// which side has the wrong data.
+    /// </summary>
     public void Confirm(CopyKey copy, Instant now) =>
         Add(new AuditDuty(copy, AuditCause.Failure, now.MonotonicMs, BurstLeaves, BurstChallenges));
 
@@ -126,14 +128,14 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
             Add(duty with { DueMs = now.MonotonicMs + GapMs(pace) });
             return;
         }
-        // Whoever is absent has nothing to answer for; it is asked when it is back.
+        // An offline holder is not challenged; retry once it may be back.
         if (!view.Nodes.TryGetValue(copy.Holder, out var holder) || holder.AbsentSinceMs is not null)
         {
             if (duty.Tries + 1 < MaxTries * 4)
                 Add(duty with { Tries = duty.Tries + 1, DueMs = now.MonotonicMs + LaterMs(pace) });
             return;
         }
-        // Negative: no release of this node has such a number.
+        // The sequence number is negative so that it cannot collide with that of a release.
         var nonce = Nonce.Derive(secret.Span, -now.UnixMs, copy.Model, copy.Slice, copy.Holder);
         _asked.Add(copy, (nonce, duty));
         _askedOf.Add(copy.Holder);
@@ -142,19 +144,19 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
             pace.AuditPatienceMs + duty.Leaves * 1000L * ProofBytes / BytesPerSecond));
     }
 
-    /// <summary>An auditor before this one has passed the copy in this epoch, and said so.</summary>
+    /// <summary>Whether another auditor has reported a pass of the replica in this epoch.</summary>
     private bool IsPassedByOthers(AuditDuty duty, SwarmView view, Instant now)
     {
         if (duty.Cause != AuditCause.Turn) return false;
         var pace = view.Policy.Pace;
         var epoch = AuditSchedule.EpochOf(duty.Copy, now.UnixMs, pace);
-        // The report rounds down: a pass of the last part before the epoch would count as none of it anyway.
+        // Reports round times down, so allow for one rounding unit before the start of the epoch.
         var start = AuditSchedule.StartMs(duty.Copy, epoch, pace) - pace.AuditMs / AuditReports.PartsPerPeriod;
         return _survey!.AuditorsOf(duty.Copy, epoch, view, now).Any(auditor => auditor != self &&
             AuditReports.Of(records, auditor) is { } report && AuditReports.PassedMs(report, duty.Copy, pace) >= start);
     }
 
-    /// <summary>One failed: all others of the same holder are audited, a burst each, unless they just were.</summary>
+    /// <summary>Schedules a burst audit of each of a failed holder's other replicas, at most once per period.</summary>
     private void Suspect(SwarmView view, CopyKey failed, Instant now)
     {
         var pace = view.Policy.Pace;
@@ -175,7 +177,7 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
             outbox.Add(new CoreOutput.AuditsKept(copy, Book.Of(copy)));
     }
 
-    /// <summary>What nobody claims any more, and has not been seen for long, is forgotten.</summary>
+    /// <summary>Deletes the history of replicas that are no longer advertised and have long been inactive.</summary>
     private void Prune(SwarmView view, Instant now)
     {
         var pace = view.Policy.Pace;
@@ -202,8 +204,10 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
 
     private static long LaterMs(Pace pace) => pace.AuditMs / 12;
 
-    /// <summary>When (monotonic) the next report is due: soon after the first pass that is not published yet, but not
-    /// more often than four times in a period.</summary>
+    /// <summary>
+    /// Returns the time (monotonic) at which the next report is due: soon after the first unpublished pass, but at most
+    /// four times per period.
+    /// </summary>
     public long ReportDueMs(Pace pace) => _reportsAgain ? long.MinValue
         : _unreportedMs is not { } since ? long.MaxValue
         : Math.Max(since + pace.AuditMs / 60, _reportedMs == long.MinValue ? since : _reportedMs + pace.AuditMs / 4);

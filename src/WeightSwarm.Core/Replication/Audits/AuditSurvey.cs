@@ -9,15 +9,17 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Finds what this node has to audit: all copies once when it begins, then those of models that changed, and those
-/// whose epochs begin. A copy that was not claimed before, and all copies of a holder that restarted, come at once.
+/// Finds the replicas that this node must audit. Scans all replicas at startup, then only those whose model changed or
+/// whose epoch starts. New replicas and those of a restarted holder are scheduled promptly.
 /// </summary>
 internal sealed class AuditSurvey(NodeId self, AuditBook book, AuditDuties duties)
 {
-    /// <summary>Leaves after a restart of the holder, in place of the one of that period.</summary>
+    /// <summary>
+    /// Number of leaves in the audit after a holder restarts, which replaces that period's single leaf.
+    /// </summary>
     private const int RestartLeaves = 4;
 
-    /// <summary>And not again before so many periods.</summary>
+    /// <summary>Minimum number of periods between two restart audits of a replica.</summary>
     private const int RestartPeriods = 30;
 
     private const int MaxDoublings = 5;
@@ -30,10 +32,10 @@ internal sealed class AuditSurvey(NodeId self, AuditBook book, AuditDuties dutie
     private long _version = -1, _surveyedUnixMs = long.MinValue;
     private bool _isFirst = true;
 
-    /// <summary>A model as it was surveyed last; whole: every holder had a record.</summary>
+    /// <summary>A model as of the last scan. <c>Complete</c> means that every holder had a node record.</summary>
     private sealed record Seen(ModelView View, bool Whole, SortedDictionary<NodeId, SliceSet> Claimed);
 
-    /// <summary>When (monotonic) epochs begin.</summary>
+    /// <summary>Time (monotonic) at which the next epochs start.</summary>
     public long NextMs { get; private set; } = long.MinValue;
 
     public bool IsTurn(Instant now) => now.MonotonicMs >= NextMs;
@@ -46,14 +48,14 @@ internal sealed class AuditSurvey(NodeId self, AuditBook book, AuditDuties dutie
         return Schedule.AuditorsOf(copy, epoch);
     }
 
-    /// <summary>Of what was surveyed last; made when it is first asked for, as most surveys find nothing new.</summary>
+    /// <summary>The schedule for the last scanned view. Created lazily, because most scans find nothing new.</summary>
     private AuditSchedule Schedule => _schedule ??= new AuditSchedule(_surveyed!.Value.View, _surveyed.Value.Now);
 
     public void Run(SwarmView view, Instant now)
     {
         var (pace, turn) = (view.Policy.Pace, IsTurn(now));
         (_surveyed, _schedule) = ((view, now), null);
-        // The wall clock was set back: what is to come has come before.
+        // The wall clock was set back, so epochs that were already scanned will start again.
         if (now.UnixMs < _surveyedUnixMs) _surveyedUnixMs = long.MinValue;
         var models = view.Watched;
         foreach (var model in models)
@@ -109,7 +111,7 @@ internal sealed class AuditSurvey(NodeId self, AuditBook book, AuditDuties dutie
 
     private void Look(CopyKey copy, bool isNew, Pace pace, Instant now)
     {
-        // A copy that failed here is this node's own affair until it clears.
+        // This node retries a replica that it marked as failed, regardless of the schedule, until it clears.
         var hasCredit = book.Of(copy).HasCredit;
         if (isNew && !hasCredit) AddRetry(copy, now.MonotonicMs);
         if (!hasCredit || !isNew && duties.Of(copy) is not null) return;
@@ -124,7 +126,9 @@ internal sealed class AuditSurvey(NodeId self, AuditBook book, AuditDuties dutie
         else duties.Add(new AuditDuty(copy, AuditCause.Turn, TurnMs(copy, epoch, place, pace, now), 1));
     }
 
-    /// <summary>A turn that has passed, as for a node that comes in the middle of an epoch, is spread anew.</summary>
+    /// <summary>
+    /// Returns the time (monotonic) of a turn. A missed turn, as after starting mid-epoch, gets a new jitter.
+    /// </summary>
     private static long TurnMs(CopyKey copy, long epoch, int place, Pace pace, Instant now)
     {
         var inMs = AuditSchedule.DueMs(copy, epoch, place, pace) - now.UnixMs;
@@ -140,14 +144,15 @@ internal sealed class AuditSurvey(NodeId self, AuditBook book, AuditDuties dutie
             if (id == self) continue;
             var isKnown = _started.TryGetValue(id, out var before);
             if (isKnown && node.StartedMs == before) continue;
-            // An earlier time is a restart too: one of the two starts had a wrong clock.
+            // An earlier start time also means a restart: the clock was wrong at one of the two starts.
             if (isKnown) Restarted(view, id, now);
             _started[id] = node.StartedMs;
         }
     }
 
-    /// <summary>What a crash may have cost is found soon: the first auditor's turn comes now, with more
-    /// leaves.</summary>
+    /// <summary>
+    /// Brings the first auditor's turn forward, with more leaves, to detect data lost in a crash early.
+    /// </summary>
     private void Restarted(SwarmView view, NodeId id, Instant now)
     {
         var pace = view.Policy.Pace;
@@ -159,15 +164,17 @@ internal sealed class AuditSurvey(NodeId self, AuditBook book, AuditDuties dutie
                     if (now.UnixMs - book.Of(copy).RestartMs < RestartPeriods * pace.AuditMs) continue;
                     if (Schedule.PlaceOf(self, copy, AuditSchedule.EpochOf(copy, now.UnixMs, pace)) != 0) continue;
                     book.NoteRestart(copy, now.UnixMs);
-                    // It has just started, and may still be reading what it has.
+                    // The holder has just started and may still be loading its replicas.
                     duties.Add(new AuditDuty(copy, AuditCause.Restart,
                         now.MonotonicMs + pace.StartupQuietMs + AuditSchedule.JitterMs(copy, pace.AuditMs / 12),
                         RestartLeaves));
                 }
     }
 
-    /// <summary>What failed is tried again, with one leaf, after a period, and after twice as long each time: whoever
-    /// lies is not worth more.</summary>
+    /// <summary>
+    /// Retries failed replicas with one leaf, after one period and then with exponential backoff, to limit the effort
+    /// spent on dishonest holders.
+    /// </summary>
     private void LookAtFailed(Instant now, Pace pace)
     {
         foreach (var (copy, failedMs) in book.Failed)
@@ -178,7 +185,9 @@ internal sealed class AuditSurvey(NodeId self, AuditBook book, AuditDuties dutie
         }
     }
 
-    /// <summary>One leaf; only if it is shown, the burst that gives the credit back.</summary>
+    /// <summary>
+    /// Schedules one leaf, followed by the burst that clears the failure only if that leaf is correct.
+    /// </summary>
     private void AddRetry(CopyKey copy, long dueMs) => duties.Add(new AuditDuty(
         copy, AuditCause.Failure, dueMs, 1, 1 + AuditBook.ClearingLeaves / LeafDraw.Most));
 }

@@ -11,10 +11,10 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// Asks claimants to show the progress that they tell of: one leaf of what is new since they last showed one, once half
-/// of the patience with the claim is over, and not twice within a quarter. A leaf that is shown buys the patience that
-/// the word alone buys of nodes that do not ask. No answer buys nothing and costs nothing. A wrong one, or two denials,
-/// and the claim does not count here. Nothing of it is told to anybody.
+/// Challenges claimants to prove their reported progress with one leaf of the data added since their last proof. A
+/// challenge is due after half of the claim's lifetime, and at most once per quarter. A correct leaf extends the claim
+/// as much as the report alone does on nodes that do not challenge. A missing answer has no effect. After a wrong
+/// answer or two denials, this node stops counting the claim. Results are not gossiped.
 /// </summary>
 internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
 {
@@ -25,22 +25,22 @@ internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadO
     private readonly SortedDictionary<CopyKey, Next> _next = [];
     private ImmutableArray<ClaimDoubt> _doubts = [];
 
-    /// <param name="AskedMs">When it was last asked.</param>
-    /// <param name="Open">Challenges that it has not answered yet.</param>
-    /// <param name="Shows">It answered the last one with a leaf.</param>
+    /// <param name="AskedMs">Time of the last challenge.</param>
+    /// <param name="Open">Number of unanswered challenges.</param>
+    /// <param name="Shows">Whether the last challenge was answered with the correct leaf.</param>
     private readonly record struct Claimant(long AskedMs, int Open, bool Shows);
 
     private sealed record Asked(Nonce Nonce, PartMap Parts, long SaidAtMs, long AgainMs);
 
-    /// <param name="AgainMs">It is not asked again before then.</param>
-    /// <param name="Tries">So often it was asked in vain.</param>
-    /// <param name="Denials">So often it said that it does not have what its claim says.</param>
+    /// <param name="AgainMs">Earliest time of the next challenge.</param>
+    /// <param name="Tries">Number of unsuccessful challenges.</param>
+    /// <param name="Denials">Number of times the claimant denied having data that its claim reports.</param>
     private readonly record struct Next(long AgainMs, int Tries, int Denials);
 
-    /// <summary>Challenges since the start, and those of them that were answered with the leaf.</summary>
+    /// <summary>Number of challenges since startup, and how many were answered with the correct leaf.</summary>
     public (long Challenges, long Shown) Count { get; private set; }
 
-    /// <summary>These claims are asked for proof from now on, and no others.</summary>
+    /// <summary>Replaces the set of claims that must prove their progress.</summary>
     public void Doubt(ImmutableArray<ClaimDoubt> doubts, Instant now)
     {
         _doubts = doubts;
@@ -52,11 +52,11 @@ internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadO
             _claimants.Remove(claimant);
     }
 
-    /// <summary>When (monotonic) somebody is to be asked next.</summary>
+    /// <summary>Time (monotonic) of the next challenge.</summary>
     public long NextDueMs => _asked.Count >= MaxAtOnce ? long.MaxValue
         : _doubts.Select(DueMs).DefaultIfEmpty(long.MaxValue).Min();
 
-    /// <summary>Asks for what is due, those first who were not asked for the longest time.</summary>
+    /// <summary>Issues the challenges that are due, least recently challenged claimants first.</summary>
     public void Update(Pace pace, Instant now)
     {
         if (_doubts.IsEmpty || NextDueMs > now.MonotonicMs) return;
@@ -66,7 +66,7 @@ internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadO
                 Ask(doubt, pace, now);
     }
 
-    /// <summary>A challenge ended.</summary>
+    /// <summary>Handles the end of a challenge.</summary>
     public void Ended(CoreInput.ProgressEnded ended, Pace pace, Instant now)
     {
         if (!_asked.TryGetValue(ended.Claim, out var asked) || asked.Nonce != ended.Nonce) return;
@@ -86,8 +86,10 @@ internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadO
         else if (views.TryOf(ended.Claim) is { Open: true }) NotShown(ended, pace, now);
     }
 
-    /// <summary>It is asked again after a minute, two, four and so on. Whoever takes its claim back while it is asked
-    /// may deny rightly: one denial is none.</summary>
+    /// <summary>
+    /// Schedules a retry with exponential backoff, starting at one minute. A single denial is tolerated, because the
+    /// claimant may have withdrawn its claim during the challenge.
+    /// </summary>
     private void NotShown(CoreInput.ProgressEnded ended, Pace pace, Instant now)
     {
         var (_, tries, denials) = _next.GetValueOrDefault(ended.Claim);
@@ -98,7 +100,7 @@ internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadO
         else views.NotShown(ended.Claim);
     }
 
-    /// <summary>Who answers may be asked for some things at once; who does not keeps others waiting.</summary>
+    /// <summary>A responsive claimant may have several open challenges; an unresponsive one only one.</summary>
     private static bool IsBusy(Claimant claimant) => claimant.Open >= (claimant.Shows ? MaxOfOne : 1);
 
     private long DueMs(ClaimDoubt doubt)
@@ -113,7 +115,7 @@ internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadO
     {
         var claim = doubt.Claim;
         var once = views.TryOf(claim)!.Value;
-        // Of an attempt that no audit, no release and no timed challenge of this node has.
+        // The sequence number cannot collide with that of an audit, a release or a timed challenge.
         var nonce = Nonce.Derive(secret.Span, long.MaxValue - now.UnixMs, claim.Model, claim.Slice, claim.Holder);
         _asked.Add(claim, new Asked(nonce, once.Unshown, once.BestAtMs, now.MonotonicMs + doubt.TtlMs / 4));
         var claimant = _claimants.GetValueOrDefault(claim.Holder);

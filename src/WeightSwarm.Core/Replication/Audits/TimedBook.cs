@@ -2,33 +2,33 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>What came of the timed challenges of one copy since this daemon started.</summary>
-/// <param name="InTime">Answered rightly and in time.</param>
-/// <param name="Slow">Answered rightly and late.</param>
-/// <param name="Different">Answered with another hash.</param>
-/// <param name="Unclear">Not answered, or not clearly.</param>
-/// <param name="WasSlow">Whether the last right answer was late.</param>
+/// <summary>Results of the timed challenges of one replica since the daemon started.</summary>
+/// <param name="InTime">Number of correct answers within the time limit.</param>
+/// <param name="Slow">Number of correct but late answers.</param>
+/// <param name="Different">Number of answers with a different hash.</param>
+/// <param name="Unclear">Number of missing or unclear answers.</param>
+/// <param name="WasSlow">Whether the last correct answer was late.</param>
 public sealed record CopyTimes(int InTime, int Slow, int Different, int Unclear, bool WasSlow)
 {
-    /// <summary>Nothing came yet.</summary>
+    /// <summary>The state before any challenge.</summary>
     public static CopyTimes None { get; } = new(0, 0, 0, 0, false);
 }
 
 /// <summary>
-/// What the timed challenges of this node have shown; told to nobody, and no copy counts more or less for it: a slow
-/// answer may come from a slow disk, a busy one or a long way. One thread.
+/// Tracks the results of this node's timed challenges. They are not gossiped and do not affect replica counts, because
+/// a slow or busy disk or a distant peer can also cause a late answer. Not thread-safe.
 /// </summary>
 public sealed class TimedBook
 {
     private readonly SortedDictionary<CopyKey, CopyTimes> _copies = [];
 
-    /// <summary>Every copy that was asked, ordered.</summary>
+    /// <summary>All challenged replicas, in key order.</summary>
     public IReadOnlyDictionary<CopyKey, CopyTimes> Copies => _copies;
 
-    /// <summary>What is known of a copy.</summary>
+    /// <summary>Returns the results for a replica.</summary>
     public CopyTimes Of(CopyKey copy) => _copies.GetValueOrDefault(copy, CopyTimes.None);
 
-    /// <summary>A challenge ended.</summary>
+    /// <summary>Records the outcome of a challenge.</summary>
     public void Enter(CopyKey copy, TimedOutcome outcome)
     {
         var times = Of(copy);
@@ -41,6 +41,6 @@ public sealed class TimedBook
         };
     }
 
-    /// <summary>Forgets a copy.</summary>
+    /// <summary>Deletes the results for a replica.</summary>
     public void Forget(CopyKey copy) => _copies.Remove(copy);
 }

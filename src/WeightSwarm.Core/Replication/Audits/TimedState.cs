@@ -9,9 +9,9 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Audits;
 
 /// <summary>
-/// The timed challenges of this node: whoever holds a slice asks each other holder of it once in
-/// <see cref="Pace.TimedMs"/>, at a moment of that period that the pair and the slice decide. One at a time, and only
-/// while both are there: what is missed is asked in the next period.
+/// Runs this node's timed challenges. Each holder of a slice challenges every other holder once per
+/// <see cref="Pace.TimedMs"/>, at an offset derived from the two nodes and the slice. Challenges run one at a time and
+/// only while both nodes are online; a missed one waits for the next period.
 /// </summary>
 internal sealed class TimedState(NodeId self, Outbox outbox, ReadOnlyMemory<byte> secret)
 {
@@ -24,10 +24,10 @@ internal sealed class TimedState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
 
     public TimedBook Book { get; } = new();
 
-    /// <summary>When (monotonic) there is something to look for or to ask.</summary>
+    /// <summary>Time (monotonic) of the next scan or challenge.</summary>
     public long NextDueMs => _asked is not null || _due.Count == 0 ? _lookMs : Math.Min(_lookMs, _due.Min.DueMs);
 
-    /// <summary>Looks whose moment comes, and asks for what is due.</summary>
+    /// <summary>Schedules upcoming challenges and issues the one that is due.</summary>
     public void Update(SwarmView view, Instant now)
     {
         if (!_began || now.MonotonicMs >= _lookMs) Look(view, now);
@@ -40,7 +40,7 @@ internal sealed class TimedState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
         }
     }
 
-    /// <summary>A challenge ended; whether leaves must tell which of the two has other bytes.</summary>
+    /// <summary>Handles the end of a challenge. Returns whether the hashes differed, which requires an audit.</summary>
     public bool Ended(CoreInput.TimedEnded ended)
     {
         if (_asked is not { } asked || asked != (ended.Copy, ended.Nonce)) return false;
@@ -51,19 +51,19 @@ internal sealed class TimedState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
 
     private void Ask(CopyKey copy, Pace pace, Instant now)
     {
-        // Of an attempt that no audit and no release of this node has.
+        // The sequence number cannot collide with that of an audit or a release.
         var nonce = Nonce.Derive(secret.Span, long.MinValue + now.UnixMs, copy.Model, copy.Slice, copy.Holder);
         _asked = (copy, nonce);
         outbox.Add(new CoreOutput.AskTimed(copy, nonce, SpanDraw.Most, pace.AuditPatienceMs));
     }
 
-    /// <summary>Whose moment comes before the next look.</summary>
+    /// <summary>Schedules the challenges that fall due before the next scan.</summary>
     private void Look(SwarmView view, Instant now)
     {
         var pace = view.Policy.Pace;
         _lookMs = now.MonotonicMs + Math.Max(pace.PlanMs, pace.TimedMs / LooksPerPeriod);
         var until = now.UnixMs + _lookMs - now.MonotonicMs;
-        // The first look, and one after the wall clock was set, looks ahead only.
+        // The first scan, and a scan after the wall clock changed, do not catch up on missed challenges.
         var from = _lookedUnixMs > now.UnixMs - pace.AuditMs && _lookedUnixMs <= until ? _lookedUnixMs : now.UnixMs;
         _lookedUnixMs = until;
         foreach (var model in view.Watched)
@@ -88,7 +88,9 @@ internal sealed class TimedState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
         }
     }
 
-    /// <summary>The moment of this node and a copy, not before one; Unix milliseconds.</summary>
+    /// <summary>
+    /// Returns this node's first challenge time for a replica from a given time on, in Unix milliseconds.
+    /// </summary>
     private long NextMs(CopyKey copy, long from, Pace pace)
     {
         var lot = SplitMix64.Mix(Rendezvous.Draw(Rendezvous.OrderDigest(self.Hash, copy.Model) + (ulong)copy.Slice,

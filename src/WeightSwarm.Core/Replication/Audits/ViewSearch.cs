@@ -5,10 +5,10 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Replication.Audits;
 
-/// <summary>Finds parts of a view by their order.</summary>
+/// <summary>Binary searches over the sorted arrays of a view.</summary>
 internal static class ViewSearch
 {
-    /// <summary>The model of that id, or null.</summary>
+    /// <summary>Returns the model with the given id, or null.</summary>
     public static ModelView? BinarySearch(this ImmutableArray<ModelView> models, Hash256 id)
     {
         int low = 0, high = models.Length - 1;
@@ -23,7 +23,7 @@ internal static class ViewSearch
         return null;
     }
 
-    /// <summary>A node's holding, or null.</summary>
+    /// <summary>Returns a node's holding, or null.</summary>
     public static Holder? BinarySearch(this ImmutableArray<Holder> holders, NodeId node)
     {
         int low = 0, high = holders.Length - 1;

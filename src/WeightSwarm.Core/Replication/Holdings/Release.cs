@@ -7,50 +7,47 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>How far the release of one slice has come.</summary>
+/// <summary>The phase of a slice's release.</summary>
 public enum ReleasePhase
 {
-    /// <summary>Wanted; its turn has not come, or too few other copies are seen.</summary>
+    /// <summary>The release is wanted, but it is not due yet or too few other replicas are known.</summary>
     Waiting,
-    /// <summary>The intent is out, and the others have time to see it.</summary>
+    /// <summary>The intent is published, and the node is waiting for it to reach the other holders.</summary>
     Announced,
     /// <summary>The other holders are being challenged.</summary>
     Collecting,
-    /// <summary>It was withdrawn; the next try comes later.</summary>
+    /// <summary>The intent was withdrawn, and the release will be retried later.</summary>
     BackingOff,
 }
 
-/// <summary>The release of one slice by this node, at one moment. Immutable; <see cref="ReleaseRule"/> moves it
-/// on.</summary>
+/// <summary>Immutable state of this node's release of one slice. <see cref="ReleaseRule"/> advances it.</summary>
 internal sealed record Release
 {
-    /// <summary>Model id.</summary>
     public required Hash256 Model { get; init; }
-    /// <summary>Which slice.</summary>
     public required int Slice { get; init; }
-    /// <summary>Why.</summary>
     public required ReleaseReason Reason { get; init; }
-    /// <summary>How far.</summary>
     public ReleasePhase Phase { get; init; }
-    /// <summary>Monotonic: when the phase may end (Waiting, BackingOff), or ends (Announced, Collecting).</summary>
+    /// <summary>
+    /// Monotonic time at which the phase may end (Waiting, BackingOff) or ends (Announced, Collecting).
+    /// </summary>
     public required long DueMs { get; init; }
     /// <summary>This node's ticket, from <see cref="ReleasePhase.Announced"/> on.</summary>
     public ReleaseTicket Ticket { get; init; }
-    /// <summary>Neighbours that this node had when it announced.</summary>
+    /// <summary>Number of neighbours when the intent was announced.</summary>
     public int NeighboursAtStart { get; init; }
     /// <summary>
-    /// Holders of which an intent with a smaller ticket was seen since this one was announced. They stay excluded
-    /// though they withdraw it: what they answered before is worth nothing.
+    /// Holders seen with a smaller ticket since this intent was announced. They stay excluded even if they withdraw
+    /// their intent, because their earlier answers cannot be relied on.
     /// </summary>
     public ImmutableSortedSet<NodeId> Excluded { get; init; } = [];
-    /// <summary>What the challenges of this attempt came to; a holder that was not asked is not in it.</summary>
+    /// <summary>Challenge outcomes of this attempt. Holders that were not challenged have no entry.</summary>
     public ImmutableSortedDictionary<NodeId, ReceiptOutcome> Receipts { get; init; } =
         ImmutableSortedDictionary<NodeId, ReceiptOutcome>.Empty;
     /// <summary>Holders that were challenged and have not answered.</summary>
     public ImmutableSortedSet<NodeId> Asked { get; init; } = [];
-    /// <summary>In words, what it waits for, or why it was last withdrawn.</summary>
+    /// <summary>Describes what the release is waiting for, or why it was last withdrawn.</summary>
     public string Words { get; init; } = "";
 
-    /// <summary>Whether an intent of this release is out.</summary>
+    /// <summary>Whether an intent is currently published for this release.</summary>
     public bool IsPending => Phase is ReleasePhase.Announced or ReleasePhase.Collecting;
 }

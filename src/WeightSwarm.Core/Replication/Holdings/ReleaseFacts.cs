@@ -5,39 +5,37 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>Another node that says it holds the slice.</summary>
-/// <param name="Node">Who.</param>
-/// <param name="Domains">Its failure domains; two holders that share one count once.</param>
-/// <param name="Counts">It is present, and neither draining nor giving the slice up for its owner.</param>
-/// <param name="OnProbation">It is young, or discredited by its audits.</param>
+/// <summary>Another node that advertises the slice.</summary>
+/// <param name="Node">The holder's id.</param>
+/// <param name="Domains">The holder's failure domains. Two holders that share one count once.</param>
+/// <param name="Counts">Whether the holder is online, not draining, and not releasing the slice for its owner.</param>
+/// <param name="OnProbation">Whether the holder is new or has failed too many audits.</param>
 internal sealed record ReleaseHolder(
     NodeId Node, ImmutableArray<string> Domains, bool Counts, bool OnProbation = false);
 
-/// <summary>What this node knows now of a slice that it wants to release, and of itself.</summary>
+/// <summary>The inputs to the release rule: this node's current knowledge of a slice and of its own state.</summary>
 internal sealed record ReleaseFacts
 {
-    /// <summary>Copies that the network wants (N).</summary>
+    /// <summary>Target number of replicas (N).</summary>
     public required int Target { get; init; }
-    /// <summary>The others that say they hold it, ordered by node id.</summary>
+    /// <summary>Other nodes that advertise the slice, ordered by node id.</summary>
     public required ImmutableArray<ReleaseHolder> Holders { get; init; }
-    /// <summary>Visible intents of others on the slice.</summary>
+    /// <summary>Known release intents of other nodes for the slice.</summary>
     public ImmutableArray<SliceIntent> Intents { get; init; } = [];
     /// <summary>Whether the release is still wanted.</summary>
     public bool Wanted { get; init; } = true;
-    /// <summary>The owner's deadline has passed: the slice goes without receipts.</summary>
+    /// <summary>Whether the owner's deadline has passed, so that the slice is released without proofs.</summary>
     public bool OwnerWins { get; init; }
-    /// <summary>Why this node may release nothing now, in words; null when it may.</summary>
+    /// <summary>The reason why this node may not release anything now, or null if it may.</summary>
     public string? Forbidden { get; init; }
-    /// <summary>Fewer than half of this node's monitors can be reached.</summary>
+    /// <summary>Whether fewer than half of this node's monitors are reachable.</summary>
     public bool MonitorsCut { get; init; }
-    /// <summary>Neighbours that this node has now.</summary>
+    /// <summary>Current number of neighbours.</summary>
     public int Neighbours { get; init; }
-    /// <summary>Whether this node may have one more intent out.</summary>
+    /// <summary>Whether this node may publish another intent.</summary>
     public bool MayAnnounce { get; init; } = true;
 
-    /// <summary>
-    /// Copies elsewhere without which nothing is released: N + h for a trim, N where an owner wants the space.
-    /// </summary>
+    /// <summary>Returns the number of replicas required elsewhere: N + h for a trim, otherwise N.</summary>
     public int Needed(ReleaseReason reason) =>
         Target + (reason == ReleaseReason.Trim ? ReleaseRule.TrimMargin : 0);
 }

@@ -8,19 +8,20 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>Reads from one view what the release rule has to know of a slice.</summary>
+/// <summary>Extracts the release rule's inputs for a slice from a view.</summary>
 internal sealed class ReleaseFactsReader(SwarmView view, NodeId self, Instant now)
 {
     private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];
     private readonly ImmutableSortedSet<NodeId> _discredited = Discredit.Of(view.FailedAudits);
 
-    /// <summary>The facts, or null when the model is not in the view.</summary>
+    /// <summary>Returns the facts for a slice, or null if the model is not in the view.</summary>
     public ReleaseFacts? Of(Hash256 model, int slice)
     {
         if (ModelOf(model) is not { IsWatched: true } seen) return null;
         return new ReleaseFacts
         {
-            // What others report of an origin must not keep an owner from the own disk.
+            // Use the catalogued target: other nodes' reports about the origin must not stop an owner from freeing
+            // space.
             Target = seen.CataloguedTarget(view.Policy),
             Holders = [.. seen.Holders.Where(h => h.Node != self && h.Verified.Contains(slice))
                 .Select(h => HolderOf(h, model, slice))],
@@ -28,7 +29,7 @@ internal sealed class ReleaseFactsReader(SwarmView view, NodeId self, Instant no
         };
     }
 
-    /// <summary>The model of that id; models stand ordered by it.</summary>
+    /// <summary>Finds a model by binary search on its id.</summary>
     public ModelView? ModelOf(Hash256 model)
     {
         int low = 0, high = view.Models.Length - 1;
@@ -53,7 +54,7 @@ internal sealed class ReleaseFactsReader(SwarmView view, NodeId self, Instant no
         return new ReleaseHolder(holder.Node, known ? DomainsOf(node!) : [], counts, onProbation);
     }
 
-    /// <summary>The failure domains of a node under the network's rule.</summary>
+    /// <summary>Returns a node's failure domains under the network's rule.</summary>
     public ImmutableArray<string> DomainsOf(NodeView node)
     {
         if (view.Policy.Domains != DomainRule.Subnet) return [];

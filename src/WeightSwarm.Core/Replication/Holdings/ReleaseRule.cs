@@ -7,10 +7,9 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>What has to be done when a release moves on.</summary>
+/// <summary>The action that a release step requires.</summary>
 internal enum ReleaseAct
 {
-    /// <summary>Nothing.</summary>
     None,
     /// <summary>Publish the intent with the release's ticket.</summary>
     Announce,
@@ -18,37 +17,33 @@ internal enum ReleaseAct
     Ask,
     /// <summary>Publish that the intent is withdrawn.</summary>
     Withdraw,
-    /// <summary>Enough others have proved their copies: publish the holding without the slice, then move it to the
-    /// trash.</summary>
+    /// <summary>
+    /// Enough other replicas are proven: publish the holding without the slice, then move it to the trash.
+    /// </summary>
     GiveUp,
-    /// <summary>The same because the owner's deadline has passed: nobody has proved anything.</summary>
+    /// <summary>Release the slice without proofs, because the owner's deadline has passed.</summary>
     GiveUpUnproven,
-    /// <summary>The release is no longer wanted, and no intent of it is out.</summary>
+    /// <summary>The release is no longer wanted and has no published intent.</summary>
     Drop,
 }
 
-/// <summary>A release after one step, and what the step asks for.</summary>
-/// <param name="Release">As it is from now on.</param>
-/// <param name="Act">What to do.</param>
+/// <summary>A release's new state after one step, and the action to perform.</summary>
 internal sealed record ReleaseStep(Release Release, ReleaseAct Act);
 
 /// <summary>
-/// The release rule: ticketed intent, wait, fresh receipts. The only way on which this node gives up a verified slice.
-/// Pure: the same release, facts, time and draws give the same step. Why it is safe stands in
-/// docs/internals/releases.md.
+/// The release rule: announce a ticketed intent, wait, then collect fresh proofs of possession. It is the only way in
+/// which this node gives up a verified slice. Deterministic for the same release, facts, time and random numbers. See
+/// docs/internals/releases.md for the safety proof.
 /// </summary>
-/// <param name="self">This node.</param>
-/// <param name="pace">All timers.</param>
-/// <param name="random">Draws the back-off.</param>
 internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
 {
-    /// <summary>A trim leaves so many copies more than wanted (h), so that the next absence does not undo it.</summary>
+    /// <summary>Replicas that a trim leaves above the target (h), so that the next absence does not undo it.</summary>
     public const int TrimMargin = 2;
 
-    /// <summary>A challenge goes to at most so many holders.</summary>
+    /// <summary>Maximum number of holders challenged per attempt.</summary>
     public const int MaxAsked = 64;
 
-    /// <summary>One step.</summary>
+    /// <summary>Advances a release by one step.</summary>
     public ReleaseStep Next(Release release, ReleaseFacts facts, Instant now)
     {
         if (!facts.Wanted)
@@ -67,13 +62,9 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
     }
 
     /// <summary>
-    /// Takes in the end of a challenge. A holder whose answer names a smaller ticket of its own is excluded, whether or
-    /// not gossip has brought its intent.
+    /// Records the outcome of a challenge. <paramref name="ticketMs"/> is the holder's own pending ticket from its
+    /// answer, or 0. A smaller ticket excludes the holder even if its intent has not arrived by gossip.
     /// </summary>
-    /// <param name="release">The release that asked.</param>
-    /// <param name="holder">Who was asked.</param>
-    /// <param name="outcome">How it ended.</param>
-    /// <param name="ticketMs">The holder's own pending intent on the slice by its answer; 0 for none.</param>
     public static Release Receive(Release release, NodeId holder, ReceiptOutcome outcome, long ticketMs)
     {
         if (release.Phase != ReleasePhase.Collecting || !release.Asked.Contains(holder)) return release;
@@ -87,10 +78,9 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
     }
 
     /// <summary>
-    /// Of the given holders the most that this count finds with no failure domain in common, in their order, those on
-    /// probation last and at most floor(N/3) of them: whoever made them may take them away together. A holder without
-    /// any domain shares none. (Counting lets more of them count where there are too few others; nothing is given up on
-    /// the strength of that.)
+    /// Greedily counts holders in distinct failure domains, in the given order. A holder without domains shares none.
+    /// Holders on probation come last and at most floor(N/3) count, because one operator may control them all. The
+    /// planner exceeds that limit when too few other nodes exist, but a release never does.
     /// </summary>
     public static int CountApart(IEnumerable<ReleaseHolder> holders, int target)
     {
@@ -111,14 +101,16 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
         return count;
     }
 
-    /// <summary>Copies elsewhere that the view shows.</summary>
+    /// <summary>Counts the independent replicas on other nodes according to the view.</summary>
     public static int Seen(ReleaseFacts facts) => CountApart(facts.Holders.Where(h => h.Counts), facts.Target);
 
-    /// <summary>Of these, the ones that are not being released themselves and could give a receipt.</summary>
+    /// <summary>
+    /// Counts the independent replicas on other nodes that have no release intent and could provide a proof.
+    /// </summary>
     public static int Visible(ReleaseFacts facts) =>
         CountApart(facts.Holders.Where(h => h.Counts && !HasIntent(facts, h.Node)), facts.Target);
 
-    /// <summary>Copies elsewhere that are proven in this attempt: C of the rule.</summary>
+    /// <summary>Counts the independent replicas proven in this attempt (C in the rule).</summary>
     public static int Proven(Release release, ReleaseFacts facts) => CountApart(facts.Holders.Where(holder =>
         holder.Counts && !release.Excluded.Contains(holder.Node) &&
         release.Receipts.TryGetValue(holder.Node, out var outcome) && outcome == ReceiptOutcome.Proven), facts.Target);
@@ -127,11 +119,11 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
     {
         var (visible, needed) = (Visible(facts), facts.Needed(release.Reason));
         if (visible < needed)
-            return Stay(release, $"waits for copies elsewhere: {visible} of {needed} seen");
+            return Stay(release, $"waiting for copies elsewhere: {visible} of {needed} seen");
         if (facts.Forbidden is { } why) return Stay(release, why);
-        if (facts.MonitorsCut) return Stay(release, "fewer than half of its monitors answer");
-        if (now.MonotonicMs < release.DueMs) return Stay(release, "waits for its turn");
-        if (!facts.MayAnnounce) return Stay(release, "waits for others of its own to finish");
+        if (facts.MonitorsCut) return Stay(release, "fewer than half of this node's monitors are reachable");
+        if (now.MonotonicMs < release.DueMs) return Stay(release, "waiting for its turn");
+        if (!facts.MayAnnounce) return Stay(release, "waiting for this node's other releases to finish");
         var announced = release with
         {
             Phase = ReleasePhase.Announced,
@@ -141,7 +133,7 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
             Excluded = [],
             Asked = [],
             Receipts = ImmutableSortedDictionary<NodeId, ReceiptOutcome>.Empty,
-            Words = "announced; waits until everybody has seen it",
+            Words = "announced; waiting for the announcement to reach all nodes",
         };
         return new ReleaseStep(Exclude(announced, facts), ReleaseAct.Announce);
     }
@@ -149,7 +141,7 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
     private ReleaseStep Pursue(Release release, ReleaseFacts facts, Instant now)
     {
         if (facts.Forbidden is { } why) return Withdraw(release, now, why);
-        if (facts.MonitorsCut) return Withdraw(release, now, "fewer than half of its monitors answer");
+        if (facts.MonitorsCut) return Withdraw(release, now, "fewer than half of this node's monitors are reachable");
         if (2 * facts.Neighbours < release.NeighboursAtStart)
             return Withdraw(
                 release, now, $"only {facts.Neighbours} of {release.NeighboursAtStart} neighbours are left");
@@ -162,15 +154,15 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
     }
 
     /// <summary>
-    /// A machine that slept, or whose clock was set, has a wait behind it that nobody else saw: its intent may have
-    /// expired everywhere.
+    /// Returns a reason to withdraw if the machine slept or its clock was changed, otherwise null. The intent may then
+    /// have expired on the other nodes.
     /// </summary>
     private string? WhyOutOfTime(Release release, Instant now)
     {
         var ageMs = now.UnixMs - release.Ticket.IssuedMs;
         return ageMs < -pace.ClockSkewMs || ageMs > pace.ReleaseWaitMs + pace.ReceiptMs + pace.ClockSkewMs
-            ? $"its clocks do not agree on how long it has waited ({DurationText.FormatCompact(Math.Abs(ageMs))} by " +
-                $"the wall clock)"
+            ? $"the system clock jumped during the wait (it shows a wait of " +
+                $"{DurationText.FormatCompact(Math.Abs(ageMs))})"
             : null;
     }
 
@@ -182,7 +174,7 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
             Phase = ReleasePhase.Collecting,
             DueMs = now.MonotonicMs + pace.ReceiptMs,
             Asked = [.. asked.Select(h => h.Node)],
-            Words = "asks the other holders for proof",
+            Words = "asking the other holders for proof",
         };
         return asking.Asked.IsEmpty ? Decide(asking, facts, now) : new ReleaseStep(asking, ReleaseAct.Ask);
     }
@@ -190,11 +182,11 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
     private ReleaseStep Decide(Release release, ReleaseFacts facts, Instant now)
     {
         var (proven, needed) = (Proven(release, facts), facts.Needed(release.Reason));
-        // A view that was held up while the challenges ran must not make old receipts good.
+        // If processing was delayed past the deadline, the proofs are too old to use.
         var late = now.MonotonicMs > release.DueMs;
         if (proven >= needed && !late)
             return new ReleaseStep(
-                release with { Words = $"{proven} copies elsewhere are proven, {needed} were needed" },
+                release with { Words = $"copies proven elsewhere: {proven} ({needed} needed)" },
                 ReleaseAct.GiveUp);
         if (!release.Asked.IsEmpty && now.MonotonicMs < release.DueMs)
             return new ReleaseStep(release, ReleaseAct.None);
@@ -223,7 +215,7 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
     private static ReleaseStep Stay(Release release, string why) =>
         new(release.Words == why ? release : release with { Words = why }, ReleaseAct.None);
 
-    // Before an own ticket exists, every visible intent is an earlier one.
+    // Until this node has a ticket, every known intent precedes it.
     private static bool HasIntent(ReleaseFacts facts, NodeId node)
     {
         foreach (var intent in facts.Intents)

@@ -10,39 +10,39 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>What this node knows of itself when it releases.</summary>
-/// <param name="Forbidden">Why it may release nothing, in words; null when it may.</param>
-/// <param name="ClockSuspect">Its wall clock cannot be trusted: no deadline has passed.</param>
-/// <param name="MonitorsCut">Fewer than half of its monitors can be reached.</param>
-/// <param name="Neighbours">Neighbours in the overlay.</param>
+/// <summary>The state of this node that affects releases.</summary>
+/// <param name="Forbidden">The reason why it may not release anything, or null if it may.</param>
+/// <param name="ClockSuspect">Whether the wall clock is unreliable, in which case no deadline counts as passed.</param>
+/// <param name="MonitorsCut">Whether fewer than half of its monitors are reachable.</param>
+/// <param name="Neighbours">Number of neighbours in the overlay.</param>
 internal readonly record struct ReleaseCircumstances(
     string? Forbidden, bool ClockSuspect, bool MonitorsCut, int Neighbours);
 
-/// <summary>How one release stands, for people.</summary>
-/// <param name="Model">Model id.</param>
-/// <param name="Slice">Which slice.</param>
-/// <param name="Reason">Why it is to go.</param>
-/// <param name="Phase">How far it has come.</param>
-/// <param name="DueInMs">Until the phase may end.</param>
-/// <param name="Copies">Copies elsewhere that the view shows.</param>
-/// <param name="Needed">Copies elsewhere that are needed.</param>
-/// <param name="Words">What it waits for.</param>
+/// <summary>The status of one release, for display.</summary>
+/// <param name="Model">The model id.</param>
+/// <param name="Slice">The slice index.</param>
+/// <param name="Reason">The reason for the release.</param>
+/// <param name="Phase">The current phase.</param>
+/// <param name="DueInMs">Time until the phase may end.</param>
+/// <param name="Copies">Number of replicas elsewhere according to the view.</param>
+/// <param name="Needed">Number of replicas required elsewhere.</param>
+/// <param name="Words">Describes what the release is waiting for.</param>
 public sealed record ReleaseReport(
     Hash256 Model, int Slice, ReleaseReason Reason, ReleasePhase Phase, long DueInMs, int Copies, int Needed,
     string Words);
 
 /// <summary>
-/// All releases of this node: takes up what owners demand and what the network has too much of, lets
-/// <see cref="ReleaseRule"/> move each one on, and carries out what it says.
+/// Manages this node's releases: starts them for owner demands and surplus replicas, advances each with
+/// <see cref="ReleaseRule"/>, and performs the resulting actions.
 /// </summary>
 internal sealed class ReleaseState(
     NodeId self, Outbox outbox, ReplicationState replication, ReadOnlyMemory<byte> secret, SplitMix64 random,
     Publisher publisher)
 {
-    /// <summary>Intents of this node that may be out at once: what one mistake could cost at most.</summary>
+    /// <summary>Maximum number of open intents, which limits the damage that one mistake can do.</summary>
     public const int MaxPending = 32;
 
-    /// <summary>Of these, trims.</summary>
+    /// <summary>Maximum number of open intents that are trims.</summary>
     public const int MaxTrims = 8;
 
     private readonly SortedDictionary<(Hash256 Model, int Slice), Release> _releases = [];
@@ -51,22 +51,22 @@ internal sealed class ReleaseState(
     private ImmutableArray<ReleaseDemand> _demands = [];
     private int _pending, _pendingTrims;
 
-    /// <summary>Whether there is anything to tend between two plans.</summary>
+    /// <summary>Whether there is work to do between planner passes.</summary>
     public bool IsBusy => _releases.Count > 0 || _recalled.Count > 0;
 
-    /// <summary>Whether time alone may make another choice of what is given up.</summary>
+    /// <summary>Whether the passage of time alone can change which slices are released.</summary>
     public bool MayChange => IsBusy || _demands.Length > 0 || _wishes.IsWaiting;
 
     public void Demanded(ImmutableArray<ReleaseDemand> demands) => _demands = demands;
 
-    /// <summary>An intent of an earlier run: it is taken back, as nobody pursues it.</summary>
+    /// <summary>Marks an intent left over from an earlier run for withdrawal.</summary>
     public void Recall(Hash256 model, int slice) => _recalled.Add((model, slice));
 
-    /// <summary>When this node's pending intent on a slice was announced, Unix milliseconds; 0 for none.</summary>
+    /// <summary>Returns the issue time of this node's pending intent for a slice in Unix milliseconds, or 0.</summary>
     public long TicketOf(Hash256 model, int slice) =>
         _releases.TryGetValue((model, slice), out var release) && release.IsPending ? release.Ticket.IssuedMs : 0;
 
-    /// <summary>How every release stands, in order of model and slice.</summary>
+    /// <summary>Returns the status of every release, ordered by model and slice.</summary>
     public ImmutableArray<ReleaseReport> Report(SwarmView? view, Instant now)
     {
         if (view is null) return [];
@@ -80,7 +80,7 @@ internal sealed class ReleaseState(
         })];
     }
 
-    /// <summary>Looks anew at what is wanted; about as often as the planner runs.</summary>
+    /// <summary>Re-evaluates which slices to release. Runs about as often as the planner.</summary>
     public void Plan(SwarmView view, ReleaseCircumstances own, Instant now)
     {
         _wishes.Choose(view, _demands, own, now);
@@ -104,8 +104,8 @@ internal sealed class ReleaseState(
     }
 
     /// <summary>
-    /// Lets releases move on; the safest first, as only so many may be out at once. Between two plans only those that
-    /// are out move: thousands that wait need not be looked at every second.
+    /// Advances releases, safest first because the number of open intents is limited. Between planner passes only
+    /// announced releases advance, so that thousands of waiting ones are not examined every second.
     /// </summary>
     public void Update(SwarmView view, ReleaseCircumstances own, bool planned, Instant now)
     {
@@ -121,7 +121,9 @@ internal sealed class ReleaseState(
             Move(release, With(release, facts, own, now), view.Policy.Pace, rule, now);
     }
 
-    /// <summary>A challenge ended; what it makes possible happens at once, while the receipts are fresh.</summary>
+    /// <summary>
+    /// Handles the end of a challenge and advances the release immediately, while the proofs are fresh.
+    /// </summary>
     public void Received(
         CoreInput.ReceiptArrived receipt, SwarmView? view, ReleaseCircumstances own, Instant now)
     {
@@ -134,12 +136,14 @@ internal sealed class ReleaseState(
         Move(received, With(received, facts, own, now), view.Policy.Pace, Rule(view), now);
     }
 
-    private const string Unknown = "its model is not in the catalogue, or this node has just begun to watch it";
+    private const string Unknown = "the model is not in the catalogue, or this node has only just started to track it";
 
     private ReleaseRule Rule(SwarmView view) => new(self, view.Policy.Pace, random);
 
-    /// <summary>Adds what the reader cannot know. A slice of an unknown entry may be wanted, but nobody can vouch for
-    /// it: only a deadline lets it go.</summary>
+    /// <summary>
+    /// Adds the facts that are not in the view. No node can prove a slice of an unknown entry, so such a slice is
+    /// released only at a deadline.
+    /// </summary>
     private ReleaseFacts With(Release release, ReleaseFacts? facts, ReleaseCircumstances own, Instant now)
     {
         var wish = _wishes.Of(release.Model, release.Slice);
@@ -194,8 +198,8 @@ internal sealed class ReleaseState(
     }
 
     /// <summary>
-    /// The intent is left to expire: what others make of it is only more caution. The holding goes out first, then the
-    /// data moves.
+    /// Publishes the holding, then moves the data to the trash. The intent is left to expire, since it only makes other
+    /// nodes more cautious.
     /// </summary>
     private void GiveUp(Release release, int copiesLeft, bool unproven, Pace pace, Instant now)
     {
@@ -222,7 +226,7 @@ internal sealed class ReleaseState(
         _recalled.Clear();
     }
 
-    // Unpredictable to the holder, the same when it is asked for again, and another one for each attempt.
+    // The nonce is unpredictable to the holder, stable within an attempt, and different for each attempt.
     private Nonce NonceOf(Release release, NodeId holder) => Nonce.Derive(
         secret.Span, release.Ticket.IssuedMs, release.Model, release.Slice, holder);
 }

@@ -9,16 +9,16 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Holdings;
 
-/// <summary>That one slice is to be given up.</summary>
-/// <param name="Reason">Why.</param>
-/// <param name="DelayMs">So long before its intent may be announced.</param>
-/// <param name="DeadlineUnixMs">From then on the owner wins; null: never.</param>
-/// <param name="Forbidden">Why this one may not go now, in words; null when it may.</param>
+/// <summary>A slice selected for release.</summary>
+/// <param name="Reason">The reason for the release.</param>
+/// <param name="DelayMs">Delay before the intent may be announced.</param>
+/// <param name="DeadlineUnixMs">Time after which the slice is released without proofs, or null for never.</param>
+/// <param name="Forbidden">The reason why this slice may not be released now, or null if it may.</param>
 internal sealed record ReleaseWish(ReleaseReason Reason, long DelayMs, long? DeadlineUnixMs, string? Forbidden);
 
 /// <summary>
-/// Which slices this node wants to give up: those that free what an owner demands, safest first, and those of which the
-/// network has had more copies than N + h for a week, unless their origin has changed.
+/// Selects the slices to release: enough to meet the owner's demands, safest first, and those that have had more than N
+/// + h replicas for a week, unless their origin has changed.
 /// </summary>
 internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, SplitMix64 random)
 {
@@ -26,21 +26,21 @@ internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, S
     private SortedDictionary<(Hash256 Model, int Slice), long> _surplusSince = [];
     private Policy? _policy;
 
-    /// <summary>Whether something is wished for, or will be when it has been seen for long enough.</summary>
+    /// <summary>Whether any slice is selected, or will be once its surplus has lasted long enough.</summary>
     public bool IsWaiting => _wishes.Count > 0 || _surplusSince.Count > 0;
 
-    /// <summary>Every wish, by model and slice.</summary>
+    /// <summary>All candidates, by model and slice.</summary>
     public IReadOnlyDictionary<(Hash256 Model, int Slice), ReleaseWish> All => _wishes;
 
-    /// <summary>The wish for a slice, or null.</summary>
+    /// <summary>Returns the candidate for a slice, or null.</summary>
     public ReleaseWish? Of(Hash256 model, int slice) => _wishes.GetValueOrDefault((model, slice));
 
-    /// <summary>The slices that an owner wants back, by model.</summary>
+    /// <summary>Returns the slices whose space the owner wants back, by model.</summary>
     public SortedDictionary<Hash256, SliceSet> OfOwners() => new(_wishes
         .Where(w => w.Value.Reason != ReleaseReason.Trim).GroupBy(w => w.Key.Model)
         .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Of(g.Select(w => w.Key.Slice))));
 
-    /// <summary>"trim", "low-space", "disk-fault", "shrink", "drain".</summary>
+    /// <summary>Returns the name of a reason as published in intents.</summary>
     public static string Word(ReleaseReason reason) => reason switch
     {
         ReleaseReason.Trim => "trim",
@@ -50,7 +50,7 @@ internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, S
         _ => "drain",
     };
 
-    /// <summary>Chooses anew. What was chosen before and is still asked for stays chosen.</summary>
+    /// <summary>Recomputes the selection. Slices selected earlier stay selected while the demand remains.</summary>
     public void Choose(
         SwarmView view, ImmutableArray<ReleaseDemand> demands, ReleaseCircumstances own, Instant now)
     {
@@ -68,7 +68,7 @@ internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, S
         var candidates = demand.From
             .SelectMany(held => held.Value.Slices.Select(slice => (Model: held.Key, Slice: slice)))
             .Where(key => replication.Releasable(key.Model).Contains(key.Slice))
-            // This deadline is not the owner's order, so a withdrawal must not let it delete a model.
+            // The owner did not set this deadline, so it must not delete a model withdrawn from the catalogue.
             .Where(key => demand.Reason != ReleaseReason.LowSpace || reader.ModelOf(key.Model) is not null)
             .Select(key => (Key: key, Copies: reader.Of(key.Model, key.Slice) is { } facts
                 ? ReleaseRule.Seen(facts) - facts.Target : int.MinValue))
@@ -90,7 +90,7 @@ internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, S
         SwarmView view, SortedDictionary<(Hash256 Model, int Slice), ReleaseWish> before,
         ReleaseFactsReader reader, ReleaseCircumstances own, Instant now)
     {
-        // A change of the rules restarts the wait, so that a mistake can be undone before anything is trimmed.
+        // A change of policy restarts the wait, so that a mistake can be undone before anything is trimmed.
         var since = _policy == view.Policy ? _surplusSince : [];
         _policy = view.Policy;
         _surplusSince = [];
@@ -99,7 +99,7 @@ internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, S
             {
                 var key = (model.Entry.ModelId, slice);
                 if (_wishes.ContainsKey(key) || reader.Of(key.ModelId, slice) is not { } facts) continue;
-                // Others' intents are no reason to stop wanting it: the tickets decide between them.
+                // Ignore other nodes' intents here: the tickets decide between concurrent releases.
                 var surplus = ReleaseRule.Seen(facts) - facts.Needed(ReleaseReason.Trim);
                 if (surplus < 0) continue;
                 _surplusSince[key] = since.TryGetValue(key, out var at) && own.Forbidden is null
@@ -120,8 +120,9 @@ internal sealed class ReleaseWishes(NodeId self, ReplicationState replication, S
     }
 
     /// <summary>
-    /// The worst placed go first: those whose failure domain has another copy, then those that come last in the
-    /// rendezvous order. As many as there are surplus copies go at once, each later one a step later.
+    /// Returns a delay that lets the worst-placed replicas go first: those that share a failure domain, then those last
+    /// in rendezvous order. The first <paramref name="surplus"/> holders start together, and each further one a step
+    /// later.
     /// </summary>
     private long TrimDelay(SwarmView view, ModelView model, int slice, ReleaseFactsReader reader, int surplus)
     {

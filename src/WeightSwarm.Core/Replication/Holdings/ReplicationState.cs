@@ -13,8 +13,9 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>
-/// What this node holds and fetches, and what it says about it. A plan becomes claims and fetches; fetches that end
-/// become holdings. Nothing here waits: the driver carries the outputs out and reports back.
+/// Tracks the slices that this node holds and fetches, and publishes its holdings and claims. A plan becomes claims and
+/// fetches, and finished fetches become holdings. Never blocks: the driver performs the outputs and reports the
+/// results.
 /// </summary>
 internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher publisher)
 {
@@ -25,7 +26,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     private CoreInput.RoomChanged _room = new(0, 0, 0);
     private long _nextPassMs = long.MinValue;
     private long? _oldestPublishedMs;
-    // Before then no record of this node is due; any change of what it holds or fetches takes that back.
+    // No record is due before this time. Reset by any change to the held or fetching slices.
     private long _stillUntilMs = long.MinValue;
 
     private sealed class Held
@@ -37,12 +38,14 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         public long AwaySinceMs { get; set; }
         public bool InPlace { get; set; }
 
-        /// <summary>An earlier run held something of it, and this one has not said yet what it still has.</summary>
+        /// <summary>
+        /// Whether an earlier run held part of the model and this run has not yet reported what remains.
+        /// </summary>
         public bool IsRecalled { get; set; }
         public bool Dirty { get; set; }
         public long PublishedMs { get; set; } = long.MinValue;
 
-        /// <summary>What was said then.</summary>
+        /// <summary>Id of the last published holding.</summary>
         public Hash256 PublishedId { get; set; }
     }
 
@@ -55,7 +58,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
 
     public bool StormBreakerOpen { get; set; }
 
-    /// <summary>Another node runs with this node's key.</summary>
+    /// <summary>Whether another node is running with this node's key.</summary>
     public bool IsCloned { get; set; }
 
     public int Health { get; set; }
@@ -64,7 +67,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
 
     public Declines Declines { get; set; } = Declines.None;
 
-    /// <summary>Models whose origin can be fetched from now.</summary>
+    /// <summary>Models that can currently be fetched from their origin.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; set; } = [];
 
     public ImmutableSortedDictionary<Hash256, SliceSet> HeldSlices =>
@@ -73,8 +76,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     public ImmutableSortedDictionary<Hash256, SliceSet> FetchingSlices => _fetching.Keys
         .GroupBy(f => f.Model).ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Of(g.Select(f => f.Slice)));
 
-    /// <summary>Models that this node has to do with: held, in the trash, perhaps held by an earlier run,
-    /// fetched.</summary>
+    /// <summary>Models that are held, in the trash, being fetched, or possibly held by an earlier run.</summary>
     public IEnumerable<Hash256> Concerns => _held
         .Where(h => !h.Value.Slices.IsEmpty || !h.Value.Trash.IsEmpty || h.Value.IsRecalled).Select(h => h.Key)
         .Concat(_fetching.Keys.Concat(_recalled).Select(f => f.Model));
@@ -87,23 +89,23 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         held.InPlace |= inPlace;
         held.IsRecalled = false;
         held.Slices = SliceSet.Of(held.Slices.Slices.Union(slices.Slices));
-        // However they came: an owner may add what is just being fetched.
+        // End the fetch whatever the source: the owner may have added a slice that was being fetched.
         foreach (var slice in slices.Slices) _fetching.Remove((model, slice));
         held.Trash = SliceSet.Of(held.Trash.Slices.Except(slices.Slices));
         held.Dirty = true;
     }
 
-    /// <summary>Slices of a model that this node holds in a donation: the only ones that it may release.</summary>
+    /// <summary>Returns the slices of a model that are stored in a donation. Only these can be released.</summary>
     public SliceSet Releasable(Hash256 model) =>
         _held.TryGetValue(model, out var held) && !held.InPlace
             ? SliceSet.Of(held.Slices.Slices.Except(held.Away.Slices))
             : SliceSet.Empty;
 
-    /// <summary>What rests in the trash of this node, by model id.</summary>
+    /// <summary>Slices in this node's trash, by model id.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> TrashedSlices =>
         _held.Where(h => !h.Value.Trash.IsEmpty).ToImmutableSortedDictionary(h => h.Key, h => h.Value.Trash);
 
-    /// <summary>The slices of a model that rest in the trash.</summary>
+    /// <summary>Sets the slices of a model that are in the trash.</summary>
     public void TrashHeld(Hash256 model, SliceSet slices)
     {
         if (slices.IsEmpty && !_held.ContainsKey(model)) return;
@@ -112,7 +114,9 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         held.Trash = SliceSet.Of(slices.Slices.Except(held.Slices.Slices));
     }
 
-    /// <summary>The owner wants these back, and no others; the other nodes see it, and replace them.</summary>
+    /// <summary>
+    /// Sets the slices whose space the owner wants back. They are published so that other nodes replace them.
+    /// </summary>
     public void OwnerWants(IReadOnlyDictionary<Hash256, SliceSet> slices)
     {
         foreach (var (model, held) in _held)
@@ -126,8 +130,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     }
 
     /// <summary>
-    /// Gives a slice up: the holding without it is published, and only then it goes to the trash. Called by the release
-    /// path alone.
+    /// Publishes the holding without a slice, before its data moves to the trash. Only releases call this.
     /// </summary>
     public void GiveUp(Hash256 model, int slice, Pace pace, Instant now)
     {
@@ -139,7 +142,8 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     }
 
     /// <summary>
-    /// Their volume went away or came back. That is said at once; they stay held, as an absent node's copies do.
+    /// Sets the slices whose volume is unavailable and publishes the change immediately. They remain held, like the
+    /// replicas of an offline node.
     /// </summary>
     public void SlicesAway(Hash256 model, SliceSet slices, Pace pace, Instant now)
     {
@@ -155,7 +159,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     public void SliceVerified(Hash256 model, int slice) =>
         SlicesHeld(model, SliceSet.Of([slice]), inPlace: false);
 
-    /// <summary>Withdraws before anything else: the holding without the slice is published at once.</summary>
+    /// <summary>Immediately publishes the holding without a lost slice.</summary>
     public void SliceLost(Hash256 model, int slice, Pace pace, Instant now)
     {
         // Even an empty holding would reveal the id of a model that this node never offered.
@@ -188,17 +192,19 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, pace, now);
     }
 
-    /// <summary>A claim of an earlier run: nothing is being fetched for it any more.</summary>
+    /// <summary>Marks a claim left over from an earlier run for withdrawal.</summary>
     public void RecallClaim(Hash256 model, int slice) => _recalled.Add((model, slice));
 
-    /// <summary>Whether it is time for a plan.</summary>
+    /// <summary>Whether a planner pass is due.</summary>
     public bool IsPlanDue(Instant now) => now.MonotonicMs >= _nextPassMs;
 
-    /// <summary>When (monotonic) the next plan is due.</summary>
+    /// <summary>Time (monotonic) of the next planner pass.</summary>
     public long PlanDueMs => _nextPassMs;
 
-    /// <summary>When (monotonic) a record of this node is to be published next; while what earlier runs held is being
-    /// taken up, but for what waits for the end of that.</summary>
+    /// <summary>
+    /// Returns the time (monotonic) at which the next record is due. During startup recovery, ignores records that wait
+    /// for the recovery to finish.
+    /// </summary>
     public long NextDueMs(Pace pace, bool takesUp, Instant now)
     {
         if (_recalled.Count > 0) return now.MonotonicMs;
@@ -216,7 +222,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         return due;
     }
 
-    /// <summary>Plans, and starts what the plan takes.</summary>
+    /// <summary>Runs a planner pass, then starts and cancels fetches according to the plan.</summary>
     public void DoPlan(SwarmView view, bool quiet, Instant now)
     {
         Plan = _planner.Plan(view, Situation(quiet), now);
@@ -229,8 +235,8 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     }
 
     /// <summary>
-    /// Publishes holdings that changed, and claims whose fetch has moved on. While the slices of earlier runs are being
-    /// taken up, nothing of those is taken back.
+    /// Publishes changed holdings and the claims of fetches that have progressed. Holdings from earlier runs are not
+    /// retracted during startup recovery.
     /// </summary>
     public void Update(Pace pace, bool takesUp, Instant now)
     {
@@ -248,34 +254,34 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     }
 
     /// <summary>
-    /// A holding of an earlier run: from now on there is something to say about this model, be it that nothing is held.
-    /// What was away then, and still is, has been so since then.
+    /// Registers a holding from an earlier run, so that a new one is published even if nothing is held. Slices that are
+    /// still unavailable keep their original <paramref name="awaySinceMs"/>.
     /// </summary>
     public void RecallHolding(Hash256 model, long awaySinceMs)
     {
         var isKnown = _held.ContainsKey(model);
         var held = HeldOf(model);
         held.AwaySinceMs = awaySinceMs;
-        // If nothing of it turns up, that is said when all has been taken up, and not left to the end of the lease.
+        // If recovery finds nothing, publish an empty holding then instead of waiting for the lease to expire.
         if (!isKnown) held.IsRecalled = held.Dirty = true;
     }
 
-    /// <summary>Everything is said again at the next tick: the network has newer records of ours than we
-    /// remember.</summary>
+    /// <summary>
+    /// Republishes all holdings at the next tick, because the network has newer records from this node.
+    /// </summary>
     public void PublishAgain()
     {
         foreach (var held in _held.Values) held.Dirty = true;
         _stillUntilMs = long.MinValue;
     }
 
-    /// <summary>When (monotonic) the oldest holding that this run has said was said.</summary>
+    /// <summary>Time (monotonic) at which the oldest holding of this run was published.</summary>
     public long OldestPublishedMs => _oldestPublishedMs ??= _held.Values.Where(h => h.PublishedMs != long.MinValue)
         .Select(h => h.PublishedMs).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <summary>
-    /// The holdings that this run has said and that stand, at most so many, and those of earlier runs while these are
-    /// being taken up. What else was said is said anew soon: of the word of a clone this
-    /// node does not know whether it is true.
+    /// Returns up to <paramref name="max"/> current holdings published by this run and, during startup recovery, by
+    /// earlier runs. The rest are marked for republishing, since a record from a clone cannot be trusted.
     /// </summary>
     public IReadOnlyList<Record> Standing(int max, bool takesUp)
     {
@@ -295,10 +301,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     private static bool IsDue(Held held, Pace pace, Instant now) =>
         held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= pace.HoldingGapMs);
 
-    /// <summary>
-    /// Every 10 %, and any progress at all before the most impatient would take the claim for
-    /// stalled.
-    /// </summary>
+    /// <summary>Publishes every 10 %, and any progress before the shortest claim lifetime would expire.</summary>
     private static bool IsWorthPublishing(Fetch fetch, Pace pace, Instant now)
     {
         var (grown, age) = (fetch.Percent - fetch.PublishedPercent, now.MonotonicMs - fetch.PublishedMs);
@@ -306,8 +309,8 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     }
 
     /// <summary>
-    /// What fetches take that the driver has not made room for yet. Without it one pass after the other would fill the
-    /// same room again, and others would wait for claims that come to nothing.
+    /// Returns the size of the fetches for which the driver has not reserved space yet. Without it, successive passes
+    /// would allocate the same space again, and other nodes would wait for claims that cannot complete.
     /// </summary>
     private long UnreservedBytes() => _room.Reserved is not { } reserved ? 0 : _fetching
         .Where(f => !reserved.GetValueOrDefault(f.Key.Model, SliceSet.Empty).Contains(f.Key.Slice))

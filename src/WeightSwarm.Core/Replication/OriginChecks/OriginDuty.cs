@@ -5,24 +5,24 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.OriginChecks;
 
-/// <summary>What a watcher has to do for one model.</summary>
+/// <summary>A watcher's task for one model.</summary>
 /// <param name="Model">The model.</param>
-/// <param name="Place">Where it came from.</param>
-/// <param name="Own">What this node has reported; null for nothing.</param>
-/// <param name="IsLook">True: look at the origin. False: report the same again, before its lease is over.</param>
+/// <param name="Place">The model's origin.</param>
+/// <param name="Own">This node's last reported finding, or null.</param>
+/// <param name="IsLook">True to check the origin; false to republish the last finding before its lease expires.</param>
 public sealed record OriginTask(ModelView Model, OriginPlace Place, OriginFinding? Own, bool IsLook);
 
 /// <summary>
-/// When this node looks at which origin. A holder watches unless three that come before it in the draw report: so the
-/// next one steps in for a holder that is away, may not look, or runs a version that does not. The time of the last
-/// look stands in the report, and so outlives a restart.
+/// Schedules this node's origin checks. A holder is a watcher unless three higher-ranked holders report, so the next
+/// one takes over from a holder that is offline, may not check, or runs a version without checks. The time of the last
+/// check is stored in the report and therefore survives a restart.
 /// </summary>
 public sealed class OriginDuty
 {
-    // By model; monotonic milliseconds.
+    // Monotonic times, by model.
     private readonly SortedDictionary<Hash256, long> _notBeforeMs = [], _reportedMs = [];
 
-    /// <summary>What has been due for longest; null while nothing is. It counts as done from now on.</summary>
+    /// <summary>Returns the most overdue task and marks it as done, or returns null if none is due.</summary>
     public OriginTask? Next(SwarmView view, Instant now)
     {
         var (task, firstMs) = ((OriginTask?)null, now.MonotonicMs + 1);
@@ -46,15 +46,13 @@ public sealed class OriginDuty
         return task;
     }
 
-    /// <summary>A look has ended; answers what to report, null for nothing.</summary>
-    /// <param name="task">The look.</param>
-    /// <param name="state"><see cref="OriginState.Unknown"/> where this node could not look.</param>
-    /// <param name="detail">See <see cref="OriginFinding.Detail"/>.</param>
-    /// <param name="pace">The timers.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>
+    /// Handles the end of a check and returns the finding to report, or null. <paramref name="state"/> is
+    /// <see cref="OriginState.Unknown"/> if this node could not perform the check.
+    /// </summary>
     public OriginFinding? Seen(OriginTask task, OriginState state, string detail, Pace pace, Instant now)
     {
-        // Silence does not take back that a model was deleted.
+        // An unreachable origin does not override an earlier finding such as a deletion.
         if (state == OriginState.Unknown || state == OriginState.Unreachable && task.Own?.State > state)
         {
             _notBeforeMs[task.Model.Entry.ModelId] = now.MonotonicMs + RetryMs(pace);
@@ -88,12 +86,12 @@ public sealed class OriginDuty
             other => other.Finding.State != own.State && other.Finding.SinceMs > own.LookedMs);
         var periodMs = isContradicted ? pace.OriginStepMs
             : own.State == OriginState.Unreachable ? RetryMs(pace) : pace.OriginLookMs;
-        // A seventh sooner or later, so that what was added in one evening is not looked at in one hour for ever.
+        // Jitter by a seventh either way, so that models added together are not always checked together.
         var dueUnixMs = own.LookedMs + periodMs * 6 / 7 + dice.Below(periodMs * 2 / 7);
         return Math.Max(now.MonotonicMs + dueUnixMs - now.UnixMs, _notBeforeMs.GetValueOrDefault(id, long.MinValue));
     }
 
-    // How much is left of the lease of an earlier run's report the view does not say.
+    // The view does not show the remaining lease of an earlier run's report, so republish it now.
     private long ReportDueMs(Hash256 model, Pace pace) =>
         _reportedMs.TryGetValue(model, out var atMs) ? atMs + pace.LeaseTtlMs / 2 : long.MinValue;
 

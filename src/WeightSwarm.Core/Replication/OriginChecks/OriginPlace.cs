@@ -4,18 +4,18 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.OriginChecks;
 
-/// <summary>A commit of a repository on a hub.</summary>
-/// <param name="Root">Of the hub; its path ends with a slash.</param>
+/// <summary>A revision of a repository on Hugging Face or a compatible server.</summary>
+/// <param name="Root">The server's base address; its path ends with a slash.</param>
 /// <param name="Model">ORG/MODEL.</param>
 /// <param name="Revision">A commit, a branch or a tag.</param>
 public sealed record HubPlace(Uri Root, string Model, string Revision);
 
-/// <summary>Where watchers look for a model.</summary>
-/// <param name="Files">Under which its files lie.</param>
-/// <param name="Hub">The repository, where that address has the form of a hub's; else null.</param>
+/// <summary>The location at which watchers check a model's origin.</summary>
+/// <param name="Files">The base address of the model's files.</param>
+/// <param name="Hub">The repository, if the address has the Hugging Face form; otherwise null.</param>
 public sealed record OriginPlace(Origin Files, HubPlace? Hub)
 {
-    /// <summary>The place of an entry; null where nothing says where it came from.</summary>
+    /// <summary>Returns the location for an entry, or null if its origin is unknown.</summary>
     public static OriginPlace? Of(Entry entry, Policy policy)
     {
         var address = entry.Origin.Length > 0 ? entry.Origin : Presumed(entry, policy);
@@ -29,8 +29,8 @@ public sealed record OriginPlace(Origin Files, HubPlace? Hub)
     }
 
     /// <summary>
-    /// A commit without a source came out of a hub's cache or a clone, and is looked for on the public hub. The names
-    /// in a private network are none of that hub's business, and those of a drill are made up.
+    /// Assumes Hugging Face for a commit without a source, which came from its cache or a clone. Skips private
+    /// networks, whose model names must not leak, and drills, whose names are fictitious.
     /// </summary>
     private static string? Presumed(Entry entry, Policy policy) =>
         !policy.IsPrivate && policy.Pace == Pace.Real && entry.Source.Length == 0

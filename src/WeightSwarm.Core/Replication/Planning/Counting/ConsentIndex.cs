@@ -4,8 +4,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Which nodes of one view decline which models. A model is held against the rules of all nodes that have any once in
-/// a pass, when somebody first asks about it; nodes without rules cost nothing. One thread.
+/// Determines which nodes of a view decline which models. A model is matched against all nodes' rules once per pass, on
+/// first use. Nodes without rules cost nothing. Not thread-safe.
 /// </summary>
 internal sealed class ConsentIndex
 {
@@ -19,7 +19,7 @@ internal sealed class ConsentIndex
         _against = _unwilling.Length == 0 ? [] : new DeclineRule?[nodes.Length];
     }
 
-    /// <summary>The rule by which a node declines a model; null when it does not.</summary>
+    /// <summary>Returns the rule by which a node declines a model, or null.</summary>
     public DeclineRule? Against(int node, Entry model)
     {
         if (_unwilling.Length == 0) return null;
@@ -27,7 +27,6 @@ internal sealed class ConsentIndex
         return _against[node];
     }
 
-    /// <summary>Whether a node declines a model.</summary>
     public bool IsDeclined(int node, Entry model) => Against(node, model) is not null;
 
     private void Enter(Entry model)

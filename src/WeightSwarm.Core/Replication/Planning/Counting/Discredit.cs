@@ -5,20 +5,18 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Nodes of which two slices stand as failed in this node's audits. Where two are bad, others may be: all their copies
-/// and claims are counted like those of nodes on probation (<see cref="ModelTally"/>), until fewer than two stand:
-/// the holder showed the others, or has not claimed them for long.
-/// <para>
-/// Half of the credit for each copy would be fairer, but neither need nor failure domains know halves of copies; the
-/// bound for probation does the same with whole ones. A slice with one copy on such a node keeps it, so that one bad
-/// disk makes no storm of repairs; of two such copies one counts while others could take the place, for N of 3 to 5.
-/// </para>
+/// Finds the nodes with at least two slices marked as failed by this node's audits. Their other slices may be bad too,
+/// so their replicas and claims count like those of nodes on probation (<see cref="ModelTally"/>). This lasts until
+/// fewer than two failures remain, because they were cleared or have long not been advertised. <para> Counting each
+/// replica as half would be fairer, but need and failure domains work with whole replicas, and the probation limit has
+/// a similar effect. A slice's only replica on such a node still counts, so one bad disk does not trigger mass repairs.
+/// For N from 3 to 5, only one of two counts if other nodes could take over. </para>
 /// </summary>
 internal static class Discredit
 {
     private const int FailedSlices = 2;
 
-    /// <summary>Who is discredited by the failures, which are ordered by holder.</summary>
+    /// <summary>Returns the discredited nodes. The failures are ordered by holder.</summary>
     public static ImmutableSortedSet<NodeId> Of(ImmutableSortedDictionary<CopyKey, long> failed)
     {
         if (failed.Count < FailedSlices) return [];

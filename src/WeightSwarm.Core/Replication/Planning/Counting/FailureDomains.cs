@@ -3,10 +3,13 @@ using WeightSwarm.Core.Cluster.Views;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>What a node shares with others so that both may fail together.</summary>
+/// <summary>Derives the failure domains of a node: attributes shared by nodes that may fail together.</summary>
 public static class FailureDomains
 {
-    /// <summary>"operator acme", "site attic", "subnet 203.0.113.0/24"; none under the rule "node".</summary>
+    /// <summary>
+    /// Returns labels such as "operator acme", "site attic" and "subnet 203.0.113.0/24". They do not apply under the
+    /// "node" rule.
+    /// </summary>
     public static ImmutableArray<string> Of(NodeView node)
     {
         var domains = ImmutableArray.CreateBuilder<string>(2 + node.Subnets.Length);

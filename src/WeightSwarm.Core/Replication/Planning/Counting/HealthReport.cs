@@ -6,39 +6,38 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>How far a model is from being lost, in one word.</summary>
+/// <summary>A model's risk of being lost.</summary>
 public enum Risk
 {
-    /// <summary>Every slice has its wanted copies.</summary>
+    /// <summary>Every slice has its target number of replicas.</summary>
     Safe,
     /// <summary>Below target.</summary>
     Thin,
     /// <summary>At or below half of the target.</summary>
     Endangered,
-    /// <summary>One copy.</summary>
+    /// <summary>Only one replica.</summary>
     Critical,
-    /// <summary>No copy of at least one slice.</summary>
+    /// <summary>At least one slice has no replica.</summary>
     Lost,
 }
 
-/// <summary>The health of one model: it is as well off as its worst slice.</summary>
+/// <summary>The health of one model, determined by its worst slice.</summary>
 /// <param name="Entry">The model.</param>
-/// <param name="Target">Wanted copies of every slice.</param>
-/// <param name="Counted">Durable copies of the slice that has the fewest.</param>
-/// <param name="Fetching">Valid claims on the slice that has the fewest.</param>
-/// <param name="Online">Online copies of the slice that has the fewest.</param>
-/// <param name="WorstSlice">The first slice with the fewest durable copies.</param>
-/// <param name="SlicesBelowTarget">How many slices have fewer durable copies than wanted.</param>
-/// <param name="Risk">In one word.</param>
+/// <param name="Target">Target number of replicas per slice.</param>
+/// <param name="Counted">Minimum number of durable replicas over all slices.</param>
+/// <param name="Fetching">Minimum number of valid claims over all slices.</param>
+/// <param name="Online">Minimum number of online replicas over all slices.</param>
+/// <param name="WorstSlice">The first slice with the fewest durable replicas.</param>
+/// <param name="SlicesBelowTarget">Number of slices with fewer durable replicas than the target.</param>
+/// <param name="Risk">The risk level.</param>
 public sealed record ModelHealth(
     Entry Entry, int Target, int Counted, int Fetching, int Online, int WorstSlice, int SlicesBelowTarget, Risk Risk);
 
-/// <summary>The health of every model of a view, and how many there are of each kind.</summary>
-/// <param name="Models">In the order of the view.</param>
+/// <summary>The health of every model in a view.</summary>
+/// <param name="Models">The models, in view order.</param>
 public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
 {
-    /// <summary>The word for a risk that people and programs read: "safe", "thin", "endangered", "critical",
-    /// "lost".</summary>
+    /// <summary>Returns the name of a risk level, as read by users and programs.</summary>
     public static string Word(Risk risk) => risk switch
     {
         Risk.Safe => "safe",
@@ -48,13 +47,13 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
         _ => "lost",
     };
 
-    /// <summary>How many models are at this risk.</summary>
+    /// <summary>Counts the models at a risk level.</summary>
     public int Count(Risk risk) => Models.Count(model => model.Risk == risk);
 
     /// <summary>Whether any model is worse than thin.</summary>
     public bool IsAnyWorseThanThin => Models.Any(model => model.Risk > Risk.Thin);
 
-    /// <summary>Counts every slice of every model; no words are made.</summary>
+    /// <summary>Counts every slice of every model, without formatting explanations.</summary>
     public static HealthReport Of(SwarmView view, Instant now)
     {
         var counter = new SliceCounter(view, now);
@@ -62,8 +61,8 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
     }
 
     /// <summary>
-    /// The word for so many copies of so many wanted. Lost comes first, then safe, so that one copy of one wanted is
-    /// safe; then critical, endangered, thin.
+    /// Returns the risk level for a replica count. Safe is tested before critical, so one replica with a target of one
+    /// is safe.
     /// </summary>
     public static Risk RiskOf(int copies, int target) =>
         copies == 0 ? Risk.Lost
