@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>network create|join|show</c>: the network that this node belongs to.</summary>
+/// <summary><c>network create|join|show</c>: manages this node's network membership.</summary>
 internal static class NetworkCommand
 {
     private static readonly TimeSpan _meeting = TimeSpan.FromSeconds(10), _company = TimeSpan.FromSeconds(3),
@@ -84,8 +84,8 @@ internal static class NetworkCommand
         yield return "The successor gets the catalogue and the rules, but no members or curators. Members keep their "
             + "copies when they join it with a new invite.";
         if (current.Curators.Count > 0)
-            yield return $"The curators were {string.Join(", ", current.Curators.Select(Words.Brief))}. To name one "
-                + "again after it has joined: weightswarm network curator add NODE";
+            yield return $"The curators were {string.Join(", ", current.Curators.Select(Words.Brief))}. To add one " +
+                $"again after it has joined: weightswarm network curator add NODE";
         if (!current.CaughtUp)
             yield return "This node has not caught up with another member, so its catalogue may be out of date.";
     }
@@ -93,15 +93,16 @@ internal static class NetworkCommand
     private static IEnumerable<string> GetJoinWarnings(LeavePreview current)
     {
         if (current.Private)
-            yield return "That network is private. Its models are shared in the new one only if you offer them, or if "
-                + "the new catalogue lists them, too.";
+            yield return "That network is private. Its models are shared in the new one only if you offer them or " +
+                "the new catalogue also lists them.";
     }
 
-    /// <summary>Programs are answered at once; people wait a moment, and see which network it is, and whether all its
-    /// nodes are in one home.</summary>
+    /// <summary>
+    /// Waits briefly for the charter and peers, so that an interactive user sees the network and its warnings.
+    /// </summary>
     private static async Task<NetworkReply> MeetAsync(DaemonConnection daemon, Session session, NetworkReply reply)
     {
-        session.AfterInterrupt = "the daemon goes on joining; 'weightswarm network' shows how far it is";
+        session.AfterInterrupt = "the daemon is still joining; 'weightswarm network' shows the status";
         var clock = session.Terminal.Clock;
         var began = clock.GetTimestamp();
         while (clock.GetElapsedTime(began) < (reply.Network.CharterKnown ? _company : _meeting)
@@ -119,7 +120,7 @@ internal static class NetworkCommand
         return Print(session, await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary()));
     }
 
-    /// <summary>What <c>show</c> shows, and how to change it; that there is none is no error.</summary>
+    /// <summary>Like <c>show</c>, but adds hints and succeeds if the node has no network.</summary>
     private static async Task<ExitCode> LookAsync(ShowOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();
@@ -141,37 +142,37 @@ internal static class NetworkCommand
 
     private static Command CreateCreate(CommandLine commandLine)
     {
-        var name = new Argument<string>("NAME") { Description = "What people call it" };
-        var copies = CommonOptions.Copies("How many copies are wanted of each model, 1 to 64 (default: 5)");
+        var name = new Argument<string>("NAME") { Description = "Name of the network" };
+        var copies = CommonOptions.Copies("Number of copies to keep of each model, 1 to 64 (default: 5)");
         var pace = new Option<string>("--pace")
         {
-            Description = "How long it waits before it replaces a silent node, and the like: 'real', or 'drill' to try "
-                + "it out within minutes (default: real)",
+            Description = "Timing profile, which sets delays such as when an offline node is replaced: 'real', or " +
+            "'drill' to try things out in minutes (default: real)",
             DefaultValueFactory = _ => "",
         }.AcceptOnlyFromAmong("real", "drill");
         var domains = new Option<string>("--domains")
         {
-            Description = "Which copies count by themselves: those in another home or with another provider "
-                + "('subnet'), or all on other nodes ('node') (default: subnet)",
+            Description = "Which copies count as independent: those that differ in subnet, operator and site " +
+            "('subnet'), or any on different nodes ('node') (default: subnet)",
             DefaultValueFactory = _ => "",
         }.AcceptOnlyFromAmong("subnet", "node");
         var slice = CommonOptions.Size(new Option<ulong>("--slice")
         {
-            Description = "How large the parts are that nodes keep of a large model, such as 64MiB (default: 1GiB)",
+            Description = "Size of the parts that large models are split into, such as 64MiB (default: 1GiB)",
             HelpName = "SIZE",
         });
         var isPrivate = new Option<bool>("--private")
         {
-            Description = "Keep its models off the public DHT, peer exchange and local discovery; without this, "
-                + "anybody can find and fetch them over BitTorrent",
+            Description = "Keep models off the public DHT, peer exchange and local discovery; otherwise anyone can " +
+            "find and download them over BitTorrent",
         };
         var fromCurrent = new Option<bool>("--from-current")
         {
-            Description = "Leave the current network and found its successor, with the same catalogue and, unless "
-                + "other options change them, the same rules",
+            Description = "Leave the current network and create a successor with the same catalogue and, unless " +
+            "overridden by other options, the same rules",
         };
         var yes = NetworkLeaveCommand.CreateYesOption();
-        var command = new Command("create", "Found a network; this node holds its founder's key")
+        var command = new Command("create", "Create a network, with this node holding the founder's key")
         {
             name, copies, pace, domains, slice, isPrivate, fromCurrent, yes,
         };
@@ -185,20 +186,20 @@ internal static class NetworkCommand
 
     private static Command CreateJoin(CommandLine commandLine)
     {
-        // A shell takes an invite apart that has spaces in it, or a command before it.
+        // The shell splits a pasted invite that contains spaces or is preceded by a command.
         var invite = new Argument<string[]>("INVITE")
         {
-            Description = "What 'invite' printed on another node; in quotes if it has several lines",
+            Description = "Output of 'weightswarm invite' on another node; quote it if it spans several lines",
             Arity = ArgumentArity.OneOrMore,
         };
         var yes = NetworkLeaveCommand.CreateYesOption();
         var offer = new Option<string[]>("--offer")
         {
-            Description = "Offer this model on this node to the new network; may be repeated",
+            Description = "Offer this local model to the new network; may be repeated",
             HelpName = "MODEL",
         };
         var (all, includePrivate) = NetworkOfferCommand.CreateAllOptions("--offer-all");
-        var command = new Command("join", "Join the network of an invite; this node keeps all its files")
+        var command = new Command("join", "Join a network using an invite; this node keeps all its files")
         {
             invite, yes, offer, all, includePrivate,
         };

@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>network leave</c>, and the confirmation of every command that leaves a network.</summary>
+/// <summary><c>network leave</c>, and the confirmation prompt for every command that leaves a network.</summary>
 internal static class NetworkLeaveCommand
 {
     private const int MaxListed = 20;
@@ -27,7 +27,7 @@ internal static class NetworkLeaveCommand
     /// <param name="daemon">The node that would leave.</param>
     /// <param name="session">The terminal.</param>
     /// <param name="yes">Whether <c>--yes</c> was given.</param>
-    /// <param name="getWarnings">Returns the warnings that only the calling command has.</param>
+    /// <param name="getWarnings">Returns additional warnings specific to the calling command.</param>
     /// <exception cref="CliException">The owner did not confirm.</exception>
     public static async Task<LeavePreview> ConfirmAsync(
         DaemonConnection daemon, Session session, bool yes, Func<LeavePreview, IEnumerable<string>> getWarnings)
@@ -59,11 +59,10 @@ internal static class NetworkLeaveCommand
             + "All files stay on this node.";
         if (preview.LastCopies is { Count: > 0 and var count } last)
         {
-            yield return $"Warning: this node has the last copy online of {Plural.Format((ulong)count, "model")}, " +
-                $"which "
-                + "that network will be unable to restore:";
+            yield return $"Warning: this node has the last online copy of {Plural.Format((ulong)count, "model")}, " +
+                $"which that network will be unable to restore:";
             foreach (var model in last.Take(maxListed)) yield return $"  {model}";
-            if (count > maxListed) yield return $"  and {count - maxListed} more, which --wide lists";
+            if (count > maxListed) yield return $"  and {count - maxListed} more (use --wide to list all)";
         }
         foreach (var warning in preview.Warnings) yield return warning;
     }

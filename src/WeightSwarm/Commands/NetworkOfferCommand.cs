@@ -16,11 +16,11 @@ internal static class NetworkOfferCommand
     {
         var models = new Argument<string[]>("MODEL")
         {
-            Description = "Models to offer; without any, they are listed, and on a terminal you choose",
+            Description = "Models to offer; if omitted, list them and, on a terminal, ask which to offer",
             Arity = ArgumentArity.ZeroOrMore,
         };
         var (all, includePrivate) = CreateAllOptions("--all");
-        var command = new Command("offer", "Offer models on this node that the catalogue lacks")
+        var command = new Command("offer", "Offer local models that are not in the catalogue")
         {
             models, all, includePrivate,
         };
@@ -41,7 +41,7 @@ internal static class NetworkOfferCommand
         };
         includePrivate.Validators.Add(result =>
         {
-            if (!result.Implicit && !result.GetValue(all)) result.AddError($"--include-private needs {name}");
+            if (!result.Implicit && !result.GetValue(all)) result.AddError($"--include-private requires {name}");
         });
         return (all, includePrivate);
     }
@@ -56,7 +56,7 @@ internal static class NetworkOfferCommand
             IncludePrivate = parsed.GetValue(includePrivate),
         };
 
-    /// <summary>After a node with models has entered a network: asks which to offer, or explains how to.</summary>
+    /// <summary>Asks which local models to offer after joining or creating a network, or prints a hint.</summary>
     public static async Task FollowUpAsync(DaemonConnection daemon, Session session, bool mayAsk)
     {
         if (session.Json) return;
@@ -98,7 +98,8 @@ internal static class NetworkOfferCommand
         var answer = session.Terminal.In.ReadLine()?.Trim() ?? "";
         var chosen = AdoptQuestion.Read(answer, choices) ?? throw new CliException(
             ExitCode.Usage, "usage",
-            $"'{answer}' names none of them, so nothing was offered; 'weightswarm network offer' asks again");
+            $"'{answer}' is not a valid selection, so nothing was offered; run 'weightswarm network offer' to try " +
+            $"again");
         var restricted = (ulong)chosen.Count(model => model.Restriction.Length > 0);
         if (restricted > 0
             && !AddCommand.IsYes(session, $"Really publish {Plural.Format(restricted, "private or withdrawn model")}?"))

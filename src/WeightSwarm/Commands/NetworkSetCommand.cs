@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>network set</c>: changes the network's rules, or the wanted copies of one model.</summary>
+/// <summary><c>network set</c>: changes the network rules, or one model's target number of copies.</summary>
 internal static class NetworkSetCommand
 {
     private sealed record Options(string? Model, string? Copies, string? Domains);
@@ -13,20 +13,21 @@ internal static class NetworkSetCommand
     {
         var copies = new Option<string>("--copies")
         {
-            Description = "How many copies are wanted, 1 to 64; with --model also 'default', for the network's number",
+            Description = "Number of copies to keep, 1 to 64; with --model, 'default' reverts to the network's number",
             HelpName = "N",
         };
         var domains = new Option<string>("--domains")
         {
-            Description = "Which copies count as independent: one per home or provider ('subnet'), or one per node "
-                + "('node')",
+            Description = "Which copies count as independent: those that differ in subnet, operator and site " +
+            "('subnet'), or any on different nodes ('node')",
         }.AcceptOnlyFromAmong("subnet", "node");
         var model = new Option<string>("--model")
         {
-            Description = "Change the copies of this model only; its curator may do that, too",
+            Description = "Change the number of copies of this model only (also allowed for its curator)",
             HelpName = "MODEL",
         };
-        var command = new Command("set", "Change the rules or one model's copies; needs the founder's key")
+        var command = new Command(
+            "set", "Change the network rules or a model's number of copies (requires the founder's key)")
         {
             copies, domains, model,
         };
@@ -40,7 +41,7 @@ internal static class NetworkSetCommand
     private static async Task<ExitCode> SetRulesAsync(Options options, Session session)
     {
         if (options is { Copies: null, Domains: null })
-            throw Usage("say what to change: --copies N, --domains subnet|node, or --model MODEL --copies N");
+            throw Usage("specify what to change: --copies N, --domains subnet|node, or --model MODEL --copies N");
         var request = new SetNetworkRequest
         {
             Copies = options.Copies is null ? 0 : ParseCopies(options.Copies),
@@ -53,7 +54,7 @@ internal static class NetworkSetCommand
     private static async Task<ExitCode> SetModelAsync(Options options, Session session)
     {
         if (options.Domains is not null) throw Usage("--domains applies to the whole network: leave out --model");
-        if (options.Copies is null) throw Usage("--model needs --copies N, or --copies default");
+        if (options.Copies is null) throw Usage("--model requires --copies N or --copies default");
         var request = new SetModelCopiesRequest
         {
             Model = options.Model,

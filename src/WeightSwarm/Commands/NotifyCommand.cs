@@ -4,21 +4,21 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>notify</c>: who is told when something needs the owner.</summary>
+/// <summary><c>notify</c>: manages the recipients of problem notifications.</summary>
 internal static class NotifyCommand
 {
     internal sealed record ShowOptions;
 
-    /// <param name="Address">As it was typed.</param>
-    /// <param name="Alive">It gets signs of life instead of troubles.</param>
+    /// <param name="Address">The address as typed.</param>
+    /// <param name="Alive">Send heartbeats instead of problem notifications.</param>
     internal sealed record AddOptions(string Address, bool Alive);
 
-    /// <param name="Address">Empty: all.</param>
+    /// <param name="Address">Empty for all recipients.</param>
     internal sealed record OneOptions(string Address);
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("notify", "Show who is told when something needs you")
+        var command = new Command("notify", "Show who is notified when a problem needs attention")
         {
             CreateAdd(commandLine), CreateTest(commandLine), CreateRemove(commandLine),
         };
@@ -32,8 +32,9 @@ internal static class NotifyCommand
         var reply = await daemon.Client.ShowReceiversAsync(new ShowReceiversRequest(), daemon.Unary());
         NotifyReport.Print(session, reply);
         session.Hint(reply.Receivers.Count == 0
-            ? "To be told: weightswarm notify add you@example.org (or https://… of a webhook, or /path/of/a/program)"
-            : "To try it: weightswarm notify test");
+            ? "To get notifications: weightswarm notify add you@example.org (or an https://… webhook, or " +
+                "/path/to/a/program)"
+            : "To send a test message: weightswarm notify test");
         return ExitCode.Ok;
     }
 
@@ -42,7 +43,7 @@ internal static class NotifyCommand
         using var daemon = await session.ConnectAsync();
         var request = new AddReceiverRequest { Address = AddressOf(options.Address), ForLife = options.Alive };
         NotifyReport.Print(session, await daemon.Client.AddReceiverAsync(request, daemon.Unary()));
-        session.Hint("To try it: weightswarm notify test");
+        session.Hint("To send a test message: weightswarm notify test");
         return ExitCode.Ok;
     }
 
@@ -62,7 +63,7 @@ internal static class NotifyCommand
         if (reply.Receivers.Count == 0)
             throw new CliException(
                 ExitCode.NotFound, "no-receiver",
-                "nobody is told anything: begin with `weightswarm notify add ADDRESS`");
+                "no recipients are configured: add one with `weightswarm notify add ADDRESS`");
         NotifyReport.PrintTest(session, reply);
         return reply.Receivers.All(receiver => receiver.Problem.Length == 0) ? ExitCode.Ok : ExitCode.Failure;
     }
@@ -71,15 +72,16 @@ internal static class NotifyCommand
     {
         var address = new Argument<string>("ADDRESS")
         {
-            Description = "A mail address, a webhook that begins with https://, or the path of a program, which gets "
-                + "the message on its standard input",
+            Description = "An email address, an https:// webhook, or the path of a program that reads the message " +
+            "from standard input",
         };
         var alive = new Option<bool>("--alive")
         {
-            Description = "Call this webhook every five minutes while the node runs, for a service that tells you when "
-                + "that ends",
+            Description =
+                "Call this webhook every five minutes as a heartbeat, for a service that alerts you when the calls " +
+                "stop",
         };
-        var command = new Command("add", "Have somebody told when something needs you") { address, alive };
+        var command = new Command("add", "Add a recipient for problem notifications") { address, alive };
         commandLine.Bind(
             command, parsed => new AddOptions(parsed.GetValue(address)!, parsed.GetValue(alive)), AddAsync);
         return command;
@@ -87,24 +89,24 @@ internal static class NotifyCommand
 
     private static Command CreateTest(CommandLine commandLine)
     {
-        var address = One("Only this one, or a part of its address");
+        var address = One("Test only this recipient (its address or part of it)");
         address.Arity = ArgumentArity.ZeroOrOne;
-        var command = new Command("test", "Send a message now, and show what came of it") { address };
+        var command = new Command("test", "Send a test message and show the result") { address };
         commandLine.Bind(command, parsed => new OneOptions(parsed.GetValue(address) ?? ""), TestAsync);
         return command;
     }
 
     private static Command CreateRemove(CommandLine commandLine)
     {
-        var address = One("Who is told no more, or a part of the address that no other has");
-        var command = new Command("remove", "Tell somebody no more") { address };
+        var address = One("Address of the recipient, or a unique part of it");
+        var command = new Command("remove", "Remove a recipient") { address };
         commandLine.Bind(command, parsed => new OneOptions(parsed.GetValue(address)!), RemoveAsync);
         return command;
     }
 
     private static Argument<string> One(string description) => new("ADDRESS") { Description = description };
 
-    /// <summary>A program may be named from where its owner is.</summary>
+    /// <summary>Resolves a relative program path against the current directory.</summary>
     private static string AddressOf(string text) =>
         text.StartsWith("./", StringComparison.Ordinal) || text.StartsWith("../", StringComparison.Ordinal)
             ? Path.GetFullPath(text) : text;

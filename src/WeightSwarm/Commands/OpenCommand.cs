@@ -4,10 +4,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>open</c>: the daemon's pages in a browser, where who comes by this link may change things.</summary>
+/// <summary><c>open</c>: opens the dashboard in a browser with a link that allows changes.</summary>
 internal static class OpenCommand
 {
-    // The browser may stay in the foreground for as long as it runs, and its own messages help nobody here.
+    // Run in the background and discard the output: the browser may not return until it is closed.
     private const string Launch =
         "command -v xdg-open >/dev/null || exit 1; xdg-open \"$1\" >/dev/null 2>&1 </dev/null &";
 
@@ -15,8 +15,9 @@ internal static class OpenCommand
 
     public static Command Create(CommandLine commandLine, Machine machine)
     {
-        var print = new Option<bool>("--print") { Description = "Only print the link, and start no browser" };
-        var command = new Command("open", "Open this daemon's pages in a browser, with buttons that work") { print };
+        var print = new Option<bool>("--print") { Description = "Print the link without starting a browser" };
+        var command = new Command(
+            "open", "Open the dashboard in a browser, signed in so you can make changes") { print };
         commandLine.Bind(
             command, parsed => new Options(parsed.GetValue(print)), (options, s) => RunAsync(options, s, machine));
         return command;
@@ -29,20 +30,20 @@ internal static class OpenCommand
         session.Print("open", json => json.WriteString("address", reply.Address), text => text.Line(reply.Address));
         if (options.OnlyPrints || session.Json) return ExitCode.Ok;
         if (Forward(session.Terminal.Environment, reply.Port) is { } forward)
-            session.Hint($"You are here over ssh. On your own computer run `{forward}`, and open the link there.");
+            session.Hint(
+                $"You are connected over ssh. Run `{forward}` on your own computer, then open the link there.");
         else if (!machine.IsRoot && PageFor(reply.Address, session.Terminal.Environment) is { } page
             && (await machine.Run("sh", ["-c", Launch, "sh", page], session.Cancellation)).Code == 0)
-            session.Hint("Your browser opens it.");
+            session.Hint("Opening it in your browser.");
         else session.Hint("Open this link in a browser on this machine.");
-        session.Hint("It lets you in once, within ten minutes; whoever has it may command this node.");
+        session.Hint("The link works once, within ten minutes; anyone who has it can control this node.");
         return ExitCode.Ok;
     }
 
     /// <summary>
-    /// A file that only this user can read, and that leads to the address: what a program is started with every user
-    /// of the machine can see.
+    /// Writes a private page that redirects to the address, because command lines are visible to all users.
     /// </summary>
-    /// <returns>Its path; null where there is no desktop.</returns>
+    /// <returns>The page's path, or null if there is no desktop session.</returns>
     private static string? PageFor(string address, Func<string, string?> environment)
     {
         if (string.IsNullOrEmpty(environment("DISPLAY")) && string.IsNullOrEmpty(environment("WAYLAND_DISPLAY")))
@@ -61,7 +62,7 @@ internal static class OpenCommand
         return path;
     }
 
-    /// <summary>What brings the port to the computer at the other end of ssh; null where there is none.</summary>
+    /// <summary>Returns the ssh command that forwards the port, or null outside an ssh session.</summary>
     private static string? Forward(Func<string, string?> environment, uint port)
     {
         // CLIENT PORT SERVER PORT, see sshd(8).

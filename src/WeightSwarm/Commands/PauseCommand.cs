@@ -4,21 +4,21 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>pause</c>: nothing moves for a while; what is held stays held.</summary>
+/// <summary><c>pause</c>: suspends transfers and checks; stored data is kept.</summary>
 internal static class PauseCommand
 {
-    /// <param name="Seconds">0: until <c>resume</c>.</param>
+    /// <param name="Seconds">0 pauses until <c>resume</c>.</param>
     internal sealed record Options(ulong Seconds);
 
     public static Command Create(CommandLine commandLine)
     {
         var duration = new Argument<ulong>("DURATION")
         {
-            Description = "For how long, such as 90min or 8h; without it until `weightswarm resume`",
+            Description = "How long to pause, such as 90min or 8h (default: until 'weightswarm resume')",
             Arity = ArgumentArity.ZeroOrOne,
             CustomParser = CommonOptions.ParseDuration,
         };
-        var command = new Command("pause", "Send, fetch and check nothing for a while; what is held stays held")
+        var command = new Command("pause", "Pause uploads, downloads and checks; stored data is kept")
         {
             duration,
         };

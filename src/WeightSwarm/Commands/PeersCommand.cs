@@ -7,14 +7,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>peers</c>: the other nodes that this one knows.</summary>
+/// <summary><c>peers</c>: lists the known peers and bans.</summary>
 internal static class PeersCommand
 {
     internal sealed record Options;
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("peers", "List the other nodes of the network");
+        var command = new Command("peers", "List the other nodes in the network");
         commandLine.Bind(command, _ => new Options(), RunAsync);
         return command;
     }
@@ -64,7 +64,7 @@ internal static class PeersCommand
 
     private static void WriteText(TextOutput text, PeersReply reply)
     {
-        if (reply.Peers.Count == 0) text.Line("No other node is known yet. Invite somebody: `weightswarm invite`");
+        if (reply.Peers.Count == 0) text.Line("No peers are known yet. To invite one: `weightswarm invite`");
         else text.Table(TableOf(reply));
         WriteBans(text, reply);
     }

@@ -7,32 +7,33 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>plan</c>: what this node does about each part of a model, and why.</summary>
+/// <summary><c>plan</c>: shows the planned action for each slice, and the reason.</summary>
 internal static class PlanCommand
 {
-    /// <param name="WhatIf">A question; empty: the plan as it is.</param>
-    /// <param name="Seed">Of the draws of a question.</param>
+    /// <param name="WhatIf">A scenario to simulate; empty for the current plan.</param>
+    /// <param name="Seed">Random seed for the scenario.</param>
     internal sealed record Options(string WhatIf, ulong Seed);
 
     public static Command Create(CommandLine commandLine)
     {
         var whatIf = new Option<string>("--what-if")
         {
-            Description = $"What would become of the models, and what all planners would do: {QuestionText.Forms}",
+            Description =
+                $"Simulate a scenario and show its effect on the models and on all planners: {QuestionText.Forms}",
             HelpName = "QUESTION",
         };
         whatIf.Validators.Add(result =>
         {
             if (result.Tokens.Count == 1 && !QuestionText.IsOne(result.Tokens[0].Value))
-                result.AddError($"'{result.Tokens[0].Value}' cannot be answered: ask {QuestionText.Forms}");
+                result.AddError($"'{result.Tokens[0].Value}' is not a supported question: use {QuestionText.Forms}");
         });
         var seed = new Option<ulong>("--seed")
         {
-            Description = "With --what-if \"lose X%\": another choice of draws",
+            Description = "Random seed for --what-if \"lose X%\"",
             HelpName = "N",
             DefaultValueFactory = _ => 1,
         };
-        var command = new Command("plan", "Print what this node does next, with a reason per line")
+        var command = new Command("plan", "Show what this node will do next, and why")
         {
             whatIf, seed,
         };
@@ -79,7 +80,7 @@ internal static class PlanCommand
     {
         if (reply.Lines.Count == 0)
         {
-            text.Line("Nothing to do: no model lacks a copy that this node could take, and it keeps none.");
+            text.Line("Nothing to do: this node stores no copies, and no model needs one that it could take.");
             return;
         }
         var table = new Table("MODEL", "?PARTS", "?>SIZE", "?HURRY", "WHAT", "WHEN", "WHY");

@@ -7,22 +7,22 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>proposals</c>: models that volunteers would have preserved, and what curators say to them.</summary>
+/// <summary><c>proposals</c>: lists the models that members have proposed, and accepts or refuses them.</summary>
 internal static class ProposalsCommand
 {
     internal sealed record ListOptions;
 
     /// <param name="Model">Name, name@revision or info-hash.</param>
-    /// <param name="Copies">0: as proposed.</param>
+    /// <param name="Copies">0 for the proposed number.</param>
     internal sealed record AcceptOptions(string Model, uint Copies);
 
     /// <param name="Model">Name, name@revision or info-hash.</param>
-    /// <param name="Reason">For the proposer.</param>
+    /// <param name="Reason">Shown to the proposer.</param>
     internal sealed record RefuseOptions(string Model, string Reason);
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("proposals", "List the models that are proposed, or decide on one")
+        var command = new Command("proposals", "List, accept or refuse proposed models")
         {
             CreateAccept(commandLine), CreateRefuse(commandLine),
         };
@@ -33,8 +33,8 @@ internal static class ProposalsCommand
     private static Command CreateAccept(CommandLine commandLine)
     {
         var model = CommonOptions.Model();
-        var copies = CommonOptions.Copies("How many copies are wanted, 1 to 64 (default: as proposed)");
-        var command = new Command("accept", "Add a proposed model to the catalogue; needs a curator's key")
+        var copies = CommonOptions.Copies("Number of copies to keep, 1 to 64 (default: as proposed)");
+        var command = new Command("accept", "Add a proposed model to the catalogue (requires a curator's key)")
         {
             model, copies,
         };
@@ -48,11 +48,11 @@ internal static class ProposalsCommand
         var model = CommonOptions.Model();
         var reason = new Option<string>("--reason")
         {
-            Description = "Why, for whoever proposed it",
+            Description = "Reason to show to the proposer",
             HelpName = "TEXT",
             Required = true,
         };
-        var command = new Command("refuse", "Refuse a proposed model; needs a curator's key") { model, reason };
+        var command = new Command("refuse", "Refuse a proposed model (requires a curator's key)") { model, reason };
         commandLine.Bind(command, parsed => new RefuseOptions(
             parsed.GetRequiredValue(model), parsed.GetRequiredValue(reason)), RefuseAsync);
         return command;
@@ -69,8 +69,8 @@ internal static class ProposalsCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.AcceptProposalAsync(
             new AcceptProposalRequest { Model = options.Model, Copies = options.Copies }, daemon.Unary());
-        session.Say($"{options.Model} is in the catalogue now; "
-            + $"'weightswarm health {ShellText.Word(options.Model)}' shows its copies");
+        session.Say($"{options.Model} is now in the catalogue; 'weightswarm health {ShellText.Word(options.Model)}' " +
+            $"shows its copies");
         return Print(session, reply);
     }
 
@@ -112,7 +112,7 @@ internal static class ProposalsCommand
     {
         if (reply.Proposals.Count == 0)
         {
-            text.Line("Nothing is proposed.");
+            text.Line("No proposals.");
             return;
         }
         var table = new Table("MODEL", "?REVISION", ">SIZE", "?LICENCE", "?PROPOSED BY", "?WHEN", "STATE");

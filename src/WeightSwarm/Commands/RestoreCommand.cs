@@ -10,16 +10,16 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Commands;
 
 /// <summary>
-/// <c>restore MODEL DIR</c>: gives the weights back as plain files, every one verified; or with <c>--verify</c> looks
-/// at those that are there, or with <c>--drill</c> only tries.
+/// <c>restore MODEL DIR</c>: writes a model as verified plain files. <c>--verify</c> checks existing files instead, and
+/// <c>--drill</c> runs a test restore.
 /// </summary>
 internal static class RestoreCommand
 {
-    /// <param name="Model">Which model; with a drill empty for any.</param>
-    /// <param name="Folder">Absolute; with a drill empty for the daemon's choice.</param>
-    /// <param name="Files">Globs; empty: every file.</param>
-    /// <param name="Verify">Compare, and fetch nothing.</param>
-    /// <param name="Drill">Try, and leave nothing behind.</param>
+    /// <param name="Model">The model; may be empty in a test restore, for any model.</param>
+    /// <param name="Folder">Absolute path; may be empty in a test restore, for the daemon's default.</param>
+    /// <param name="Files">Globs; empty for all files.</param>
+    /// <param name="Verify">Compare existing files without downloading.</param>
+    /// <param name="Drill">Run a test restore and delete its files.</param>
     /// <param name="Disks">Donated disks to read instead of calling the daemon.</param>
     internal sealed record Options(
         string Model, string Folder, string[] Files, bool Verify, bool Drill, string[] Disks);
@@ -27,7 +27,7 @@ internal static class RestoreCommand
     public static Command Create(CommandLine commandLine)
     {
         var syntax = new Syntax();
-        var command = new Command("restore", "Fetch a model, check it, and leave it as plain files")
+        var command = new Command("restore", "Download and verify a model, and write it to a folder")
         {
             syntax.Model, syntax.Folder, syntax.Files, syntax.Verify, syntax.Drill, syntax.Into, syntax.From,
         };
@@ -45,7 +45,7 @@ internal static class RestoreCommand
         if (options.Disks.Length > 0) return await RunFromDisksAsync(options, session);
         using var daemon = await session.ConnectAsync();
         var leavesFiles = options is { Verify: false, Drill: false };
-        if (leavesFiles) session.AfterInterrupt = "the same command goes on where it stopped";
+        if (leavesFiles) session.AfterInterrupt = "run the same command again to resume";
         var restored = leavesFiles && Session.IsRoot ? new RestoredFiles(options.Folder) : null;
         var result = await ProgressDisplay
             .ShowAsync(session.Terminal, report => RestoreAsync(daemon, options, report));
@@ -90,10 +90,9 @@ internal static class RestoreCommand
         },
         text =>
         {
-            text.Line($"Restored {result.Model.Name}@{result.Model.Revision}: "
-                + $"{Plural.Format(result.Files, "file")}, {ByteSize.FormatCompact(result.Bytes)}, every one " +
-                $"checked, in "
-                + result.Folder + (result.FilesKept == 0 ? "" : $"; {result.FilesKept} there before, and kept"));
+            text.Line($"Restored {result.Model.Name}@{result.Model.Revision}: {Plural.Format(result.Files, "file")}, " +
+                $"{ByteSize.FormatCompact(result.Bytes)}, all verified, in "
+                + result.Folder + (result.FilesKept == 0 ? "" : $"; {result.FilesKept} already present"));
             if (ProofReport.Sentence("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
         });
 
@@ -106,8 +105,8 @@ internal static class RestoreCommand
                 ModelFields.WriteObject(json, result.Model);
                 DrillReport.WriteObject(json, "drill", drill);
             },
-            text => text.Line($"Trial restore of {result.Model.Name}@{result.Model.Revision}: "
-                + $"{DrillReport.Text(drill)}, {ByteSize.FormatCompact(drill.Bytes)} checked and removed again"));
+            text => text.Line($"Test restore of {result.Model.Name}@{result.Model.Revision}: " +
+                $"{DrillReport.Text(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified and removed"));
     }
 
     private static async Task<RestoreResult> RestoreAsync(
@@ -127,14 +126,14 @@ internal static class RestoreCommand
         ? $"fetching from {Plural.Format(at.Sources, "node")}"
         : $"{at.Phase} {Path.GetFileName(at.File)}".TrimEnd();
 
-    /// <summary>The words that the verb takes, and which of them go together.</summary>
+    /// <summary>The command's arguments and options, and their valid combinations.</summary>
     private sealed class Syntax
     {
         public Argument<string> Model { get; } = CommonOptions.Model();
 
         public Argument<string> Folder { get; } = new("DIR")
         {
-            Description = "Where to put the files",
+            Description = "Target folder",
             Arity = ArgumentArity.ZeroOrOne,
         };
 
@@ -142,19 +141,19 @@ internal static class RestoreCommand
 
         public Option<bool> Verify { get; } = new("--verify")
         {
-            Description = "Compare what is in DIR with the model, and fetch nothing",
+            Description = "Compare the files in DIR with the model, without downloading",
             Arity = ArgumentArity.Zero,
         };
 
         public Option<bool> Drill { get; } = new("--drill")
         {
-            Description = "Prove that MODEL, or any, can be restored: into a temporary folder, removed afterwards",
+            Description = "Test a restore of MODEL (default: any model) in a temporary folder that is then removed",
             Arity = ArgumentArity.Zero,
         };
 
         public Option<string> Into { get; } = new("--into")
         {
-            Description = "With --drill: make the temporary folder here (default: in the state folder)",
+            Description = "With --drill: create the temporary folder in DIR (default: the state folder)",
             HelpName = "DIR",
         };
 
@@ -172,12 +171,14 @@ internal static class RestoreCommand
         {
             var hasFolder = result.GetResult(Folder) is { Tokens.Count: > 0 };
             bool Given(Option option) => result.GetResult(option) is { Implicit: false };
-            if (Given(From) && Given(Drill)) return "a drill tests the network; check disks with `ls --verify --from`";
-            if (Given(From) && !hasFolder) return "MODEL and DIR are both needed, before --from";
+            if (Given(From) && Given(Drill))
+                return "--drill tests the network; to check disks, use `ls --verify --from`";
+            if (Given(From) && !hasFolder) return "MODEL and DIR are both required, and must come before --from";
             if (!Given(Drill))
-                return Given(Into) ? "--into goes with --drill" : hasFolder ? null : "MODEL and DIR are both needed";
-            if (hasFolder) return "a drill leaves nothing in DIR; name a place for its temporary folder with --into";
-            return Given(Verify) || Given(Files) ? "a drill tries a whole model: leave --verify and --files out" : null;
+                return Given(Into) ? "--into requires --drill" : hasFolder ? null : "MODEL and DIR are both required";
+            if (hasFolder) return "--drill takes no DIR; use --into to choose where its temporary folder goes";
+            return Given(Verify) || Given(Files)
+                ? "--drill tests a complete model and cannot be used with --verify or --files" : null;
         }
 
         private static string Absolute(string? path) => string.IsNullOrEmpty(path) ? "" : Path.GetFullPath(path);

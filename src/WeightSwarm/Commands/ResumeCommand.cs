@@ -4,14 +4,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>resume</c>: the end of a pause.</summary>
+/// <summary><c>resume</c>: ends a pause.</summary>
 internal static class ResumeCommand
 {
     internal sealed record Options;
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("resume", "End a pause");
+        var command = new Command("resume", "Resume after a pause");
         commandLine.Bind(command, _ => new Options(), RunAsync);
         return command;
     }

@@ -3,13 +3,13 @@ using WeightSwarm.Cli.Service;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>service install|uninstall|status</c>: the daemon as a system service.</summary>
+/// <summary><c>service install|uninstall|status</c>: manages the systemd service.</summary>
 internal static class ServiceCommand
 {
-    /// <param name="Folders">Absolute paths where the daemon gets a folder that it may write to.</param>
-    /// <param name="Reads">Absolute paths that it may read.</param>
-    /// <param name="DryRun">Print the unit, and change nothing.</param>
-    /// <param name="NoStart">Neither enable nor start it.</param>
+    /// <param name="Folders">Absolute paths at which to give the daemon a writable folder.</param>
+    /// <param name="Reads">Absolute paths that the daemon may read.</param>
+    /// <param name="DryRun">Print the unit without changing anything.</param>
+    /// <param name="NoStart">Neither enable nor start the service.</param>
     internal sealed record InstallOptions(
         IReadOnlyList<string> Folders, IReadOnlyList<string> Reads, bool DryRun, bool NoStart);
 
@@ -66,17 +66,19 @@ internal static class ServiceCommand
     {
         var folders = new Option<string[]>("--folder")
         {
-            Description = "Make a folder there for the daemon to write to, such as on another volume; may be repeated",
+            Description =
+                "Create a folder the daemon can write to at PATH, for example on another volume; may be repeated",
             HelpName = "PATH",
         };
         var reads = new Option<string[]>("--read")
         {
-            Description = "Let the daemon read a folder below a home folder, to add models from it; may be repeated",
+            Description =
+                "Let the daemon read a folder inside a home folder, so you can add models from it; may be repeated",
             HelpName = "PATH",
         };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Print the systemd unit, and change nothing" };
-        var noStart = new Option<bool>("--no-start") { Description = "Leave it stopped, or running, as it is" };
-        var command = new Command("install", "Install and start the service (needs root)")
+        var dryRun = new Option<bool>("--dry-run") { Description = "Print the systemd unit without changing anything" };
+        var noStart = new Option<bool>("--no-start") { Description = "Do not enable, start or restart the service" };
+        var command = new Command("install", "Install and start the service (requires root)")
         {
             folders, reads, dryRun, noStart,
         };
@@ -89,7 +91,8 @@ internal static class ServiceCommand
 
     private static Command CreateUninstall(CommandLine commandLine, Machine machine)
     {
-        var command = new Command("uninstall", "Stop and remove the service; state and donated data stay (needs root)");
+        var command = new Command(
+            "uninstall", "Stop and remove the service, keeping its state and donated data (requires root)");
         commandLine.Bind(command, _ => new UninstallOptions(),
             (options, session) => UninstallAsync(options, session, machine));
         return command;
@@ -113,8 +116,8 @@ internal static class ServiceCommand
     {
         if (session.StateOption is null) return;
         throw new CliException(ExitCode.Usage, "usage",
-            $"the service keeps its state in {ServiceUnit.StateFolder}, and --state '{session.StateOption}' does not "
-            + "change that: leave --state out");
+            $"--state '{session.StateOption}' does not apply to the service, which always uses " +
+            $"{ServiceUnit.StateFolder}: leave out --state");
     }
 
     private static async Task<ExitCode> PrintStatusAsync(Session session, ServiceInstaller installer)
