@@ -3,7 +3,5 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>A node and where it was reached.</summary>
-/// <param name="Node">Who.</param>
-/// <param name="EndPoint">Where its gossip port was.</param>
+/// <summary>A node and the gossip address at which it was last reached.</summary>
 public sealed record Anchor(NodeId Node, IPEndPoint EndPoint);

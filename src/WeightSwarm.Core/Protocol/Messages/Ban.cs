@@ -3,10 +3,10 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>One ban.</summary>
-/// <param name="Peer">Who.</param>
-/// <param name="Remote">From where it was connected.</param>
-/// <param name="UntilMs">Monotonic.</param>
-/// <param name="Times">How many times it was banned, this one included.</param>
-/// <param name="Reason">For people.</param>
+/// <summary>A ban of a peer.</summary>
+/// <param name="Peer">The banned peer.</param>
+/// <param name="Remote">The address from which it connected.</param>
+/// <param name="UntilMs">End of the ban, on the monotonic clock.</param>
+/// <param name="Times">Number of times the peer has been banned, including this one.</param>
+/// <param name="Reason">Human-readable reason.</param>
 public sealed record Ban(NodeId Peer, IPAddress Remote, long UntilMs, int Times, string Reason);

@@ -7,7 +7,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>What a core wants done.</summary>
+/// <summary>An action that the protocol core asks its driver to perform.</summary>
 public abstract record CoreOutput
 {
     private CoreOutput()
@@ -17,75 +17,78 @@ public abstract record CoreOutput
     /// <summary>Send a frame.</summary>
     public sealed record Send(SessionId Session, V1.Frame Frame) : CoreOutput;
 
-    /// <summary>Open a stream; <paramref name="Peer"/> is who must answer there, null for whoever does.</summary>
+    /// <summary>Open a stream. <paramref name="Peer"/> is the expected node, or null to accept any.</summary>
     public sealed record Dial(IPEndPoint Address, NodeId? Peer) : CoreOutput;
 
-    /// <summary>Find out whether a peer answers where it says that it listens; the answer is
-    /// <see cref="CoreInput.Knocked"/>.</summary>
+    /// <summary>
+    /// Dial back a peer at its advertised port, and report the result as <see cref="CoreInput.Knocked"/>.
+    /// </summary>
     public sealed record Knock(SessionId Session, NodeId Peer, IPEndPoint Address) : CoreOutput;
 
-    /// <summary>Close a stream, telling the peer why.</summary>
+    /// <summary>Close a stream and send the reason to the peer.</summary>
     public sealed record Close(SessionId Session, string Reason) : CoreOutput;
 
-    /// <summary>Refuse a peer, and where the list says so its address, before it costs anything.</summary>
+    /// <summary>Reject connections from a peer early, and from its address if the ban list covers it.</summary>
     public sealed record Ban(Messages.Ban Details) : CoreOutput;
 
-    /// <summary>Somebody answered at an address that this node dialled: keep it over restarts.</summary>
+    /// <summary>Save the address of a peer that was dialled successfully.</summary>
     public sealed record PeerReached(Anchor Peer) : CoreOutput;
 
-    /// <summary>Dial these first after a restart, instead of those said before.</summary>
+    /// <summary>Replace the peers to dial first after a restart.</summary>
     public sealed record AnchorsChanged(IReadOnlyList<Anchor> Anchors) : CoreOutput;
 
-    /// <summary>Keep a record over restarts.</summary>
+    /// <summary>Save a record for the next run.</summary>
     public sealed record Persist(Record Record) : CoreOutput;
 
-    /// <summary>The record's lease is over.</summary>
+    /// <summary>Delete a saved record whose lease has ended.</summary>
     public sealed record Forget(Record Record) : CoreOutput;
 
     /// <summary>Fetch a slice.</summary>
     public sealed record StartFetch(Hash256 Model, int Slice) : CoreOutput;
 
-    /// <summary>Give up fetching a slice.</summary>
+    /// <summary>Cancel the fetch of a slice.</summary>
     public sealed record StopFetch(Hash256 Model, int Slice) : CoreOutput;
 
-    /// <summary>Challenge a holder to prove that it holds a slice; whatever comes of it is told to the core.</summary>
+    /// <summary>
+    /// Challenge a holder to prove possession of a slice. The outcome is always reported to the core.
+    /// </summary>
     public sealed record AskReceipt(NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, long WithinMs) : CoreOutput;
 
-    /// <summary>Challenge a holder for an audit; whatever comes of it is told to the core.</summary>
-    /// <param name="Copy">What is audited.</param>
-    /// <param name="Nonce">Decides which leaves.</param>
-    /// <param name="Leaves">How many, 1 to <see cref="LeafDraw.Most"/>.</param>
-    /// <param name="WithinMs">The holder has so long to answer.</param>
+    /// <summary>Send an audit challenge. The outcome is always reported to the core.</summary>
+    /// <param name="Copy">The replica to audit.</param>
+    /// <param name="Nonce">Selects the leaves.</param>
+    /// <param name="Leaves">Number of leaves, 1 to <see cref="LeafDraw.Most"/>.</param>
+    /// <param name="WithinMs">Timeout for the answer.</param>
     public sealed record AskAudit(CopyKey Copy, Nonce Nonce, int Leaves, long WithinMs) : CoreOutput;
 
-    /// <summary>Ask a holder for the hash of drawn spans of a slice that this node holds too; whatever comes of it is
-    /// told to the core.</summary>
-    /// <param name="Copy">What is asked for.</param>
-    /// <param name="Nonce">Decides which spans.</param>
-    /// <param name="Spans">How many, 1 to <see cref="SpanDraw.Most"/>.</param>
-    /// <param name="WithinMs">No answer is waited for longer.</param>
+    /// <summary>
+    /// Ask a holder to hash random spans of a slice that this node also holds. The outcome is always reported to the
+    /// core.
+    /// </summary>
+    /// <param name="Copy">The replica to challenge.</param>
+    /// <param name="Nonce">Selects the spans.</param>
+    /// <param name="Spans">Number of spans, 1 to <see cref="SpanDraw.Most"/>.</param>
+    /// <param name="WithinMs">Timeout for the answer.</param>
     public sealed record AskTimed(CopyKey Copy, Nonce Nonce, int Spans, long WithinMs) : CoreOutput;
 
-    /// <summary>Challenge a claimant to show a leaf of what its claim says is there already; whatever comes of it is
-    /// told to the core.</summary>
-    /// <param name="Claim">Whose claim, and of what.</param>
-    /// <param name="Nonce">Decides which leaf.</param>
-    /// <param name="Parts">Of these.</param>
-    /// <param name="WithinMs">The claimant has so long to answer.</param>
+    /// <summary>
+    /// Challenge a claimant to prove one leaf, selected by the nonce, of the parts that its claim lists as downloaded.
+    /// The outcome is always reported to the core.
+    /// </summary>
     public sealed record AskProgress(CopyKey Claim, Nonce Nonce, PartMap Parts, long WithinMs) : CoreOutput;
 
-    /// <summary>Keep what audits found of a copy over restarts; null: forget it.</summary>
+    /// <summary>Save the audit results for a replica, or delete them if null.</summary>
     public sealed record AuditsKept(CopyKey Copy, CopyAudits? Audits) : CoreOutput;
 
-    /// <summary>The slice is given up, and no longer advertised: its data rests in the trash from now on.</summary>
+    /// <summary>Move a released slice, which is no longer advertised, to the trash.</summary>
     /// <param name="Model">Model id.</param>
-    /// <param name="Slice">Which slice.</param>
-    /// <param name="Reason">Why.</param>
-    /// <param name="CopiesLeft">Copies elsewhere: proven, or by the view alone.</param>
-    /// <param name="Unproven">The owner's deadline had passed.</param>
+    /// <param name="Slice">Slice index.</param>
+    /// <param name="Reason">Why it was released.</param>
+    /// <param name="CopiesLeft">Number of replicas elsewhere, either proven or taken from this node's view.</param>
+    /// <param name="Unproven">Whether it was released without proofs because the owner's deadline had passed.</param>
     public sealed record MoveToTrash(
         Hash256 Model, int Slice, ReleaseReason Reason, int CopiesLeft, bool Unproven) : CoreOutput;
 
-    /// <summary>A frame that the core leaves to its driver: content and proofs, asked for or received.</summary>
+    /// <summary>A content or proof frame, request or response, that the driver handles itself.</summary>
     public sealed record Content(SessionId Session, V1.Frame Frame) : CoreOutput;
 }

@@ -3,17 +3,17 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>What a run of a node leaves to the next one, beside its records.</summary>
+/// <summary>Peer state that a node saves for its next run, in addition to its records.</summary>
 public sealed record EarlierRun
 {
-    /// <summary>Since when (Unix milliseconds) each node is known, this one included.</summary>
+    /// <summary>When each node, including this one, first became known, in Unix milliseconds.</summary>
     public ImmutableArray<(NodeId Node, long SinceUnixMs)> Known { get; init; } = [];
-    /// <summary>The neighbours that had lasted longest.</summary>
+    /// <summary>The longest-lived neighbours.</summary>
     public ImmutableArray<Anchor> Anchors { get; init; } = [];
-    /// <summary>Nodes that were reached by dialling, the latest first.</summary>
+    /// <summary>Nodes that were dialled successfully, most recent first.</summary>
     public ImmutableArray<Anchor> Reached { get; init; } = [];
-    /// <summary>Bans, in force or remembered; their ends monotonic, of this run.</summary>
+    /// <summary>Current and past bans. End times are on the monotonic clock of the current run.</summary>
     public ImmutableArray<Ban> Bans { get; init; } = [];
-    /// <summary>Scores of peers below zero.</summary>
+    /// <summary>Negative peer scores.</summary>
     public ImmutableArray<(NodeId Peer, int Points)> Scores { get; init; } = [];
 }

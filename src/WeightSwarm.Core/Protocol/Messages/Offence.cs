@@ -1,26 +1,26 @@
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>What a peer did that no honest node does, or none does so often.</summary>
+/// <summary>A protocol violation: something that an honest node never does, or does only rarely.</summary>
 public enum Offence
 {
-    /// <summary>Bytes that are no frame, envelope or range within the limits.</summary>
+    /// <summary>An invalid frame, envelope or range.</summary>
     Malformed,
-    /// <summary>A record whose signature is wrong.</summary>
+    /// <summary>A record with an invalid signature.</summary>
     BadSignature,
-    /// <summary>A frame or list over its limit.</summary>
+    /// <summary>A frame or list that exceeds its size limit.</summary>
     Oversized,
-    /// <summary>A frame that has no place there, such as one before the hello.</summary>
+    /// <summary>A frame out of sequence, such as one before the hello.</summary>
     OutOfTurn,
-    /// <summary>Two bodies signed for one number: counted against the author, whoever brought them.</summary>
+    /// <summary>Two records with the same sequence number. Attributed to the author, not the forwarder.</summary>
     Equivocation,
-    /// <summary>More than its token buckets hold.</summary>
+    /// <summary>The peer exceeded a rate limit.</summary>
     OverBudget,
-    /// <summary>Announced a record and did not send it when asked.</summary>
+    /// <summary>The peer announced a record and did not send it on request.</summary>
     BrokenPromise,
-    /// <summary>Content or a proof that nobody asked for.</summary>
+    /// <summary>Content or a proof that was not requested.</summary>
     Unasked,
-    /// <summary>A record further in the future than clocks may differ.</summary>
+    /// <summary>A record dated further in the future than the allowed clock skew.</summary>
     Future,
-    /// <summary>Does not take what it asked for.</summary>
+    /// <summary>The peer does not read the data that it requested.</summary>
     SlowReader,
 }

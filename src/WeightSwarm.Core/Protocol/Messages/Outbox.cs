@@ -3,14 +3,14 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>Collects what the core wants done while it handles one input.</summary>
+/// <summary>Collects the outputs that the core produces while handling one input.</summary>
 internal sealed class Outbox
 {
     private const int PushBytes = 48 * 1024;
     private readonly SortedDictionary<SessionId, OpenPush> _open = [];
     private readonly List<CoreOutput> _outputs = [];
 
-    /// <summary>The last frame to a session, which has room for more records.</summary>
+    /// <summary>The last frame queued for a session, if it is a push that can take more records.</summary>
     private sealed class OpenPush(V1.Push push)
     {
         public V1.Push Push { get; } = push;
@@ -28,8 +28,8 @@ internal sealed class Outbox
     public void Close(SessionId session, string reason) => Add(new CoreOutput.Close(session, reason));
 
     /// <summary>
-    /// Pushes records in frames well below the frame limit. What one input gives a session to read, with nothing else
-    /// between, shares a frame.
+    /// Pushes records in frames well below the size limit. Consecutive pushes to a session during one input share a
+    /// frame.
     /// </summary>
     public void Push(SessionId to, IEnumerable<Record> records)
     {

@@ -4,30 +4,31 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>Why a slice is to be given up.</summary>
+/// <summary>The reason for releasing a slice.</summary>
 public enum ReleaseReason
 {
-    /// <summary>The network has more copies than it wants.</summary>
+    /// <summary>The network has more replicas than its target.</summary>
     Trim,
-    /// <summary>The volume is fuller than its reserve allows.</summary>
+    /// <summary>The volume's free space is below its reserve.</summary>
     LowSpace,
-    /// <summary>The disk failed, and everything on it is handed over while it can be.</summary>
+    /// <summary>The disk is failing, so its contents are handed over while still readable.</summary>
     DiskFault,
-    /// <summary>The owner made the quota smaller than what is used.</summary>
+    /// <summary>The owner reduced the quota below current usage.</summary>
     Shrink,
-    /// <summary>The owner wants the whole donation, or the whole node, back.</summary>
+    /// <summary>The owner is draining the donation or the whole node.</summary>
     Drain,
 }
 
 /// <summary>
-/// What the owner of the machine, or the state of a volume, asks to have given up of one donation. The core chooses the
-/// slices, safest first, and gives them up on its release path alone.
+/// A request to free space in one donation, caused by the owner or by the state of a volume. The core chooses the
+/// slices, safest first, and frees them only through its normal release procedure.
 /// </summary>
-/// <param name="Donation">Names the donation in reports.</param>
-/// <param name="Reason">Anything but <see cref="ReleaseReason.Trim"/>, which the core finds for itself.</param>
-/// <param name="Bytes">So much is to be freed; <see cref="long.MaxValue"/> for everything.</param>
-/// <param name="DeadlineUnixMs">From then on the owner wins: no receipts are waited for. Null: never.</param>
-/// <param name="From">The slices that lie in the donation, by model id.</param>
+/// <param name="Donation">The donation's name in reports.</param>
+/// <param name="Reason">Any reason but <see cref="ReleaseReason.Trim"/>, which the core determines itself.</param>
+/// <param name="Bytes">Bytes to free; <see cref="long.MaxValue"/> for everything.</param>
+/// <param name="DeadlineUnixMs">Time after which slices are released without waiting for proofs; null for
+/// never.</param>
+/// <param name="From">The slices stored in the donation, by model id.</param>
 public sealed record ReleaseDemand(
     string Donation, ReleaseReason Reason, long Bytes, long? DeadlineUnixMs,
     ImmutableSortedDictionary<Hash256, SliceSet> From);

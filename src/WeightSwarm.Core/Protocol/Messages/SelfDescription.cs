@@ -4,30 +4,32 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>What a node says of itself.</summary>
-/// <param name="Endpoints">Where it is reachable: IP, gossip port, torrent port; at most 4.</param>
+/// <summary>The information that a node publishes about itself.</summary>
+/// <param name="Endpoints">At most 4 addresses at which the node is reachable.</param>
 /// <param name="Operator">Failure-domain label; empty for none.</param>
 /// <param name="Site">Failure-domain label; empty for none.</param>
-/// <param name="Draining">It hands its copies over.</param>
-/// <param name="Version">Of the daemon.</param>
-/// <param name="StartedMs">Unix milliseconds.</param>
+/// <param name="Draining">Whether the node is handing its replicas over.</param>
+/// <param name="Version">The daemon's version.</param>
+/// <param name="StartedMs">Start time, in Unix milliseconds.</param>
 public sealed record SelfDescription(
     System.Collections.Immutable.ImmutableArray<(IPAddress Ip, int GossipPort, int TorrentPort)> Endpoints,
     string Operator, string Site, bool Draining, string Version, long StartedMs)
 {
-    /// <summary>Whether it talks over IPv6, too.</summary>
+    /// <summary>Whether the node has an IPv6 endpoint.</summary>
     public bool HasIPv6 => Endpoints.Any(e => e.Ip.AddressFamily == AddressFamily.InterNetworkV6);
 
-    /// <summary>The gossip port under which a peer at an address can dial it; 0: none.</summary>
+    /// <summary>Returns the gossip port that a peer at the given address can dial, or 0 for none.</summary>
     public int GossipPortFor(IPAddress peer) =>
         Endpoints.OrderBy(e => e.Ip.AddressFamily != peer.AddressFamily).Select(e => e.GossipPort).FirstOrDefault();
 
-    /// <summary>Models that it takes nothing of; they must fit (see <see cref="Records.DeclineBodies"/>).</summary>
+    /// <summary>
+    /// Rules for models that the node declines. Must be within the limits of <see cref="Records.DeclineBodies"/>.
+    /// </summary>
     public System.Collections.Immutable.ImmutableArray<DeclineRule> Declines { get; init; } = [];
 
-    /// <summary>The autonomous system that it is in; 0: not said.</summary>
+    /// <summary>The node's autonomous system number; 0 if unspecified.</summary>
     public uint Asn { get; init; }
 
-    /// <summary>The country that it stands in, ISO 3166-1 alpha-2 in capitals; empty: not said.</summary>
+    /// <summary>The node's country as an upper-case ISO 3166-1 alpha-2 code; empty if unspecified.</summary>
     public string Country { get; init; } = "";
 }

@@ -1,7 +1,6 @@
 namespace WeightSwarm.Core.Protocol.Messages;
 
-/// <summary>Names one stream between this node and a peer; never used again within one run.</summary>
-/// <param name="Value">Given by the driver.</param>
+/// <summary>Identifies a stream to a peer. Assigned by the driver and never reused within a run.</summary>
 public readonly record struct SessionId(long Value) : IComparable<SessionId>
 {
     /// <inheritdoc/>

@@ -3,10 +3,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>Names one copy: one holder's of one slice.</summary>
-/// <param name="Holder">Who says that it holds it.</param>
-/// <param name="Model">Model id.</param>
-/// <param name="Slice">Which slice.</param>
+/// <summary>Identifies a replica: one holder's copy of one slice.</summary>
 public readonly record struct CopyKey(NodeId Holder, Hash256 Model, int Slice) : IComparable<CopyKey>
 {
     /// <inheritdoc/>

@@ -5,13 +5,13 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// Draws the leaves that a challenge asks for. They follow from the nonce, so that the auditor cannot pick them and the
-/// holder cannot foresee them: lot i is SHA-256(domain | nonce | model | slice | i), its first 64 bits scaled to the
-/// number of leaves. A lot that was drawn before is drawn again.
+/// Selects the leaves of a challenge from its nonce, so that the challenger cannot choose them and the prover cannot
+/// predict them. Draw i is the first 64 bits of SHA-256(domain | nonce | model | slice | i), scaled to the number of
+/// leaves. Duplicates are redrawn.
 /// </summary>
 public static class LeafDraw
 {
-    /// <summary>Most leaves in one challenge: their answer stays well below the frame limit.</summary>
+    /// <summary>Maximum leaves per challenge, which keeps the answer well below the frame limit.</summary>
     public const int Most = 8;
 
     private const int MaxLots = 1024;
@@ -19,8 +19,7 @@ public static class LeafDraw
     private static ReadOnlySpan<byte> Domain => "weightswarm/leaves/1\0"u8;
     private static ReadOnlySpan<byte> PartsDomain => "weightswarm/parts/1\0"u8;
 
-    /// <summary>The leaves in the order of the slice: <paramref name="count"/> different ones, or all there
-    /// are.</summary>
+    /// <summary>Selects <paramref name="count"/> distinct leaves, or all if there are fewer, in slice order.</summary>
     public static ImmutableArray<LeafPlace> Of(SliceLeaves layout, Nonce nonce, Hash256 model, int slice, int count)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
@@ -33,8 +32,9 @@ public static class LeafDraw
         return [.. drawn.Select(index => PlaceOf(runs, index))];
     }
 
-    /// <summary>One leaf of some parts of a slice, by the first lot of another domain; null when they have
-    /// none.</summary>
+    /// <summary>
+    /// Selects one leaf within the given parts, using draw 0 of a separate domain; null if they have no leaves.
+    /// </summary>
     public static LeafPlace? Within(SliceLeaves layout, Nonce nonce, Hash256 model, int slice, PartMap parts)
     {
         var runs = layout.RunsOf(slice, parts);
@@ -50,6 +50,6 @@ public static class LeafDraw
             if (index < run.Leaves) return new LeafPlace(run.File, run.FirstLeaf + index);
             index -= run.Leaves;
         }
-        throw new ArgumentOutOfRangeException(nameof(index), index, "the slice has fewer leaves");
+        throw new ArgumentOutOfRangeException(nameof(index), index, "the leaf index is beyond the end of the slice");
     }
 }

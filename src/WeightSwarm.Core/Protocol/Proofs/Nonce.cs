@@ -4,8 +4,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>16 bytes that make a challenge unlike every other one.</summary>
-/// <param name="Value">The bytes, big-endian.</param>
+/// <summary>A 16-byte value, stored big-endian, that makes a challenge unique.</summary>
 public readonly record struct Nonce(UInt128 Value)
 {
     /// <summary>Length in bytes.</summary>
@@ -13,7 +12,7 @@ public readonly record struct Nonce(UInt128 Value)
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/nonce/1\0"u8;
 
-    /// <summary>The 16 bytes.</summary>
+    /// <summary>Returns the 16 bytes.</summary>
     public byte[] ToArray()
     {
         var bytes = new byte[Size];
@@ -21,15 +20,14 @@ public readonly record struct Nonce(UInt128 Value)
         return bytes;
     }
 
-    /// <summary>Reads exactly 16 bytes, or says no.</summary>
+    /// <summary>Reads a nonce; returns false unless there are exactly 16 bytes.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out Nonce nonce)
     {
         nonce = bytes.Length == Size ? new Nonce(BinaryPrimitives.ReadUInt128BigEndian(bytes)) : default;
         return bytes.Length == Size;
     }
 
-    /// <summary>The nonce that whoever has the secret gives this holder for this slice in this attempt: SHA-256 of all
-    /// of them, cut.</summary>
+    /// <summary>Derives a nonce as the truncated SHA-256 of a secret, the attempt, the slice and the holder.</summary>
     public static Nonce Derive(ReadOnlySpan<byte> secret, long attempt, Hash256 model, int slice, NodeId holder)
     {
         var bytes = new byte[Domain.Length + secret.Length + sizeof(long) + sizeof(int) + 2 * Hash256.Size];

@@ -3,10 +3,11 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>Lots that follow from the nonce of a challenge, so that nobody can pick or foresee them.</summary>
+/// <summary>Unpredictable numbers derived from the nonce of a challenge.</summary>
 internal static class NonceLot
 {
-    /// <summary>The first 64 bits of SHA-256(domain | nonce | model | slice | number), the numbers little-endian.
+    /// <summary>
+    /// Returns the first 64 bits of SHA-256(domain | nonce | model | slice | number); integers are little-endian.
     /// </summary>
     public static ulong Of(ReadOnlySpan<byte> domain, Nonce nonce, Hash256 model, int slice, int number)
     {

@@ -5,22 +5,22 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>One leaf and the hashes that tie it to its file.</summary>
-/// <param name="Block">The bytes of the leaf: 16 KiB, or the shorter end of a file.</param>
+/// <summary>A leaf and its Merkle proof.</summary>
+/// <param name="Block">The leaf's bytes: 16 KiB, or fewer at the end of a file.</param>
 /// <param name="Uncles">BEP 52 uncle hashes, lowest first, up to the file's pieces root.</param>
 public sealed record LeafProof(ReadOnlyMemory<byte> Block, ImmutableArray<Hash256> Uncles);
 
 /// <summary>
-/// Proves and checks possession of drawn leaves: each block must hash, with its uncles, to the pieces root that the
-/// manifest has for its file. Nothing but the manifest is needed to check, and nothing in the answer is believed.
+/// Creates and checks proofs of possession. Each block must hash, with its uncles, to its file's pieces root in the
+/// manifest. Checking requires only the manifest and trusts nothing in the answer.
 /// </summary>
 public static class PossessionProof
 {
-    /// <summary>The proof for one leaf, from the piece that it lies in.</summary>
-    /// <param name="metainfo">With the piece layers.</param>
-    /// <param name="layout">The same model's.</param>
+    /// <summary>Creates the proof for a leaf from the piece that contains it.</summary>
+    /// <param name="metainfo">Must include the piece layers.</param>
+    /// <param name="layout">The leaf layout of the same model.</param>
     /// <param name="place">The leaf.</param>
-    /// <param name="piece">All bytes of its piece, as long as <see cref="Metainfo.PieceBytes"/> says.</param>
+    /// <param name="piece">The complete piece, of the length given by <see cref="Metainfo.PieceBytes"/>.</param>
     public static LeafProof Prove(Metainfo metainfo, SliceLeaves layout, LeafPlace place, ReadOnlyMemory<byte> piece)
     {
         var file = layout.File(place.File);
@@ -37,12 +37,12 @@ public static class PossessionProof
         return new LeafProof(block, below.AddRange(above));
     }
 
-    /// <summary>Null when every drawn leaf is shown, in order; else what is wrong with the answer.</summary>
+    /// <summary>Returns null if every selected leaf is proven, in order; otherwise describes the fault.</summary>
     public static string? Fault(
         SliceLeaves layout, IReadOnlyList<LeafPlace> drawn, IReadOnlyList<LeafProof> proofs)
     {
-        if (drawn.Count == 0) return "the slice has no leaf to show";
-        if (proofs.Count != drawn.Count) return $"{proofs.Count} leaves are shown, {drawn.Count} were asked for";
+        if (drawn.Count == 0) return "the slice has no leaves to prove";
+        if (proofs.Count != drawn.Count) return $"the answer has {proofs.Count} leaves, not {drawn.Count}";
         for (var i = 0; i < drawn.Count; i++)
             if (Fault(layout, drawn[i], proofs[i]) is { } fault)
                 return $"leaf {drawn[i].Leaf} of '{layout.File(drawn[i].File).Path}' {fault}";
@@ -53,12 +53,12 @@ public static class PossessionProof
     {
         var bytes = layout.BytesOf(place);
         if (proof.Block.Length != bytes) return $"has {proof.Block.Length} bytes, not {bytes}";
-        // The height is fixed by the file, so that no inner node can pass for a leaf.
+        // The file determines the height, so an inner node cannot be passed off as a leaf.
         var height = layout.HeightOf(place.File);
-        if (proof.Uncles.Length != height) return $"comes with {proof.Uncles.Length} hashes, not {height}";
+        if (proof.Uncles.Length != height) return $"has {proof.Uncles.Length} hashes, not {height}";
         var leaf = MerkleTree.Leaf(proof.Block.Span);
         return MerkleTree.Check(leaf, place.Leaf, proof.Uncles, layout.File(place.File).PiecesRoot)
-            ? null : "does not lead to the file's pieces root";
+            ? null : "does not match the file's pieces root";
     }
 
     private static byte[] RowOf(ReadOnlySpan<byte> piece)

@@ -6,16 +6,15 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>A challenge to a claimant as it was read from the wire, within its limits.</summary>
-/// <param name="Nonce">Decides which leaf.</param>
-/// <param name="Model">Model id.</param>
-/// <param name="Slice">Which slice.</param>
-/// <param name="Parts">Of which parts, not none: what the claim says is there, and was not shown yet.</param>
+/// <summary>
+/// A validated challenge to a claimant. The nonce selects one leaf from <paramref name="Parts"/>, a non-empty set of
+/// parts that the claim lists as downloaded and that have not been proven yet.
+/// </summary>
 public sealed record ProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, PartMap Parts)
 {
     internal ChallengeHead Head => new(Nonce, Model, Slice);
 
-    /// <summary>As it is sent. A node that does not know it sees one for no leaves, and answers nothing.</summary>
+    /// <summary>Encodes the challenge. Older nodes see a challenge for zero leaves and do not answer.</summary>
     public V1.Challenge ToMessage()
     {
         var message = Head.ToMessage();
@@ -23,7 +22,7 @@ public sealed record ProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, Pa
         return message;
     }
 
-    /// <summary>The challenge, or null for one that breaks the limits or is none.</summary>
+    /// <summary>Decodes a challenge; null if it is out of limits or of another kind.</summary>
     public static ProgressChallenge? Read(V1.Challenge message) =>
         ChallengeHead.Read(message) is { } head && message is { Leaves: 0, Spans: 0 } &&
         message.Parts.Length is >= 1 and <= PartMap.MaxBytes &&
@@ -31,21 +30,16 @@ public sealed record ProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, Pa
             ? new ProgressChallenge(head.Nonce, head.Model, head.Slice, parts)
             : null;
 
-    /// <summary>The leaf that is asked for; null when the parts have none.</summary>
+    /// <summary>Returns the requested leaf; null if the parts have no leaves.</summary>
     public LeafPlace? LeafOf(SliceLeaves layout) => LeafDraw.Within(layout, Nonce, Model, Slice, Parts);
 }
 
-/// <summary>Makes and judges the signed answers to challenges of progress.</summary>
+/// <summary>Creates and checks signed answers to progress challenges.</summary>
 public static class ProgressAnswer
 {
     private static ReadOnlySpan<byte> Domain => "weightswarm/progress/1\0"u8;
 
-    /// <summary>A signed answer.</summary>
-    /// <param name="signer">The claimant.</param>
-    /// <param name="network">Of both.</param>
-    /// <param name="challenge">What is answered.</param>
-    /// <param name="state">Held only with a proof.</param>
-    /// <param name="proof">Of the drawn leaf; null for none.</param>
+    /// <summary>Creates a signed answer. The state may be Held only if a proof is given.</summary>
     public static V1.Answer Make(
         ISigner signer, NetworkId network, ProgressChallenge challenge, V1.AnswerState state, LeafProof? proof)
     {
@@ -55,7 +49,7 @@ public static class ProgressAnswer
         return answer;
     }
 
-    /// <summary>Judges an answer with nothing but the manifest's layout. Never throws, whatever came in.</summary>
+    /// <summary>Checks an answer using only the manifest's layout. Never throws, even on malformed input.</summary>
     public static ReceiptVerdict Judge(
         V1.Answer answer, NodeId claimant, NetworkId network, ISignatureVerifier verifier,
         ProgressChallenge challenge, SliceLeaves layout)
@@ -73,7 +67,7 @@ public static class ProgressAnswer
 
     private static ReceiptVerdict Judge(V1.Answer answer, ProgressChallenge challenge, SliceLeaves layout)
     {
-        // Parts that the slice does not have prove nothing, and whoever asked for them blames nobody.
+        // A challenge for parts that the slice lacks proves nothing and is not the claimant's fault.
         if (challenge.LeafOf(layout) is not { } leaf)
             return new ReceiptVerdict(ReceiptOutcome.Unknown, 0, "the slice has no such parts");
         var fault = PossessionProof.Fault(layout, [leaf], [.. answer.Proofs.Select(SignedAnswer.FromMessage)]);

@@ -6,16 +6,14 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>A challenge as it was read from the wire, within its limits.</summary>
-/// <param name="Nonce">Decides which leaves.</param>
-/// <param name="Model">Model id.</param>
-/// <param name="Slice">Which slice.</param>
-/// <param name="Leaves">How many leaves, 1 to <see cref="LeafDraw.Most"/>.</param>
+/// <summary>
+/// A validated possession challenge for 1 to <see cref="LeafDraw.Most"/> leaves, selected by the nonce.
+/// </summary>
 public sealed record ReceiptChallenge(Nonce Nonce, Hash256 Model, int Slice, int Leaves)
 {
     internal ChallengeHead Head => new(Nonce, Model, Slice);
 
-    /// <summary>As it is sent.</summary>
+    /// <summary>Encodes the challenge.</summary>
     public V1.Challenge ToMessage()
     {
         var message = Head.ToMessage();
@@ -23,25 +21,25 @@ public sealed record ReceiptChallenge(Nonce Nonce, Hash256 Model, int Slice, int
         return message;
     }
 
-    /// <summary>The challenge, or null for one that breaks the limits.</summary>
+    /// <summary>Decodes a challenge; null if it is out of limits.</summary>
     public static ReceiptChallenge? Read(V1.Challenge message) =>
         ChallengeHead.Read(message) is { } head && message.Leaves is >= 1 and <= LeafDraw.Most
             ? new ReceiptChallenge(head.Nonce, head.Model, head.Slice, (int)message.Leaves)
             : null;
 }
 
-/// <summary>What an answer is worth: the verdict, and the holder's own ticket.</summary>
+/// <summary>The result of checking an answer.</summary>
 /// <param name="Outcome">The verdict.</param>
-/// <param name="TicketMs">The holder's pending intent on the slice, 0 for none.</param>
-/// <param name="Fault">What is wrong with it, in words; empty for nothing.</param>
+/// <param name="TicketMs">The ticket of the holder's pending release intent for the slice; 0 for none.</param>
+/// <param name="Fault">Description of the fault; empty if there is none.</param>
 public sealed record ReceiptVerdict(ReceiptOutcome Outcome, long TicketMs, string Fault);
 
-/// <summary>Makes and judges the signed answers to challenges.</summary>
+/// <summary>Creates and checks signed answers to possession challenges.</summary>
 public static class ReceiptAnswer
 {
     private static ReadOnlySpan<byte> Domain => "weightswarm/answer/1\0"u8;
 
-    /// <summary>A signed answer.</summary>
+    /// <summary>Creates a signed answer.</summary>
     public static V1.Answer Make(
         ISigner signer, NetworkId network, ReceiptChallenge challenge, V1.AnswerState state,
         IReadOnlyList<LeafProof> proofs, long ticketMs)
@@ -53,7 +51,7 @@ public static class ReceiptAnswer
         return answer;
     }
 
-    /// <summary>Judges an answer with nothing but the manifest's layout. Never throws, whatever came in.</summary>
+    /// <summary>Checks an answer using only the manifest's layout. Never throws, even on malformed input.</summary>
     public static ReceiptVerdict Judge(
         V1.Answer answer, NodeId holder, NetworkId network, ISignatureVerifier verifier, ReceiptChallenge challenge,
         SliceLeaves layout)

@@ -1,16 +1,16 @@
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>How a challenge to a holder ended.</summary>
+/// <summary>The outcome of a challenge to a holder.</summary>
 public enum ReceiptOutcome
 {
-    /// <summary>It showed the leaves that were drawn, and says that it holds the slice.</summary>
+    /// <summary>The holder proved the selected leaves and confirmed that it holds the slice.</summary>
     Proven,
-    /// <summary>It answered with bytes that are not the model's.</summary>
+    /// <summary>The holder answered with wrong bytes.</summary>
     Failed,
-    /// <summary>It says that it does not hold the slice, or has it in its trash.</summary>
+    /// <summary>The holder does not have the slice, or has it only in its trash.</summary>
     NotHeld,
-    /// <summary>It answered, but neither with a proof nor against having it: busy, or without the metadata.</summary>
+    /// <summary>The answer was inconclusive: the holder is busy or lacks the metadata.</summary>
     Unknown,
-    /// <summary>No answer came in time.</summary>
+    /// <summary>The challenge timed out.</summary>
     Offline,
 }

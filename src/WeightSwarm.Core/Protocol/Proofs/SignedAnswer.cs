@@ -7,13 +7,10 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>What every challenge names, of whatever kind it is.</summary>
-/// <param name="Nonce">Of this challenge alone.</param>
-/// <param name="Model">Model id.</param>
-/// <param name="Slice">Which slice.</param>
+/// <summary>The fields common to all kinds of challenge.</summary>
 internal readonly record struct ChallengeHead(Nonce Nonce, Hash256 Model, int Slice)
 {
-    /// <summary>A challenge that asks for nothing yet.</summary>
+    /// <summary>Encodes the common fields; the caller adds those of its kind.</summary>
     public V1.Challenge ToMessage() => new()
     {
         Nonce = ByteString.CopyFrom(Nonce.ToArray()),
@@ -21,7 +18,7 @@ internal readonly record struct ChallengeHead(Nonce Nonce, Hash256 Model, int Sl
         Slice = (uint)Slice,
     };
 
-    /// <summary>The head, or null for one that breaks the limits.</summary>
+    /// <summary>Decodes the common fields; null if they are out of limits.</summary>
     public static ChallengeHead? Read(V1.Challenge message) =>
         Nonce.TryRead(message.Nonce.Span, out var nonce) && Hash256.TryRead(message.Model.Span, out var model) &&
         message.Slice < SliceLayout.MaxSlices
@@ -30,12 +27,12 @@ internal readonly record struct ChallengeHead(Nonce Nonce, Hash256 Model, int Sl
 }
 
 /// <summary>
-/// How answers of every kind are signed and attributed. The signature covers the kind's domain, the network, the
-/// challenge's head, the answer's state, and what the kind adds.
+/// Signs and authenticates answers of every kind. The signature covers the kind's domain, the network, the challenge's
+/// common fields, the answer's state and any kind-specific data.
 /// </summary>
 internal static class SignedAnswer
 {
-    /// <summary>An answer with everything but what the kind adds, and its signature.</summary>
+    /// <summary>Creates an answer without kind-specific data or a signature.</summary>
     public static V1.Answer Begin(ISigner signer, ChallengeHead head, V1.AnswerState state) => new()
     {
         Nonce = ByteString.CopyFrom(head.Nonce.ToArray()),
@@ -43,20 +40,17 @@ internal static class SignedAnswer
         Author = ByteString.CopyFrom(signer.PublicKey),
     };
 
-    /// <summary>Why an answer is not this holder's word on this challenge; null when it is.</summary>
-    /// <param name="answer">What came.</param>
-    /// <param name="holder">Who was asked.</param>
-    /// <param name="head">What was asked.</param>
-    /// <param name="verifier">Of signatures.</param>
-    /// <param name="signed">What its signature must cover.</param>
+    /// <summary>
+    /// Returns null if the holder signed this answer for this challenge; otherwise describes the mismatch.
+    /// </summary>
     public static string? Fault(
         V1.Answer answer, NodeId holder, ChallengeHead head, ISignatureVerifier verifier, byte[] signed) =>
-        !answer.Nonce.Span.SequenceEqual(head.Nonce.ToArray()) ? "it answers another challenge"
+        !answer.Nonce.Span.SequenceEqual(head.Nonce.ToArray()) ? "it answers a different challenge"
         : NodeId.Of(answer.Author.Span) != holder ? "it is signed by another node"
-        : !verifier.Verify(answer.Author.Span, signed, answer.Signature.Span) ? "its signature is wrong"
+        : !verifier.Verify(answer.Author.Span, signed, answer.Signature.Span) ? "its signature is invalid"
         : null;
 
-    /// <summary>What is signed. Numbers are little-endian.</summary>
+    /// <summary>Returns the bytes to sign. Integers are little-endian.</summary>
     public static byte[] Bytes(
         ReadOnlySpan<byte> domain, NetworkId network, ChallengeHead head, V1.AnswerState state,
         ReadOnlySpan<byte> added)
@@ -77,7 +71,7 @@ internal static class SignedAnswer
         return bytes;
     }
 
-    /// <summary>The hashes of the shown blocks, as they are signed.</summary>
+    /// <summary>Returns the concatenated hashes of the blocks, for signing.</summary>
     public static byte[] HashesOf(IReadOnlyList<V1.LeafProof> proofs)
     {
         var hashes = new byte[proofs.Count * Hash256.Size];
@@ -86,7 +80,6 @@ internal static class SignedAnswer
         return hashes;
     }
 
-    /// <summary>A proof as it is sent.</summary>
     public static V1.LeafProof ToMessage(LeafProof proof)
     {
         var uncles = new byte[proof.Uncles.Length * Hash256.Size];
@@ -98,10 +91,9 @@ internal static class SignedAnswer
         };
     }
 
-    /// <summary>A proof as it came.</summary>
     public static LeafProof FromMessage(V1.LeafProof proof)
     {
-        // A length that is no multiple of 32 makes a number of uncles that no file has.
+        // If the length is not a multiple of 32, use an uncle count that no file has, so the check fails.
         var whole = proof.Uncles.Length % Hash256.Size == 0;
         var uncles = new Hash256[whole ? proof.Uncles.Length / Hash256.Size : 64];
         for (var i = 0; whole && i < uncles.Length; i++)

@@ -6,24 +6,24 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// Draws the spans of a slice that a timed challenge has hashed: 4 MiB each, at places that follow from the nonce and
-/// that nobody can foresee; of a slice that is no larger than all spans together, the whole of it. Enough to read that
-/// fetching it takes longer.
+/// Selects the 4 MiB spans that a timed challenge hashes, at unpredictable offsets derived from the nonce. A slice no
+/// larger than all spans together is hashed completely. The spans are large enough that downloading them takes longer
+/// than reading them.
 /// </summary>
 public static class SpanDraw
 {
-    /// <summary>Spans of one challenge, at most.</summary>
+    /// <summary>Maximum number of spans per challenge.</summary>
     public const int Most = 16;
 
-    /// <summary>Leaves of 16 KiB in a span.</summary>
+    /// <summary>Number of 16 KiB leaves in a span.</summary>
     public const int LeavesPerSpan = 256;
 
-    /// <summary>Of a smaller slice nobody is asked: to fetch it takes hardly longer than to read it.</summary>
+    /// <summary>Minimum slice size, in leaves. A smaller slice downloads almost as fast as it can be read.</summary>
     public const int LeastLeaves = 2048;
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/spans/1\0"u8;
 
-    /// <summary>What is hashed, in this order: runs of leaves that lie in one file each. Spans may overlap.</summary>
+    /// <summary>Returns the runs of leaves to hash, in order. Each run is within one file. Spans may overlap.</summary>
     public static ImmutableArray<LeafRun> Of(SliceLeaves layout, Nonce nonce, Hash256 model, int slice, int count)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
@@ -40,7 +40,7 @@ public static class SpanDraw
         return drawn.DrainToImmutable();
     }
 
-    /// <summary>Bytes that are hashed.</summary>
+    /// <summary>Returns the total size of the runs in bytes.</summary>
     public static long BytesOf(SliceLeaves layout, ImmutableArray<LeafRun> runs) => runs.Sum(
         run => (run.Leaves - 1) * PieceLength.Leaf
             + layout.BytesOf(new LeafPlace(run.File, run.FirstLeaf + run.Leaves - 1)));

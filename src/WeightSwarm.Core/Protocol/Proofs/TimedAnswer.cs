@@ -4,16 +4,15 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Proofs;
 
-/// <summary>A timed challenge as it was read from the wire, within its limits.</summary>
-/// <param name="Nonce">Decides which spans, and is hashed first.</param>
-/// <param name="Model">Model id.</param>
-/// <param name="Slice">Which slice.</param>
-/// <param name="Spans">How many spans, 1 to <see cref="SpanDraw.Most"/>.</param>
+/// <summary>
+/// A validated timed challenge for 1 to <see cref="SpanDraw.Most"/> spans. The nonce selects the spans and is hashed
+/// before them.
+/// </summary>
 public sealed record TimedChallenge(Nonce Nonce, Hash256 Model, int Slice, int Spans)
 {
     internal ChallengeHead Head => new(Nonce, Model, Slice);
 
-    /// <summary>As it is sent. A node that does not know it sees one for no leaves, and answers nothing.</summary>
+    /// <summary>Encodes the challenge. Older nodes see a challenge for zero leaves and do not answer.</summary>
     public V1.Challenge ToMessage()
     {
         var message = Head.ToMessage();
@@ -21,47 +20,46 @@ public sealed record TimedChallenge(Nonce Nonce, Hash256 Model, int Slice, int S
         return message;
     }
 
-    /// <summary>The challenge, or null for one that breaks the limits or is none.</summary>
+    /// <summary>Decodes a challenge; null if it is out of limits or of another kind.</summary>
     public static TimedChallenge? Read(V1.Challenge message) =>
         ChallengeHead.Read(message) is { } head && message.Leaves == 0 && message.Spans is >= 1 and <= SpanDraw.Most
             ? new TimedChallenge(head.Nonce, head.Model, head.Slice, (int)message.Spans)
             : null;
 }
 
-/// <summary>How a timed challenge ended.</summary>
+/// <summary>The outcome of a timed challenge.</summary>
 public enum TimedOutcome
 {
-    /// <summary>No answer, or no clear one; also from a version that does not know timed challenges.</summary>
+    /// <summary>No answer or an inconclusive one, for example from a version without timed challenges.</summary>
     Unknown,
-    /// <summary>The right hash, in time: the bytes were near.</summary>
+    /// <summary>The correct hash arrived in time, so the data is local to the holder.</summary>
     InTime,
-    /// <summary>The right hash, too late for bytes that are near.</summary>
+    /// <summary>The correct hash arrived too late for a local read.</summary>
     Slow,
-    /// <summary>The holder says that it does not hold the slice.</summary>
+    /// <summary>The holder reports that it does not have the slice.</summary>
     NotHeld,
-    /// <summary>Another hash: one of the two has other bytes, and leaves will tell who.</summary>
+    /// <summary>The hashes differ. A leaf challenge determines which node has the wrong data.</summary>
     Different,
 }
 
-/// <summary>Makes and judges the signed answers to timed challenges.</summary>
+/// <summary>Creates and checks signed answers to timed challenges.</summary>
 public static class TimedAnswer
 {
-    // What a plain hard disk reads in a second; a slower one is allowed three times as long.
+    // Read speed of an ordinary hard disk. Provers are allowed three times as long.
     private const long DiskBytesPerSecond = 150_000_000;
     private const int Allowance = 3, WayMs = 1000;
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/timed/1\0"u8;
 
-    /// <summary>An answer to so many bytes that takes longer than this, from the challenge's sending to the answer's
-    /// coming, is slow. Milliseconds.</summary>
+    /// <summary>
+    /// Returns the time limit in milliseconds for hashing the given size, from sending the challenge to receiving the
+    /// answer.
+    /// </summary>
     public static long InTimeMs(long bytes) => WayMs + Allowance * 1000 * bytes / DiskBytesPerSecond;
 
-    /// <summary>A signed answer.</summary>
-    /// <param name="signer">The holder.</param>
-    /// <param name="network">Of both.</param>
-    /// <param name="challenge">What is answered.</param>
-    /// <param name="state">Held only with a hash.</param>
-    /// <param name="hash">SHA-256 of the nonce and the spans; null for none.</param>
+    /// <summary>
+    /// Creates a signed answer. The state may be Held only with a hash: the SHA-256 of the nonce and the spans.
+    /// </summary>
     public static V1.Answer Make(
         ISigner signer, NetworkId network, TimedChallenge challenge, V1.AnswerState state, Hash256? hash)
     {
@@ -71,14 +69,10 @@ public static class TimedAnswer
         return answer;
     }
 
-    /// <summary>Judges an answer. Never throws, whatever came in.</summary>
-    /// <param name="answer">What came.</param>
-    /// <param name="holder">Who was asked.</param>
-    /// <param name="network">Of both.</param>
-    /// <param name="verifier">Of signatures.</param>
-    /// <param name="challenge">What was asked.</param>
-    /// <param name="expected">The hash of the asker's own spans.</param>
-    /// <param name="isLate">It took longer than <see cref="InTimeMs"/>.</param>
+    /// <summary>
+    /// Checks an answer against the hash of the challenger's own spans. <paramref name="isLate"/> means that it took
+    /// longer than <see cref="InTimeMs"/>. Never throws, even on malformed input.
+    /// </summary>
     public static TimedOutcome Judge(
         V1.Answer answer, NodeId holder, NetworkId network, ISignatureVerifier verifier, TimedChallenge challenge,
         Hash256 expected, bool isLate)

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>What two nodes compare to see whether they have the same items in a range: 12 bytes.</summary>
+/// <summary>A 12-byte digest that two nodes compare to find out whether they have the same items in a range.</summary>
 public readonly record struct Fingerprint
 {
     /// <summary>Length in bytes.</summary>
@@ -18,14 +18,14 @@ public readonly record struct Fingerprint
         _b = BinaryPrimitives.ReadUInt32BigEndian(bytes[8..]);
     }
 
-    /// <summary>Reads 12 bytes, or says no.</summary>
+    /// <summary>Reads a fingerprint; returns false unless there are exactly 12 bytes.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out Fingerprint fingerprint)
     {
         fingerprint = bytes.Length == Size ? new Fingerprint(bytes) : default;
         return bytes.Length == Size;
     }
 
-    /// <summary>The 12 bytes in an array of their own.</summary>
+    /// <summary>Copies the 12 bytes to a new array.</summary>
     public byte[] ToArray()
     {
         var bytes = new byte[Size];
@@ -36,7 +36,7 @@ public readonly record struct Fingerprint
 
     private Fingerprint(ulong a, uint b) => (_a, _b) = (a, b);
 
-    /// <summary>Of a sum of ids: good among those who trust each other, and for nobody else.</summary>
+    /// <summary>Fingerprints a sum of ids. Safe only among nodes that trust each other.</summary>
     internal static Fingerprint OfSum(UInt128 sum, long count, FingerprintKey key)
     {
         var low = SplitMix64.Mix((ulong)sum ^ (ulong)key.Y);

@@ -5,7 +5,9 @@ internal sealed class IndexBranch : IndexNode
     private const int Capacity = 32;
     private readonly IndexNode[] _children = new IndexNode[Capacity];
 
-    /// <summary>From index 1 on: after everything in the child to the left, not after anything in the child.</summary>
+    /// <summary>
+    /// For i >= 1, separator i is greater than all items in child i - 1 and at most any item in child i.
+    /// </summary>
     private readonly IndexItem[] _separators = new IndexItem[Capacity];
     private int _width;
     private long _count;
@@ -31,7 +33,7 @@ internal sealed class IndexBranch : IndexNode
 
     public override bool IsSparse => _width < Capacity / 4;
 
-    /// <summary>The only child, when there is just one.</summary>
+    /// <summary>The single child, or null if the branch does not have exactly one.</summary>
     public IndexNode? OnlyChild => _width == 1 ? _children[0] : null;
 
     public override IndexNode? Add(in IndexItem item, out bool added)

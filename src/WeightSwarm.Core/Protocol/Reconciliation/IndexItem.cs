@@ -2,10 +2,8 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>
-/// A record as reconciliation sees it, ordered by day and then by id: differences are mostly recent ones.
-/// </summary>
-/// <param name="Day">The day on which it was issued, days since 1970-01-01 UTC. The id commits to it.</param>
+/// <summary>A record's reconciliation key, ordered by day and then by id because most differences are recent.</summary>
+/// <param name="Day">The day of issue, in days since 1970-01-01 UTC. The id commits to it.</param>
 /// <param name="Id">The record's id.</param>
 public readonly record struct IndexItem(uint Day, Hash256 Id) : IComparable<IndexItem>
 {

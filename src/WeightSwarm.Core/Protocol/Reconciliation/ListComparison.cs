@@ -2,15 +2,13 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>Compares the ids that a peer has in a range, ascending, with the items that we have there.</summary>
+/// <summary>Compares a peer's sorted ids in a range with the local items in that range.</summary>
 internal struct ListComparison(Hash256[] theirs, List<Hash256> toPush) : IRunVisitor
 {
     private readonly bool[] _found = new bool[theirs.Length];
     private long _seen;
 
-    /// <summary>
-    /// How many of our items come before the first one that did not fit into the push list; -1: all fit.
-    /// </summary>
+    /// <summary>Offset of the first local item that did not fit in the push list; -1 if all fit.</summary>
     public long FirstLeft { get; private set; } = -1;
 
     public void Visit(ReadOnlySpan<IndexItem> run)
@@ -25,7 +23,7 @@ internal struct ListComparison(Hash256[] theirs, List<Hash256> toPush) : IRunVis
         }
     }
 
-    /// <summary>The ids of the peer that none of our items has.</summary>
+    /// <summary>Appends the peer's ids that are missing locally.</summary>
     public readonly void AddMissing(List<Hash256> toWant)
     {
         for (int i = 0; i < theirs.Length; i++)

@@ -3,14 +3,14 @@ using System.Runtime.CompilerServices;
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>
-/// Arithmetic modulo the prime 2^127 - 1. Results are in [0, 2^127 - 1), and arguments must be. The halves are handled
-/// one by one, because the compiler makes poor code of UInt128, and this is the inner loop of every fingerprint.
+/// Arithmetic modulo the prime 2^127 - 1. Arguments and results are in [0, 2^127 - 1). Works on 64-bit halves because
+/// the compiler generates poor code for UInt128 and this is the inner loop of every fingerprint.
 /// </summary>
 internal static class Mersenne127
 {
     private const ulong Low63 = ulong.MaxValue >> 1;
 
-    /// <summary>Any 128 bits, modulo the prime.</summary>
+    /// <summary>Reduces any 128-bit value modulo the prime.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static UInt128 Reduce(UInt128 value) => Fold((ulong)(value >> 64), (ulong)value);
 
@@ -22,7 +22,7 @@ internal static class Mersenne127
         return Fold((ulong)(left >> 64) + (ulong)(right >> 64) + carry, low);
     }
 
-    /// <summary>Schoolbook on 64-bit halves; what is at 2^127 and above comes back at 1, since 2^127 = 1.</summary>
+    /// <summary>Schoolbook multiplication on 64-bit halves. Bits from 127 up wrap around, since 2^127 = 1.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static UInt128 Multiply(UInt128 left, UInt128 right)
     {
@@ -44,7 +44,7 @@ internal static class Mersenne127
         return Fold((r1 & Low63) + high1 + (low < r0 ? 1UL : 0UL), low);
     }
 
-    /// <summary>Brings 128 bits below the prime: the top bit comes back at 1, and the prime itself is 0.</summary>
+    /// <summary>Reduces 128 bits: the top bit wraps around to bit 0, and the prime itself becomes 0.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static UInt128 Fold(ulong high, ulong low)
     {

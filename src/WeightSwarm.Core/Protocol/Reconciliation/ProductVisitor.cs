@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>Multiplies up a range. Two chains, because one multiplication has to wait for the one before it.</summary>
+/// <summary>Computes the product over a range, in two independent chains so that multiplications can overlap.</summary>
 internal struct ProductVisitor(FingerprintKey key) : IRunVisitor
 {
     private readonly UInt128 _y = key.Y;

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>Where a range starts (inclusive) or ends (exclusive): at a key, or after everything.</summary>
+/// <summary>The inclusive start or exclusive end of a range: a key, or the position after all items.</summary>
 public readonly record struct RangeBound : IComparable<RangeBound>
 {
     private RangeBound(IndexItem key, bool isEnd) => (Key, IsEnd) = (key, isEnd);
@@ -13,7 +13,7 @@ public readonly record struct RangeBound : IComparable<RangeBound>
     /// <summary>After every item.</summary>
     public static RangeBound End { get; } = new(default, isEnd: true);
 
-    /// <summary>The least item that is not before the bound; meaningless for <see cref="End"/>.</summary>
+    /// <summary>The smallest key at or after the bound; undefined for <see cref="End"/>.</summary>
     public IndexItem Key { get; }
 
     /// <summary>True for the bound after every item.</summary>
@@ -23,7 +23,7 @@ public readonly record struct RangeBound : IComparable<RangeBound>
     public static RangeBound Before(IndexItem key) => new(key, isEnd: false);
 
     /// <summary>
-    /// The bound with the fewest bytes of id that parts two items: after <paramref name="left"/>, and not after
+    /// Returns the bound with the shortest id prefix that is after <paramref name="left"/> and not after
     /// <paramref name="right"/>.
     /// </summary>
     /// <exception cref="ArgumentException">left is not before right.</exception>

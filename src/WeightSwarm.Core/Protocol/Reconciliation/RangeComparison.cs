@@ -2,14 +2,11 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>
-/// The work on one message: compares the peer's ranges with the index and writes what we say to them.
-/// </summary>
+/// <summary>Processes one message: compares the peer's ranges with the index and builds the reply.</summary>
 /// <remarks>
-/// A range that differs is expanded: listed when we have few items there, else split. When the message gets full, the
-/// ranges that are left are answered with our fingerprints of the same ranges, so that the peer expands them; when even
-/// these do not fit, with one fingerprint over all. A few expansions go before everything else, so that each round
-/// gets somewhere.
+/// A range that differs is expanded: listed if it has few local items, otherwise split. When the reply is nearly full,
+/// each remaining range is echoed with the local fingerprint, so that the peer expands it. If even those do not fit,
+/// one fingerprint covers them all. The first few expansions take priority, so every round makes progress.
 /// </remarks>
 internal sealed class RangeComparison(RecordIndex index, FingerprintKey key)
 {
@@ -27,8 +24,7 @@ internal sealed class RangeComparison(RecordIndex index, FingerprintKey key)
     public long ItemsRead { get; private set; }
 
     /// <summary>
-    /// Writes the whole index as the initiator's first message: as 16 parts or, if it is likely to be the peer's too,
-    /// as one.
+    /// Writes the initiator's first message: the whole index as 16 ranges, or as one if the sets are probably equal.
     /// </summary>
     public void Open(bool asOne)
     {
@@ -75,14 +71,14 @@ internal sealed class RangeComparison(RecordIndex index, FingerprintKey key)
     }
 
     /// <summary>
-    /// True when there is room for a skip, the expansion, so many echoes, and one skip and echo of all the rest.
+    /// Whether there is space for a skip, the expansion, the given echoes, and a final skip and echo.
     /// </summary>
     private bool CanExpand(long count, int echoes) => count < ReconcileLimits.ListBelow
         ? _writer.HasRoom(1 + 1 + echoes + 2, (int)count * Hash256.Size)
         : _writer.HasRoom(1 + ReconcileLimits.SplitInto + echoes + 2);
 
     /// <summary>
-    /// Answers a range with our fingerprint of it, and with it all that follow when there is no more room.
+    /// Replies with the local fingerprint of a range, extended over all remaining ranges if the reply is full.
     /// </summary>
     private void Echo(RangeBound lower, List<ReceivedRange> ranges, int i, long from, long to)
     {

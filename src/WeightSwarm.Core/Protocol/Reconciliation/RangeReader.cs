@@ -4,15 +4,13 @@ using Body = WeightSwarm.V1.Range.BodyOneofCase;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>A range of a message that was checked: its bounds are ordered and its body has a legal length.</summary>
+/// <summary>A validated range: its bounds are ordered and its body has a valid length.</summary>
 internal readonly record struct ReceivedRange(int Position, RangeBound Lower, RangeBound Upper, V1.Range Wire);
 
-/// <summary>Checks a message as a whole, before any work is done on it.</summary>
+/// <summary>Validates a complete message before it is processed.</summary>
 internal static class RangeReader
 {
-    /// <summary>
-    /// Reads the ranges that are not skipped; null, and a reason, for a message that breaks the protocol.
-    /// </summary>
+    /// <summary>Returns the ranges that are not skipped, or null and a reason if the message is malformed.</summary>
     public static List<ReceivedRange>? Read(Reconcile message, out string reason)
     {
         reason = HeaderFault(message) ?? "";
@@ -41,7 +39,7 @@ internal static class RangeReader
             return $"{message.Ranges.Count} ranges, at most {ReconcileLimits.MaxRanges} are allowed";
         if (message.Scope > ReconcileLimits.MaxScope)
             return $"scope {message.Scope}, at most {ReconcileLimits.MaxScope} is allowed";
-        if (message.Salt.Length != salt) return $"a salt of {message.Salt.Length} bytes where {salt} are due";
+        if (message.Salt.Length != salt) return $"a salt of {message.Salt.Length} bytes, expected {salt}";
         int size = message.CalculateSize();
         return size > ReconcileLimits.MaxMessageBytes
             ? $"{size} bytes, at most {ReconcileLimits.MaxMessageBytes} are allowed"
@@ -75,7 +73,7 @@ internal static class RangeReader
     private static string? UpperFault(V1.Range range, RangeBound lower, out RangeBound upper)
     {
         upper = RangeBound.End;
-        if (lower.IsEnd) return "follows the one without an end";
+        if (lower.IsEnd) return "follows the unbounded range";
         if (range.UntilId.Length > Hash256.Size)
             return $"an until_id of {range.UntilId.Length} bytes, at most {Hash256.Size} are allowed";
         if (range.UntilDays == 0 && range.UntilId.IsEmpty) return null;

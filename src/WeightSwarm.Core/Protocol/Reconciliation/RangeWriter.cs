@@ -4,13 +4,11 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>
-/// Collects the ranges of a message in order, fills the gaps with skips, and knows how much room is left.
-/// </summary>
+/// <summary>Collects the ranges of a message in order, fills gaps with skips and tracks the remaining space.</summary>
 internal sealed class RangeWriter
 {
     /// <summary>
-    /// No range without a list has more bytes: tag and length 3, days 6, id 34, fingerprint 14, rounded up.
+    /// Maximum size of a range without ids: tag and length 3, days 6, id 34, fingerprint 14, rounded up.
     /// </summary>
     private const int RangeBytes = 64;
 
@@ -21,7 +19,7 @@ internal sealed class RangeWriter
 
     public bool IsEmpty => _ranges.Count == 0;
 
-    /// <summary>True when so many more ranges, skips included, with so many bytes of ids in all surely fit.</summary>
+    /// <summary>Whether the given number of ranges, including skips, and bytes of ids are certain to fit.</summary>
     public bool HasRoom(int ranges, int idBytes = 0) =>
         _ranges.Count + ranges <= ReconcileLimits.MaxRanges
         && _bytes + (ranges * RangeBytes) + idBytes <= ReconcileLimits.MaxMessageBytes;

@@ -1,27 +1,26 @@
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>What one message, one answer and one session may hold, for both sides.</summary>
+/// <summary>Limits on reconciliation messages and sessions. They apply to both sides.</summary>
 internal static class ReconcileLimits
 {
-    /// <summary>Bytes of one message: a frame of 64 KiB less its own header.</summary>
+    /// <summary>Maximum message size: a 64 KiB frame minus its header.</summary>
     public const int MaxMessageBytes = (64 * 1024) - 16;
 
-    /// <summary>Ranges of one message.</summary>
     public const int MaxRanges = 1_000;
 
-    /// <summary>Ids that a peer may list in one range.</summary>
+    /// <summary>Maximum number of ids that a peer may list in one range.</summary>
     public const int MaxListedIds = 1_024;
 
     /// <summary>The scope of the last bucket.</summary>
     public const int MaxScope = (1 << 10) + 1;
 
-    /// <summary>Messages of the initiator in one session.</summary>
+    /// <summary>Maximum number of messages that the initiator sends in one session.</summary>
     public const int MaxRounds = 16;
 
-    /// <summary>Ids to push that one step gives out; what is beyond is kept for the next round.</summary>
+    /// <summary>Maximum number of records pushed per step; the rest wait for the next round.</summary>
     public const int MaxPushPerStep = 4_096;
 
-    /// <summary>A range with fewer items than this is listed; one with more is split.</summary>
+    /// <summary>Ranges with fewer items than this are listed; others are split.</summary>
     public const int ListBelow = 32;
 
     /// <summary>The number of parts into which a range is split.</summary>

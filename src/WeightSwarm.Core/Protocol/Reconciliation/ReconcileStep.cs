@@ -3,39 +3,34 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
-/// <summary>How things stand after a message.</summary>
+/// <summary>The state of a session after a message.</summary>
 internal enum ReconcileOutcome
 {
     /// <summary>There is more to compare: send the reply.</summary>
     Continue,
 
-    /// <summary>All is compared. A responder still sends its reply, which tells the initiator so.</summary>
+    /// <summary>The comparison is complete. A responder still sends its reply, to inform the initiator.</summary>
     Done,
 
-    /// <summary>
-    /// The initiator has used its 16 rounds with more to compare; another session goes on from there.
-    /// </summary>
+    /// <summary>The initiator used all 16 rounds without finishing; a new session continues the work.</summary>
     OutOfRounds,
 
     /// <summary>An answer to a session that is not open here: ignore it.</summary>
     Stale,
 
-    /// <summary>The peer broke the protocol; see <see cref="ReconcileStep.Reason"/>.</summary>
+    /// <summary>The message is invalid; see <see cref="ReconcileStep.Reason"/>.</summary>
     Malformed,
 }
 
-/// <summary>What one received message leads to.</summary>
-/// <param name="Outcome">How things stand.</param>
-/// <param name="Reply">The message to send, after what is pushed; null when there is none.</param>
+/// <summary>The result of processing one message.</summary>
+/// <param name="Outcome">The state of the session.</param>
+/// <param name="Reply">The message to send after the pushed records, if any.</param>
 /// <param name="ToPush">Ids that we have and the peer lacks, at most 4,096.</param>
-/// <param name="ToWant">
-/// Ids that the peer has and we lack in its ranges, at most 2,048. A dishonest peer can name ids that the index has
-/// under another day, or that exist nowhere: look before asking.
-/// </param>
-/// <param name="ItemsRead">The work done, in items read from the index: at most twice its count.</param>
-/// <param name="Reason">
-/// For <see cref="ReconcileOutcome.Malformed"/>: what was wrong, with the value. Else null.
-/// </param>
+/// <param name="ToWant">At most 2,048 ids that the peer has and we lack in its ranges. A dishonest peer can list ids
+/// that are indexed under another day or do not exist, so look them up before requesting them.</param>
+/// <param name="ItemsRead">Number of items read from the index, at most twice its size.</param>
+/// <param name="Reason">For <see cref="ReconcileOutcome.Malformed"/>, the error and the offending value; otherwise
+/// null.</param>
 internal sealed record ReconcileStep(
     ReconcileOutcome Outcome,
     Reconcile? Reply,

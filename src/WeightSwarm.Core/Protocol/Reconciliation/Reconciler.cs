@@ -4,17 +4,16 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>
-/// Range-based set reconciliation with one peer (Meyer: Range-based set reconciliation, 2023; the shape of
-/// negentropy). As a responder it keeps no state; as an initiator it keeps one open session. One for each link, over
-/// one shared index.
+/// Range-based set reconciliation with one peer (Meyer, 2023), modelled on negentropy. Stateless as a responder; keeps
+/// one open session as an initiator. Each link has its own instance over a shared index.
 /// </summary>
 /// <remarks>
-/// Both roles do the same with a range: equal fingerprints settle it, differing ones get a list or 16 smaller
-/// fingerprints back, and whoever receives a list pushes what the sender lacks and wants what itself lacks, with no
-/// further reply.
+/// Both roles process ranges in the same way. Equal fingerprints settle a range. Different ones are answered with a
+/// list of ids or 16 subranges. The receiver of a list pushes the records that the sender lacks and requests those that
+/// it lacks itself, with no further reply.
 /// </remarks>
-/// <param name="index">The records of this side.</param>
-/// <param name="trusts">The other side runs in this process and can be trusted, and trusts this one.</param>
+/// <param name="index">The local records.</param>
+/// <param name="trusts">Whether both sides run in this process and trust each other.</param>
 internal sealed class Reconciler(RecordIndex index, bool trusts = false)
 {
     private ulong _session;
@@ -23,35 +22,32 @@ internal sealed class Reconciler(RecordIndex index, bool trusts = false)
     private int _rounds;
     private bool _wasEqual;
 
-    /// <summary>Messages sent in the session that was opened last, 0 to 16.</summary>
+    /// <summary>Number of messages sent in the latest session, 0 to 16.</summary>
     public int Rounds => _rounds;
 
-    /// <summary>True while an answer of the peer is awaited.</summary>
+    /// <summary>Whether an answer from the peer is pending.</summary>
     public bool IsOpen => _key is not null;
 
-    /// <summary>Opens a session, in place of the one before it, and returns its first message.</summary>
-    /// <param name="session">Its number; answers to other numbers are stale.</param>
-    /// <param name="salt">
-    /// 16 unpredictable bytes for this session alone: <see cref="FingerprintKey.DeriveSalt"/>.
-    /// </param>
-    /// <exception cref="ArgumentException">The salt does not have 16 bytes.</exception>
+    /// <summary>Opens a session, replacing any previous one, and returns its first message.</summary>
+    /// <param name="session">The session number. Answers with any other number are stale.</param>
+    /// <param name="salt">16 unpredictable bytes, unique to this session; see
+    /// <see cref="FingerprintKey.DeriveSalt"/>.</param>
+    /// <exception cref="ArgumentException">The salt is not 16 bytes long.</exception>
     public Reconcile Start(ulong session, ReadOnlySpan<byte> salt)
     {
         _key = KeyOf(salt);
         (_session, _salt, _rounds) = (session, ByteString.CopyFrom(salt), 1);
         var comparison = new RangeComparison(index, _key);
-        // Between neighbours the usual answer is that nothing differs: then one fingerprint each way says it.
+        // Neighbours are usually in sync, and then one fingerprint each way is enough.
         comparison.Open(asOne: _wasEqual && index.Count > 0);
         _wasEqual = false;
         return Message(comparison);
     }
 
-    /// <summary>Forgets the open session, as when the peer does not answer.</summary>
+    /// <summary>Discards the open session, for example after a timeout.</summary>
     public void Abandon() => _key = null;
 
-    /// <summary>
-    /// Handles a message of the peer, whichever role it gives us. Never throws for what a peer sends.
-    /// </summary>
+    /// <summary>Handles a message as either initiator or responder. Never throws on invalid peer input.</summary>
     public ReconcileStep Handle(Reconcile message)
     {
         ArgumentNullException.ThrowIfNull(message);

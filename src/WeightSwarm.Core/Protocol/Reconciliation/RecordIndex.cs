@@ -1,10 +1,9 @@
 namespace WeightSwarm.Core.Protocol.Reconciliation;
 
 /// <summary>
-/// The ordered set of the records that a node has, for reconciliation: a B+ tree with counts. Adding, removing, rank
-/// and selection cost O(log n); a fingerprint costs a multiplication or two for each item in its range, see <see
-/// cref="FingerprintKey"/>, unless the key is a trusting one: then it costs O(log n). About 60 bytes per item. Not for
-/// use by several threads at once.
+/// A node's records in reconciliation order, stored in a B+ tree with subtree counts. Add, remove, rank and select are
+/// O(log n). A fingerprint costs one or two multiplications per item in its range (see <see cref="FingerprintKey"/>),
+/// or O(log n) with a trusting key. Uses about 60 bytes per item. Not thread-safe.
 /// </summary>
 public sealed class RecordIndex
 {
@@ -13,7 +12,7 @@ public sealed class RecordIndex
     /// <summary>The number of items.</summary>
     public long Count => _root.Count;
 
-    /// <summary>Adds an item; false when it is there already.</summary>
+    /// <summary>Adds an item; returns false if it is already present.</summary>
     public bool Add(IndexItem item)
     {
         IndexNode? split = _root.Add(item, out bool added);
@@ -21,7 +20,7 @@ public sealed class RecordIndex
         return added;
     }
 
-    /// <summary>Removes an item; false when it is not there.</summary>
+    /// <summary>Removes an item; returns false if it is not present.</summary>
     public bool Remove(IndexItem item)
     {
         if (!_root.Remove(item)) return false;
@@ -29,7 +28,7 @@ public sealed class RecordIndex
         return true;
     }
 
-    /// <summary>True when the item is there.</summary>
+    /// <summary>Whether the item is present.</summary>
     public bool Contains(IndexItem item)
     {
         long rank = _root.Rank(item);
@@ -39,8 +38,8 @@ public sealed class RecordIndex
     /// <summary>The number of items before the bound: 0 to <see cref="Count"/>.</summary>
     public long Rank(RangeBound bound) => bound.IsEnd ? Count : _root.Rank(bound.Key);
 
-    /// <summary>The item with so many items before it.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">There are not so many items.</exception>
+    /// <summary>Returns the item at a zero-based rank.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The rank is not in [0, Count).</exception>
     public IndexItem At(long rank)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(rank);
@@ -67,7 +66,7 @@ public sealed class RecordIndex
         return from == 0 && to == Count ? _root.Sum : _root.SumOf(from, to);
     }
 
-    /// <summary>Shows the items with ranks in [from, to) to the visitor, in order.</summary>
+    /// <summary>Visits the items with ranks in [from, to), in order.</summary>
     internal void Visit<TVisitor>(long from, long to, ref TVisitor visitor) where TVisitor : struct, IRunVisitor
     {
         ArgumentOutOfRangeException.ThrowIfNegative(from);

@@ -1,30 +1,37 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>What became of a record that was offered to the set.</summary>
+/// <summary>The verdict on a record offered to the record set.</summary>
 public enum Acceptance
 {
-    /// <summary>New, and now in the set.</summary>
+    /// <summary>The record is new and was stored.</summary>
     Accepted,
-    /// <summary>In the set already.</summary>
+    /// <summary>The record is already in the set.</summary>
     Duplicate,
-    /// <summary>Its register has a later value, or one of the same seq with a larger id (then the author is
-    /// flagged).</summary>
+    /// <summary>
+    /// The register holds a later record, or one with the same seq and a larger id (which flags the author).
+    /// </summary>
     Stale,
-    /// <summary>Signed for the same seq as another body and now in the set, having the larger id; the author is
-    /// flagged.</summary>
+    /// <summary>
+    /// The record has the same seq as a different stored one, and replaced it because its id is larger. The author is
+    /// flagged.
+    /// </summary>
     Equivocation,
-    /// <summary>No envelope within the limits, or a body or subject that its kind does not allow.</summary>
+    /// <summary>The envelope is invalid, or the subject or body is invalid for its kind.</summary>
     Malformed,
-    /// <summary>Issued, or numbered, further in the future than clocks may differ.</summary>
+    /// <summary>The issue time or seq is further in the future than the allowed clock skew.</summary>
     Future,
-    /// <summary>Its lease is over.</summary>
+    /// <summary>The lease has ended.</summary>
     Expired,
-    /// <summary>Its lease is longer than its kind allows.</summary>
+    /// <summary>The lease exceeds the maximum for its kind.</summary>
     TooLongLived,
-    /// <summary>Its author may not say this: no founder, no curator, or beyond the scope.</summary>
+    /// <summary>
+    /// The author may not publish this record: it is not the founder or a curator, or is out of scope.
+    /// </summary>
     NotAuthorised,
-    /// <summary>The signature is wrong.</summary>
+    /// <summary>The signature is invalid.</summary>
     BadSignature,
-    /// <summary>Of a bucket that this node does not subscribe to; not judged any further.</summary>
+    /// <summary>
+    /// The record belongs to a bucket that this node does not subscribe to, and was not checked further.
+    /// </summary>
     NotSubscribed,
 }

@@ -8,34 +8,34 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// What an auditor tells of its passes, all in one record: for a holder and a model eight bytes that name the two, a
-/// bitmap of slices, and how long ago. It makes a copy's audit known as fresh to those who did not make it; it takes
-/// nothing from anybody, and gives no credit back.
+/// Reads and writes audit reports: one record per auditor that lists its passed audits. Each pass has an eight-byte id
+/// for the holder and model, a slice bitmap and an age. A report shows other nodes that a replica was audited recently.
+/// It can neither discredit a replica nor restore its credit.
 /// </summary>
 public static class AuditReports
 {
-    /// <summary>Passes in one report, at most: it fits an envelope.</summary>
+    /// <summary>Maximum number of passes in a report, so that it fits in an envelope.</summary>
     public const int MaxPasses = 768;
 
-    /// <summary>"How long ago" comes in so many parts of an audit period.</summary>
+    /// <summary>Resolution of a pass's age: the number of units per audit period.</summary>
     public const int PartsPerPeriod = 8;
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/audited/1\0"u8;
 
-    /// <summary>For how long a pass is told, milliseconds.</summary>
+    /// <summary>Returns how long a pass is included in reports, in milliseconds.</summary>
     public static long WindowMs(Pace pace) => pace.AuditMs * 3 / 2;
 
-    /// <summary>For how long a pass makes a copy's audit fresh, milliseconds.</summary>
+    /// <summary>Returns how long a replica counts as recently audited after a pass, in milliseconds.</summary>
     public static long FreshMs(Pace pace) => 2 * pace.AuditMs;
 
-    /// <summary>How long a report lives, ms.</summary>
+    /// <summary>Returns the lease of a report, in milliseconds.</summary>
     public static long TtlMs(Pace pace) => Math.Min(FreshMs(pace), pace.LeaseTtlMs);
 
-    /// <summary>The live report of a node, or null.</summary>
+    /// <summary>Finds a node's live report; null if there is none.</summary>
     public static Record? Of(RecordSet records, NodeId auditor) =>
         records.Find(RecordKey.Of(auditor, RecordKind.AuditReport, []));
 
-    /// <summary>The eight bytes that name a holder and a model, as a big-endian number.</summary>
+    /// <summary>Returns the eight-byte id of a holder and model, as a big-endian number.</summary>
     public static ulong NameOf(NodeId holder, Hash256 model)
     {
         Span<byte> bytes = stackalloc byte[Domain.Length + 2 * Hash256.Size];
@@ -45,8 +45,10 @@ public static class AuditReports
         return Hash256.Of(bytes).Prefix;
     }
 
-    /// <summary>The passes of the window, the newest first, but none of a copy that failed since; what does not fit is
-    /// left out.</summary>
+    /// <summary>
+    /// Builds a report of the passes in the window, newest first and truncated to fit. Replicas that have failed since
+    /// are left out.
+    /// </summary>
     public static V1.AuditReport Write(
         IReadOnlyDictionary<CopyKey, CopyAudits> copies, long unixMs, Pace pace)
     {
@@ -69,12 +71,14 @@ public static class AuditReports
         return report;
     }
 
-    /// <summary>Whether a body keeps the limits.</summary>
+    /// <summary>Whether a body is within the limits.</summary>
     internal static bool IsSound(V1.AuditReport body) => body.Passes.Count <= MaxPasses &&
         body.Passes.All(p => p.Slices.Length is > 0 and <= RecordBodies.MaxSlices / 8 && p.Ago <= 1 << 10);
 
-    /// <summary>When the author of a report last passed a copy, by its own clock, to an eighth of a period, rounded
-    /// down, Unix milliseconds; 0: it does not say that it did.</summary>
+    /// <summary>
+    /// Returns when the report's author last passed a replica, in Unix milliseconds by its own clock, rounded down to
+    /// an eighth of a period; 0 if the report lists no pass.
+    /// </summary>
     public static long PassedMs(Record report, CopyKey copy, Pace pace)
     {
         var name = NameOf(copy.Holder, copy.Model);

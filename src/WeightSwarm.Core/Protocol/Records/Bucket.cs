@@ -4,25 +4,25 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Buckets part the models of a large network, so that a node need not hear of all of them. Pure functions, the same
-/// on every node: docs/internals/protocol-buckets.md.
+/// Assigns the models of a large network to buckets, so that a node does not need the records of all of them. These are
+/// pure functions, identical on every node; see docs/internals/protocol-buckets.md.
 /// </summary>
 internal static class Bucket
 {
-    /// <summary>There are 2^10 buckets at most.</summary>
+    /// <summary>There are at most 2^10 buckets.</summary>
     public const int MaxBits = 10;
 
-    /// <summary>A node subscribes to so many at most.</summary>
+    /// <summary>Maximum number of buckets that one node subscribes to.</summary>
     public const int MaxOfNode = 64;
 
-    /// <summary>Stands for the bucket of a record that goes to everybody.</summary>
+    /// <summary>The bucket value for global records, which every node stores.</summary>
     public const int None = -1;
 
     private const ulong DutySeed = 0x6475_7479_2D2D_7631;
 
-    /// <summary>The bucket of a model: the top bits of the hash of its id.</summary>
-    /// <param name="model">Model id.</param>
-    /// <param name="bits">1 to 10.</param>
+    /// <summary>
+    /// Returns a model's bucket: the top <paramref name="bits"/> (1 to 10) bits of the hash of its id.
+    /// </summary>
     public static int Of(Hash256 model, int bits = MaxBits)
     {
         Span<byte> id = stackalloc byte[Hash256.Size];
@@ -30,7 +30,7 @@ internal static class Bucket
         return Of(id, bits);
     }
 
-    /// <summary>The bucket of a record: that of its model, or <see cref="None"/>.</summary>
+    /// <summary>Returns the bucket of a record's model, or <see cref="None"/> for a global record.</summary>
     public static int Of(Record record, int bits)
     {
         ArgumentNullException.ThrowIfNull(record);
@@ -39,9 +39,8 @@ internal static class Bucket
     }
 
     /// <summary>
-    /// The bucket that a node watches whatever it holds: the one with the smallest score, of equal ones the first.
-    /// Whose duty a bucket is follows from the ids alone, so that none is without watchers when all its holders are
-    /// gone.
+    /// Returns the bucket that a node subscribes to regardless of what it holds: the one with the lowest score, or the
+    /// first in a tie. It depends only on the node id, so a bucket keeps subscribers after its holders are gone.
     /// </summary>
     public static int DutyOf(NodeId node, int bits = MaxBits)
     {

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>The buckets that a node record names.</summary>
+/// <summary>Validates the bucket list of a node record.</summary>
 internal static class BucketBodies
 {
     public static bool IsSound(IReadOnlyList<uint> buckets)

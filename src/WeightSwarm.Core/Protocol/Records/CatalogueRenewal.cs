@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>Decides which charters and entries their author signs again.</summary>
+/// <summary>Selects the charters and entries that their author must re-sign.</summary>
 public static class CatalogueRenewal
 {
     /// <summary>Records per round, so that a large catalogue stays within the peers' push budget.</summary>
@@ -20,7 +20,7 @@ public static class CatalogueRenewal
 
         if (!records.Any(IsDue)) return [];
         List<Record> due = [.. records.Where(r => r.Kind == RecordKind.Charter && IsDue(r))];
-        // A 0.1 daemon takes the revision signed last as `main`, so the later revisions of a model are renewed too.
+        // A 0.1 daemon treats the revision signed last as `main`, so renew a model's later revisions too.
         var models = records.Where(r => r.Kind == RecordKind.Entry)
             .OrderBy(r => EntryBodies.ReadDates(r).AddedMs).ThenBy(r => r.Seq)
             .GroupBy(r => r.Parsed(V1.Entry.Parser).Model, StringComparer.OrdinalIgnoreCase);

@@ -3,10 +3,10 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>The part of a node's body that says which models it declines.</summary>
+/// <summary>Converts and validates the decline rules in a node record.</summary>
 public static class DeclineBodies
 {
-    /// <summary>The rules of a well-formed node record.</summary>
+    /// <summary>Decodes the rules of a well-formed node record.</summary>
     public static Declines Declines(V1.Node body) => body.Declines.Count == 0
         ? Content.Models.Declines.None
         : new Declines([.. body.Declines.Select(d => new DeclineRule
@@ -18,7 +18,7 @@ public static class DeclineBodies
             Reason = d.Reason,
         })]);
 
-    /// <summary>The body of a rule.</summary>
+    /// <summary>Encodes a rule.</summary>
     public static V1.Decline Decline(DeclineRule rule) => new()
     {
         Licence = rule.Licence,
@@ -28,7 +28,7 @@ public static class DeclineBodies
         Reason = rule.Reason,
     };
 
-    /// <summary>Whether so many rules of that size are accepted in a node's record.</summary>
+    /// <summary>Whether the rules are within the count and size limits of a node record.</summary>
     public static bool Fit(ImmutableArray<DeclineRule> rules) => IsSound([.. rules.Select(Decline)]);
 
     internal static bool IsSound(IReadOnlyCollection<V1.Decline> bodies) =>

@@ -5,12 +5,12 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>From an entry to its body and back; proposals carry the same body.</summary>
+/// <summary>Converts between entries and their record bodies. Proposals contain the same body.</summary>
 internal static class EntryBodies
 {
     /// <summary>
-    /// The entry of a sound body. Names end up in paths and commands, so an invalid name or revision is replaced by one
-    /// derived from the content: a copy that an older version stored under it stays restorable.
+    /// Decodes a valid body. Names end up in paths and commands, so an invalid name or revision is replaced by one
+    /// derived from the content. A replica that an older version stored under it can then still be restored.
     /// </summary>
     public static Entry Entry(V1.Entry body) => new()
     {
@@ -36,7 +36,7 @@ internal static class EntryBodies
         Licence = body.Licence,
         Source = body.Source,
         Origin = body.Origin,
-        // Of any other length it is of a later version, and none here.
+        // Any other length comes from a later version and is treated as absent.
         ProofHash = Hash256.TryRead(body.ProofHash.Span, out var proof) ? proof : null,
         Copies = (int)body.Copies,
         Active = body.State == V1.EntryState.Active,
@@ -44,7 +44,6 @@ internal static class EntryBodies
         Facts = body.Facts is null ? null : FactsBodies.Facts(body.Facts),
     };
 
-    /// <summary>The body of an entry.</summary>
     public static V1.Entry Entry(Entry entry)
     {
         var body = new V1.Entry
@@ -90,7 +89,7 @@ internal static class EntryBodies
             (long)Math.Min(dates.ChangedMs, (ulong)record.IssuedMs))
         : new EntryDates(record.IssuedMs, record.Seq, record.IssuedMs);
 
-    /// <summary>The body of an entry record with its dates written out, ready for a new envelope.</summary>
+    /// <summary>Returns an entry record's body with explicit dates, ready for re-signing.</summary>
     public static ByteString WithDates(Record record)
     {
         var body = V1.Entry.Parser.ParseFrom(record.Body);
@@ -105,7 +104,7 @@ internal static class EntryBodies
         ChangedMs = (ulong)dates.ChangedMs,
     };
 
-    /// <summary>Whether the body is one of an entry about that subject.</summary>
+    /// <summary>Whether the body is a valid entry for the subject.</summary>
     public static bool IsSound(V1.Entry body, ReadOnlySpan<byte> subject) =>
         body.Model.Length is > 0 and <= RecordBodies.LongestText &&
         body.Revision.Length is > 0 and <= RecordBodies.LongestText &&

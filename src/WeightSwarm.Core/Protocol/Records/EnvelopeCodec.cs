@@ -6,17 +6,17 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Envelopes to and from bytes. The signature covers a domain string, the network id, the author's key and every field
-/// with its length, so that no part can pass for another (libp2p RFC 0002, BEP 44). The author's key is among the
-/// signed bytes so that two authors who say the same thing at the same time make two records with two ids.
+/// Encodes, decodes and signs envelopes. The signature covers a domain string, the network id, the author's key and
+/// every field with its length, so no field can be mistaken for another (libp2p RFC 0002, BEP 44). Including the
+/// author's key gives identical statements by two authors different record ids.
 /// </summary>
 public static class EnvelopeCodec
 {
-    /// <summary>The largest serialized envelope, bytes.</summary>
+    /// <summary>Maximum size of a serialised envelope, in bytes.</summary>
     public const int MaxBytes = 16 * 1024;
-    /// <summary>The longest subject, bytes.</summary>
+    /// <summary>Maximum size of a subject, in bytes.</summary>
     public const int MaxSubjectBytes = 64;
-    /// <summary>The longest author key, bytes (P-256 has 91).</summary>
+    /// <summary>Maximum size of an author's key, in bytes. A P-256 key has 91.</summary>
     public const int MaxAuthorBytes = 128;
 
     private static readonly MessageParser<V1.Envelope> UnknownDropped =
@@ -24,7 +24,7 @@ public static class EnvelopeCodec
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/1\0"u8;
 
-    /// <summary>The record of these bytes, or null for bytes that are no envelope within the limits.</summary>
+    /// <summary>Decodes a record; null if the bytes are not a valid envelope.</summary>
     public static Record? Read(ReadOnlyMemory<byte> bytes, NetworkId network)
     {
         if (bytes.Length is 0 or > MaxBytes) return null;
@@ -37,18 +37,18 @@ public static class EnvelopeCodec
         {
             return null;
         }
-        // What the signature does not cover is refused, or whoever passes a record on could pad it to the limit.
+        // Reject data that the signature does not cover, or a forwarding node could pad the record.
         return IsWithinLimits(envelope) && envelope.CalculateSize() == bytes.Length
             ? Make(bytes.ToArray(), envelope, network) : null;
     }
 
-    /// <summary>Makes and signs a record.</summary>
+    /// <summary>Creates and signs a record.</summary>
     public static Record Write(
         ISigner signer, NetworkId network, RecordKind kind, ReadOnlySpan<byte> subject, IMessage body,
         ulong seq, long issuedMs, long ttlMs) =>
         Write(signer, network, kind, subject, body.ToByteString(), seq, issuedMs, ttlMs);
 
-    /// <summary>Makes and signs a record around a body in its bytes.</summary>
+    /// <summary>Creates and signs a record with an already serialised body.</summary>
     public static Record Write(
         ISigner signer, NetworkId network, RecordKind kind, ReadOnlySpan<byte> subject, ByteString body,
         ulong seq, long issuedMs, long ttlMs)

@@ -3,28 +3,22 @@ using Google.Protobuf;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Where the parts of an envelope lie in its bytes. A node keeps tens of thousands of records: their bytes once, and
-/// not each part again in an array of its own.
+/// The positions of an envelope's fields within its bytes. A node keeps tens of thousands of records, so it stores
+/// their bytes once instead of copying each field.
 /// </summary>
-/// <param name="Author">The author's key.</param>
-/// <param name="Subject">The subject; may be empty.</param>
-/// <param name="Body">The body; may be empty.</param>
-/// <param name="Signature">The signature.</param>
 internal readonly record struct EnvelopeParts(
     EnvelopeParts.Part Author, EnvelopeParts.Part Subject, EnvelopeParts.Part Body, EnvelopeParts.Part Signature)
 {
-    /// <summary>Some of the bytes.</summary>
-    /// <param name="At">Where they begin.</param>
-    /// <param name="Length">How many there are.</param>
+    /// <summary>An offset and length within the envelope.</summary>
     internal readonly record struct Part(ushort At, ushort Length)
     {
-        /// <summary>The part, of the envelope's bytes.</summary>
         public ReadOnlySpan<byte> In(byte[] bytes) => bytes.AsSpan(At, Length);
     }
 
-    /// <summary>The parts of bytes of which this envelope was read, or to which it was written.</summary>
-    /// <param name="bytes">At most <see cref="EnvelopeCodec.MaxBytes"/>, with each field at most once.</param>
-    /// <param name="envelope">What they say.</param>
+    /// <summary>
+    /// Locates the fields of <paramref name="envelope"/> in its serialised bytes, which must have each field at most
+    /// once and be no longer than <see cref="EnvelopeCodec.MaxBytes"/>.
+    /// </summary>
     public static EnvelopeParts Of(byte[] bytes, V1.Envelope envelope)
     {
         var parts = default(EnvelopeParts);

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Formats;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>The part of an entry's body that says what its weights are.</summary>
+/// <summary>Converts and validates the part of an entry that describes the model's weights.</summary>
 internal static class FactsBodies
 {
     private const ulong MaxCount = 1UL << 60;

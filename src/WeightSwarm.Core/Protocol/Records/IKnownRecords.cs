@@ -1,15 +1,15 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Records whose form and signature were found good before, by the very bytes in memory that they came in. Where many
-/// cores run in one process they read and check each record once; everything that depends on the reader (its clock,
-/// its charter, what it has already) is judged by each for itself.
+/// A cache of records whose format and signature are valid, keyed by the memory that holds their bytes. It lets many
+/// cores in one process parse and verify each record once. Each core still makes the checks that depend on its own
+/// clock, charter and record set.
 /// </summary>
 public interface IKnownRecords
 {
-    /// <summary>The record of these bytes, when the same memory was read and found good before; else null.</summary>
+    /// <summary>Finds the record already verified for this exact memory; null if there is none.</summary>
     Record? Find(ReadOnlyMemory<byte> bytes);
 
-    /// <summary>Remembers a record that was found good.</summary>
+    /// <summary>Caches a verified record.</summary>
     void Add(Record record);
 }

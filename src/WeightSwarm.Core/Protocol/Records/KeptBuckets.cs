@@ -3,12 +3,9 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Which records a node keeps while it subscribes to some buckets only: its own, those that go to everybody, and those
-/// of its buckets.
+/// Selects the records that a sharded node keeps: its own, global ones and those in its subscribed buckets, out of
+/// 2^<paramref name="bits"/>.
 /// </summary>
-/// <param name="self">The node.</param>
-/// <param name="bits">There are 2^bits buckets.</param>
-/// <param name="buckets">Those to which it subscribes.</param>
 internal sealed class KeptBuckets(NodeId self, int bits, IEnumerable<int> buckets)
 {
     private readonly SortedSet<int> _buckets = [.. buckets];

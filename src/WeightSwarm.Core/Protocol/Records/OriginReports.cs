@@ -4,12 +4,11 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// The bodies of origin reports. None is malformed: daemons that do not know the kind pass every one on, and must not
-/// be blamed for it.
+/// Reads and writes origin reports. A report is never malformed, because daemons that do not know the kind forward all
+/// of them and must not be penalised for it.
 /// </summary>
 internal static class OriginReports
 {
-    /// <summary>The body for a finding.</summary>
     public static V1.OriginReport Write(OriginFinding finding) => new()
     {
         State = (V1.OriginState)finding.State,
@@ -21,7 +20,9 @@ internal static class OriginReports
     /// <summary>Whether the record's subject is a model id.</summary>
     public static bool IsAboutModel(Record record) => record.Subject.Length == Hash256.Size;
 
-    /// <summary>What a report says, with no time after its own; null where this version cannot read it.</summary>
+    /// <summary>
+    /// Reads a report, capping its times at the issue time; null if this version cannot interpret it.
+    /// </summary>
     public static OriginFinding? Read(Record record)
     {
         try

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// One signed fact, as received. Immutable; <see cref="Bytes"/> are kept and passed on unchanged, never encoded again.
+/// An immutable signed record. <see cref="Bytes"/> are stored and forwarded as received, never re-encoded.
 /// </summary>
 public sealed class Record
 {
@@ -19,27 +19,27 @@ public sealed class Record
         Key = RecordKey.Of(NodeId.Of(PublicKey), (RecordKind)envelope.Kind, Subject);
     }
 
-    /// <summary>The serialized envelope.</summary>
+    /// <summary>The serialised envelope.</summary>
     public ReadOnlyMemory<byte> Bytes => _bytes;
     /// <summary>SHA-256 of the signed bytes.</summary>
     public Hash256 Id { get; }
     /// <summary>SHA-256 of the author's key.</summary>
     public NodeId Author => Key.Author;
-    /// <summary>The register that this record is a value of.</summary>
+    /// <summary>The register that this record belongs to.</summary>
     public RecordKey Key { get; }
-    /// <summary>What it says; perhaps a value that this version does not know.</summary>
+    /// <summary>The record's kind, which may be unknown to this version.</summary>
     public RecordKind Kind => Key.Kind;
-    /// <summary>Larger wins within one register.</summary>
+    /// <summary>The sequence number. Within a register, the larger one wins.</summary>
     public ulong Seq { get; }
     /// <summary>The author's wall clock when it signed, Unix milliseconds.</summary>
     public long IssuedMs { get; }
-    /// <summary>How long it lives from then on, milliseconds.</summary>
+    /// <summary>Length of the lease from the issue time, in milliseconds.</summary>
     public long TtlMs => TtlS * 1000L;
-    /// <summary>Days since 1970-01-01 of <see cref="IssuedMs"/>: the coarse key of reconciliation.</summary>
+    /// <summary><see cref="IssuedMs"/> in days since 1970-01-01; the first part of the reconciliation key.</summary>
     public uint IssuedDay => (uint)(IssuedMs / 86_400_000);
-    /// <summary>What it is about; meaning by kind.</summary>
+    /// <summary>The subject, whose meaning depends on the kind.</summary>
     public ReadOnlySpan<byte> Subject => _parts.Subject.In(_bytes);
-    /// <summary>The message that the kind names.</summary>
+    /// <summary>The serialised message for the record's kind.</summary>
     public ReadOnlySpan<byte> Body => _parts.Body.In(_bytes);
     /// <summary>The author's SubjectPublicKeyInfo (DER).</summary>
     public ReadOnlySpan<byte> PublicKey => _parts.Author.In(_bytes);
@@ -49,31 +49,30 @@ public sealed class Record
     /// <summary>Whether it is a charter or an entry. These outlive their lease, which only 0.1 daemons obey.</summary>
     public bool IsPermanent => Kind is RecordKind.Charter or RecordKind.Entry;
 
-    /// <summary>Whether it only ends its predecessor. It stays in the set for the allowed clock skew.</summary>
+    /// <summary>
+    /// Whether the record only retracts its predecessor. It stays in the set for the allowed clock skew.
+    /// </summary>
     public bool IsRetraction => TtlMs == RecordSet.RetractionTtlMs;
 
-    /// <summary>Whether its time or sequence number is later than a time in Unix milliseconds.</summary>
+    /// <summary>Whether the issue time or sequence number is later than a time in Unix milliseconds.</summary>
     public bool IsDatedAfter(long unixMs) => IssuedMs > unixMs || Seq > (ulong)unixMs;
 
     private IMessage? _parsed;
     private object? _derived;
 
-    /// <summary>What a function makes of this record alone, made once: there is one such function for a kind.</summary>
+    /// <summary>Caches a value computed from this record alone. Each kind may use only one such function.</summary>
     internal T Derived<T>(Func<Record, T> make) where T : class => _derived as T ?? (T)(_derived = make(this));
 
-    /// <summary>The body as the message that its kind names, read once; nobody may change it.</summary>
-    /// <exception cref="InvalidProtocolBufferException">It is none.</exception>
+    /// <summary>Parses the body once and caches it. Callers must not modify the result.</summary>
+    /// <exception cref="InvalidProtocolBufferException">The body is malformed.</exception>
     internal T Parsed<T>(MessageParser<T> parser) where T : class, IMessage<T> =>
         _parsed as T ?? (T)(_parsed = parser.ParseFrom(Body));
 }
 
-/// <summary>Names one register: an author's statement of one kind about one subject.</summary>
-/// <param name="Author">Who.</param>
-/// <param name="Kind">What sort of statement.</param>
-/// <param name="Subject">SHA-256 of the subject's bytes.</param>
+/// <summary>Identifies a register: an author, a kind and the SHA-256 of a subject.</summary>
 public readonly record struct RecordKey(NodeId Author, RecordKind Kind, Hash256 Subject) : IComparable<RecordKey>
 {
-    /// <summary>The register of these parts.</summary>
+    /// <summary>Creates a key, hashing the subject.</summary>
     public static RecordKey Of(NodeId author, RecordKind kind, ReadOnlySpan<byte> subject) =>
         new(author, kind, Hash256.Of(subject));
 

@@ -4,36 +4,32 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>Gives out sequence numbers: increasing, also across restarts, unless rewound.</summary>
+/// <summary>Issues sequence numbers that increase, even across restarts, unless rewound.</summary>
 public interface ISequence
 {
     /// <summary>The largest number that may have been used.</summary>
     ulong Last { get; }
 
-    /// <summary>The next number, at least <paramref name="unixMs"/>; kept on disk before it is answered.</summary>
+    /// <summary>Returns the next number, at least <paramref name="unixMs"/>, after saving it to disk.</summary>
     ulong Next(long unixMs);
 
-    /// <summary>Makes sure that the next number is larger than <paramref name="seq"/>.</summary>
+    /// <summary>Ensures that the next number is larger than <paramref name="seq"/>.</summary>
     void JumpAbove(ulong seq);
 
     /// <summary>Durably lowers <see cref="Last"/> after a wrong clock pushed it beyond what peers accept.</summary>
     void RewindTo(ulong seq);
 }
 
-/// <summary>Makes the records of one key for one network.</summary>
+/// <summary>Creates and signs records with one key for one network.</summary>
 public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence sequence)
 {
     /// <summary>The id of the key.</summary>
     public NodeId Id { get; } = NodeId.Of(signer.PublicKey);
 
-    /// <summary>A new record, signed, with the next number.</summary>
-    /// <param name="kind">What it says.</param>
-    /// <param name="subject">What it is about.</param>
-    /// <param name="body">The message that the kind names.</param>
-    /// <param name="ttlMs">How long it lives.</param>
-    /// <param name="now">The time that it bears.</param>
-    /// <param name="clockTrusted">False: the number owes nothing to the clock. One of the year 2038 would be refused
-    /// until then, long after the clock was mended.</param>
+    /// <summary>
+    /// Creates a signed record with the next sequence number. Unless <paramref name="clockTrusted"/>, the number
+    /// ignores the clock: one from the year 2038 would be rejected until then, long after the clock was fixed.
+    /// </summary>
     public Record Make(
         RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs, Instant now, bool clockTrusted = true)
     {
@@ -41,10 +37,10 @@ public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence se
         return EnvelopeCodec.Write(signer, network, kind, subject, body, seq, now.UnixMs, ttlMs);
     }
 
-    /// <summary>The words of an earlier record of this key, with the next number and the time of now.</summary>
-    /// <param name="record">What is said again: kind, subject, body and how long it lives.</param>
-    /// <param name="now">The time that the new one bears.</param>
-    /// <param name="clockTrusted">As for <see cref="Make"/>.</param>
+    /// <summary>
+    /// Re-signs a record of this key with the next sequence number and the current time, keeping its kind, subject,
+    /// body and lease length. <paramref name="clockTrusted"/> is as for <see cref="Make"/>.
+    /// </summary>
     public Record Again(Record record, Instant now, bool clockTrusted = true)
     {
         var seq = sequence.Next(clockTrusted ? now.UnixMs : 0);
@@ -77,7 +73,8 @@ public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence se
             signer, network, record.Kind, record.Subject, body, seq, unixMs, RecordSet.CatalogueTtlMs);
     }
 
-    /// <summary>A record of this key, newer than any that was made here, came back from the network: number above
-    /// it.</summary>
+    /// <summary>
+    /// Continues numbering above a record of this key that came from the network and is newer than any created here.
+    /// </summary>
     public void JumpAbove(Record record) => sequence.JumpAbove(record.Seq);
 }

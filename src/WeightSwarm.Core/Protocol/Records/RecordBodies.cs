@@ -7,17 +7,17 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>The only place where bodies of records become values and values become bodies.</summary>
+/// <summary>Converts between record bodies and domain values. No other code does this.</summary>
 public static class RecordBodies
 {
     internal const int LongestText = 256;
     internal const int MaxSlices = 4096;
 
-    /// <summary>A charter names so many curators at most, so that it fits an envelope.</summary>
+    /// <summary>Maximum number of curators, so that a charter fits in an envelope.</summary>
     public const int MaxCurators = 64;
     private const int LongestKey = 128;
 
-    /// <summary>Whether the body and the subject are what the kind asks for. Unknown kinds always are.</summary>
+    /// <summary>Whether the subject and body are valid for the record's kind. Always true for unknown kinds.</summary>
     public static bool IsWellFormed(Record record)
     {
         try
@@ -33,7 +33,7 @@ public static class RecordBodies
                     IsSound(record.Parsed(V1.ReleaseIntent.Parser)),
                 RecordKind.Observation => record.Subject.Length == 32 &&
                     record.Parsed(V1.Observation.Parser) is not null,
-                // One about something is of a later version: it is carried, and not read.
+                // A report with a subject comes from a later version; it is forwarded but not interpreted.
                 RecordKind.AuditReport => !record.Subject.IsEmpty ||
                     AuditReports.IsSound(record.Parsed(V1.AuditReport.Parser)),
                 RecordKind.Proposal => IsSound(record.Parsed(V1.Proposal.Parser), record.Subject),
@@ -49,7 +49,7 @@ public static class RecordBodies
         }
     }
 
-    /// <summary>The charter of a well-formed charter record.</summary>
+    /// <summary>Decodes a well-formed charter record.</summary>
     public static Charter Charter(Record record)
     {
         var body = V1.Charter.Parser.ParseFrom(record.Body);
@@ -58,10 +58,10 @@ public static class RecordBodies
         return new Charter(body.Name, [.. curators], Policy(body.Policy));
     }
 
-    /// <summary>The body of a charter.</summary>
+    /// <summary>Encodes a charter without curators.</summary>
     public static V1.Charter Charter(string name, Policy policy) => Charter(new Charter(name, [], policy));
 
-    /// <summary>The body of a charter.</summary>
+    /// <summary>Encodes a charter.</summary>
     public static V1.Charter Charter(Charter charter)
     {
         var body = new V1.Charter
@@ -86,13 +86,13 @@ public static class RecordBodies
         return body;
     }
 
-    /// <summary>The entry of a well-formed entry record.</summary>
+    /// <summary>Decodes a well-formed entry record.</summary>
     public static Entry Entry(Record record) => EntryBodies.Entry(V1.Entry.Parser.ParseFrom(record.Body));
 
-    /// <summary>The body of an entry.</summary>
+    /// <summary>Encodes an entry.</summary>
     public static V1.Entry Entry(Entry entry) => EntryBodies.Entry(entry);
 
-    /// <summary>The body of an entry that keeps the dates of an earlier one.</summary>
+    /// <summary>Encodes an entry with the dates of an earlier one.</summary>
     public static V1.Entry Entry(Entry entry, EntryDates dates)
     {
         var body = EntryBodies.Entry(entry);
@@ -100,7 +100,9 @@ public static class RecordBodies
         return body;
     }
 
-    /// <summary>The body with which the founder keeps a curator's withdrawal, without adding force to it.</summary>
+    /// <summary>
+    /// Encodes a curator's withdrawal that the founder takes over. It keeps only a curator's authority.
+    /// </summary>
     public static V1.Entry InheritedWithdrawal(Entry entry, EntryDates dates)
     {
         var body = Entry(entry with { Active = false }, dates);
@@ -108,7 +110,7 @@ public static class RecordBodies
         return body;
     }
 
-    /// <summary>The entry of a well-formed entry record, with its author and dates.</summary>
+    /// <summary>Decodes a well-formed entry record, including its author and dates.</summary>
     public static CuratedEntry CuratedEntry(Record record) => new(record.Author, Entry(record), EntryDates(record))
     {
         IsInherited = record.Parsed(V1.Entry.Parser) is { Inherited: true, State: not V1.EntryState.Active },
@@ -141,7 +143,7 @@ public static class RecordBodies
         }
     }
 
-    /// <summary>The proposal of a well-formed proposal record, not refused.</summary>
+    /// <summary>Decodes a well-formed proposal record, without any refusal.</summary>
     public static Proposal Proposal(Record record)
     {
         var body = V1.Proposal.Parser.ParseFrom(record.Body);
@@ -149,7 +151,7 @@ public static class RecordBodies
             record.Author, EntryBodies.Entry(body.Entry), body.Note, record.IssuedMs, Refusal: null);
     }
 
-    /// <summary>The body of a proposal.</summary>
+    /// <summary>Encodes a proposal.</summary>
     public static V1.Proposal Proposal(Entry entry, string note) => new() { Entry = Entry(entry), Note = note };
 
     /// <summary>The body of a refusal.</summary>
@@ -159,7 +161,7 @@ public static class RecordBodies
     public static byte[] RefusalSubject(Hash256 model, NodeId proposer) =>
         [.. model.ToArray(), .. proposer.Hash.ToArray()];
 
-    /// <summary>Whose proposal a refusal is about.</summary>
+    /// <summary>Returns the proposer that a refusal refers to.</summary>
     public static NodeId ProposerOf(Record record) => new(new Hash256(record.Subject[32..]));
 
     /// <summary>The body of a node record.</summary>
@@ -219,7 +221,7 @@ public static class RecordBodies
         body.DonatedBytes <= 1UL << 60 && body.FreeBytes <= 1UL << 60 && DeclineBodies.IsSound(body.Declines) &&
         BucketBodies.IsSound(body.Buckets) && (body.Country.Length == 0 || IsCountry(body.Country));
 
-    /// <summary>Whether a text has the form of a country of ISO 3166-1 alpha-2: two capitals.</summary>
+    /// <summary>Whether the text has the form of an ISO 3166-1 alpha-2 code: two upper-case letters.</summary>
     public static bool IsCountry(string text) => text.Length == 2 && text.All(char.IsAsciiLetterUpper);
 
     private static bool IsSound(V1.Endpoint endpoint) =>

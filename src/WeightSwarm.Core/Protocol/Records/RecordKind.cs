@@ -1,33 +1,34 @@
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>What a record says. Values on the wire; one that this version does not know is carried all the
-/// same.</summary>
+/// <summary>
+/// The kind of a record, with its wire value. Records of unknown kinds are still stored and forwarded.
+/// </summary>
 public enum RecordKind
 {
     /// <summary>No kind; never accepted.</summary>
     None = 0,
-    /// <summary>The founder's name, curators and policy.</summary>
+    /// <summary>The network's name, curators and policy, signed by the founder.</summary>
     Charter = 1,
     /// <summary>A curator's catalogue entry.</summary>
     Entry = 2,
     /// <summary>A node's addresses, space and labels.</summary>
     Node = 3,
-    /// <summary>What a node holds of one model.</summary>
+    /// <summary>The slices of one model that a node holds.</summary>
     Holding = 4,
     /// <summary>A node is fetching a slice.</summary>
     Claim = 5,
-    /// <summary>A node is about to give up a slice.</summary>
+    /// <summary>A node intends to release a slice.</summary>
     ReleaseIntent = 6,
     /// <summary>A monitor's view of another node.</summary>
     Observation = 7,
-    /// <summary>Which copies an auditor has audited lately, and found there.</summary>
+    /// <summary>The replicas that recently passed an auditor's audits.</summary>
     AuditReport = 8,
-    /// <summary>A model that a node would have preserved.</summary>
+    /// <summary>A node's request to add a model to the catalogue.</summary>
     Proposal = 9,
-    /// <summary>A curator's no to a proposal.</summary>
+    /// <summary>A curator's rejection of a proposal.</summary>
     Refusal = 10,
-    /// <summary>Keeps its author's node record and holdings, which are not written anew for it.</summary>
+    /// <summary>Extends the leases of its author's node record and holdings without republishing them.</summary>
     Renewal = 11,
-    /// <summary>What a holder saw at the place that a model came from.</summary>
+    /// <summary>The state of a model's origin, as checked by a holder.</summary>
     OriginReport = 12,
 }

@@ -4,13 +4,13 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// When each record of a set ends. A record lives by its own lease, and for as long as a renewal of the same author
-/// lists it. This follows from the records in the set alone: what a newer renewal no longer lists is back to its own
-/// lease. All times are milliseconds; ends are monotonic.
+/// Computes when records expire. A record lives until its own lease ends, and for as long as a renewal from the same
+/// author lists it. This depends only on the current set: a record that a newer renewal omits reverts to its own lease.
+/// Times are in milliseconds, and expiry times are on the monotonic clock.
 /// </summary>
 internal sealed class RecordLeases(RecordTable table)
 {
-    // One more than the highest page of any renewal that was here; it is hardly ever more than one.
+    // One more than the highest renewal page seen so far; almost always at most 1.
     private int _pages;
 
     /// <summary>The renewals in the set that list a record.</summary>
@@ -21,18 +21,17 @@ internal sealed class RecordLeases(RecordTable table)
                 yield return renewal;
     }
 
-    /// <summary>When a record that comes into the set now will end.</summary>
+    /// <summary>Returns the expiry time of a record that is added now.</summary>
     public long EndMs(Record record, long clockSkewMs, Instant now) =>
         record.IsPermanent ? long.MaxValue : Math.Max(OwnEndMs(record, clockSkewMs, now), RenewedUntilMs(record));
 
     /// <summary>Whether a renewal keeps a record alive now.</summary>
     public bool IsRenewed(Record record, Instant now) => RenewedUntilMs(record) > now.MonotonicMs;
 
-    /// <summary>Moves the ends of all records that a renewal lists, or listed.</summary>
-    /// <param name="renewal">The renewal that is in the set now; null when one was taken out.</param>
-    /// <param name="old">The renewal that was in its place; null for none.</param>
-    /// <param name="clockSkewMs">How far clocks may differ.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>
+    /// Updates the expiry times of the records listed by a new renewal or by the one that it replaces.
+    /// <paramref name="renewal"/> is null after a removal, and <paramref name="old"/> if there was no earlier one.
+    /// </summary>
     public void Update(Record? renewal, Record? old, long clockSkewMs, Instant now)
     {
         if (renewal is not null) _pages = Math.Max(_pages, 1 + Renewals.PageOf(renewal));
@@ -46,10 +45,12 @@ internal sealed class RecordLeases(RecordTable table)
 
     private void MoveEnd(ulong shortId, NodeId author, long clockSkewMs, Instant now) => table.MoveEnds(
         shortId, author,
-        // Setting the wall clock must not make a lease longer than it was.
+        // A change of the wall clock must not extend a lease.
         (record, endsMs) => Math.Max(Math.Min(endsMs, OwnEndMs(record, clockSkewMs, now)), RenewedUntilMs(record)));
 
-    /// <summary>When the last renewal that lists a record ends; <see cref="long.MinValue"/> for none.</summary>
+    /// <summary>
+    /// Returns the latest expiry of the renewals that list a record; <see cref="long.MinValue"/> for none.
+    /// </summary>
     private long RenewedUntilMs(Record record)
     {
         var untilMs = long.MinValue;
@@ -61,8 +62,9 @@ internal sealed class RecordLeases(RecordTable table)
         return untilMs;
     }
 
-    /// <summary>The wall clock may be wrong here or at the author; whatever it says, the lease lasts no longer than its
-    /// length on the monotonic clock.</summary>
+    /// <summary>
+    /// Either node's wall clock may be wrong, so the lease is capped at its length on the monotonic clock.
+    /// </summary>
     private static long OwnEndMs(Record record, long clockSkewMs, Instant now) => now.MonotonicMs +
         Math.Min(record.IssuedMs + record.TtlMs - now.UnixMs, record.TtlMs) + clockSkewMs;
 }
