@@ -6,28 +6,27 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// The cache that the clients of the Hugging Face hub share: a folder <c>models--ORG--NAME</c> for each repository,
-/// with its files in <c>blobs</c>, a tree of links to them for each commit in <c>snapshots/COMMIT</c>, and the commits
-/// of branches in <c>refs</c>. Only a snapshot is a model; the blobs are the same bytes again.
+/// Reads the cache shared by Hugging Face clients. Each repository has a folder <c>models--ORG--NAME</c> with its files
+/// in <c>blobs</c>, a tree of links to them per commit in <c>snapshots/COMMIT</c>, and branch heads in <c>refs</c>.
+/// Only a snapshot counts as a model; the blobs are the same data.
 /// </summary>
 internal static class HubCache
 {
     private const string Prefix = "models--", Snapshots = "snapshots", Blobs = "blobs";
 
-    /// <summary>The folder of a model in the cache.</summary>
-    /// <param name="model">ORG/MODEL.</param>
+    /// <summary>Returns the name of the cache folder for ORG/MODEL.</summary>
     public static string RepositoryFor(string model) => Prefix + model.Replace("/", "--", StringComparison.Ordinal);
 
-    /// <summary>Where a blob lies in its repository's folder.</summary>
+    /// <summary>Returns a blob's path relative to its repository folder.</summary>
     public static string BlobAt(string blob) => $"{Blobs}/{blob}";
 
-    /// <summary>Where a file of a commit lies in its repository's folder.</summary>
+    /// <summary>Returns the path of a commit's file relative to its repository folder.</summary>
     public static string SnapshotAt(string commit, string path) => $"{Snapshots}/{commit}/{path}";
 
-    /// <summary>Where the commit of the main branch is written.</summary>
+    /// <summary>Relative path of the file that contains the commit of the main branch.</summary>
     public static string Main => "refs/main";
 
-    /// <summary>The repositories of a cache: of <c>hub</c> itself, or of the folder that it lies in.</summary>
+    /// <summary>Lists the repositories of a cache, given the <c>hub</c> folder or its parent.</summary>
     public static ImmutableArray<string> Repositories(string folder)
     {
         foreach (var cache in new[] { folder, Path.Combine(folder, "hub") })
@@ -38,11 +37,13 @@ internal static class HubCache
         return [];
     }
 
-    /// <summary>What a path in the cache is: a snapshot or a part of one, which is chosen if need be.</summary>
-    /// <param name="path">Absolute, links resolved.</param>
-    /// <param name="revision">A branch, a tag or the beginning of a commit; empty: main.</param>
-    /// <returns>Null for a path that lies in no repository.</returns>
-    /// <exception cref="ControlException">It is not clear which snapshot is meant, or there is none.</exception>
+    /// <summary>
+    /// Resolves a path in the cache to a snapshot or something inside one, choosing a snapshot if necessary.
+    /// </summary>
+    /// <param name="path">Absolute, with links resolved.</param>
+    /// <param name="revision">A branch, tag or commit prefix; empty means main.</param>
+    /// <returns>Null if the path is not in a repository.</returns>
+    /// <exception cref="ControlException">The snapshot is ambiguous, or there is none.</exception>
     public static ModelSource? Find(string path, string revision)
     {
         if (RepositoryOf(path) is not { } repository) return null;
@@ -53,12 +54,12 @@ internal static class HubCache
             commit = Choose(repository, revision);
             return new ModelSource(Path.Combine(repository, Snapshots, commit), name, commit) { IsChosen = true };
         }
-        // The files of a folder further down have other paths than the commit gives them.
+        // In a subfolder, relative paths differ from those in the commit.
         var isTop = inside.Length == 2 || (inside.Length == 3 && !Directory.Exists(path));
         return new ModelSource(path, name, isTop && ModelName.IsCommit(commit) ? commit : "");
     }
 
-    /// <summary>The snapshots of a repository: that of main first, then the newest.</summary>
+    /// <summary>Lists a repository's snapshots: main first, then newest first.</summary>
     public static ImmutableArray<string> SnapshotsOf(string repository)
     {
         var main = SmallFile.Lines(Path.Combine(repository, Main)).FirstOrDefault("");
@@ -70,25 +71,25 @@ internal static class HubCache
     }
 
     /// <summary>
-    /// Refuses a snapshot while a file of its commit is not fetched to its end: a file that is missing leaves no other
-    /// trace in a snapshot. What a later download brought is no concern.
+    /// Rejects a snapshot while a file of its commit is only partly downloaded, which is the only sign that a snapshot
+    /// lacks a file. Files from later downloads are ignored.
     /// </summary>
-    /// <param name="path">Of a snapshot; of anything else, one file among it, nothing is known to lack.</param>
-    /// <exception cref="ControlException">There is such a file.</exception>
+    /// <param name="path">A snapshot folder. Any other path, including a single file, always passes.</param>
+    /// <exception cref="ControlException">A download is unfinished.</exception>
     public static void CheckWhole(string path)
     {
         if (Unfinished(path).FirstOrDefault() is { } unfinished)
             throw new ControlException(
                 ControlExit.VerificationFailed, "unfinished",
-                $"'{unfinished}' is a download that did not end, so '{path}' may lack a file; download the model "
-                    + "again, or delete that file if it is not wanted");
+                $"'{unfinished}' is an unfinished download, so '{path}' may be missing a file; download the model " +
+                $"again, or delete that file if you do not need it");
     }
 
     /// <summary>
-    /// Downloads that did not end, and may be of files that a snapshot lacks. Where the commit's files are known, only
-    /// those of them.
+    /// Lists unfinished downloads that may belong to a snapshot. If the commit's file list is known, lists only
+    /// downloads of those files.
     /// </summary>
-    /// <param name="path">Of a snapshot; of anything else there are none.</param>
+    /// <param name="path">A snapshot folder; any other path yields nothing.</param>
     public static IEnumerable<string> Unfinished(string path)
     {
         if (!Directory.Exists(path) || RepositoryOf(path) is not { } repository) return [];
@@ -99,7 +100,7 @@ internal static class HubCache
             !File.Exists(Path.Combine(blobs, BlobOf(file))) && (tree is null || tree.PathOf(BlobOf(file)) is not null));
     }
 
-    /// <summary>The blob that a download is to become: of BLOB.incomplete, or BLOB.NUMBER.incomplete.</summary>
+    /// <summary>Extracts BLOB from BLOB.incomplete or BLOB.NUMBER.incomplete.</summary>
     public static string BlobOf(string unfinished) => Path.GetFileName(unfinished).Split('.')[0];
 
     private static string? RepositoryOf(string? path)
@@ -123,11 +124,11 @@ internal static class HubCache
         if (meant is [var one]) return one;
         throw commits.Count == 0
             ? new ControlException(
-                ControlExit.Usage, "empty", $"'{repository}' has no snapshot: nothing of it was downloaded whole")
+                ControlExit.Usage, "empty", $"'{repository}' has no snapshot: no download of it has completed")
             : new ControlException(
                 ControlExit.Usage, "several-revisions",
-                $"'{repository}' has the revisions {string.Join(", ", commits)}; name one with --revision, or its "
-                    + $"folder, such as {Path.Combine(repository, Snapshots, commits[0])}");
+                $"'{repository}' has the revisions {string.Join(", ", commits)}; choose one with --revision, or give " +
+                $"its folder, such as {Path.Combine(repository, Snapshots, commits[0])}");
     }
 
     private static string[] Folders(string path)
@@ -138,7 +139,7 @@ internal static class HubCache
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // What cannot be listed is met again, and told, when the folder is scanned.
+            // The folder scan hits the same error and reports it.
             return [];
         }
     }

@@ -5,8 +5,8 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// What <c>hf download --local-dir</c> writes down beside the files: for each of them its commit, its hash on the hub
-/// and when it was written, a line each.
+/// Reads the metadata that <c>hf download --local-dir</c> stores for each file: its commit, its Hugging Face hash and
+/// the time it was written, one per line.
 /// </summary>
 internal static class HubDownload
 {
@@ -15,7 +15,9 @@ internal static class HubDownload
     /// <summary>Whether the Hugging Face client has downloaded into a folder.</summary>
     public static bool IsOne(string folder) => _folders.Any(name => Directory.Exists(Path.Combine(folder, name)));
 
-    /// <summary>The one commit that all of these files are of, unchanged since; else null.</summary>
+    /// <summary>
+    /// Returns the commit that all scanned files come from, if none was modified since; otherwise null.
+    /// </summary>
     public static string? CommitOf(FolderScanResult scan)
     {
         var folder = _folders.Select(name => Path.Combine(scan.Root, name)).FirstOrDefault(Directory.Exists);
@@ -32,7 +34,7 @@ internal static class HubDownload
     private static string? Recorded(string path, ScannedFile file)
     {
         if (SmallFile.Lines(path) is not [var commit, _, var time, ..]) return null;
-        // The hub's client allows the clock of the disk a second, too.
+        // The Hugging Face client also allows one second of file system clock skew.
         var isUnchanged = double.TryParse(time, NumberStyles.Float, CultureInfo.InvariantCulture, out var seconds)
             && file.Stamp.ModifiedNs / 1e9 <= seconds + 1;
         return isUnchanged && ModelName.IsCommit(commit) ? commit : null;

@@ -7,25 +7,25 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>A file of a commit.</summary>
-/// <param name="Path">Relative, '/' between segments.</param>
-/// <param name="Blob">What the hub's client calls it in a cache.</param>
-/// <param name="Sha256">In hex; empty for a small file, of which git's own hash is known.</param>
+/// <param name="Path">Relative, separated by '/'.</param>
+/// <param name="Blob">The file's blob name in a Hugging Face cache.</param>
+/// <param name="Sha256">Hexadecimal; empty for a small file, for which only git's hash is known.</param>
 internal sealed record HubTreeFile(string Path, string Blob, string Sha256);
 
 /// <summary>
-/// All files of a commit, which the hub's newer clients write down as trees/COMMIT.json: with it a part of them that
-/// was chosen can be told from the whole.
+/// The file list of a commit, which newer Hugging Face clients store as trees/COMMIT.json. Used to distinguish a
+/// selection of files from the complete commit.
 /// </summary>
 /// <param name="Commit">40 hexadecimal digits.</param>
-/// <param name="Files">In no order.</param>
+/// <param name="Files">Unordered.</param>
 internal sealed record HubTree(string Commit, ImmutableArray<HubTreeFile> Files)
 {
-    // Beside the snapshots of a cache, and in the folder of a download.
+    // Relative to a cache snapshot, and to a download folder.
     private static readonly string[] _places = ["../../trees", ".cache/huggingface/trees"];
 
-    /// <summary>The commit of a snapshot or of a downloaded folder; null where nobody wrote it down.</summary>
-    /// <param name="path">The folder, or one file in it.</param>
-    /// <param name="commit">The commit.</param>
+    /// <summary>
+    /// Loads the list for a snapshot, a download folder or a file in either; null if none was stored.
+    /// </summary>
     public static HubTree? Of(string path, string commit)
     {
         if (!ModelName.IsCommit(commit)) return null;
@@ -34,11 +34,12 @@ internal sealed record HubTree(string Commit, ImmutableArray<HubTreeFile> Files)
             .FirstOrDefault(tree => tree is not null);
     }
 
-    /// <summary>The file of the commit that lies in a blob of a cache; null where there is none.</summary>
+    /// <summary>Returns the path of the file stored in a cache blob, or null if the commit has none.</summary>
     public string? PathOf(string blob) => Files.FirstOrDefault(file => file.Blob == blob)?.Path;
 
     /// <summary>
-    /// The commit, where every file of it is here that `add` takes of any folder; else the name of this part of it.
+    /// Returns the commit if the scan has every file of it that `add` would include, otherwise the revision name of the
+    /// selection.
     /// </summary>
     public string RevisionOf(FolderScanResult scan) => scan.HasAll(Files.Select(file => file.Path))
         ? Commit : PartOfCommit.Revision(Commit, scan.Files.Select(file => file.Path));
@@ -51,14 +52,14 @@ internal sealed record HubTree(string Commit, ImmutableArray<HubTreeFile> Files)
         {
             using var json = JsonDocument.Parse(bytes);
             var files = json.RootElement.GetProperty("files").EnumerateObject().Select(FileOf).ToList();
-            // Git has no empty names, so such a list is damaged.
+            // Git has no empty names, so the list is corrupt.
             return files.Exists(file => file.Path.Split('/').Contains("")) ? null
                 : new HubTree(commit, [.. files.DistinctBy(file => file.Path)]);
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException
             or FormatException)
         {
-            // Of another version, or cut short: as if there were none.
+            // Treat an unknown version or a truncated file as absent.
             return null;
         }
     }

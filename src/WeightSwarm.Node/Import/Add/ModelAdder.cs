@@ -20,67 +20,68 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>What <c>add</c> was asked for.</summary>
-/// <param name="Path">Absolute; a folder or one file.</param>
-/// <param name="Name">ORG/MODEL; empty: as the folder says.</param>
-/// <param name="Licence">
-/// As people write it; empty: as the model card says. Without either, a catalogued model is joined, and none added.
-/// </param>
-/// <param name="Revision">Empty: derived from the content.</param>
-/// <param name="Copies">0: the network's.</param>
-/// <param name="Force">Preserve structurally broken weight files, too.</param>
-/// <param name="Origin">URL under which the files lie by their paths; empty: none.</param>
+/// <summary>The arguments of an <c>add</c>.</summary>
+/// <param name="Path">Absolute path of a folder or a single file.</param>
+/// <param name="Name">ORG/MODEL; empty to derive it from the folder.</param>
+/// <param name="Licence">Any common spelling; empty to use the model card's. Without either, the folder can only join a
+/// catalogued model.</param>
+/// <param name="Revision">Empty to derive it from the content.</param>
+/// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
+/// <param name="Force">Whether to accept structurally broken weight files.</param>
+/// <param name="Origin">Base URL from which the files can be downloaded by path; may be empty.</param>
 internal sealed record AddOrder(
     string Path, string Name, string Licence, string Revision, int Copies, bool Force = false, string Origin = "")
 {
-    /// <summary>Patterns of files that are taken though they would be left out; see <see cref="FileChoice"/>.</summary>
+    /// <summary>Patterns of files to include that would otherwise be left out; see <see cref="FileChoice"/>.</summary>
     public IReadOnlyCollection<string> Include { get; init; } = [];
 
-    /// <summary>Patterns of files that are left out.</summary>
+    /// <summary>Patterns of files to leave out.</summary>
     public IReadOnlyCollection<string> Exclude { get; init; } = [];
 
-    /// <summary>The user who asked, and who must be able to read the files; null for a download.</summary>
+    /// <summary>The requesting user, who must be able to read the files; null for a download.</summary>
     public LocalUser? Caller { get; init; }
 
-    /// <summary>How much of its commit the model is, if a hub has said so; else the folder decides.</summary>
+    /// <summary>
+    /// How much of its commit the model has, if a hub reported it; otherwise derived from the folder.
+    /// </summary>
     public Extent Extent { get; init; }
 
-    /// <summary>Where a new model came from, in words; empty: a hub, under its name.</summary>
+    /// <summary>Description of where a new model came from; empty means a hub, under the model's name.</summary>
     public string Source { get; init; } = "";
 
     /// <summary>
-    /// The donation that the folder lies in, which then is moved to where its models lie; null: the files are the
-    /// owner's, and are served in place.
+    /// The donation that contains the folder, which is then moved among that donation's models. Null if the files
+    /// belong to the owner and are served in place.
     /// </summary>
     public Guid? Donation { get; init; }
 
     /// <summary>
-    /// Fetches the proof that files are those of a commit, by the commit's id and the files' paths; null: it may be in
-    /// the folder.
+    /// Fetches the commit proof, given the commit ID and file paths. If null, the proof is read from the folder where
+    /// possible.
     /// </summary>
     internal Func<string, IReadOnlyList<string>, CancellationToken, Task<CommitProof>>? FetchProof { get; init; }
 }
 
-/// <summary>What <c>add</c> came to.</summary>
+/// <summary>The result of an <c>add</c>.</summary>
 /// <param name="Entry">The entry, new or existing.</param>
-/// <param name="Existing">The same content was catalogued before.</param>
-/// <param name="Notes">For the owner.</param>
+/// <param name="Existing">Whether the same content was already catalogued.</param>
+/// <param name="Notes">Messages for the owner.</param>
 /// <param name="Paths">The model's files.</param>
 internal sealed record AddOutcome(Entry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
 {
-    /// <summary>What the files' headers say; null when nothing was read.</summary>
+    /// <summary>Facts from the file headers; null if nothing was read.</summary>
     public ModelFacts? Facts { get; init; }
 
-    /// <summary>This node served that folder already, unchanged: nothing was read.</summary>
+    /// <summary>Whether this node already served the unchanged folder, so nothing was read.</summary>
     public bool Held { get; init; }
 
-    /// <summary>It is no entry yet: a curator has to accept it.</summary>
+    /// <summary>Whether the entry is only a proposal that a curator must accept.</summary>
     public bool Proposed { get; init; }
 }
 
 /// <summary>
-/// Hashes an owner's files once and serves them in place: as a new entry of the catalogue, as one more holder of an
-/// entry that is there, or, where this node is no curator, as a proposal. The engine does not hash them again.
+/// Hashes an owner's files and serves them in place: as a new catalogue entry, as another holder of an existing entry,
+/// or as a proposal if this node is not a curator. The engine does not hash them again.
 /// </summary>
 internal sealed class ModelAdder(
     NetworkService network, SwarmInbox inbox, NodeStore store, FetchQueue custody, ModelContents contents,
@@ -91,15 +92,16 @@ internal sealed class ModelAdder(
     private readonly CatalogueMatch _match = new(inbox, store, contents);
     private readonly ProofMaker _proofs = new(store.Content, clock);
 
-    /// <summary>Does it all; durable when it returns.</summary>
-    /// <exception cref="ControlException">Bad input, or no right to catalogue; nothing was changed.</exception>
+    /// <summary>Adds a model. The result is durable on return.</summary>
+    /// <exception cref="ControlException">The input is invalid, or this node may not catalogue it; nothing was
+    /// changed.</exception>
     public async Task<AddOutcome> AddAsync(
         AddOrder order, IProgress<WeightProgress> progress, Action<string> phase, CancellationToken cancellation)
     {
         AddPlan.Check(order);
         var startedIn = network.Network;
         var charter = await CharterAsync(cancellation);
-        // Custody tells it, too, but not before its next round.
+        // The replica manager also sets this, but only in its next round.
         origins.Pace = charter.Policy.Pace;
         var origin = OriginOf(order);
         phase("scanning");
@@ -108,7 +110,7 @@ internal sealed class ModelAdder(
         if (await _match.ServedAsync(scan, cancellation) is { } served)
             return Existing(served.Entry, served.Scan, charter, order, origin, plan) with { Held = true };
         var candidates = await _match.CandidatesAsync(plan.Name, plan.Revision, scan, cancellation);
-        // A download was verified against its hub, so no catalogued entry can show it to be a damaged copy.
+        // A download was verified against its hub, so it cannot be a damaged copy of a catalogued entry.
         if (order.Extent != Extent.Unknown) candidates = candidates with { Named = [] };
         else if (plan.Extent != Extent.Unknown)
             candidates = await _match.ExceptSelectionsAsync(candidates, scan, cancellation);
@@ -125,8 +127,8 @@ internal sealed class ModelAdder(
                 return Existing(catalogued, earlier, charter, order, origin, plan);
             }
         }
-        // Of a name that is catalogued, a folder that differs is more likely a spoilt copy than a new revision, unless
-        // somebody says that it is one by naming its licence.
+        // A folder that differs from the catalogued model of that name is more likely a damaged copy than a new
+        // revision, unless the user signals a new revision by giving a licence.
         var mayBeNew = plan.Name is not null && (order.Licence.Length > 0 || candidates.Named.IsEmpty);
         var licence = mayBeNew ? plan.Licence : "";
         using var key = licence.Length > 0 ? await keys.ForAsync(order.Name, cancellation) : null;
@@ -138,7 +140,7 @@ internal sealed class ModelAdder(
         if (candidates.Alike.IsEmpty && !order.Force) HubCache.CheckWhole(plan.Path);
         if (key is null && candidates.Alike.IsEmpty)
             await proposals.RefuseTooManyAsync(cancellation);
-        // Into a donation nobody else writes; the engine may have a file open that another model has, too.
+        // Nobody else writes to a donation, and the engine may have a file open that is shared with another model.
         if (order.Donation is null) FolderAtRest.CheckWriters(scan);
         phase("inspecting");
         var facts = await Task.Run(
@@ -170,8 +172,8 @@ internal sealed class ModelAdder(
         var extent = order.Extent != Extent.Unknown ? order.Extent : plan.Extent;
         entry = entry with { Facts = facts.Facts, Origin = origin, ProofHash = proof.Hash, Extent = extent };
         if (extent == Extent.Unconfirmed)
-            notes.Add("these files may be only a part of the commit; this compares them with the hub, and adds the "
-                + $"rest: `weightswarm add {ShellText.Word($"{entry.Model}@{entry.Revision}")}`");
+            notes.Add($"these files may be only part of the commit; to compare them with Hugging Face and add the " +
+                $"rest, run `weightswarm add {ShellText.Word($"{entry.Model}@{entry.Revision}")}`");
         using (await network.LockAsync(cancellation))
         {
             if (network.Network != startedIn) throw NetworkService.NetworkChanged(entry.Model);
@@ -184,8 +186,8 @@ internal sealed class ModelAdder(
         return new AddOutcome(entry, false, notes, Paths(scan)) { Facts = facts, Proposed = key is null };
     }
 
-    /// <summary>What adding would do, model by model; nothing is hashed, changed or told to anybody.</summary>
-    /// <exception cref="ControlException">The order is wrong, or this node has no network.</exception>
+    /// <summary>Previews an add for each model at the path, without hashing, changing or announcing anything.</summary>
+    /// <exception cref="ControlException">The request is invalid, or this node has no network.</exception>
     internal async Task<IReadOnlyList<AddPreview>> PreviewAsync(AddOrder order, CancellationToken cancellation)
     {
         AddPlan.Check(order);
@@ -215,8 +217,9 @@ internal sealed class ModelAdder(
         return previews;
     }
 
-    /// <summary>Refuses a new model before it is fetched, for what would refuse it afterwards.</summary>
-    /// <exception cref="ControlException">There is no network, no licence, or no room for another proposal.</exception>
+    /// <summary>Checks before a download that the new model will not be rejected afterwards.</summary>
+    /// <exception cref="ControlException">There is no network or no licence, or the proposal limit is
+    /// reached.</exception>
     internal async Task CheckNewAsync(
         ModelName name, string licence, string licenceProblem, CancellationToken cancellation)
     {
@@ -235,7 +238,7 @@ internal sealed class ModelAdder(
         },
         cancellation);
 
-    // Of a folder without a name; whether it is that model shows when it is hashed.
+    // Guesses the name of an unnamed folder by size; hashing confirms or refutes the guess.
     private static ModelName? LikelyName(Candidates candidates) =>
         candidates.Alike.IsEmpty ? null : ModelName.Parse(candidates.Alike[0].Model, out _);
 
@@ -259,8 +262,8 @@ internal sealed class ModelAdder(
         return origin is not null && (fault = origins.Refusal(origin) ?? "").Length == 0 ? origin.ToString()
             : throw Usage(
                 "bad-origin",
-                $"the origin '{order.Origin}' {fault}; write the URL under which the files lie, " +
-                "such as https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
+                $"the origin '{order.Origin}' {fault}; give the base URL of the files, such as " +
+                $"https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
     }
 
     private async Task<HashedModel> HashAsync(
@@ -274,9 +277,9 @@ internal sealed class ModelAdder(
     private static List<string> Notes(AddPlan plan, ModelFacts facts, HashedModel model, AddOrder order)
     {
         List<string> notes = [.. LeftOutNotes.Of(plan.Scan.LeftOut), .. plan.Notes, .. FactNotes.Of(facts)];
-        // What was fetched for this was hashed as it came.
+        // Downloads are always hashed as they arrive, so they need no note.
         if (model.KeptBytes > 0 && order.Donation is null)
-            notes.Add($"{ByteSize.Format(model.KeptBytes)} had been hashed before, and were not read again");
+            notes.Add($"{ByteSize.Format(model.KeptBytes)} had already been hashed and did not need to be read again");
         return notes;
     }
 
@@ -286,11 +289,11 @@ internal sealed class ModelAdder(
         return await inbox.AskAsync(core => core?.Charter, cancellation) ?? throw NetworkService.NoCharter();
     }
 
-    /// <summary>One more holder: what the entry's .torrent says of the files is what was hashed.</summary>
+    /// <summary>Becomes another holder of an entry whose .torrent matches the hashed files.</summary>
     private async Task JoinAsync(
         Entry entry, AddOrder order, string root, HashedModel model, CancellationToken cancellation)
     {
-        // What was hashed under another name or revision is the same .torrent but for its name.
+        // Files hashed under another name or revision give the same .torrent apart from its name.
         if (model.Metainfo.InfoHashV2 != entry.ModelId && ModelName.Parse(entry.Model, out _) is { } name)
             model = model.Under(name.TorrentName(entry.Revision));
         Keep(model);
@@ -304,7 +307,7 @@ internal sealed class ModelAdder(
             ? custody.TakeInAsync(content, donation, root)
             : custody.AdoptAsync(content, root, [.. model.Files.Select(file => file.InPlace)]);
 
-    /// <summary>Served first and then told: nobody looks for what nobody has.</summary>
+    /// <summary>Serves the model before announcing it, so that no node looks for data that nobody has.</summary>
     private async Task CatalogueAsync(
         CatalogueKey? key, Entry entry, AddOrder order, string root, HashedModel model,
         CancellationToken cancellation)

@@ -4,19 +4,19 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>A folder or file that is a model, and what its place says of it.</summary>
+/// <summary>A model's folder or file, with the name and commit implied by its location.</summary>
 /// <param name="Path">Absolute; links to the folder are resolved.</param>
-/// <param name="Name">ORG/MODEL, or MODEL alone for old repositories; empty where the place does not say it.</param>
-/// <param name="Commit">The commit that the files are of; empty where the place does not say it.</param>
+/// <param name="Name">ORG/MODEL, or just MODEL for old repositories; empty if unknown.</param>
+/// <param name="Commit">The commit that the files come from; empty if unknown.</param>
 internal sealed record ModelSource(string Path, string Name, string Commit)
 {
-    /// <summary>The commit was chosen by the revision that was asked for.</summary>
+    /// <summary>Whether the commit was selected by the requested revision.</summary>
     public bool IsChosen { get; init; }
 
-    /// <summary>The models at a path: one, or each of a whole cache of a hub.</summary>
-    /// <param name="path">Absolute.</param>
-    /// <param name="revision">As it was asked for; may be empty.</param>
-    /// <exception cref="ControlException">It is not clear which revision is meant.</exception>
+    /// <summary>Finds the model at a path, or every model if the path is a Hugging Face cache.</summary>
+    /// <param name="path">An absolute path.</param>
+    /// <param name="revision">The requested revision; may be empty.</param>
+    /// <exception cref="ControlException">The revision is ambiguous.</exception>
     public static ImmutableArray<ModelSource> At(string path, string revision)
     {
         var real = Resolve(path);
@@ -28,8 +28,8 @@ internal sealed record ModelSource(string Path, string Name, string Commit)
     }
 
     /// <summary>
-    /// Where a path really lies. A link to a file keeps its name: what it leads to may be called by its hash. A path
-    /// that cannot be resolved stays as it is, and the scan says what is the matter with it.
+    /// Resolves links in a path. A link to a file keeps its name, because its target may be named by hash. An
+    /// unresolvable path is returned unchanged, and the scan reports the error.
     /// </summary>
     public static string Resolve(string path)
     {
@@ -47,7 +47,7 @@ internal sealed record ModelSource(string Path, string Name, string Commit)
         }
     }
 
-    /// <summary>As the folder itself says; else as the link says by which it was reached.</summary>
+    /// <summary>Detects the name from the real folder, or else from the link that led to it.</summary>
     private static string NameOf(string real, string path)
     {
         path = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));

@@ -5,33 +5,32 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// Looks whether <c>--include</c> and <c>--exclude</c> did what they were given for: what is published by a
-/// misunderstanding cannot be called back.
+/// Checks that <c>--include</c> and <c>--exclude</c> had the intended effect, because files published by mistake cannot
+/// be recalled.
 /// </summary>
 internal static class PatternCheck
 {
-    /// <summary>A warning for each pattern that names nothing.</summary>
-    /// <exception cref="ControlException">
-    /// A pattern to include names some of the files that are taken anyway, as if it were to leave out the others.
-    /// </exception>
+    /// <summary>Returns a warning for each pattern that matches nothing.</summary>
+    /// <exception cref="ControlException">An include pattern matches only some of the files that are included anyway,
+    /// which suggests it was meant to exclude the others.</exception>
     public static IEnumerable<string> Run(AddOrder order, FolderScanResult scan)
     {
         foreach (var pattern in order.Exclude)
         {
             var choice = new FileChoice([], [pattern]);
             if (!scan.LeftOut.Any(item => choice.IsExcluded(item.Path)))
-                yield return $"warning: --exclude '{pattern}' names nothing here";
+                yield return $"warning: --exclude '{pattern}' matches no files";
         }
         foreach (var pattern in order.Include)
         {
             var choice = new FileChoice([pattern], []);
             if (scan.Files.Any(file => file.IsIncluded && choice.IsIncluded(file.Path))) continue;
             var count = scan.Files.Count(file => choice.IsIncluded(file.Path));
-            if (count == 0) yield return $"warning: --include '{pattern}' names nothing that is left out";
+            if (count == 0) yield return $"warning: --include '{pattern}' matches no files that would be left out";
             else if (count < scan.Files.Length) throw new ControlException(
                 ControlExit.Usage, "include-leaves-nothing-out",
-                $"--include '{pattern}' names only files that are taken anyway, and leaves no other out; "
-                    + "leave that option away, and name what is to be left out with --exclude GLOB");
+                $"--include '{pattern}' matches only files that are included anyway, and does not exclude the " +
+                $"others; remove that option, and use --exclude GLOB to leave files out");
         }
     }
 }

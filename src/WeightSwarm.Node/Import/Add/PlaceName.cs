@@ -6,14 +6,14 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// Finds the name of a model that lies in an ordinary folder: a clone knows its remote, text-generation-webui writes
-/// the address down, a model card mentions its own repository, and downloads mostly lie in ORG/MODEL.
+/// Detects the name of a model in an ordinary folder from a clone's remote, text-generation-webui's metadata, the model
+/// card's mention of its own repository, or an ORG/MODEL download path.
 /// </summary>
 internal static partial class PlaceName
 {
     private const int MaxCardBytes = 1 << 20;
 
-    // Folders that people keep models in: nobody's organisation.
+    // Common folder names that should not be mistaken for an organisation.
     private static readonly string[] _common =
     [
         "models", "model", "weights", "checkpoints", "checkpoint", "downloads", "download", "data", "home", "users",
@@ -22,7 +22,7 @@ internal static partial class PlaceName
         "snapshots", "output", "outputs", "loras", "lora", "diffusers", "unet", "vae", "disk", "backup", "storage",
     ];
 
-    /// <summary>ORG/MODEL; empty where the folder does not say it.</summary>
+    /// <summary>Returns ORG/MODEL, or an empty string if it cannot be detected.</summary>
     public static string Of(string folder)
     {
         if (GitClone.Remote(folder) is { } remote && Checked(ModelAddress.Of(remote).Name) is { } cloned) return cloned;
@@ -39,7 +39,7 @@ internal static partial class PlaceName
         return url is null ? null : Checked(ModelAddress.Of(url[4..]).Name);
     }
 
-    /// <summary>The one ORG/MODEL that the card mentions whose last part is the folder's name.</summary>
+    /// <summary>Returns the ORG/MODEL in the card whose last segment is the folder's name, if it is unique.</summary>
     private static string? OfCard(string folder, string own)
     {
         var card = CardFile.Find(folder);
@@ -51,7 +51,7 @@ internal static partial class PlaceName
         return names is [var only] ? only : null;
     }
 
-    /// <summary>ORG/MODEL of a path, where a hub's client or LM Studio downloaded to it.</summary>
+    /// <summary>Takes ORG/MODEL from the path, if a Hugging Face client or LM Studio downloaded to it.</summary>
     private static string? OfDownload(string folder, string own)
     {
         var isDownload = Directory.Exists(Path.Combine(folder, ".cache", "huggingface"))

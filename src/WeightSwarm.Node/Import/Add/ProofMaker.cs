@@ -7,19 +7,17 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Import.Add;
 
 /// <summary>
-/// Makes the proof that the files of a model are those of the commit that it is called by. A model is added without one
-/// where it cannot be had.
+/// Builds the proof that a model's files belong to the commit named as its revision. If no proof is available, the
+/// model is added without one.
 /// </summary>
 internal sealed class ProofMaker(ContentStore store, Clock clock)
 {
     private readonly CommitSource _source = new(clock);
 
-    /// <summary>Makes it, and keeps it.</summary>
-    /// <param name="order">Says where the commit may be fetched.</param>
-    /// <param name="root">The folder that the files were read from.</param>
-    /// <param name="revision">The model's; without a commit there is nothing to prove, and nothing to say.</param>
-    /// <param name="model">Its files as they were hashed.</param>
-    /// <param name="cancellation">Ends the call.</param>
+    /// <summary>
+    /// Builds and stores the proof for the files in <paramref name="root"/>. Returns neither a proof nor a note if the
+    /// revision is not a commit.
+    /// </summary>
     public async Task<NewProof> MakeAsync(
         AddOrder order, string root, string revision, HashedModel model, CancellationToken cancellation)
     {
@@ -28,7 +26,7 @@ internal sealed class ProofMaker(ContentStore store, Clock clock)
         {
             var proof = await GatherAsync(order, root, commit, model, cancellation);
             if (proof is null)
-                return NewProof.None("the folder is no git clone, and the commit itself is only there or on its hub");
+                return NewProof.None("the folder is not a git clone, so there is no commit to verify against");
             var paths = model.Files.ToDictionary(file => file.Path, file => file.FullPath, StringComparer.Ordinal);
             return await Task.Run(
                 () => NewProof.Keep(

@@ -5,12 +5,10 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.Node.Import.Add;
 
-/// <summary>Which other models the card and the settings in a folder name.</summary>
+/// <summary>Finds the other models named in a folder's card and configuration.</summary>
 internal static class RelatedFiles
 {
-    /// <summary>Reads small files only; one that cannot be read says nothing.</summary>
-    /// <param name="scan">A complete scan.</param>
-    /// <param name="name">ORG/MODEL.</param>
+    /// <summary>Reads the small files of a complete scan of the model ORG/MODEL, ignoring unreadable ones.</summary>
     public static RelatedModels Read(FolderScanResult scan, string name)
     {
         var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
@@ -32,11 +30,11 @@ internal static class RelatedFiles
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Hashing meets it next.
+            // Hashing, which comes next, reports the error.
         }
     }
 
-    /// <summary>The facts with what was read added to them.</summary>
+    /// <summary>Returns the facts with the related models added.</summary>
     public static ModelFacts AddTo(ModelFacts facts, FolderScanResult scan, string name) =>
         facts with { Facts = facts.Facts with { Related = Read(scan, name) } };
 }

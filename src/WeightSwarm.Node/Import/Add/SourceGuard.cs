@@ -12,15 +12,15 @@ namespace WeightSwarm.Node.Import.Add;
 /// </summary>
 internal sealed class SourceGuard(StateFolder state, NodeStore store, LiveSettings settings)
 {
-    /// <summary>Checks every file of a scan.</summary>
-    /// <param name="scan">The files to be published.</param>
-    /// <param name="caller">Who asked; null for the daemon's own downloads.</param>
+    /// <summary>
+    /// Checks every file of a scan against the requesting user, who is null for the daemon's own downloads.
+    /// </summary>
     /// <exception cref="ControlException">A file must not be published, or has changed.</exception>
     internal void Check(FolderScanResult scan, LocalUser? caller)
     {
         var stateFolder = ModelSource.Resolve(state.FolderPath);
         var donations = store.Donations.List().Select(donation => donation.Path).ToList();
-        // By inode, for hard links and bind mounts.
+        // Compare by inode, to catch hard links and bind mounts.
         var secrets = Directory.EnumerateFiles(stateFolder).Append(settings.Started.Input.File)
             .Select(FileStamp.Of).OfType<FileStamp>().Select(stamp => (stamp.Device, stamp.Inode)).ToHashSet();
         var searchable = new HashSet<string>(StringComparer.Ordinal);
@@ -30,7 +30,7 @@ internal sealed class SourceGuard(StateFolder state, NodeStore store, LiveSettin
             if (FileStamp.Of(real) is not { } now || (now.Device, now.Inode) != (file.Stamp.Device, file.Stamp.Inode))
                 throw new ControlException(
                     ControlExit.VerificationFailed, "changed",
-                    $"'{file.FullPath}' changed while it was checked; nothing was catalogued: add it again");
+                    $"'{file.FullPath}' changed while it was being checked; nothing was catalogued: add it again");
             if (file.Bytes == 0) continue;
             if (secrets.Contains((now.Device, now.Inode)) || IsBelow(real, stateFolder)
                 && !donations.Exists(donation => IsBelow(real, ModelSource.Resolve(donation))))
@@ -39,7 +39,7 @@ internal sealed class SourceGuard(StateFolder state, NodeStore store, LiveSettin
                     "move it elsewhere if it is yours");
             if (caller is not null && caller.Id != FileOwner.OwnUser && !MayRead(caller, real, searchable))
                 throw Refuse(
-                    "not-yours", file, real, $"is not readable for user {caller.Id}, who asked for it",
+                    "not-yours", file, real, $"is not readable by user {caller.Id}, who ran the command",
                     "run the command as a user who can read it");
         }
     }
@@ -59,6 +59,6 @@ internal sealed class SourceGuard(StateFolder state, NodeStore store, LiveSettin
 
     private static ControlException Refuse(string code, ScannedFile file, string real, string problem, string remedy) =>
         new(ControlExit.Refused, code,
-            $"'{file.FullPath}'{(real == file.FullPath ? "" : $" leads to '{real}', which")} {problem}. Nothing was "
-                + $"published: leave it out with --exclude {ShellText.Word(file.Path)}, or {remedy}");
+            $"'{file.FullPath}'{(real == file.FullPath ? "" : $" points to '{real}', which")} {problem}. Nothing was " +
+            $"published: leave it out with --exclude {ShellText.Word(file.Path)}, or {remedy}");
 }

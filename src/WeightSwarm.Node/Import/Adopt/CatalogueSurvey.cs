@@ -11,24 +11,24 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>Finds models of this machine in the catalogue, without reading their weights.</summary>
+/// <summary>Matches the models on this machine against the catalogue without reading their weights.</summary>
 internal sealed class CatalogueSurvey(
     SwarmInbox inbox, NodeStore store, StateFolder state, ModelContents contents, FileFinder finder, Clock clock)
 {
-    // Each may have to be asked of other nodes, who may not answer.
+    // Each comparison may have to fetch a manifest from other nodes, which may not respond.
     private const int MaxCompared = 8;
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(15);
 
     /// <param name="Entry">A catalogued model.</param>
-    /// <param name="Health">Null where other nodes watch over it.</param>
-    /// <param name="Held">How many of its slices this node has.</param>
+    /// <param name="Health">Null if only other nodes track the model's health.</param>
+    /// <param name="Held">Number of its slices that this node holds.</param>
     private sealed record Listed(Entry Entry, ModelHealth? Health, int Held);
 
-    /// <param name="Entry">The catalogued model that was found; null for none.</param>
-    /// <param name="Part">What is here, where that is only a part of it.</param>
+    /// <param name="Entry">The matching catalogued model, or null.</param>
+    /// <param name="Part">The local coverage, if it is only partial.</param>
     private sealed record Match(Entry? Entry, Coverage? Part = null);
 
-    /// <summary>How the network stands with each model.</summary>
+    /// <summary>Returns the status of each model in the network.</summary>
     /// <exception cref="ControlException">This node has no network.</exception>
     public async Task<ImmutableArray<ModelStanding>> RunAsync(
         IReadOnlyCollection<FoundModel> models, CancellationToken cancellation)
@@ -46,7 +46,7 @@ internal sealed class CatalogueSurvey(
         return standings.MoveToImmutable();
     }
 
-    /// <summary>Whether this node has all of a catalogued model.</summary>
+    /// <summary>Whether this node holds every slice of a catalogued model.</summary>
     public Task<bool> IsHeldAsync(Entry entry, CancellationToken cancellation) =>
         inbox.AskNetworkAsync(core => HeldOf(core, entry.ModelId) == entry.Slices, cancellation);
 
@@ -60,7 +60,7 @@ internal sealed class CatalogueSurvey(
         return false;
     }
 
-    /// <summary>The catalogued model of which the most is here; null where there is none.</summary>
+    /// <summary>Finds the catalogued model that the local files cover best, or null.</summary>
     public async Task<Coverage?> CoverAsync(FoundModel model, CancellationToken cancellation)
     {
         var catalogue = await ListAsync(cancellation);
@@ -124,13 +124,13 @@ internal sealed class CatalogueSurvey(
         return content is null ? null : Coverage.Of(content, model);
     }
 
-    /// <summary>The entries that have the largest file of one of these models, by its SHA-256.</summary>
+    /// <summary>Finds the entries that contain the largest file of one of the models, keyed by its SHA-256.</summary>
     private async Task<ILookup<string, Entry>> ByHashAsync(
         IEnumerable<FoundModel> models, List<Listed> catalogue, CancellationToken cancellation)
     {
         var files = models.Where(model => SameCommit(model, catalogue) is null).SelectMany(LargestHashed).ToList();
         var hashes = files.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
-        // There may be no time to ask for all lists of files: first those of models that are little more than the file.
+        // There may not be time to fetch every manifest, so start with entries barely larger than the file.
         var entries = catalogue.Select(listed => listed.Entry)
             .Where(entry => files.Exists(file => file.Bytes <= entry.Bytes))
             .OrderBy(entry => entry.Bytes - files.Where(file => file.Bytes <= entry.Bytes).Max(file => file.Bytes));

@@ -5,8 +5,8 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Node.Import.Add.Hashing;
 
 /// <summary>
-/// One thread's tools for the v1 and v2 hashes of a piece. The piece comes block by block, so that each block is hashed
-/// both ways while it is in the processor's cache.
+/// Computes the v1 and v2 hashes of a piece on one thread. The piece arrives block by block, so that both hashes
+/// process each block while it is in the CPU cache.
 /// </summary>
 internal sealed class PieceHasher(long pieceLength) : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class PieceHasher(long pieceLength) : IDisposable
     private int _bytes;
     private int _leafBytes;
 
-    /// <summary>The next block of the piece: whole leaves, except at the end of the file.</summary>
+    /// <summary>Adds the next block, which must consist of whole leaves except at the end of the file.</summary>
     public void Add(ReadOnlySpan<byte> block)
     {
         _v1.AppendData(block);
@@ -33,9 +33,9 @@ internal sealed class PieceHasher(long pieceLength) : IDisposable
         }
     }
 
-    /// <summary>Ends the piece.</summary>
-    /// <param name="padded">The v1 piece goes on with zeros to its full length (BEP 47).</param>
-    /// <param name="v1">Takes 20 bytes.</param>
+    /// <summary>Finishes the piece.</summary>
+    /// <param name="padded">Whether to pad the v1 piece with zeros to its full length (BEP 47).</param>
+    /// <param name="v1">Receives the 20-byte SHA-1.</param>
     /// <returns>The piece's leaves; valid until the next block.</returns>
     public ReadOnlySpan<byte> End(bool padded, Span<byte> v1)
     {

@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace WeightSwarm.Node.Import.Add.Scanning;
 
 /// <summary>
-/// Bytes to be looked at: those of a file, of a stretch of one, or of several files that were cut from one. Whoever
-/// opened them closes them; a stretch has nothing of its own to close.
+/// A read-only view of a file, a range of a file, or the concatenated parts of a split file. The view that opened the
+/// files closes them; a slice owns no handles.
 /// </summary>
 internal sealed class FileBytes : IDisposable
 {
@@ -15,11 +15,10 @@ internal sealed class FileBytes : IDisposable
 
     private readonly record struct Stretch(SafeFileHandle File, long Offset, long Bytes);
 
-    /// <summary>How many there are.</summary>
     public long Length => _stretches.Sum(stretch => stretch.Bytes);
 
-    /// <summary>Opens files that follow one another.</summary>
-    /// <exception cref="IOException">One cannot be opened.</exception>
+    /// <summary>Opens files as one sequence of bytes.</summary>
+    /// <exception cref="IOException">A file cannot be opened.</exception>
     public static FileBytes Open(params IEnumerable<(string FullPath, long Bytes)> files)
     {
         var stretches = new List<Stretch>();
@@ -35,7 +34,7 @@ internal sealed class FileBytes : IDisposable
         }
     }
 
-    /// <summary>A part of them; shorter where they end earlier.</summary>
+    /// <summary>Returns a view of a range, truncated at the end of the data.</summary>
     public FileBytes Slice(long offset, long bytes)
     {
         var taken = new List<Stretch>();
@@ -50,7 +49,7 @@ internal sealed class FileBytes : IDisposable
         return new FileBytes(taken);
     }
 
-    /// <summary>Reads some bytes; 0 at the end.</summary>
+    /// <summary>Reads up to a buffer's worth of bytes; returns 0 at the end.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public int Read(Span<byte> buffer, long offset)
     {
@@ -66,7 +65,7 @@ internal sealed class FileBytes : IDisposable
         return 0;
     }
 
-    /// <summary>Reads so many bytes, or up to the end.</summary>
+    /// <summary>Reads <paramref name="count"/> bytes, or fewer at the end.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public byte[] Read(long offset, int count)
     {

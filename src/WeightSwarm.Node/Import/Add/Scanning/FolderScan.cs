@@ -6,9 +6,9 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Import.Add.Scanning;
 
 /// <summary>
-/// Lists the files of a model. Links are followed (the caches of hubs consist of them), but to each folder only once,
-/// so that no byte is listed by two ways. Every file is opened once, so that a missing right does not show up only
-/// after hours of hashing, and small ones are searched for access tokens. What is left out cannot make a scan fail.
+/// Lists the files of a model. Follows links (Hugging Face caches consist of them) but visits each folder only once, so
+/// nothing is listed twice. Opens every file, so that a permission error shows up before hours of hashing, and searches
+/// small files for access tokens. Files that are left out cannot fail a scan.
 /// </summary>
 internal sealed class FolderScan
 {
@@ -17,21 +17,21 @@ internal sealed class FolderScan
     private readonly List<ScannedFile> _files = [];
     private readonly List<ScannedFile> _spare = [];
     private readonly List<LeftOut> _leftOut = [];
-    // Where the folders really lie below which everything is listed: the root, and what links lead to.
+    // Real paths of the trees being listed: the root and the targets of links.
     private readonly List<string> _tops = [];
     private (ScanOutcome Outcome, string Reason)? _fault;
 
     private FolderScan(string root, FileChoice choice) => (_root, _choice) = (root, choice);
 
-    /// <summary>A folder that is to be listed.</summary>
+    /// <summary>A folder waiting to be listed.</summary>
     /// <param name="Path">Relative; empty for the root.</param>
-    /// <param name="IsLeftOut">Only what the owner includes by name is taken from there.</param>
+    /// <param name="IsLeftOut">Whether only explicitly included files are taken from this folder.</param>
     private readonly record struct Place(string Path, bool IsLeftOut);
 
-    /// <summary>Scans a folder, or takes a single file, whose folder then is the root.</summary>
-    /// <param name="path">Absolute, or relative to the working folder.</param>
-    /// <param name="choice">Which files are the model's; null for <see cref="FileChoice.Default"/>.</param>
-    /// <param name="cancellation">Ends the scan within one folder.</param>
+    /// <summary>Scans a folder, or a single file with its folder as the root.</summary>
+    /// <param name="path">Absolute, or relative to the working directory.</param>
+    /// <param name="choice">Selects the model's files; null uses <see cref="FileChoice.Default"/>.</param>
+    /// <param name="cancellation">Checked before each folder.</param>
     public static FolderScanResult Run(
         string path, FileChoice? choice = null, CancellationToken cancellation = default)
     {
@@ -68,7 +68,7 @@ internal sealed class FolderScan
         var full = System.IO.Path.Combine(_root, folder.Path);
         try
         {
-            // In order, so that of two links to one folder the same one counts everywhere.
+            // Sorted, so that the same one of two links to a folder wins on every machine.
             return
             [
                 .. Directory.EnumerateFileSystemEntries(full).Select(entry => System.IO.Path.GetFileName(entry))
@@ -83,7 +83,7 @@ internal sealed class FolderScan
         }
     }
 
-    /// <summary>Takes one name in; gives the folder that is to be listed, if it is one.</summary>
+    /// <summary>Processes a directory entry; returns it if it is a folder to list.</summary>
     private Place? Entry(string full, string path)
     {
         if (_choice.Of(path) is { } kind)
@@ -97,7 +97,7 @@ internal sealed class FolderScan
             return Fault(Denied(error, full));
         if (LinuxFiles.Stat(full, followLinks: true, out error) is not { } stamp)
             return own.Kind == FileKind.Link
-                ? Unsuitable($"'{full}' is a symbolic link that leads nowhere; restore its target or delete it")
+                ? Unsuitable($"'{full}' is a broken symbolic link; restore its target or delete it")
                 : Fault(Denied(error, full));
         if (stamp.Kind == FileKind.File) return File(full, path, stamp);
         if (stamp.Kind is FileKind.Socket or FileKind.Other)
@@ -105,16 +105,16 @@ internal sealed class FolderScan
         return own.Kind == FileKind.Link ? Linked(full, path) : new Place(path, false);
     }
 
-    /// <summary>A link to a folder: followed, unless it leads to what is listed anyway.</summary>
+    /// <summary>Follows a link to a folder, unless its target is already being listed.</summary>
     private Place? Linked(string full, string path)
     {
         if (_tops.Count == 0) _tops.Add(ModelSource.Resolve(_root));
         var target = ModelSource.Resolve(full);
         if (_tops.Exists(top => IsIn(top, target) && (top != target || top == _tops[0])))
-            return Unsuitable($"'{full}' is a symbolic link to a folder that it lies in itself; delete the link");
+            return Unsuitable($"'{full}' is a symbolic link to a folder that contains it; delete the link");
         if (_tops.Exists(top => IsIn(target, top)))
         {
-            _leftOut.Add(new LeftOut(path, LeftOutKind.Litter, "a link to a folder that is listed where it lies"));
+            _leftOut.Add(new LeftOut(path, LeftOutKind.Litter, "a link to a folder that is already listed"));
             return null;
         }
         _tops.Add(target);
@@ -124,10 +124,12 @@ internal sealed class FolderScan
     private static bool IsIn(string path, string folder) =>
         path == folder || path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
 
-    /// <summary>As <see cref="Entry"/>, for what is left out or lies in what is; nothing here is a fault.</summary>
+    /// <summary>
+    /// Like <see cref="Entry"/>, for an entry that is left out or inside a left-out folder. Ignores errors.
+    /// </summary>
     private Place? Spare(string full, string path)
     {
-        // A clone's own folder is as large as the model, and was never a part of one.
+        // A clone's .git folder is as large as the model and was never part of one.
         if (path == ".git" && !_choice.HasInclusions) return null;
         if (ModelPath.Fault(path) is not null || _choice.IsExcluded(path)) return null;
         if (LinuxFiles.Stat(full, followLinks: false, out _) is not { } own) return null;
@@ -141,14 +143,13 @@ internal sealed class FolderScan
     private Place? File(string full, string path, FileStamp stamp)
     {
         if (_files.Count == Metainfo.MaxFiles)
-            return Unsuitable($"'{_root}' has more than {Metainfo.MaxFiles} files; pack some of them together");
+            return Unsuitable($"'{_root}' has more than {Metainfo.MaxFiles} files; pack some of them into an archive");
         _files.Add(new ScannedFile(path, full, stamp));
         return null;
     }
 
     /// <summary>
-    /// Looks into every file, once it is known that they are a model by their names and number, and takes those with
-    /// secrets out.
+    /// Removes the files that contain secrets. Runs once the names and number of the files have been accepted.
     /// </summary>
     private void Search(CancellationToken cancellation)
     {
@@ -178,7 +179,7 @@ internal sealed class FolderScan
         _files.RemoveRange(kept, _files.Count - kept);
     }
 
-    /// <summary>Opens any file, and reads a small one.</summary>
+    /// <summary>Opens the file and, if it is small, searches it for a secret.</summary>
     private static string? SecretIn(ScannedFile file)
     {
         using var handle = WeightFile.Open(file.FullPath);
@@ -198,7 +199,7 @@ internal sealed class FolderScan
         _leftOut.Sort((a, b) => ModelPath.Compare(a.Path, b.Path));
         if (_fault is null && _files.Count == 0) _fault = (ScanOutcome.Empty, Nothing());
         if (_fault is null && _files.All(file => file.Bytes == 0))
-            _fault = (ScanOutcome.Empty, $"there is not one byte in the {_files.Count} files of '{_root}'");
+            _fault = (ScanOutcome.Empty, $"all {_files.Count} files in '{_root}' are empty");
         var paths = new PathSet();
         foreach (var file in _files)
             if (_fault is null && paths.Add(file.Path) is { } collision)
@@ -209,8 +210,8 @@ internal sealed class FolderScan
     }
 
     private string Nothing() => _leftOut.Count == 0
-        ? $"there is no file in '{_root}'"
-        : $"there is no file of a model in '{_root}': {string.Join("; ", LeftOutNotes.Of(_leftOut))}";
+        ? $"there are no files in '{_root}'"
+        : $"there are no model files in '{_root}': {string.Join("; ", LeftOutNotes.Of(_leftOut))}";
 
     private Place? Unsuitable(string reason) => Fault((ScanOutcome.Unsuitable, reason));
 
@@ -221,7 +222,7 @@ internal sealed class FolderScan
     }
 
     private static (ScanOutcome, string) Denied(int error, string full) => error == LinuxFiles.NotFound
-        ? (ScanOutcome.Missing, $"there is nothing at '{full}'; check the path")
+        ? (ScanOutcome.Missing, $"'{full}' does not exist; check the path")
         : (ScanOutcome.Unreadable, $"'{full}' cannot be read: {LinuxFiles.Describe(error)}");
 
     private static FolderScanResult Failed(string root, (ScanOutcome Outcome, string Reason) fault) =>

@@ -3,12 +3,12 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Add.Scanning;
 
-/// <summary>Reads small files of other programs, which may be missing, unreadable or anything at all.</summary>
+/// <summary>Reads small files written by other programs, which may be missing, unreadable or malformed.</summary>
 internal static class SmallFile
 {
     private const int MaxBytes = 64 << 20;
 
-    /// <summary>Its first bytes; none where it cannot be read.</summary>
+    /// <summary>Reads up to <paramref name="max"/> bytes; empty if the file cannot be read.</summary>
     public static byte[] Bytes(string path, int max = MaxBytes)
     {
         try
@@ -23,7 +23,7 @@ internal static class SmallFile
         }
     }
 
-    /// <summary>Its lines without white space around them; none where it cannot be read.</summary>
+    /// <summary>Reads trimmed lines; yields no text if the file cannot be read.</summary>
     public static string[] Lines(string path, int max = MaxBytes) =>
         Encoding.UTF8.GetString(Bytes(path, max)).Split('\n', StringSplitOptions.TrimEntries);
 }

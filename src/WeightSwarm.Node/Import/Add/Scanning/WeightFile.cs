@@ -2,10 +2,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace WeightSwarm.Node.Import.Add.Scanning;
 
-/// <summary>Opens files that belong to somebody else.</summary>
+/// <summary>Opens files that the daemon does not own.</summary>
 internal static class WeightFile
 {
-    /// <summary>For reading from the first to the last byte, while others may write, rename and delete.</summary>
+    /// <summary>Opens a file for sequential reading while letting others write, rename and delete it.</summary>
     public static SafeFileHandle Open(string path) => File.OpenHandle(
         path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, FileOptions.SequentialScan);
 }
