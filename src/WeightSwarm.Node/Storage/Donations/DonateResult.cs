@@ -2,16 +2,16 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>How a call of donate ended.</summary>
+/// <summary>Outcome of the donate command.</summary>
 internal enum DonateOutcome
 {
-    /// <summary>A new donation.</summary>
+    /// <summary>A new donation was created.</summary>
     Created,
-    /// <summary>The donation was there; its quota is the given one now, and it is not being given back.</summary>
+    /// <summary>The donation already existed. It has the new quota, and any return in progress is cancelled.</summary>
     QuotaChanged,
-    /// <summary>It is being given back.</summary>
+    /// <summary>The donation is being returned to its owner.</summary>
     ReturnStarted,
-    /// <summary>Nothing to give back at that path.</summary>
+    /// <summary>There is no donation to return at that path.</summary>
     NotFound,
     /// <summary>The path is not absolute, or not a folder.</summary>
     BadPath,
@@ -19,24 +19,22 @@ internal enum DonateOutcome
     TooLargeForVolume,
     /// <summary>The folder to take over holds more than the quota.</summary>
     SmallerThanContents,
-    /// <summary>The folder carries another node's marker, or holds files that are not this node's.</summary>
+    /// <summary>The folder has another node's marker, or holds files that are not this node's.</summary>
     NotOurs,
-    /// <summary>It is inside another donation, around one, or in the state folder's own files.</summary>
+    /// <summary>The folder is inside a donation, contains one, or overlaps the state folder's own files.</summary>
     Overlaps,
     /// <summary>The folder cannot be created or written.</summary>
     NotWritable,
-    /// <summary>The donation at that path is away.</summary>
+    /// <summary>The donation at that path is unavailable.</summary>
     Away,
 }
 
-/// <summary>The end of a call of donate.</summary>
-/// <param name="Outcome">How it ended.</param>
-/// <param name="Donation">The donation as it is now; null when refused.</param>
-/// <param name="Message">For the owner: what was done, or what is refused and the remedy.</param>
-/// <param name="Warning">For the owner; empty for none.</param>
+/// <summary>
+/// Result of the donate command. <c>Donation</c> is the updated donation, or null if rejected. <c>Message</c> tells the
+/// owner what was done, or the error and its remedy. <c>Warning</c> is empty if there is none.
+/// </summary>
 internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, string Message, string Warning)
 {
-    /// <summary>Whether it was done.</summary>
     public bool Accepted => Donation is not null;
 
     internal static DonateResult Refused(DonateOutcome outcome, string message) => new(outcome, null, message, "");

@@ -1,8 +1,7 @@
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// The running account of one donation: counted once from the disk, then carried on by what is written and deleted.
-/// May be used from any thread.
+/// Space accounting for one donation: measured once on disk, then updated on each write and delete. Thread-safe.
 /// </summary>
 internal sealed class DonationAccount(Guid donation)
 {
@@ -15,13 +14,13 @@ internal sealed class DonationAccount(Guid donation)
 
     internal Guid Donation { get; } = donation;
 
-    /// <summary>Whether the disk was counted since the start, or since the donation came back.</summary>
+    /// <summary>Whether disk usage has been measured since startup, or since the donation came back.</summary>
     internal bool Counted { get; private set; }
 
-    /// <summary>The volume that the donation lay on when it was last present in this run; null before that.</summary>
+    /// <summary>The device that the donation was last seen on in this run; null if it has not been seen.</summary>
     internal ulong? Device { get; private set; }
 
-    /// <summary>How models lie in it; null until that was looked at.</summary>
+    /// <summary>The on-disk layout of its models; null until detected.</summary>
     internal FileForm? Form { get; set; }
 
     /// <summary>See <see cref="DonationStatus.MetadataBacklogBytes"/>.</summary>
@@ -38,8 +37,8 @@ internal sealed class DonationAccount(Guid donation)
     }
 
     /// <summary>
-    /// A write was refused: the donation rests from <paramref name="now"/> on, each time twice as long as before. What
-    /// fails while it rests was begun before, and changes nothing.
+    /// Backs off after a failed write, doubling the delay each time. Failures during a backoff come from earlier writes
+    /// and are ignored.
     /// </summary>
     internal void Pause(TimeSpan now, TimeSpan first, TimeSpan longest)
     {
@@ -51,13 +50,13 @@ internal sealed class DonationAccount(Guid donation)
         }
     }
 
-    /// <summary>A write went well.</summary>
+    /// <summary>Resets the backoff after a successful write.</summary>
     internal void EndPause()
     {
         lock (_lock) _pause = _pausedUntil = TimeSpan.Zero;
     }
 
-    /// <summary>For how long it rests yet; zero or less for not at all.</summary>
+    /// <summary>Returns the remaining backoff; zero or negative if there is none.</summary>
     internal TimeSpan PauseLeft(TimeSpan now)
     {
         lock (_lock) return _pausedUntil - now;
@@ -73,7 +72,7 @@ internal sealed class DonationAccount(Guid donation)
         }
     }
 
-    /// <summary>The donation lies on this volume now. Another one than before has to be counted anew.</summary>
+    /// <summary>Records the donation's current device. A change of device forces a recount.</summary>
     internal void MoveTo(ulong device)
     {
         lock (_lock)
@@ -83,15 +82,15 @@ internal sealed class DonationAccount(Guid donation)
         }
     }
 
-    /// <summary>The disk has to be counted again before the account is used: the donation was away.</summary>
+    /// <summary>Forces a recount before the next use. Called when the donation is unavailable.</summary>
     internal void Distrust()
     {
         lock (_lock) (Counted, Form) = (false, null);
     }
 
     /// <summary>
-    /// Counts the disk. What is added while counting is added on top, as it may not have been seen: too much for a
-    /// while rather than too little.
+    /// Measures disk usage. Bytes added during the scan are added on top because the scan may have missed them: a
+    /// temporary overestimate is safer than an underestimate.
     /// </summary>
     internal long Recount(string path, CancellationToken cancellation)
     {

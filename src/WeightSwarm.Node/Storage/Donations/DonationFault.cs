@@ -1,30 +1,29 @@
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>What kind of thing keeps a donation from being used.</summary>
+/// <summary>The reason that a donation cannot be used.</summary>
 internal enum DonationCause
 {
-    /// <summary>The folder is not there, its volume does not answer, or another one is in its place.</summary>
+    /// <summary>The folder is missing, or its volume is unresponsive or has been replaced.</summary>
     Away,
     /// <summary>Its volume is mounted read-only.</summary>
     ReadOnly,
-    /// <summary>This process may not write there.</summary>
+    /// <summary>This process has no write permission.</summary>
     NotPermitted,
-    /// <summary>What lies in it cannot be read.</summary>
+    /// <summary>Its contents cannot be read.</summary>
     Unreadable,
-    /// <summary>Its disk failed, and it is drained.</summary>
+    /// <summary>Its disk is failing and is being drained.</summary>
     Failing,
-    /// <summary>Its volume refused a write a while ago.</summary>
+    /// <summary>Backing off after a failed write.</summary>
     Resting,
-    /// <summary>Its file system gives files more than is written.</summary>
+    /// <summary>The file system does not support sparse files.</summary>
     Unsuited,
 }
 
-/// <summary>Why a donation cannot be used as it should be.</summary>
-/// <param name="Cause">In one word.</param>
-/// <param name="What">What is wrong, in words that go on behind a colon.</param>
-/// <param name="Remedy">What its owner can do, likewise, with commands in backticks; empty: nothing.</param>
+/// <summary>A problem that prevents normal use of a donation.</summary>
+/// <param name="Cause">The kind of problem.</param>
+/// <param name="What">The description, phrased to follow a colon.</param>
+/// <param name="Remedy">The fix, phrased the same way, with commands in backticks; empty if there is none.</param>
 internal sealed record DonationFault(DonationCause Cause, string What, string Remedy)
 {
-    /// <summary>What and remedy in one.</summary>
     public override string ToString() => Remedy.Length == 0 ? What : $"{What}: {Remedy}";
 }

@@ -3,32 +3,32 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>What lies where inside a donation. Nothing else in the folder is the daemon's.</summary>
+/// <summary>The layout of a donation folder. Nothing else in the folder belongs to the daemon.</summary>
 public static class DonationFolder
 {
     /// <summary>The name of the .torrent in a metadata folder.</summary>
     internal const string TorrentFile = "model.torrent";
 
-    /// <summary>The save folder of a model: DONATION/models/MODEL-ID.</summary>
+    /// <summary>Returns a model's save folder: DONATION/models/MODEL-ID.</summary>
     public static string OfModel(string donation, Hash256 model) =>
         Path.Combine(Models(donation), model.ToString());
 
     /// <summary>The folder of a model's recovery metadata, next to the folder of its files.</summary>
     /// <param name="saveFolder">See <see cref="OfModel"/>.</param>
-    /// <param name="torrentName">The name of the folder of its files, which the result never collides with.</param>
+    /// <param name="torrentName">The name of the model's data folder, which the result never collides with.</param>
     public static string GetMetadataFolder(string saveFolder, string torrentName) => Path.Combine(
         saveFolder, MetadataNames.First(name => !name.Equals(torrentName, StringComparison.OrdinalIgnoreCase)));
 
     /// <summary>The names that <see cref="GetMetadataFolder"/> chooses from.</summary>
     internal static IReadOnlyList<string> MetadataNames { get; } = ["recovery", "recovery-metadata"];
 
-    /// <summary>The folder of all models.</summary>
+    /// <summary>Returns the parent folder of all save folders.</summary>
     public static string Models(string donation) => Path.Combine(donation, "models");
 
-    /// <summary>Where released data rests before it is deleted.</summary>
+    /// <summary>Returns the folder where released data is kept until it is deleted.</summary>
     public static string Trash(string donation) => Path.Combine(donation, "trash");
 
-    /// <summary>Where bytes that turned out to be bad are kept for a while.</summary>
+    /// <summary>Returns the folder where corrupt data is kept temporarily.</summary>
     public static string Quarantine(string donation) => Path.Combine(donation, "quarantine");
 
     /// <summary>The recovery instructions. The name is specific because the folder may have the owner's files too.
@@ -61,8 +61,8 @@ public static class DonationFolder
         name.Split('-') is ["slice", { Length: 5 } number] && number.All(char.IsAsciiDigit);
 
     /// <summary>
-    /// Bytes that models, trash and quarantine take on the disk, by blocks: sparse files count what they hold, hard
-    /// links once, links are not followed. Entries that vanish meanwhile count nothing.
+    /// Returns the allocated bytes of models, trash and quarantine. Sparse files count only their allocated blocks,
+    /// hard links count once, and symbolic links are not followed. Entries deleted during the scan are skipped.
     /// </summary>
     public static long CountBytes(string donation, CancellationToken cancellation)
     {

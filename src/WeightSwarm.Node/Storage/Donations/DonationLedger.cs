@@ -7,13 +7,13 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// The donations of this node: what the owner lends, whether it is there, and how much room is left in it. The owner's
-/// quota and reserve bind everything that is written. May be called from any thread; calls touch the disk.
+/// Tracks this node's donations: their quotas, availability and free space. Every write is limited by the owner's quota
+/// and reserve. Thread-safe; calls perform disk I/O.
 /// </summary>
 internal sealed class DonationLedger
 {
     private static readonly DonationFault _resting = new(
-        DonationCause.Resting, "its volume refused a write", "nothing new is fetched into it for a while");
+        DonationCause.Resting, "a write to its volume failed", "downloads to it are paused for a while");
 
     private readonly Lock _lock = new();
     private readonly DonationStore _store;
@@ -25,12 +25,10 @@ internal sealed class DonationLedger
     private readonly Dictionary<Guid, DonationAccount> _accounts = [];
     private ImmutableArray<Donation> _donations;
 
-    /// <summary>Over the stored list.</summary>
-    /// <param name="store">Where the list is kept.</param>
-    /// <param name="self">This node: its id is in every marker.</param>
-    /// <param name="stateFolder">Absolute; must exist. DIR/donation is the default donation.</param>
-    /// <param name="volumes">Answers for volumes.</param>
-    /// <param name="time">Clock of the created time.</param>
+    /// <summary>
+    /// Loads the donations from the store. <paramref name="stateFolder"/> must be absolute and must exist; its
+    /// subfolder "donation" is the default donation.
+    /// </summary>
     public DonationLedger(
         DonationStore store, NodeId self, string stateFolder, IVolumes volumes, TimeProvider time)
     {
@@ -41,19 +39,20 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Donates a folder, changes a donation's quota, or (quota 0) starts giving it back. Durable when it returns.
+    /// Donates a folder, changes a donation's quota, or starts returning it (quota 0). Durable on return.
     /// </summary>
     /// <param name="quotaBytes">0 or more.</param>
-    /// <param name="path">Absolute; null or empty for the default. Created when missing. In a folder that belongs to
-    /// others, the one in it that is the service's own is meant.</param>
-    /// <param name="deadlineMs">Unix milliseconds from which the owner does not wait for other nodes any more, where
-    /// slices have to go; null: never.</param>
+    /// <param name="path">Absolute; null or empty for the default. Created if missing. If the folder belongs to another
+    /// user, the service's own subfolder is used.</param>
+    /// <param name="deadlineMs">Unix time in milliseconds after which excess slices are deleted without waiting for
+    /// other nodes; null to wait indefinitely.</param>
     public DonateResult Donate(long quotaBytes, string? path, long? deadlineMs = null)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(quotaBytes);
         var wanted = string.IsNullOrEmpty(path) ? _rules.DefaultPath : path;
         if (!Path.IsPathRooted(wanted))
-            return DonateResult.Refused(DonateOutcome.BadPath, $"{wanted} is not an absolute path: begin it with /");
+            return DonateResult.Refused(
+                DonateOutcome.BadPath, $"{wanted} is not an absolute path: it must start with /");
         lock (_lock)
         {
             var known = Find(wanted);
@@ -84,7 +83,7 @@ internal sealed class DonationLedger
             {
                 CutFiles = folder.CutFiles,
                 QuotaBytes = quotaBytes,
-                // A marker that is ahead of the store makes custody verify everything that it had recorded here.
+                // A marker that is ahead of the store forces re-verification of everything recorded for this folder.
                 Generation = known is null ? 0 : _store.Generation(id) + 1,
             };
             marker.Write(folder.Path);
@@ -97,7 +96,7 @@ internal sealed class DonationLedger
         }
     }
 
-    /// <summary>The donation that <see cref="Donate"/> would change; null where it would make one.</summary>
+    /// <summary>Returns the donation that <see cref="Donate"/> would change; null if it would create one.</summary>
     /// <param name="path">Absolute; null or empty for the default.</param>
     public Donation? Find(string? path)
     {
@@ -112,8 +111,9 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// What the donation at a path could have at most now, bytes: what lies in it, and what its volume has free less
-    /// the reserve and less what other donations may still fill. 0 where there is no such folder.
+    /// Returns the largest quota, in bytes, that a donation at the path could use now: its current usage plus the
+    /// volume's free space, minus the reserve and the unused quotas of other donations. Returns 0 if there is no such
+    /// folder.
     /// </summary>
     /// <param name="path">As for <see cref="Donate"/>.</param>
     public long FreeFor(string? path)
@@ -131,8 +131,8 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// After the list was lost: the default folder says itself that it is this node's, and is taken up again. Where it
-    /// does not say with how much, it has what lies in it, and takes nothing new.
+    /// Recovers the default donation from its marker after the stored list was lost. If the marker has no quota, the
+    /// quota is set to the current usage, so nothing new is stored.
     /// </summary>
     public void FindDefault()
     {
@@ -145,31 +145,31 @@ internal sealed class DonationLedger
         }
         catch (InvalidDataException)
         {
-            // Whose it is cannot be read: its owner may donate it anew.
+            // The marker is unreadable; the owner can donate the folder again.
         }
     }
 
-    /// <summary>Every donation as it stands now, the oldest first.</summary>
+    /// <summary>Returns the current status of every donation, oldest first.</summary>
     public ImmutableArray<DonationStatus> Look()
     {
         lock (_lock) return [.. _donations.Select(Status)];
     }
 
-    /// <summary>One donation as it stands now; null when it is unknown.</summary>
+    /// <summary>Returns the current status of a donation; null if it is unknown.</summary>
     public DonationStatus? Look(Guid id)
     {
         lock (_lock) return _donations.FirstOrDefault(d => d.Id == id) is { } donation ? Status(donation) : null;
     }
 
-    /// <summary>Sum of the quotas, without what is being given back or drained.</summary>
+    /// <summary>Sum of the quotas, excluding donations that are being returned or drained.</summary>
     public long DonatedBytes => _donations.Where(d => !d.Returning && d.Drain is null).Sum(d => d.QuotaBytes);
 
-    /// <summary>What one more slice may take: the most room of any donation.</summary>
+    /// <summary>Returns the most space available in any one donation, which limits the size of a new slice.</summary>
     public long LargestRoomBytes() => Look().Select(s => s.RoomBytes).DefaultIfEmpty(0).Max();
 
     /// <summary>
-    /// The donation for a slice of that size: of <paramref name="preferred"/> (where the model lies already) if one has
-    /// the room, else the one with the most; null when none has.
+    /// Chooses a donation with space for a slice: one of <paramref name="preferred"/> (those that already hold the
+    /// model) if possible, otherwise the one with the most space. Returns null if the slice fits nowhere.
     /// </summary>
     public Donation? Choose(long bytes, IReadOnlyCollection<Guid>? preferred = null) => Look()
         .Where(s => s.State == DonationState.Present && s.RoomBytes >= bytes)
@@ -178,13 +178,13 @@ internal sealed class DonationLedger
         .ThenBy(s => s.Donation.Path, StringComparer.Ordinal)
         .FirstOrDefault()?.Donation;
 
-    /// <summary>Whether files are cut in a donation: <see cref="FileForm.Cut"/>.</summary>
+    /// <summary>Whether a donation stores one file per slice: <see cref="FileForm.Cut"/>.</summary>
     public bool CutsFiles(Guid donation)
     {
         lock (_lock) return _accounts.GetValueOrDefault(donation)?.Form == FileForm.Cut;
     }
 
-    /// <summary>Promises room to a slice that is about to be fetched; null when there is not enough.</summary>
+    /// <summary>Reserves space for a slice that is about to be fetched; null if there is not enough.</summary>
     public SpaceReservation? TryReserve(Guid donation, long bytes)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(bytes);
@@ -210,24 +210,22 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// The volume refused a write although it seemed to have room: out of inodes, over a quota of the system, or
-    /// broken. The donation has no room for a while, each time twice as long, until <see cref="Accepted"/>.
+    /// Records a write that failed despite apparent free space (out of inodes, over a system quota, or a broken disk).
+    /// The donation reports no space during a backoff that doubles from <paramref name="first"/> up to
+    /// <paramref name="longest"/>, until <see cref="Accepted"/> resets it.
     /// </summary>
-    /// <param name="donation">Which.</param>
-    /// <param name="first">How long at first.</param>
-    /// <param name="longest">How long at most.</param>
     public void Refused(Guid donation, TimeSpan first, TimeSpan longest)
     {
         lock (_lock) _accounts.GetValueOrDefault(donation)?.Pause(Elapsed, first, longest);
     }
 
-    /// <summary>A slice was written, and is on the disk for good.</summary>
+    /// <summary>Records that a slice was written durably, which resets the backoff.</summary>
     public void Accepted(Guid donation)
     {
         lock (_lock) _accounts.GetValueOrDefault(donation)?.EndPause();
     }
 
-    /// <summary>So many bytes more (or, negative, fewer) lie in the donation: a file was written or deleted.</summary>
+    /// <summary>Adjusts a donation's usage after a file was written (positive) or deleted (negative).</summary>
     public void AddUsed(Guid donation, long deltaBytes)
     {
         lock (_lock)
@@ -236,8 +234,8 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Counts the donation's blocks on the disk anew, on a thread of the pool; answers the bytes used, or null when the
-    /// donation is unknown or away.
+    /// Measures the donation's disk usage again on the thread pool. Returns the bytes used, or null if the donation is
+    /// unknown or unavailable.
     /// </summary>
     public Task<long?> RecountAsync(Guid donation, CancellationToken cancellation) => Task.Run(
         () =>
@@ -256,8 +254,8 @@ internal sealed class DonationLedger
         cancellation);
 
     /// <summary>
-    /// Ends a donation that was given back: forgets it and removes its empty folders, and its marker unless files are
-    /// left in it. Answers false, and does nothing, while the store still knows a model in it.
+    /// Removes a returned donation, its empty folders and, unless files remain, its marker. Returns false and does
+    /// nothing while the store still lists a model in it.
     /// </summary>
     public bool Forget(Guid id)
     {
@@ -273,7 +271,7 @@ internal sealed class DonationLedger
             foreach (var folder in new[] { DonationFolder.Models(donation.Path), DonationFolder.Trash(donation.Path) })
                 if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
                     Directory.Delete(folder);
-            // With the marker, this node can donate what is left there again without a take-over.
+            // Keep the marker so that this node can donate the remaining files again without a take-over.
             if (Directory.Exists(DonationFolder.Models(donation.Path))) return true;
             File.Delete(DonationFolder.GetReadme(donation.Path));
             File.Delete(DonationMarker.PathIn(donation.Path));
@@ -282,9 +280,9 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// The disk of a donation failed: that one, and every other on the same volume, takes nothing new from now on, and
-    /// what lies in it is to be handed over. Until its owner donates it anew its state is
-    /// <see cref="DonationState.Draining"/>. Durable when it returns; answers those that were not drained before.
+    /// Handles a disk failure by draining the donation and all others on its volume: they accept nothing new and their
+    /// contents are handed over. They stay <see cref="DonationState.Draining"/> until donated again. Durable on return.
+    /// Returns the donations that were not already draining.
     /// </summary>
     public ImmutableArray<Donation> DrainVolume(Guid donation, string reason)
     {
@@ -301,12 +299,11 @@ internal sealed class DonationLedger
     }
 
     /// <summary>
-    /// Raises the donation's generation, in the store and then in its folder: at the begin of a run, when its volume
-    /// comes back, and before anything that was verified is deleted. Durable when it returns.
+    /// Increments the donation's generation, first in the store and then in its marker. Called at startup, when its
+    /// volume comes back, and before verified data is deleted. Durable on return.
     /// </summary>
-    /// <returns>
-    /// Whether the folder was ahead: the store is an old copy, and nothing that it says of the folder can be relied on.
-    /// </returns>
+    /// <returns>True if the marker was ahead: the store is a stale copy, and its records of this folder cannot be
+    /// trusted.</returns>
     /// <exception cref="IOException">The marker cannot be read or written.</exception>
     public bool RaiseGeneration(Guid id)
     {
@@ -339,7 +336,7 @@ internal sealed class DonationLedger
         if (WhyNotPrepared(donation) is { } reason)
             return DonateResult.Refused(
                 DonateOutcome.NotWritable,
-                $"{path} cannot be written ({reason}): choose a folder that this user may write to");
+                $"{path} is not writable ({reason}): choose a folder that this user can write to");
         _accounts[donation.Id] = new DonationAccount(donation.Id);
         Save(donation);
         return Done(DonateOutcome.Created, donation, $"donated {ByteSize.Format(quota)} in {path}");
@@ -349,7 +346,7 @@ internal sealed class DonationLedger
     {
         var (_, fault, volume) = _rules.Examine(known);
         if (volume is null)
-            return DonateResult.Refused(DonateOutcome.Away, $"the donation {known.Path} is away: {fault}");
+            return DonateResult.Refused(DonateOutcome.Away, $"the donation {known.Path} is unavailable: {fault}");
         if (_rules.CheckSize(quota, known.Path, volume, _donations.Remove(known)) is { } refusal) return refusal;
         var donation = known with
         {
@@ -363,7 +360,7 @@ internal sealed class DonationLedger
         _accounts[donation.Id].EndPause();
         return Done(
             DonateOutcome.QuotaChanged, donation,
-            $"the donation {known.Path} has {ByteSize.Format(quota)} now, not {ByteSize.Format(known.QuotaBytes)}");
+            $"changed the donation {known.Path} from {ByteSize.Format(known.QuotaBytes)} to {ByteSize.Format(quota)}");
     }
 
     private DonateResult StartReturn(Donation? known, string path, long? deadlineMs)
@@ -375,7 +372,7 @@ internal sealed class DonationLedger
         Save(donation);
         return new DonateResult(
             DonateOutcome.ReturnStarted, donation,
-            $"giving {known.Path} back: what it holds is handed over to other nodes, then it is emptied", "");
+            $"giving {known.Path} back: its contents will be handed over to other nodes, then deleted", "");
     }
 
     private DonateResult Done(DonateOutcome outcome, Donation donation, string message)
@@ -384,13 +381,13 @@ internal sealed class DonationLedger
         var missing = donation.QuotaBytes - status.UsedBytes - (status.VolumeFreeBytes - donation.ReserveBytes);
         var warning = "";
         if (status.UsedBytes > donation.QuotaBytes)
-            warning = $"{ByteSize.Format(status.UsedBytes)} lie in {donation.Path}, more than is given now: what is " +
-                "too much is handed over first";
+            warning = $"{donation.Path} holds {ByteSize.Format(status.UsedBytes)}, more than the new quota: the " +
+                $"excess will be handed over first";
         else if (missing > 0)
-            warning = $"{ByteSize.Format(Math.Max(0, donation.QuotaBytes - missing))} fit into {donation.Path} now: " +
-                $"its volume has {ByteSize.Format(status.VolumeFreeBytes)} free, of which " +
-                $"{ByteSize.Format(donation.ReserveBytes)} stay free. The rest of the donation is used when there is " +
-                "more";
+            warning = $"only {ByteSize.Format(Math.Max(0, donation.QuotaBytes - missing))} fits in {donation.Path} " +
+                $"for now: its volume has {ByteSize.Format(status.VolumeFreeBytes)} free, of which " +
+                $"{ByteSize.Format(donation.ReserveBytes)} is kept free. The rest of the donation will be used when " +
+                $"more space is available";
         return new DonateResult(outcome, donation, message, warning);
     }
 
@@ -435,7 +432,7 @@ internal sealed class DonationLedger
         {
             return AwayStatus(
                 account, donation, new DonationFault(DonationCause.Unreadable,
-                    $"{donation.Path} cannot be read ({e.Message})", "check its disk, owner and modes"));
+                    $"{donation.Path} cannot be read ({e.Message})", "check its disk, owner and permissions"));
         }
         var onVolume = _accounts.Values.Where(a => a.Device == volume.Device).Sum(a => a.ReservedBytes);
         var room = Math.Min(

@@ -6,8 +6,8 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// The file that ties a donated folder to one node. A folder without it is an empty mount point, or not ours: it is
-/// away.
+/// The file that ties a donated folder to one node. A folder without it is an empty mount point or someone else's, and
+/// counts as away.
 /// </summary>
 internal sealed record DonationMarker(
     [property: JsonPropertyName("node")] string Node,
@@ -15,19 +15,19 @@ internal sealed record DonationMarker(
     [property: JsonPropertyName("about")] string About)
 {
     /// <summary>
-    /// Grows with every run, and before anything that was verified is deleted. A store with a smaller number is an old
-    /// copy, put back: what it says of this folder may be over.
+    /// Incremented on every run and before verified data is deleted. A store with a lower number was restored from an
+    /// old copy, so its records of this folder may be stale.
     /// </summary>
     [JsonPropertyName("generation")]
     public long Generation { get; init; }
 
-    /// <summary>What the folder was donated with, bytes, at the last start; 0 where it is not known.</summary>
+    /// <summary>The quota in bytes as of the last start; 0 if unknown.</summary>
     [JsonPropertyName("quota_bytes")]
     public long QuotaBytes { get; init; }
 
     /// <summary>
-    /// Files that belong to several slices are cut in this folder, because its volume gives every file all of its
-    /// length at once. Said here, so that it is true of the folder wherever it is copied to.
+    /// Whether files that span several slices are split into one file per slice because the volume has no sparse files.
+    /// Stored in the marker so that it still applies when the folder is copied elsewhere.
     /// </summary>
     [JsonPropertyName("cut_files")]
     public bool CutFiles { get; init; }
@@ -44,8 +44,8 @@ internal sealed record DonationMarker(
 
     internal static string PathIn(string folder) => Path.Combine(folder, FileName);
 
-    /// <summary>The folder's marker; null when there is none.</summary>
-    /// <exception cref="InvalidDataException">There is one that cannot be read; the message says why.</exception>
+    /// <summary>Reads a folder's marker; null if there is none.</summary>
+    /// <exception cref="InvalidDataException">The marker exists but cannot be read.</exception>
     internal static DonationMarker? Read(string folder)
     {
         var path = PathIn(folder);
@@ -68,7 +68,7 @@ internal sealed record DonationMarker(
         replace: true);
 }
 
-/// <summary>The JSON of a marker; indented, since owners come across the file.</summary>
+/// <summary>JSON context for markers. Indented, because owners may open the file.</summary>
 [JsonSourceGenerationOptions(WriteIndented = true)]
 [JsonSerializable(typeof(DonationMarker))]
 internal sealed partial class MarkerJson : JsonSerializerContext;

@@ -2,10 +2,10 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>Compares folders by where they really are.</summary>
+/// <summary>Compares folders by their real paths.</summary>
 internal static class DonationPaths
 {
-    /// <summary>The path with its links resolved, as far as it exists; the rest as written.</summary>
+    /// <summary>Resolves symbolic links in the part of the path that exists, and leaves the rest unchanged.</summary>
     internal static string Resolve(string path)
     {
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
@@ -14,7 +14,7 @@ internal static class DonationPaths
         return rest == "." ? Posix.RealPath(existing) : Path.Combine(Posix.RealPath(existing), rest);
     }
 
-    /// <summary>The path itself, or the lowest folder above it that is there.</summary>
+    /// <summary>Returns the path if it exists, otherwise its nearest existing ancestor.</summary>
     internal static string NearestExisting(string path)
     {
         var at = path;
@@ -22,7 +22,7 @@ internal static class DonationPaths
         return at;
     }
 
-    /// <summary>Whether a path is a folder, or lies somewhere in it.</summary>
+    /// <summary>Whether a path is the given folder or is inside it.</summary>
     internal static bool IsWithin(string path, string folder) =>
         path == folder || folder == "/" || path.StartsWith(folder + "/", StringComparison.Ordinal);
 }

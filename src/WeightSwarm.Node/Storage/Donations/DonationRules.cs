@@ -6,9 +6,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>
-/// What a folder must be to become a donation. Looks only; null means that nothing speaks against it.
-/// </summary>
+/// <summary>Checks whether a folder can be a donation, without changing it. A null result means it passed.</summary>
 internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes volumes)
 {
     /// <summary>The one folder inside the state folder that may be donated, and the default.</summary>
@@ -16,7 +14,7 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
 
     private const long Megabyte = 1_000_000;
 
-    // A disk that sleeps takes ten seconds to wake.
+    // A sleeping disk takes ten seconds to spin up.
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(12);
 
     private readonly string _state = DonationPaths.Resolve(stateFolder);
@@ -24,41 +22,41 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
 
     private sealed record Examined((DonationState State, DonationFault? Fault, VolumeFacts? Volume) Found);
 
-    /// <summary>Against nesting, in other donations and in the daemon's own files.</summary>
+    /// <summary>Rejects a path that overlaps another donation or the daemon's own files.</summary>
     internal DonateResult? CheckOverlap(string path, ImmutableArray<Donation> others)
     {
         foreach (var other in others)
         {
             if (DonationPaths.IsWithin(path, other.Path))
-                return Overlap($"{path} lies inside the donation {other.Path}: change that one's size instead");
+                return Overlap($"{path} is inside the donation {other.Path}: change the size of that donation instead");
             if (DonationPaths.IsWithin(other.Path, path))
-                return Overlap($"{path} contains the donation {other.Path}: donations may not nest; choose a " +
-                    "folder beside it");
+                return Overlap($"{path} contains the donation {other.Path}, and donations cannot be nested: choose a " +
+                    $"folder next to it");
         }
         if (DonationPaths.IsWithin(_state, path))
             return Overlap($"{path} contains the daemon's state folder {_state}: donate a folder inside it, such " +
                 $"as {path}/weightswarm");
         if (DonationPaths.IsWithin(path, _state) && !DonationPaths.IsWithin(path, DefaultPath))
-            return Overlap($"{path} lies among the daemon's own files in {_state}: donate {DefaultPath}, or a " +
-                "folder elsewhere");
+            return Overlap(
+                $"{path} is inside the daemon's state folder {_state}: donate {DefaultPath}, or a folder elsewhere");
         return null;
     }
 
-    /// <summary>Against a quota that the volume can never hold, with what else is donated on it.</summary>
+    /// <summary>Rejects a quota that can never fit on the volume alongside the other donations there.</summary>
     internal DonateResult? CheckSize(long quotaBytes, string path, VolumeFacts volume, ImmutableArray<Donation> others)
     {
         var elsewhere = others.Where(o => VolumeOf(o.Path)?.Device == volume.Device).Sum(o => o.QuotaBytes);
         var most = Math.Max(0, volume.TotalBytes - volume.ReserveBytes - elsewhere);
         if (quotaBytes <= most) return null;
-        var beside = elsewhere == 0 ? "" : $" and {ByteSize.Format(elsewhere)} of it are donated already";
+        var beside = elsewhere == 0 ? "" : $" and {ByteSize.Format(elsewhere)} is already donated";
         return DonateResult.Refused(
             DonateOutcome.TooLargeForVolume,
-            $"{ByteSize.Format(quotaBytes)} do not fit on the volume of {path}: it has " +
-            $"{ByteSize.Format(volume.TotalBytes)}, of which {ByteSize.Format(volume.ReserveBytes)} stay free" +
-            $"{beside}. Donate at most {ByteSize.Format(most)} ({most} bytes)");
+            $"{ByteSize.Format(quotaBytes)} does not fit on the volume of {path}: its size is " +
+            $"{ByteSize.Format(volume.TotalBytes)}, of which {ByteSize.Format(volume.ReserveBytes)} is kept " +
+            $"free{beside}. Donate at most {ByteSize.Format(most)} ({most} bytes)");
     }
 
-    /// <summary>How models lie in a folder that carries a marker.</summary>
+    /// <summary>Detects the file layout of a folder that has a marker.</summary>
     /// <exception cref="InvalidDataException">The marker cannot be read.</exception>
     internal FileForm FormOf(string path)
     {
@@ -69,20 +67,22 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         }
         catch (IOException e) when (DiskFaults.IsNoSpace(e))
         {
-            // Nothing can be taken now, whatever its form is.
+            // The volume is full, so nothing can be stored whatever the layout.
             return FileForm.Whole;
         }
     }
 
-    /// <summary>Why a donation takes nothing new that was made before files were cut, with the remedy.</summary>
+    /// <summary>
+    /// Creates the fault for an older donation that stores unsplit files on a volume without sparse files.
+    /// </summary>
     internal static DonationFault WhySwollen(string path) => new(
         DonationCause.Unsuited,
-        $"the file system of {path} (exFAT, FAT or alike) gives every file all of its length at once, so it takes " +
-        "nothing new as it is",
+        $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +
+        $"in its current layout",
         $"give it back with `weightswarm donate 0 {ShellText.Word(path)}`, and donate it again once other nodes " +
         "have taken its models");
 
-    /// <summary>Against folders that are another node's, or hold somebody's files where ours would lie.</summary>
+    /// <summary>Rejects a folder that belongs to another node, or has other files where ours would go.</summary>
     internal DonateResult? CheckContents(
         long quotaBytes, string path, ImmutableArray<Donation> others, out Guid? ownId)
     {
@@ -100,11 +100,11 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         if (marker is null) return CheckUnmarked(quotaBytes, path);
         if (marker.Node != self.ToString())
             return NotOurs(
-                $"{path} is donated to the node {marker.Node} and not to this one ({self}), and may hold the last " +
-                $"copy of a model. If that node is gone, {SuggestTakeOver(quotaBytes, path)}");
+                $"{path} is donated to the node {marker.Node}, not to this one ({self}), and may hold the last copy " +
+                $"of a model. If that node is gone, {SuggestTakeOver(quotaBytes, path)}");
         if (others.FirstOrDefault(o => o.Id == marker.Donation) is { } same)
-            return Overlap($"{path} is the donation {same.Path} under another name, or a copy of it: change that " +
-                "one's size instead");
+            return Overlap($"{path} is the donation {same.Path} under another name, or a copy of it: change the size " +
+                $"of that donation instead");
         ownId = marker.Donation;
         return null;
     }
@@ -129,23 +129,23 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         return quotaBytes <= enough ? null : CheckSize(quotaBytes, path, volume, others);
     }
 
-    /// <summary>The volume of a folder; null when the folder is not there, or its volume does not answer.</summary>
+    /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
     internal VolumeFacts? VolumeOf(string folder) => _look.Ask(folder, () => volumes.Of(folder));
 
-    /// <summary>Whether the donation can be used now; away says why, with the remedy.</summary>
+    /// <summary>Determines a donation's current state, with the fault and remedy if it is unusable.</summary>
     internal (DonationState State, DonationFault? Fault, VolumeFacts? Volume) Examine(Donation donation) =>
         _look.Ask(donation.Path, () => new Examined(Look(donation)))?.Found ?? Away(
-            $"the volume of {donation.Path} does not answer",
-            "look whether its disk or its server is well; it is served again when it answers");
+            $"the volume of {donation.Path} is not responding",
+            "check its disk or file server; the donation is served again once it responds");
 
     private (DonationState State, DonationFault? Fault, VolumeFacts? Volume) Look(Donation donation)
     {
         var path = donation.Path;
         if (volumes.Of(path) is not { } volume)
             return Away(
-                $"the folder {path} is not there",
-                "mount its volume, such as with `sudo mount -a`; if that is gone for good, give the folder back with " +
-                $"`weightswarm donate 0 {ShellText.Word(path)}`");
+                $"the folder {path} is missing",
+                $"mount its volume, for example with `sudo mount -a`; if it is permanently gone, give the folder " +
+                $"back with `weightswarm donate 0 {ShellText.Word(path)}`");
         if (WhyNotMarked(donation) is { } why) return (DonationState.Away, why, null);
         if (volume.WhyNotWritable is { } reason)
             return (DonationState.Away, NotWritable(path, reason, volume.IsReadOnly), null);
@@ -158,16 +158,16 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
 
     internal static DonationFault NotWritable(string path, string reason, bool isReadOnly)
     {
-        var (what, word) = ($"{path} cannot be written ({reason})", ShellText.Word(path));
+        var (what, word) = ($"{path} is not writable ({reason})", ShellText.Word(path));
         var remedy = isReadOnly ? FileSystems.HowToWrite(path)
-            : $"give it to the user that the daemon runs as: `sudo chown -R {Environment.UserName}: {word}`";
-        // Its sandbox shows the service as read-only what it was not given.
+            : $"make the daemon's user its owner: `sudo chown -R {Environment.UserName}: {word}`";
+        // Inside the service's sandbox, any folder that it has not been granted appears read-only.
         if (ServiceSandbox.IsService)
             remedy = $"let the service write there: `sudo weightswarm service install --folder {word}`; or {remedy}";
         return new(isReadOnly ? DonationCause.ReadOnly : DonationCause.NotPermitted, what, remedy);
     }
 
-    /// <summary>Null when the folder carries the donation's own marker.</summary>
+    /// <summary>Returns null if the folder has this donation's marker, otherwise the fault.</summary>
     internal DonationFault? WhyNotMarked(Donation donation)
     {
         var path = DonationMarker.PathIn(donation.Path);
@@ -177,7 +177,8 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
             var marker = DonationMarker.Read(donation.Path);
             if (marker is null)
                 return new(DonationCause.Away,
-                    $"{path} is missing: the volume of {donation.Path} is not mounted, or another one is in its place",
+                    $"{path} is missing: the volume of {donation.Path} is not mounted, or a different one is mounted " +
+                    $"there",
                     Directory.Exists(DonationFolder.Models(donation.Path))
                         ? $"mount the right one; {TakeOver()}" : "mount the right one");
             return marker.Node == self.ToString() && marker.Donation == donation.Id ? null
@@ -195,7 +196,7 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
     {
         var path = ShellText.Word(donation.Path);
         return $"replace the disk, and give the folder back with `weightswarm donate 0 {path}`; or, if the disk is " +
-            $"sound, `weightswarm donate {donation.QuotaBytes} {path}`";
+            $"healthy, run `weightswarm donate {donation.QuotaBytes} {path}`";
     }
 
     private static string SuggestTakeOver(long quotaBytes, string path) =>
@@ -210,8 +211,8 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         foreach (var folder in DonationFolder.ListDataFolders(path))
             if (File.Exists(folder) || Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
                 return NotOurs(
-                    $"{folder} is there and no marker says that it is this node's: choose a folder without it, or " +
-                    "move it away");
+                    $"{folder} already exists, and no marker identifies it as this node's: choose another folder, or " +
+                    $"move it away");
         return null;
     }
 

@@ -5,44 +5,44 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// <summary>Whether a donation can be used now.</summary>
 internal enum DonationState
 {
-    /// <summary>The folder is there and is this node's.</summary>
+    /// <summary>The folder exists and belongs to this node.</summary>
     Present,
-    /// <summary>
-    /// It cannot be reached, or is not the folder that it was. That says nothing about what it holds.
-    /// </summary>
+    /// <summary>The folder is unreachable or has been replaced. This implies nothing about its contents.</summary>
     Away,
-    /// <summary>Present, and being given back.</summary>
+    /// <summary>Present, and being returned to its owner.</summary>
     Returning,
     /// <summary>Present, and being emptied because its disk failed.</summary>
     Draining,
 }
 
-/// <summary>One donation as it stands now.</summary>
-/// <param name="Donation">Which.</param>
+/// <summary>The current status of a donation.</summary>
+/// <param name="Donation">The donation.</param>
 /// <param name="State">Whether it can be used.</param>
-/// <param name="Fault">Why it is away, drained or rests; null: it does not.</param>
-/// <param name="UsedBytes">What lies in it, by blocks; while away, what was last counted.</param>
-/// <param name="ReservedBytes">Still to come of slices that are being fetched into it.</param>
+/// <param name="Fault">The reason that it is away, draining or backing off; otherwise null.</param>
+/// <param name="UsedBytes">Allocated bytes; while away, the last measured value.</param>
+/// <param name="ReservedBytes">Bytes still to be written for slices being fetched.</param>
 /// <param name="VolumeTotalBytes">Size of the volume; 0 while away.</param>
-/// <param name="VolumeFreeBytes">Free on the volume for this process; 0 while away.</param>
-/// <param name="RoomBytes">What another slice may take; 0 unless present.</param>
+/// <param name="VolumeFreeBytes">Free space available to this process; 0 while away.</param>
+/// <param name="RoomBytes">Space available for new slices; 0 unless present.</param>
 internal sealed record DonationStatus(
     Donation Donation, DonationState State, DonationFault? Fault, long UsedBytes, long ReservedBytes,
     long VolumeTotalBytes, long VolumeFreeBytes, long RoomBytes)
 {
-    /// <summary>The fault in words, with the remedy; empty for none.</summary>
+    /// <summary>The fault and its remedy as text; empty if there is none.</summary>
     public string Reason => Fault?.ToString() ?? "";
 
-    /// <summary>Present, and takes nothing, whatever is deleted there: its volume refused a write a while ago, or gives
-    /// files more than is written.</summary>
+    /// <summary>
+    /// Whether the donation is present but accepts nothing, however much is freed: a write failed recently, or its
+    /// volume has no sparse files.
+    /// </summary>
     public bool Rests { get; init; }
 
     /// <summary>Recovery metadata that did not fit yet, in bytes. It gets free space before any slice does.</summary>
     public long MetadataBacklogBytes { get; init; }
 
-    /// <summary>The bytes that quota and reserve leave for recovery metadata, even while no slices are taken.</summary>
+    /// <summary>Space for recovery metadata within the quota and reserve, even while slices are not accepted.</summary>
     public long MetadataRoomBytes { get; init; }
 
-    /// <summary>Which volume it lies on (<see cref="VolumeFacts.Device"/>); 0 while away.</summary>
+    /// <summary>The device that holds it (<see cref="VolumeFacts.Device"/>); 0 while away.</summary>
     public ulong Volume { get; init; }
 }

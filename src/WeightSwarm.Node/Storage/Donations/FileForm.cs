@@ -1,12 +1,12 @@
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>How the files of models lie in a donation.</summary>
+/// <summary>The on-disk layout of model files in a donation.</summary>
 internal enum FileForm
 {
-    /// <summary>Whole, with holes for the slices that are not here.</summary>
+    /// <summary>Full-length sparse files, with holes for absent slices.</summary>
     Whole,
-    /// <summary>One file for each slice, on a volume that keeps no holes.</summary>
+    /// <summary>One file per slice, on a volume without sparse files.</summary>
     Cut,
-    /// <summary>Whole, on a volume that keeps no holes: one more slice may take as much as a whole file.</summary>
+    /// <summary>Full-length files on a volume without sparse files: one slice may allocate an entire file.</summary>
     Swollen,
 }

@@ -6,10 +6,9 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// What happens when the owner's own files need the room that stays free for them. A short dip means nothing: only when
-/// it has lasted is anything given up, and after a deadline the owner wins whatever copies others have. Any moment with
-/// enough room ends it, and the next shortage begins anew. Only time in which the daemon runs counts, since nobody else
-/// can make copies while it is off.
+/// Handles the owner's own files eating into the reserved free space. Short dips are ignored: data is released only
+/// after a grace period, and after a further deadline it is deleted whether or not other replicas exist. Any moment
+/// with enough space resets the timer. Only daemon uptime counts, because peers cannot make copies while it is stopped.
 /// </summary>
 internal sealed class OwnersRoom(ShortageStore store, Clock clock)
 {
@@ -20,22 +19,22 @@ internal sealed class OwnersRoom(ShortageStore store, Clock clock)
 
     private sealed record Shortage(long ForMs, long AtMs, long SavedMs);
 
-    /// <summary>For how long a volume may lack room before anything is given up: an hour at the real pace.</summary>
+    /// <summary>Returns how long space may be low before anything is released: an hour in production.</summary>
     public static long PatienceMs(Pace pace) => 2 * pace.ReleaseWaitMs;
 
-    /// <summary>After that, for how long others have time to make copies: a week at the real pace.</summary>
+    /// <summary>Returns how long peers then have to make copies: a week in production.</summary>
     public static long DeadlineMs(Pace pace) => pace.TrashMs;
 
-    /// <summary>The demand as it is to be made now; null for none yet. To be asked again and again.</summary>
-    /// <param name="donation">Which.</param>
-    /// <param name="demand">As the donation stands; of other reasons than a lack of room it stays as it is.</param>
-    /// <param name="pace">Of the network.</param>
+    /// <summary>
+    /// Applies the grace period and deadline to a low-space demand, returning null during the grace period. Demands
+    /// with other reasons pass through unchanged. Must be called periodically.
+    /// </summary>
     public ReleaseDemand? Consider(Guid donation, ReleaseDemand? demand, Pace pace)
     {
         var now = clock.Now;
         if (demand is not { Reason: ReleaseReason.LowSpace })
         {
-            // Of an earlier run's shortage the store alone knows.
+            // A shortage from an earlier run is recorded only in the store.
             if (_shortages.Remove(donation) || _known.Add(donation)) store.Save(donation, 0);
             return demand;
         }

@@ -3,20 +3,19 @@ using System.Collections.Concurrent;
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Asks for folders whose volume may never answer, as those of a server that is gone: the question is left to wait by
-/// itself, and until it has its answer no other is asked there. May be used from any thread.
+/// Runs a query with a timeout on a folder whose volume may hang, such as a dead network mount. A query that times out
+/// keeps running, and no other is started for that folder until it finishes. Thread-safe.
 /// </summary>
-/// <param name="patience">How long an answer is waited for.</param>
 internal sealed class PatientLook(TimeSpan patience)
 {
     private readonly ConcurrentDictionary<string, Task> _waiting = new(StringComparer.Ordinal);
 
-    /// <summary>The answer; null, too, when it does not come in time.</summary>
+    /// <summary>Returns the query's result, or null on timeout.</summary>
     public T? Ask<T>(string folder, Func<T?> question)
         where T : class
     {
         if (_waiting.TryGetValue(folder, out var earlier) && !earlier.IsCompleted) return null;
-        // A thread of its own: those of the pool are few, and are needed for everything else.
+        // Use a dedicated thread so that a hung query does not tie up the thread pool.
         var asked = Task.Factory.StartNew(
             question, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         _waiting[folder] = asked;

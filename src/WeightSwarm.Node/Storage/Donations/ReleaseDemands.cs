@@ -6,15 +6,17 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>What has to be given up of a donation: all of it where its owner, the node's owner or its disk says so,
-/// else what is too much by its quota or by what its volume has left.</summary>
+/// <summary>
+/// Computes how much of a donation must be released: everything if it is being returned, the node is draining or its
+/// disk failed; otherwise the excess over its quota or reserve.
+/// </summary>
 internal static class ReleaseDemands
 {
-    /// <summary>The demand, or null when everything may stay. Nothing is asked of a donation that is away.</summary>
-    /// <param name="status">The donation as it stands now.</param>
-    /// <param name="spareBytes">What gives way first, such as its trash, and counts as gone.</param>
-    /// <param name="drain">That the node drains, or null.</param>
-    /// <param name="heldIn">The slices that are held in a donation; asked for only when there is a demand.</param>
+    /// <summary>Returns the demand; null if nothing must be released or the donation is away.</summary>
+    /// <param name="status">The donation's current status.</param>
+    /// <param name="spareBytes">Bytes that are deleted first, such as trash, and so count as free.</param>
+    /// <param name="drain">The node's drain request, or null.</param>
+    /// <param name="heldIn">Returns the slices held in a donation; called only when there is a demand.</param>
     public static ReleaseDemand? Of(
         DonationStatus status, long spareBytes, DrainOrder? drain,
         Func<Guid, ImmutableSortedDictionary<Hash256, SliceSet>> heldIn)
@@ -25,7 +27,7 @@ internal static class ReleaseDemands
             : new ReleaseDemand(status.Donation.Path, wanted.Reason, wanted.Bytes, wanted.DeadlineMs, held);
     }
 
-    /// <summary>So much too much lies in a donation, trash included; 0 or less for nothing.</summary>
+    /// <summary>Returns the excess bytes in a donation, including trash; zero or negative if there are none.</summary>
     public static long ShortOf(DonationStatus status) => status.State == DonationState.Away ? 0 : Math.Max(
         status.Donation.Returning ? 0 : status.UsedBytes - status.Donation.QuotaBytes,
         status.Donation.ReserveBytes - status.VolumeFreeBytes);

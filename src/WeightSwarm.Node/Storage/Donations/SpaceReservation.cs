@@ -1,8 +1,7 @@
 namespace WeightSwarm.Node.Storage.Donations;
 
 /// <summary>
-/// Room in one donation that is promised to a slice while it is fetched. Disposing gives back what is not yet written.
-/// May be used from any thread.
+/// Space reserved in a donation for a slice being fetched. Disposing releases the unwritten remainder. Thread-safe.
 /// </summary>
 internal sealed class SpaceReservation : IDisposable
 {
@@ -18,14 +17,13 @@ internal sealed class SpaceReservation : IDisposable
         account.Move(used: 0, reserved: bytes);
     }
 
-    /// <summary>The donation.</summary>
     public Guid Donation => _account.Donation;
 
-    /// <summary>What was promised at the start.</summary>
+    /// <summary>The size originally reserved.</summary>
     public long Bytes { get; }
 
     /// <summary>
-    /// So many of the promised bytes are on the disk now; grows only, and never above <see cref="Bytes"/>.
+    /// Records the total bytes written so far, which only grows and is capped at <see cref="Bytes"/>.
     /// </summary>
     public void Written(long totalBytes)
     {
@@ -39,14 +37,14 @@ internal sealed class SpaceReservation : IDisposable
         }
     }
 
-    /// <summary>All of it is on the disk.</summary>
+    /// <summary>Records that all the reserved bytes were written.</summary>
     public void Complete()
     {
         Written(Bytes);
         Dispose();
     }
 
-    /// <summary>Gives back what is not yet written. Repeatable.</summary>
+    /// <summary>Releases the unwritten remainder. Idempotent.</summary>
     public void Dispose()
     {
         lock (_lock)

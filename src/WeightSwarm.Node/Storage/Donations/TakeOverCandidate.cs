@@ -11,7 +11,9 @@ namespace WeightSwarm.Node.Storage.Donations;
 internal sealed record TakeOverCandidate(
     string Path, DonationMarker? Marker, long UsedBytes, bool CutFiles, DonateResult? Refusal)
 {
-    /// <summary>The donation at a path: the folder itself, or the one that the system service made in it.</summary>
+    /// <summary>
+    /// Finds the donation at a path: the folder itself, or the subfolder that the system service created.
+    /// </summary>
     public static string Locate(string path)
     {
         var real = DonationPaths.Resolve(path);

@@ -2,41 +2,37 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Donations;
 
-/// <summary>The volume that a folder lies on.</summary>
-/// <param name="TotalBytes">Its size.</param>
-/// <param name="FreeBytes">Free for this process; excludes what the file system keeps for root.</param>
-/// <param name="Device">The same for all folders that share its space, and while it stays mounted; may be another after
-/// that.</param>
-/// <param name="WhyNotWritable">Null when the folder can be written to; else the reason in words.</param>
+/// <summary>Size and state of the volume that holds a folder.</summary>
+/// <param name="TotalBytes">Total size.</param>
+/// <param name="FreeBytes">Free space available to this process; excludes blocks reserved for root.</param>
+/// <param name="Device">Identifies the volume: equal for all folders that share its space. May change after a
+/// remount.</param>
+/// <param name="WhyNotWritable">The reason that the folder is not writable; null if it is.</param>
 internal sealed record VolumeFacts(long TotalBytes, long FreeBytes, ulong Device, string? WhyNotWritable)
 {
-    /// <summary>Whether it is mounted read-only, for this process at least.</summary>
+    /// <summary>Whether it is mounted read-only, at least for this process.</summary>
     public bool IsReadOnly { get; init; }
 
     /// <summary>
-    /// What stays free for the owner: 2 % of the volume, at most 5 GiB, so that a small volume is not all reserve.
+    /// Space kept free for the owner: 2% of the volume, at most 5 GiB. A fixed size would take up all of a small
+    /// volume.
     /// </summary>
     public long ReserveBytes => Math.Min(5L << 30, TotalBytes / 50);
 }
 
-/// <summary>Answers for volumes. May be called from any thread.</summary>
+/// <summary>Queries volumes. Thread-safe.</summary>
 internal interface IVolumes
 {
-    /// <summary>
-    /// The volume of an existing folder; null when the folder is not there or its volume does not answer.
-    /// </summary>
+    /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
     VolumeFacts? Of(string folder);
 
-    /// <summary>
-    /// Whether a file that is written to in one place takes room for that alone; else it takes its whole length. Writes
-    /// a small file to find out.
-    /// </summary>
-    /// <exception cref="IOException">It cannot be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">This process may not write there.</exception>
+    /// <summary>Tests whether a folder supports sparse files by writing a small file to it.</summary>
+    /// <exception cref="IOException">The test file cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">This process has no write permission.</exception>
     bool KeepsHoles(string folder);
 }
 
-/// <summary>The volumes of this machine.</summary>
+/// <summary>Queries this machine's volumes.</summary>
 internal sealed class LinuxVolumes : IVolumes
 {
     /// <inheritdoc/>

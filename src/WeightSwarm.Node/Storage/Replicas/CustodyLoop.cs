@@ -11,23 +11,14 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Turns the plan's decisions into torrent calls, and what comes of them into holdings.
-/// <para>
-/// What this guards may be the last copy of somebody's model. It is safe because of the order in which things happen;
-/// a crash between any two of these steps loses nothing and advertises nothing that is not there.
-/// </para>
-/// <para>
-/// A slice comes: room is reserved for it; the manifest and .torrent are here and agree; its pieces are fetched, each
-/// verified by its hash; they are flushed and fsynced, with the folders that name them; it is recorded in the store;
-/// and only then it is advertised.
-/// </para>
-/// <para>
-/// A slice goes: it is withdrawn from the network first, then from the store; then the engine lets go of its files; and
-/// only then, and only if it was given up and its time in the trash is over, its bytes are deleted. An owner's own
-/// files are never written to, and never deleted.
-/// </para>
-/// One thread of work does all this, in order. What waits long (content from peers, reading a disk, fsync) runs beside
-/// it and comes back as work.
+/// Turns the planner's decisions into torrent calls, and their results into holdings. <para> The data may be the last
+/// copy of a model. Safety depends on ordering: a crash between any two of the steps below loses nothing and advertises
+/// nothing that is missing. </para> <para> Adding a slice: reserve space; obtain the manifest and .torrent and check
+/// that they agree; fetch and hash-verify the pieces; flush and fsync the files and their parent folders; record the
+/// slice in the store; advertise it. </para> <para> Removing a slice: withdraw it from the network, then from the
+/// store; have the engine close its files; delete the data only if the slice was released and its time in the trash has
+/// expired. The owner's own files are never modified or deleted. </para> Work items run one at a time, in order. Slow
+/// operations (getting metadata from peers, disk scans, fsync) run in the background and queue their results.
 /// </summary>
 internal sealed class CustodyLoop(
     FetchQueue queue, EngineHost engine, Clock clock, SliceFetcher fetcher, TrashBin trash, HoldingBook holdings,
@@ -42,7 +33,7 @@ internal sealed class CustodyLoop(
     {
         try
         {
-            // Whichever of these ends first ends the loop, and with it, by its rule, the daemon.
+            // The first task to finish ends the loop, which stops the daemon.
             await await Task.WhenAny(
                 PumpEventsAsync(stopping), PumpRefreshesAsync(stopping), WorkAsync(stopping), queue.Failed);
         }
@@ -103,10 +94,10 @@ internal sealed class CustodyLoop(
         FetchQueue.LookInPlace look => inPlace.LookAsync(look.Key, stopping),
         FetchQueue.Called called => torrents.ConnectAsync(called.Model, called.Address, stopping),
         FetchQueue.Refresh => update.RunAsync(stopping),
-        _ => throw new ArgumentOutOfRangeException(nameof(work), work, "custody does not know this work"),
+        _ => throw new ArgumentOutOfRangeException(nameof(work), work, "unknown type of replica work"),
     };
 
-    /// <summary>The caller waits for the end of this work and gets its failure; the loop goes on.</summary>
+    /// <summary>Passes the work's result or failure to the waiting caller, so that the loop continues.</summary>
     private static async Task CompleteAsync(TaskCompletionSource done, Task work)
     {
         try
@@ -120,7 +111,8 @@ internal sealed class CustodyLoop(
         }
     }
 
-    // The core may act on a new entry before the next pass sees it, so both orders reconcile their model first.
+    // The core may act on a new entry before the next pass sees it, so fetches and releases reconcile their model
+    // first.
     private async Task StartFetchAsync(FetchQueue.StartFetch start, CancellationToken stopping)
     {
         await reconciler.RunAsync(start.Model, stopping);

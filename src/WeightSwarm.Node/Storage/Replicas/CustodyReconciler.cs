@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Keeps custody in line with the store and the current network: every local model with a known entry is loaded, and
-/// it is shared exactly while its <see cref="Listing"/> allows. A pass that finds no change reads no file.
+/// Keeps local replicas in line with the store and the current network: every local model with a known entry is loaded,
+/// and is shared exactly while its <see cref="Listing"/> allows. A pass that finds no change reads no files.
 /// </summary>
 internal sealed partial class CustodyReconciler(
     NodeStore store, DonationLedger ledger, Listings listings, CustodyTable table, HoldingBook holdings,
@@ -48,7 +48,7 @@ internal sealed partial class CustodyReconciler(
         return RunAsync(model, stopping);
     }
 
-    /// <summary>Records a folder that the store does not know, and starts to verify its files.</summary>
+    /// <summary>Records a folder that is missing from the store, and starts verifying its files.</summary>
     public async Task RebuildAsync(FetchQueue.Rebuild rebuild, CancellationToken stopping)
     {
         var (key, donation, _, files) = rebuild.Local;
@@ -124,7 +124,7 @@ internal sealed partial class CustodyReconciler(
             (custody.Content, custody.Listing) = (content, listing.State);
             return isFinal;
         }
-        // A model on a disk that is away is not loaded, but may have a holding.
+        // A model on an unavailable disk is not loaded, but may still have a holding.
         if (custody is not null || isResliced || !isShared) await loader.UnloadAsync(model, stopping);
         store.Entries.Replace(content.Entry);
         if (custody is { IsShared: true } && !isShared) LogNotShared(content.Entry.Model, listing.State);

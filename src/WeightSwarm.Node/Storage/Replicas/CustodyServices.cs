@@ -11,16 +11,18 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
-/// <summary>The parts of custody. Each uses only parts that stand above it.</summary>
+/// <summary>
+/// Dependency registration for replica management. Each service depends only on those listed above it.
+/// </summary>
 internal static class CustodyServices
 {
-    /// <summary>Registers them; hosted services start in this order.</summary>
+    /// <summary>Registers the services. Hosted services start in this order.</summary>
     public static IServiceCollection AddCustody(this IServiceCollection services) => services
         .AddSingleton<FetchQueue>()
         .AddSingleton<CustodyTable>()
         .AddSingleton<CustodyWarnings>()
         .AddSingleton(provider => new Listings(provider.GetRequiredService<SwarmInbox>(), Listing.Find))
-        // What is held, and where the bytes are.
+        // Holdings and their files.
         .AddSingleton<HoldingBook>()
         .AddSingleton<TwinTorrents>()
         .AddSingleton<ModelTorrents>()
@@ -31,11 +33,11 @@ internal static class CustodyServices
         .AddSingleton<StrayReader>()
         .AddSingleton<LocalModels>()
         .AddSingleton<TrashBin>()
-        // From "take this slice" to a slice that is on disk for good.
+        // Fetching, from the planner's request to a durable slice.
         .AddSingleton<LeftoverReader>()
         .AddSingleton<ModelOpener>()
         .AddSingleton<SliceFetcher>()
-        // What is on this machine already, and what happens to it.
+        // Data already on this machine, and changes to it.
         .AddSingleton<FileRecogniser>()
         .AddSingleton<InPlaceFindings>()
         .AddSingleton<FilesInPlace>()
@@ -44,7 +46,7 @@ internal static class CustodyServices
         .AddSingleton<DiskRefusals>()
         .AddSingleton<SliceRepair>()
         .AddSingleton<EngineEvents>()
-        // What is looked at every second.
+        // Periodic checks, run every second.
         .AddSingleton<OriginFeeds>()
         .AddSingleton<SliceImporter>()
         .AddSingleton<EntryResolver>()

@@ -10,18 +10,20 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
-/// <summary>What is looked at every second, because nothing tells of it: volumes, origins, twins, progress, files
-/// that are here twice, and what has to go.</summary>
+/// <summary>
+/// Polls, once a second, the state that raises no events: volumes, origins, v1 torrents, progress, duplicate files and
+/// pending releases.
+/// </summary>
 internal sealed class CustodyUpdate(
     SwarmInbox inbox, DonationLedger ledger, CustodyTable table, HoldingBook holdings, ModelTorrents torrents,
     TwinTorrents twins, DonationVolumes volumes, OriginFeeds origins, TrashBin trash, DonationReturns returns,
     FileMerger merger, CustodyReconciler reconciler, ModelDeletion deletion, StrayReader strays, SliceImporter importer)
 {
-    // Of the network, as it was when something was demanded last.
+    // The network's timings as of the last release demand.
     private Pace? _pace;
     private bool _isClockSuspect;
 
-    /// <summary>One look at everything.</summary>
+    /// <summary>Runs one pass.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         await volumes.UpdateAsync(stopping);
@@ -36,7 +38,7 @@ internal sealed class CustodyUpdate(
             if (!custody.IsShared) continue;
             await twins.UpdateAsync(custody, stopping);
             holdings.PublishProgress(custody);
-            // A doubt that mending has waited for may end without a fetch of its own.
+            // A repair may be waiting for a suspect slice that is cleared without a fetch.
             if (!custody.Mending.IsEmpty) await torrents.PrioritiseAsync(custody, stopping);
             if (custody.Wanted.Count > 0) await torrents.ConnectAsync(custody, stopping);
             await origins.UpdateAsync(custody, stopping);
@@ -47,29 +49,30 @@ internal sealed class CustodyUpdate(
         holdings.PublishRoom();
     }
 
-    /// <summary>Applies changes of the catalogue and of the stored entries.</summary>
+    /// <summary>Applies changes to the catalogue and the stored entries.</summary>
     public Task ReconcileAsync(CancellationToken stopping)
     {
         returns.MarkHandovers();
         return reconciler.RunAsync(stopping);
     }
 
-    /// <summary>The demands end first: the core would give up again what comes back. Answers how many slices
-    /// did.</summary>
+    /// <summary>
+    /// Cancels a drain and returns the number of slices restored. Demands are withdrawn first, or the core would
+    /// release the slices again.
+    /// </summary>
     public int EndDrain()
     {
         if (_pace is not null) returns.PublishDemands(ledger.Look(), _pace, _isClockSuspect);
         return trash.TakeBackDrained();
     }
 
-    /// <summary>What owners and volumes want back is demanded first; then the trash is emptied; then donations
-    /// end.</summary>
+    /// <summary>Publishes release demands, empties the trash, and then removes returned donations.</summary>
     private async Task ReleaseAsync(CancellationToken stopping)
     {
         (var pace, _isClockSuspect) = await inbox.AskAsync(
             core => (core is null ? Pace.Real : core.Charter?.Policy.Pace, core?.WhyClockSuspect is not null),
             stopping);
-        // A node that is joining does not know yet which of its models the network lists.
+        // A joining node does not yet know which of its models the network lists.
         if (pace is null) return;
         _pace = pace;
         var donations = ledger.Look();

@@ -9,9 +9,9 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 
 /// <summary>
-/// Makes one file of identical ones that lie in a donation twice: they were fetched side by side, or by an earlier
-/// version. Both are read from the disk first, so that a good one never gives way to one that has rotted; and a name
-/// changes its file in one rename, so that no crash leaves a model without it.
+/// Replaces identical files in a donation with hard links; duplicates come from concurrent fetches or earlier versions.
+/// Both files are compared on disk first, so a good file is never replaced by a corrupt one. The replacement is a
+/// single rename, so a crash never leaves a model without the file.
 /// </summary>
 internal sealed partial class FileMerger(
     CustodyTable table, IdenticalFiles identical, ModelTorrents torrents, DonationLedger ledger, FetchQueue queue,
@@ -20,8 +20,8 @@ internal sealed partial class FileMerger(
     private bool _isReading;
 
     /// <summary>
-    /// Begins with one model of which more is held than at the last look. What it has twice comes back as
-    /// <see cref="FetchQueue.Compared"/>.
+    /// Starts comparing the files of one model that has gained slices since its last check. The duplicates are queued
+    /// as <see cref="FetchQueue.Compared"/>.
     /// </summary>
     public void Update(CancellationToken stopping)
     {
@@ -43,12 +43,12 @@ internal sealed partial class FileMerger(
         });
     }
 
-    /// <summary>The files were read: those that are still as they were then become one.</summary>
+    /// <summary>Links the duplicates that are unchanged since they were compared.</summary>
     public async Task ComparedAsync(FetchQueue.Compared compared, CancellationToken stopping)
     {
         _isReading = false;
         var custody = compared.Custody;
-        // The engine has to let go of the files, and would drop pieces that are on their way.
+        // Merging closes the files in the engine, which would drop in-flight pieces.
         if (custody.IsBusy || !compared.IsWhole) custody.IsMerged = false;
         if (custody.IsBusy || custody.Stopped || !table.Has(custody) || compared.Found.Count == 0) return;
         await torrents.CloseAsync(custody, stopping);
@@ -60,7 +60,7 @@ internal sealed partial class FileMerger(
 
     private Duplicate? Compare(DonatedFile file, IReadOnlyList<DonatedFile> alike, CancellationToken cancellation)
     {
-        // The one with the most names stays: it would not be freed anyway.
+        // Keep the file with the most links, which would not be freed anyway.
         var (kept, keptWas) = alike.Where(other => other.IsHeld).Select(other => (File: other, Facts: other.Look()))
             .OrderByDescending(other => other.Facts?.Links).ThenBy(other => other.File.Custody == file.Custody)
             .FirstOrDefault();
@@ -68,7 +68,7 @@ internal sealed partial class FileMerger(
         try
         {
             if (HaveSameBytes(file, kept, cancellation)) return new Duplicate(file, kept, keptWas);
-            LogApart(file.Path, kept.Path, "they differ, so one is damaged: `weightswarm verify` mends it");
+            LogApart(file.Path, kept.Path, "they differ, so one is damaged: run `weightswarm verify` to repair it");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -76,7 +76,7 @@ internal sealed partial class FileMerger(
         }
         catch (OperationCanceledException)
         {
-            // After the pause it begins anew.
+            // The comparison restarts after the pause.
         }
         return null;
     }
@@ -98,7 +98,7 @@ internal sealed partial class FileMerger(
     private bool IsStillSo(Duplicate pair) => table.Has(pair.Kept.Custody) && pair.Spare.IsHeld && pair.Kept.IsHeld
         && pair.Kept.Look() is { } now && (now.Inode, now.ModifiedNs) == (pair.KeptWas.Inode, pair.KeptWas.ModifiedNs);
 
-    /// <summary>Answers the bytes that lie there once less.</summary>
+    /// <summary>Replaces a duplicate with a hard link, and returns the bytes saved.</summary>
     private long Merge(Duplicate pair)
     {
         var (spare, link) = (pair.Spare.Path, SliceEraser.ScratchIn(pair.Spare.Custody.SaveFolder));
@@ -106,7 +106,7 @@ internal sealed partial class FileMerger(
         {
             File.Delete(link);
             if (!HardLink.TryMake(pair.Kept.Path, link, pair.Kept.Layout.Bytes))
-                throw new IOException("their volume makes no hard link");
+                throw new IOException("their volume does not support hard links");
             File.Move(link, spare, overwrite: true);
             Durable.FlushFolder(Path.GetDirectoryName(spare)!);
             return pair.Spare.Layout.Bytes;
@@ -118,9 +118,9 @@ internal sealed partial class FileMerger(
         }
     }
 
-    [LoggerMessage(2510, LogLevel.Information, "{Model}: {Bytes} bytes that lay here twice are stored once")]
+    [LoggerMessage(2510, LogLevel.Information, "{Model}: deduplicated {Bytes} bytes")]
     private partial void LogMerged(string model, long bytes);
 
-    [LoggerMessage(2511, LogLevel.Warning, "{File} and {Other} stay two files: {Problem}")]
+    [LoggerMessage(2511, LogLevel.Warning, "{File} and {Other} were not deduplicated: {Problem}")]
     private partial void LogApart(string file, string other, string problem);
 }

@@ -6,24 +6,24 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 
 /// <summary>
-/// Files that several models have alike, as revisions and re-uploads do. Within a donation they are one file with a
-/// name in each model's folder (hard links); the disk alone knows which, so no crash and no backup gets it wrong.
-/// <para>
-/// No model harms another by it, since a file gets a second name only when it is whole and right, and then: no hole is
-/// made in it; a slice in it is read before it is fetched, so that only bad pieces are written; and a piece that is
-/// found bad is doubted in every model.
-/// </para>
+/// Finds files that are identical across models, such as revisions and re-uploads. Within a donation they are stored
+/// once, as hard links. The links are recorded only in the file system, so no crash or restored backup can make that
+/// record wrong. <para> Sharing is safe because a file is linked only when complete and verified. After that, no holes
+/// are punched in it, its slices are scanned before fetching so that only corrupt pieces are written, and a corrupt
+/// piece becomes suspect in every model. </para>
 /// </summary>
 internal sealed class IdenticalFiles(CustodyTable table)
 {
     /// <summary>
-    /// The absolute paths of the files that are held whole in a donation, by the SHA-256 that their curators name, in
-    /// hex. May be called from any thread.
+    /// Returns the absolute paths of a donation's fully held files, keyed by the hex SHA-256 from their manifests.
+    /// Thread-safe.
     /// </summary>
     public ILookup<string, string> HeldIn(Guid donation) =>
         In(donation).Where(file => file.IsHeld).ToLookup(file => file.Listed.Sha256.ToString(), file => file.Path);
 
-    /// <summary>The donations that hold at least half of a model's bytes already, as files of others.</summary>
+    /// <summary>
+    /// Returns the donations that already hold at least half of a model's bytes in other models' files.
+    /// </summary>
     internal IReadOnlyCollection<Guid> DonationsFor(ModelContent content)
     {
         var roots = content.Metainfo.Files.Select(file => file.PiecesRoot).ToHashSet();
@@ -37,7 +37,9 @@ internal sealed class IdenticalFiles(CustodyTable table)
         ];
     }
 
-    /// <summary>For each of some files of one model, the identical ones in its donation, itself among them.</summary>
+    /// <summary>
+    /// Returns, for each given file of one model, the identical files in its donation, including itself.
+    /// </summary>
     internal IReadOnlyList<(DonatedFile File, IReadOnlyList<DonatedFile> Alike)> Like(IEnumerable<DonatedFile> files)
     {
         var own = files.ToList();
@@ -47,18 +49,18 @@ internal sealed class IdenticalFiles(CustodyTable table)
         return [.. own.Select(file => (file, (IReadOnlyList<DonatedFile>)[.. alike[KeyOf(file)]]))];
     }
 
-    /// <summary>The other names that a file has in the models of its donation.</summary>
+    /// <summary>Returns a file's other hard links among the models of its donation.</summary>
     internal IReadOnlyList<DonatedFile> OtherNamesOf(DonatedFile file) => file.Look() is not { Links: > 1 } own ? []
         : [.. Like([file])[0].Alike.Where(other => other != file && other.Look()?.Inode == own.Inode)];
 
     /// <summary>
-    /// Before a slice is fetched: those of its files that are held whole under another name get theirs. Where the
-    /// volume has no hard links nothing happens, and they are fetched.
+    /// Before a slice is fetched, hard-links any of its files that are already fully held under another path. On a
+    /// volume without hard links this does nothing, and the files are fetched.
     /// </summary>
-    /// <returns>Whether the slice lies in a file with several names, and so has to be read first.</returns>
+    /// <returns>Whether the slice overlaps a hard-linked file, and so must be scanned first.</returns>
     internal bool Link(ModelCustody custody, int slice)
     {
-        // Of a fetch that goes on, or has just ended, bytes may still be written that nobody has verified.
+        // A running or just-finished fetch may still write unverified bytes.
         var untouched = DonatedFile.OfSlice(custody, slice).Where(file => file.Look() is null
             && file.Slices.All(s => custody[s] == SliceState.Missing && !custody.Begun.Contains(s)));
         foreach (var (file, alike) in Like(untouched))
@@ -77,6 +79,6 @@ internal sealed class IdenticalFiles(CustodyTable table)
     private IEnumerable<DonatedFile> In(Guid? donation) =>
         table.Models.Values.Where(custody => custody.Donation == donation).SelectMany(DonatedFile.Of);
 
-    // The root is verified with every piece; the SHA-256 is only a curator's word.
+    // The root is verified with every piece, whereas the SHA-256 is only the curator's assertion.
     private static (Hash256 Root, long Bytes) KeyOf(DonatedFile file) => (file.Layout.PiecesRoot, file.Layout.Bytes);
 }

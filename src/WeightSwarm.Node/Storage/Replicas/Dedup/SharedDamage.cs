@@ -4,10 +4,12 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 
-/// <summary>Damage to a file that several models share is damage to each of them, and so is its repair.</summary>
+/// <summary>Propagates corruption and repair of a hard-linked file to every model that shares it.</summary>
 internal sealed class SharedDamage(IdenticalFiles identical, HoldingBook holdings, ModelTorrents torrents)
 {
-    /// <summary>Withdraws the slices that have the same bad bytes under another name; they are read next.</summary>
+    /// <summary>
+    /// Withdraws other models' slices that share the corrupt bytes, and marks them for re-verification.
+    /// </summary>
     public void Found(ModelCustody custody, SliceFinding finding)
     {
         var metainfo = custody.Content.Metainfo;
@@ -22,14 +24,16 @@ internal sealed class SharedDamage(IdenticalFiles identical, HoldingBook holding
                 }
     }
 
-    /// <summary>Whether another model has found the same first: one bad block counts once against its disk.</summary>
+    /// <summary>
+    /// Whether another model already reported this corruption, so that a bad block counts against its disk only once.
+    /// </summary>
     public static bool IsKnown(ModelCustody custody, SliceFinding finding) =>
         custody.DoubtedByOthers.Contains(finding.Slice) && finding.Bad.All(
             bad => new DonatedFile(custody, custody.Content.Metainfo.FileOf(bad.Piece)).Look() is { Links: > 1 });
 
     /// <summary>
-    /// A slice is held. Models that still wait for pieces of the same files stop, and read them again: they may be
-    /// right now, and nobody else may have that model.
+    /// Handles a newly held slice. Models still waiting for pieces of the same files stop and re-verify them: the files
+    /// may be intact now, and no peer may have those models.
     /// </summary>
     public async Task MendedAsync(ModelCustody custody, int slice, CancellationToken stopping)
     {

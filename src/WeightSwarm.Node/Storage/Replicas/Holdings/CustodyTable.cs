@@ -9,8 +9,7 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// The loaded models, by id. Custody alone changes it; whoever proves or shows what is held reads it, from any
-/// thread.
+/// The loaded models, by id. Only the replica loop modifies it; proofs and status queries read it from any thread.
 /// </summary>
 internal sealed class CustodyTable
 {
@@ -18,7 +17,10 @@ internal sealed class CustodyTable
 
     internal ConcurrentDictionary<Hash256, ModelCustody> Models { get; } = new();
 
-    /// <summary>Whether this is still the model that work was begun for: it may have left, and come again.</summary>
+    /// <summary>
+    /// Whether this instance is still the loaded one. The model may have been unloaded and reloaded since work on it
+    /// started.
+    /// </summary>
     internal bool Has(ModelCustody custody) => Models.GetValueOrDefault(custody.Entry.ModelId) == custody;
 
     /// <summary>Finds a model that may be served and whose slices are numbered as in that entry.</summary>
@@ -26,14 +28,14 @@ internal sealed class CustodyTable
         Models.GetValueOrDefault(entry.ModelId) is { IsShared: true } custody
         && LocalEntryStore.HaveSameSlices(custody.Entry, entry) ? custody : null;
 
-    /// <summary>Read to prove to other nodes what is held, bytes: whole pieces, since this run began.</summary>
+    /// <summary>Bytes read for proofs of possession since startup, in complete pieces.</summary>
     public long BytesProved => Interlocked.Read(ref _bytesProved);
 
-    /// <summary>What an auditor of a model has to know: its content; null when none of it is here.</summary>
+    /// <summary>Returns a model's content, which audits need; null if the model is not loaded.</summary>
     public ModelContent? ContentOf(Hash256 model) => Models.TryGetValue(model, out var custody)
         ? custody.Content : null;
 
-    /// <summary>Whether a slice of a shared model is held, and whether it is in the trash.</summary>
+    /// <summary>Returns whether a slice of a shared model is held, and whether it is in the trash.</summary>
     public (bool Held, bool Trash) StateOf(Hash256 model, int slice)
     {
         var state = Models.TryGetValue(model, out var custody) && custody.IsShared
@@ -41,17 +43,17 @@ internal sealed class CustodyTable
         return (state == SliceState.Held, state == SliceState.Trash);
     }
 
-    /// <summary>Whether a piece of a shared model is here and verified, be its slice held or not.</summary>
+    /// <summary>Whether a piece of a shared model is present and verified, even if its slice is not held.</summary>
     public bool HasPiece(Hash256 model, int piece) =>
         Models.TryGetValue(model, out var custody) && custody.IsShared && custody.Pieces.Has(piece);
 
-    /// <summary>The engine's name for a model; empty when it is not there.</summary>
+    /// <summary>Returns the engine's key for a model; empty if it is not loaded.</summary>
     public string KeyOf(Hash256 model) => Models.TryGetValue(model, out var custody) ? custody.Key : "";
 
-    /// <summary>Slices that are served from the owner's own files.</summary>
+    /// <summary>Counts the slices served from the owner's own files.</summary>
     public int CountInPlace() => Models.Values.Where(c => c.InPlace).Sum(c => c.Held.Count);
 
-    /// <summary>What lies in one donation: held, and in the trash.</summary>
+    /// <summary>Counts the held and trashed slices in a donation.</summary>
     public (int Held, long HeldBytes, int Trash, long TrashBytes) CountOf(Guid donation)
     {
         var (held, heldBytes, trash, trashBytes) = (0, 0L, 0, 0L);
@@ -65,31 +67,34 @@ internal sealed class CustodyTable
         return (held, heldBytes, trash, trashBytes);
     }
 
-    /// <summary>Bytes in one donation that give way to others: the trash, and parts of slices that are fetched no
-    /// further.</summary>
+    /// <summary>
+    /// Returns the reclaimable bytes in a donation: the trash and the partial data of cancelled fetches.
+    /// </summary>
     public long SpareBytesIn(Guid donation) =>
         CountOf(donation).TrashBytes + Models.Values.Where(c => c.Donation == donation).Sum(c => c.DroppedBytes);
 
-    /// <summary>The slices that are held in one donation, by model.</summary>
+    /// <summary>Returns the slices held in a donation, by model.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> HeldIn(Guid donation) => Models.Values
         .Where(c => c.Donation == donation && !c.Held.IsEmpty)
         .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => c.Held);
 
-    /// <summary>Bytes of a file as they lie on the disk now; not verified.</summary>
-    /// <param name="model">Model id.</param>
-    /// <param name="file">Index of the file in torrent order.</param>
-    /// <param name="offset">In the file.</param>
-    /// <param name="into">Is filled.</param>
-    /// <exception cref="IOException">The file is gone, shorter, or cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be read.</exception>
+    /// <summary>
+    /// Fills <paramref name="into"/> from a file on disk, without verifying it. <paramref name="file"/> is the index in
+    /// torrent order, and <paramref name="offset"/> is relative to that file.
+    /// </summary>
+    /// <exception cref="IOException">The file is missing, truncated or unreadable.</exception>
+    /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
     public void Read(Hash256 model, int file, long offset, Span<byte> into)
     {
-        if (!Models.TryGetValue(model, out var custody)) throw new IOException($"the model {model} is not here");
+        if (!Models.TryGetValue(model, out var custody))
+            throw new IOException($"the model {model} is not stored on this node");
         Read(custody, custody.Content.Metainfo.Files[file].FirstPiece, offset, into);
     }
 
-    /// <summary>From so many bytes behind the begin of a piece on. What is asked for lies in one file of the
-    /// torrent, and may lie in several on the disk.</summary>
+    /// <summary>
+    /// Reads at an offset from the start of a piece. The range must be within one torrent file, but may span several
+    /// files on disk.
+    /// </summary>
     private void Read(ModelCustody custody, int piece, long offset, Span<byte> into)
     {
         var metainfo = custody.Content.Metainfo;
@@ -117,12 +122,13 @@ internal sealed class CustodyTable
         }
     }
 
-    /// <summary>Every byte of a piece, as it lies on the disk now; not verified.</summary>
-    /// <exception cref="IOException">The file is gone, shorter, or cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be read.</exception>
+    /// <summary>Reads a complete piece from disk, without verifying it.</summary>
+    /// <exception cref="IOException">The file is missing, truncated or unreadable.</exception>
+    /// <exception cref="UnauthorizedAccessException">Read access is denied.</exception>
     public byte[] ReadPiece(Hash256 model, int piece)
     {
-        if (!Models.TryGetValue(model, out var custody)) throw new IOException($"the model {model} is not here");
+        if (!Models.TryGetValue(model, out var custody))
+            throw new IOException($"the model {model} is not stored on this node");
         var bytes = new byte[custody.Content.Metainfo.PieceBytes(piece)];
         Read(custody, piece, offset: 0, bytes);
         return bytes;

@@ -3,25 +3,21 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>One thing that went wrong with copies on this machine.</summary>
-/// <param name="About">What it is about.</param>
-/// <param name="Text">A sentence that names the thing and the value, without its full stop.</param>
-/// <param name="Remedy">The same of what mends it, with commands in backticks.</param>
-/// <param name="Model">Whose copies; null: it is not about one model.</param>
+/// <summary>A problem with replicas on this machine.</summary>
+/// <param name="About">The subject of the warning.</param>
+/// <param name="Text">A sentence that names the item and the value, without a full stop.</param>
+/// <param name="Remedy">The fix, in the same form, with commands in backticks.</param>
+/// <param name="Model">The affected model; null if the warning is not about one model.</param>
 internal sealed record CustodyWarning(CustodyWarnings.Matter About, string Text, string Remedy, Hash256? Model);
 
-/// <summary>
-/// What the owner ought to know about the copies on this machine, in words: one warning for each matter, until that is
-/// over. May be used from any thread.
-/// </summary>
+/// <summary>Active warnings about this machine's replicas, at most one per subject. Thread-safe.</summary>
 internal sealed class CustodyWarnings
 {
     private readonly ConcurrentDictionary<Matter, CustodyWarning> _warnings = new();
 
-    /// <summary>Every warning that stands now.</summary>
     internal IReadOnlyCollection<CustodyWarning> All => [.. _warnings.Values];
 
-    /// <summary>Warns; an earlier warning of the same matter is replaced. False when it said the same.</summary>
+    /// <summary>Sets or replaces the warning for a subject. Returns false if its text is unchanged.</summary>
     internal bool Set(Matter matter, string text, string remedy, Hash256? model = null)
     {
         var isNew = !_warnings.TryGetValue(matter, out var old) || old.Text != text;
@@ -29,10 +25,10 @@ internal sealed class CustodyWarnings
         return isNew;
     }
 
-    /// <summary>The matter is over; whether there was a warning.</summary>
+    /// <summary>Clears the warning for a subject, and returns whether there was one.</summary>
     internal bool End(Matter matter) => _warnings.TryRemove(matter, out _);
 
-    /// <summary>Whatever there was to say about a model is over.</summary>
+    /// <summary>Clears all warnings about a model.</summary>
     internal void EndOf(Hash256 model)
     {
         foreach (var (matter, warning) in _warnings)
@@ -40,18 +36,18 @@ internal sealed class CustodyWarnings
                 End(matter);
     }
 
-    /// <summary>What a warning is about.</summary>
+    /// <summary>The subject of a warning.</summary>
     internal abstract record Matter;
 
     /// <summary>The files of a model in a folder.</summary>
     internal sealed record Files(string Folder) : Matter;
 
-    /// <summary>Bytes of one slice in a folder that are not right.</summary>
+    /// <summary>A corrupt slice in a folder.</summary>
     internal sealed record Damage(string Folder, int Slice) : Matter;
 
     /// <summary>A donation whose volume is full.</summary>
     internal sealed record Space(Guid Donation) : Matter;
 
-    /// <summary>Files that stay in a donation that was given back.</summary>
+    /// <summary>Files left in a donation that was returned.</summary>
     internal sealed record LeftBehind(string Folder) : Matter;
 }

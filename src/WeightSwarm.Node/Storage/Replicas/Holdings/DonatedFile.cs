@@ -4,40 +4,46 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>A file of a model in a donation that may be stored once with identical ones; it need not be here.</summary>
-/// <param name="Custody">The model.</param>
-/// <param name="Index">In the torrent's order, which is the manifest's.</param>
+/// <summary>
+/// A donated model's file that is eligible for deduplication; it may not exist on disk. <c>Index</c> is in torrent
+/// order, which is also manifest order.
+/// </summary>
 internal readonly record struct DonatedFile(ModelCustody Custody, int Index)
 {
-    /// <summary>Smaller files stay apart: one licence text would tie hundreds of models to one block.</summary>
+    /// <summary>
+    /// Minimum size to deduplicate. Otherwise one licence file would make hundreds of models depend on one disk block.
+    /// </summary>
     public const long MinBytes = 64 << 10;
 
-    /// <summary>Its size, pieces and pieces root. Files with one size and root have the same bytes.</summary>
+    /// <summary>The size, pieces and pieces root. Files with equal size and root are identical.</summary>
     public MetainfoFile Layout => Custody.Content.Metainfo.Files[Index];
 
-    /// <summary>What the model's curator says of it.</summary>
+    /// <summary>The curator's manifest entry for the file.</summary>
     public ManifestFile Listed => Custody.Content.Manifest.Files[Index];
 
-    /// <summary>Absolute.</summary>
+    /// <summary>The absolute path.</summary>
     public string Path => System.IO.Path.Combine(Custody.SaveFolder, Custody.Content.Metainfo.Name, Layout.Path);
 
-    /// <summary>The slices that it is a part of.</summary>
+    /// <summary>The slices that overlap the file.</summary>
     public IEnumerable<int> Slices => SlicesOf(0, Layout.Bytes);
 
-    /// <summary>Whether every byte of it is vouched for; may be asked from any thread.</summary>
+    /// <summary>Whether all of its slices are held. Thread-safe.</summary>
     public bool IsHeld => Slices.All(Custody.Held.Contains);
 
-    /// <summary>Those of a model. None of an owner's own, which are never changed, and none that are cut.</summary>
+    /// <summary>
+    /// Lists a model's eligible files. Excludes the owner's own files, which are never modified, and files that are
+    /// split per slice.
+    /// </summary>
     public static IEnumerable<DonatedFile> Of(ModelCustody custody) =>
         custody.InPlace || custody.DiskFiles.SlicePieces > 0 ? [] : Enumerable
             .Range(0, custody.Content.Metainfo.Files.Length).Select(index => new DonatedFile(custody, index))
             .Where(file => file.Layout.Bytes >= MinBytes);
 
-    /// <summary>Those that a slice lies in.</summary>
+    /// <summary>Lists the eligible files that overlap a slice.</summary>
     public static IEnumerable<DonatedFile> OfSlice(ModelCustody custody, int slice) =>
         Of(custody).Where(file => file.Slices.Contains(slice));
 
-    /// <summary>The slices that a range of it lies in.</summary>
+    /// <summary>Returns the slices that overlap a byte range of the file.</summary>
     public IEnumerable<int> SlicesOf(long offset, long bytes)
     {
         var (entry, first) = (Custody.Entry, Layout.FirstPiece);
@@ -46,7 +52,7 @@ internal readonly record struct DonatedFile(ModelCustody Custody, int Index)
         return Enumerable.Range(from, to - from + 1);
     }
 
-    /// <summary>What the disk says of it now; null where there is no such file, or no answer.</summary>
+    /// <summary>Returns the file's current metadata; null if it is missing or inaccessible.</summary>
     public FileFacts? Look()
     {
         try
@@ -55,7 +61,7 @@ internal readonly record struct DonatedFile(ModelCustody Custody, int Index)
         }
         catch (IOException)
         {
-            // Whoever reads it finds out what is wrong, and says so.
+            // The next read of the file will detect and report the problem.
             return null;
         }
     }

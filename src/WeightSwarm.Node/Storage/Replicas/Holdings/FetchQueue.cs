@@ -12,8 +12,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>The queue in front of custody: what the plan wants fetched or given up, and what became of it, in
-/// order.</summary>
+/// <summary>The replica loop's ordered work queue: fetches and releases from the planner, and their results.</summary>
 internal sealed class FetchQueue
 {
     private readonly Channel<Work> _work =
@@ -25,7 +24,8 @@ internal sealed class FetchQueue
     private readonly SideWork _beside = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    // The last stale order of each model; the default id stands for all models. Used on the loop's thread only.
+    // Per model, the sequence number below which requests are stale; the default id means all models. Used only on the
+    // loop's thread.
     private readonly Dictionary<Hash256, long> _staleOrders = [];
     private long _orders;
 
@@ -77,20 +77,20 @@ internal sealed class FetchQueue
 
     internal ChannelReader<Work> Reader => _work.Reader;
 
-    /// <summary>The plan takes a slice.</summary>
+    /// <summary>Queues a fetch that the planner requested.</summary>
     public void Start(Hash256 model, int slice) => Post(new StartFetch(model, slice, NextOrder()));
 
-    /// <summary>The plan gives up a slice that is not here yet.</summary>
+    /// <summary>Cancels the fetch of a slice.</summary>
     public void Stop(Hash256 model, int slice) => Post(new StopFetch(model, slice));
 
-    /// <summary>The core gave up a slice.</summary>
+    /// <summary>Queues a slice that the core released.</summary>
     public void MoveToTrash(CoreOutput.MoveToTrash release) => Post(new ToTrash(release, NextOrder()));
 
-    /// <summary>Serves the owner's own files in place; returns once they are in the engine and recorded.</summary>
+    /// <summary>Serves the owner's own files in place. Completes once they are in the engine and recorded.</summary>
     /// <param name="content">The model.</param>
-    /// <param name="folder">The owner's folder, or the folder of a single file.</param>
+    /// <param name="folder">The owner's folder, or the parent folder of a single file.</param>
     /// <param name="files">The files as they were when they were hashed.</param>
-    /// <param name="slices">Those that lie wholly in these files; null: all of them.</param>
+    /// <param name="slices">The slices that these files cover completely; null for all.</param>
     public Task AdoptAsync(
         ModelContent content, string folder, ImmutableArray<FileInPlace> files, SliceSet? slices = null)
     {
@@ -100,12 +100,9 @@ internal sealed class FetchQueue
     }
 
     /// <summary>
-    /// Holds a model that lies whole in a donation, and moves it to where the models of a donation lie; returns once it
-    /// is in the engine and recorded.
+    /// Moves a complete model within a donation to its save folder and holds it. Every byte in
+    /// <paramref name="folder"/> must have been hashed and flushed. Completes once it is in the engine and recorded.
     /// </summary>
-    /// <param name="content">The model; every byte in the folder was hashed and flushed.</param>
-    /// <param name="donation">The donation.</param>
-    /// <param name="folder">Where its files lie now.</param>
     public Task TakeInAsync(ModelContent content, Guid donation, string folder)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -114,8 +111,8 @@ internal sealed class FetchQueue
     }
 
     /// <summary>
-    /// Loads and shares local models as the store and the current network require. Custody does this every second;
-    /// call it only to wait for the result.
+    /// Loads and shares local models as the store and the current network require. The replica loop does this every
+    /// second; call it only to wait for the result.
     /// </summary>
     public Task ReconcileAsync() => RunAsync(done => new Reconcile(done));
 
@@ -123,16 +120,16 @@ internal sealed class FetchQueue
     /// Stops sharing and fetching for the current network, lets the caller replace the core, then reports holdings and
     /// free space to the new one.
     /// </summary>
-    /// <param name="replaceCore">Must not wait for custody. Its exceptions are passed on.</param>
+    /// <param name="replaceCore">Must not wait for the replica loop. Its exceptions are propagated.</param>
     public Task ReplaceNetworkAsync(Func<Task> replaceCore) => RunAsync(done => new ReplaceNetwork(replaceCore, done));
 
-    /// <summary>Ends this node's part in a model; returns once the owner's files are no longer served.</summary>
+    /// <summary>Stops sharing a model. Completes once the owner's files are no longer served.</summary>
     /// <param name="model">The model's id.</param>
     /// <param name="deletes">Whether its files in donations are deleted without waiting for other copies.</param>
     public Task UnshareAsync(Hash256 model, bool deletes) => RunAsync(done => new Unshare(model, deletes, done));
 
     /// <summary>
-    /// The owner drains no longer: what was handed over and still lies here is held again. Answers how many slices.
+    /// Cancels a drain: slices that were handed over but are still on disk are held again. Returns their number.
     /// </summary>
     public Task<int> EndDrainAsync()
     {
@@ -142,35 +139,35 @@ internal sealed class FetchQueue
     }
 
     /// <summary>
-    /// Somebody has read a slice. Returns once what is not right any more is withdrawn from the network, and the engine
-    /// has let go of it.
+    /// Reports the result of verifying a slice. Completes once a corrupt slice has been withdrawn from the network and
+    /// released by the engine.
     /// </summary>
-    /// <exception cref="OperationCanceledException">Custody has ended.</exception>
+    /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>
     public Task FoundAsync(SliceFinding finding) => RunAsync(done => new Found(finding, done));
 
-    /// <summary>Makes the fetches and releases that are queued for a model (null: for any) stale.</summary>
+    /// <summary>Marks the queued fetches and releases of a model (null: all models) as stale.</summary>
     internal void DiscardOrders(Hash256? model) => _staleOrders[model ?? default] = NextOrder();
 
     internal bool IsStale(Hash256 model, long order) =>
         order < _staleOrders.GetValueOrDefault(model) || order < _staleOrders.GetValueOrDefault(default);
 
-    /// <summary>Something may have happened to files in place.</summary>
+    /// <summary>Signals that in-place files may have changed.</summary>
     internal void SignalInPlace() => _inPlace.Writer.TryWrite(true);
 
     internal ChannelReader<bool> InPlaceSignals => _inPlace.Reader;
 
     internal void Post(Work work) => _work.Writer.TryWrite(work);
 
-    /// <summary>Lets something run beside the loop because it waits long; what it answers comes back as work.</summary>
+    /// <summary>Runs slow work outside the loop, and queues its result.</summary>
     internal void Begin(Func<Task<Work?>> work) => _beside.Start(async () =>
     {
         if (await work() is { } next) Post(next);
     });
 
-    /// <summary>Fails when something that runs beside the loop fails.</summary>
+    /// <summary>Faults when background work fails.</summary>
     internal Task Failed => _beside.Failed;
 
-    /// <summary>Nothing is worked on any more: nobody need wait for it.</summary>
+    /// <summary>Marks the loop as stopped, which cancels all waiting callers.</summary>
     internal void End() => _ended.TrySetCanceled();
 
     private long NextOrder() => Interlocked.Increment(ref _orders);

@@ -2,7 +2,7 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>What custody has on disk, for whoever reads it again; and the way of their findings into custody.</summary>
+/// <summary>Exposes the on-disk replicas to the scrubber, and passes its findings to the replica loop.</summary>
 internal sealed class HeldModels(CustodyTable table, FetchQueue queue) : IHeldModels
 {
     /// <inheritdoc/>

@@ -11,21 +11,20 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// What this node vouches for, in its store and before the network. A slice is recorded before it is advertised, and
-/// withdrawn from the network before anything else happens to it: so no crash leaves something advertised that is not
-/// there.
+/// Records held slices in the store and advertises them. A slice is recorded before it is advertised, and withdrawn
+/// from the network before anything else happens to it, so a crash never leaves a missing slice advertised.
 /// </summary>
 internal sealed partial class HoldingBook(
     SwarmInbox inbox, NodeStore store, DonationLedger ledger, CustodyTable table, CustodyWarnings warnings,
     WorkGate gate, ILogger<HoldingBook> log)
 {
-    // Room of fetches that have ended; what they left on the disk is not counted yet.
+    // Reservations of stopped fetches whose data on disk has not been counted yet.
     private readonly List<SpaceReservation> _ended = [];
 
-    // The donation of each model that was found away with it.
+    // The donation of each model that is on an unavailable volume.
     private readonly Dictionary<Hash256, Guid> _awayIn = [];
 
-    /// <summary>A slice is on disk for good: recorded, and only then advertised.</summary>
+    /// <summary>Records a durably stored slice, then advertises it.</summary>
     public void Hold(ModelCustody custody, int slice)
     {
         store.Models.MarkSliceVerified(custody.LocalKey, slice);
@@ -42,7 +41,7 @@ internal sealed partial class HoldingBook(
         }
         if (custody.Reserved.Remove(slice, out var reservation))
         {
-            // What an ended fetch of it had left is counted already.
+            // Data left by an earlier fetch of this slice is already counted.
             if (custody.Begun.Remove(slice)) _ended.Add(reservation);
             else reservation.Complete();
         }
@@ -51,11 +50,13 @@ internal sealed partial class HoldingBook(
         PublishRoom();
     }
 
-    /// <summary>A slice can no longer be vouched for. Nothing happens when it was not held.</summary>
+    /// <summary>Withdraws a slice and marks it missing. Does nothing if it is not held.</summary>
     public void Withdraw(ModelCustody custody, int slice, string reason) =>
         Withdraw(custody, slice, reason, SliceState.Missing);
 
-    /// <summary>The same, and it is to be read: what of it is right need not be fetched.</summary>
+    /// <summary>
+    /// Withdraws a slice and marks it for re-verification, so that intact pieces are not fetched again.
+    /// </summary>
     public void Doubt(ModelCustody custody, int slice, string reason)
     {
         Withdraw(custody, slice, reason, SliceState.Doubted);
@@ -63,14 +64,14 @@ internal sealed partial class HoldingBook(
         PublishRoom();
     }
 
-    /// <summary>Every byte of a slice is right again.</summary>
+    /// <summary>Clears the suspect mark of a slice that is intact again.</summary>
     public void EndDoubt(LocalModelKey key, int slice)
     {
         store.Scrubs.EndDoubt(key, slice);
         warnings.End(new CustodyWarnings.Damage(key.Folder, slice));
     }
 
-    /// <summary>A fetch came to nothing: its room is free again, and the core may plan anew.</summary>
+    /// <summary>Handles a failed fetch: releases its reservation and lets the core plan again.</summary>
     public void EndFetch(ModelCustody custody, int slice)
     {
         custody.Move(slice, SliceState.Missing);
@@ -79,7 +80,7 @@ internal sealed partial class HoldingBook(
     }
 
     /// <summary>
-    /// A slice is fetched no further. What is here of it stays, so its room is free only after
+    /// Ends a slice's reservation. Its partial data stays on disk, so the space is free only after
     /// <see cref="CountEndedAsync"/>.
     /// </summary>
     public void EndRoom(ModelCustody custody, int slice)
@@ -89,8 +90,10 @@ internal sealed partial class HoldingBook(
         _ended.Add(reservation);
     }
 
-    /// <summary>The same, for the plan does not want it: what is here of it gives way to others, unless it was held
-    /// before. Then it may be all that is left.</summary>
+    /// <summary>
+    /// Ends the reservation of a slice that the planner no longer wants. Its partial data becomes reclaimable, unless
+    /// the slice was held before: then it may be the only data left.
+    /// </summary>
     public void Drop(ModelCustody custody, int slice)
     {
         EndRoom(custody, slice);
@@ -98,7 +101,7 @@ internal sealed partial class HoldingBook(
         if (!store.Scrubs.Doubted(custody.LocalKey).Contains(slice)) custody.Dropped.Add(slice);
     }
 
-    /// <summary>Counts the donations in which fetches have ended, and frees what they did not use.</summary>
+    /// <summary>Recounts the donations in which fetches stopped, and frees their unused reservations.</summary>
     public async Task CountEndedAsync(CancellationToken stopping)
     {
         if (_ended.Count == 0) return;
@@ -110,40 +113,40 @@ internal sealed partial class HoldingBook(
         PublishRoom();
     }
 
-    /// <summary>Tells the core that a slice could not be fetched.</summary>
+    /// <summary>Notifies the core that a fetch failed.</summary>
     public void PublishFailed(Hash256 model, int slice)
     {
         PublishRoom();
         inbox.Post(new CoreInput.FetchFailed(model, slice));
     }
 
-    /// <summary>Tells the core all that is held of a model.</summary>
+    /// <summary>Reports a model's held slices to the core.</summary>
     public void PublishHeld(ModelCustody custody)
     {
         if (!custody.IsShared) return;
         inbox.Post(new CoreInput.SlicesHeld(custody.Entry.ModelId, custody.Held, custody.InPlace));
     }
 
-    /// <summary>Tells the core what of a model lies in the trash.</summary>
+    /// <summary>Reports a model's trashed slices to the core.</summary>
     public void PublishTrash(ModelCustody custody)
     {
         if (custody.IsShared) inbox.Post(new CoreInput.TrashHeld(custody.Entry.ModelId, custody.Trash));
     }
 
-    /// <summary>Retracts everything that was reported of a model.</summary>
+    /// <summary>Retracts everything that was reported about a model.</summary>
     public void PublishDropped(Hash256 model)
     {
         _awayIn.Remove(model);
         inbox.Post(new CoreInput.ModelDropped(model));
     }
 
-    /// <summary>Tells the core that slices are not held any more.</summary>
+    /// <summary>Notifies the core that slices are no longer held.</summary>
     public void PublishLost(Hash256 model, IEnumerable<int> slices)
     {
         foreach (var slice in slices) inbox.Post(new CoreInput.SliceLost(model, slice));
     }
 
-    /// <summary>Tells the core what is held by this node's own word, on a volume that cannot be reached now.</summary>
+    /// <summary>Reports slices that the store records as held on a currently unavailable volume.</summary>
     public void PublishAway(LocalModel local)
     {
         if (table.Models.ContainsKey(local.Key.Model)) return;
@@ -153,12 +156,12 @@ internal sealed partial class HoldingBook(
     }
 
     /// <summary>
-    /// Whether what this node has of a model is on a volume that is away. A model is served from one folder, so no
-    /// other is begun for it: that would keep the first from being served when it is back.
+    /// Whether a model's replica is on an unavailable volume. A model is served from one folder, so no second one is
+    /// started: it would block the first when the volume returns.
     /// </summary>
     public bool IsAway(Hash256 model) => AwayAmong(ledger.Look()).Contains(model);
 
-    /// <summary>Tells the core how far the fetches of a model have come.</summary>
+    /// <summary>Reports a model's fetch progress to the core.</summary>
     public void PublishProgress(ModelCustody custody)
     {
         foreach (var slice in custody.Wanted)
@@ -166,14 +169,14 @@ internal sealed partial class HoldingBook(
                 custody.Entry.ModelId, slice, custody.Pieces.Percent(slice), custody.Pieces.Parts(slice)));
     }
 
-    /// <summary>Tells the core what another slice may take now.</summary>
+    /// <summary>Reports the space available for new slices to the core.</summary>
     public void PublishRoom()
     {
         var donations = ledger.Look();
         var rooms = donations.Where(d => d is { State: DonationState.Present, Rests: false })
             .ToDictionary(d => d.Donation.Id, d => d.RoomBytes + table.SpareBytesIn(d.Donation.Id));
         var largest = rooms.Values.DefaultIfEmpty(0).Max();
-        // A model that has a folder grows there, and an owner's own files never do.
+        // A model can only grow in its existing folder, and the owner's own files never grow.
         var tight = table.Models.Values.Where(c => c.Held.Count < c.Entry.Slices)
             .Select(c => (c.Entry.ModelId, Room: c.Donation is { } id ? rooms.GetValueOrDefault(id) : 0))
             .Concat(AwayAmong(donations).Concat(store.Unshared.List()).Select(model => (ModelId: model, Room: 0L)))
@@ -181,7 +184,7 @@ internal sealed partial class HoldingBook(
             .ToImmutableSortedDictionary(m => m.Key, m => m.Min());
         var reserved = table.Models.Values.Where(c => c.Reserved.Count > 0)
             .ToImmutableSortedDictionary(c => c.Entry.ModelId, c => SliceSet.Of(c.Reserved.Keys));
-        // Others need not wait for the turn of a node that rests.
+        // Report no space while paused, so that peers do not wait for this node's turn.
         var free = gate.IsPaused ? 0 : rooms.Values.Sum();
         inbox.Post(new CoreInput.RoomChanged(largest, free, ledger.DonatedBytes)
         {
@@ -207,6 +210,6 @@ internal sealed partial class HoldingBook(
     [LoggerMessage(2010, LogLevel.Warning, "{Model}: slice {Slice} is withdrawn: {Reason}")]
     private partial void LogWithdrawn(string model, int slice, string reason);
 
-    [LoggerMessage(2071, LogLevel.Information, "{Model}: slice {Slice} is whole and held again")]
+    [LoggerMessage(2071, LogLevel.Information, "{Model}: slice {Slice} is repaired and held again")]
     private partial void LogMended(string model, int slice);
 }

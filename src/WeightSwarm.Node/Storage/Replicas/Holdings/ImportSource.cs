@@ -1,4 +1,4 @@
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>A save folder of a model that is served from another one.</summary>
+/// <summary>A second save folder of a model that is served from a different one.</summary>
 internal sealed record ImportSource(Guid Donation, string Folder);

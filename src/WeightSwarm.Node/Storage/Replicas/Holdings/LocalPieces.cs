@@ -3,15 +3,15 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// Which pieces of one model were verified and lie in its files, of whole slices or not. One thread changes it; any
-/// thread may ask for a piece.
+/// Tracks which pieces of a model are verified and on disk, including those of incomplete slices. Single writer; any
+/// thread may query a piece.
 /// </summary>
 internal sealed class LocalPieces(Entry entry, SliceSet held)
 {
     private readonly bool[] _here = Of(entry, held.Slices);
     private readonly SortedSet<int> _bad = [];
 
-    /// <summary>One flag per piece of the model: whether it belongs to one of these slices.</summary>
+    /// <summary>Returns one flag per piece of the model, set for the pieces of the given slices.</summary>
     public static bool[] Of(Entry entry, IEnumerable<int> slices)
     {
         var pieces = new bool[entry.Pieces];
@@ -23,37 +23,37 @@ internal sealed class LocalPieces(Entry entry, SliceSet held)
         return pieces;
     }
 
-    /// <summary>Whether a piece is here; may be asked from any thread, for any number.</summary>
+    /// <summary>Whether a piece is present. Thread-safe; returns false for an index out of range.</summary>
     public bool Has(int piece) => piece >= 0 && piece < _here.Length && Volatile.Read(ref _here[piece]);
 
-    /// <summary>Whether a piece was found bad on the disk, and has not been fetched since.</summary>
+    /// <summary>Whether a piece was found corrupt on disk and has not been fetched since.</summary>
     public bool IsBad(int piece) => _bad.Contains(piece);
 
-    /// <summary>A piece was fetched, or found right by a check.</summary>
+    /// <summary>Marks a piece as present after it was fetched or verified.</summary>
     public void Arrived(int piece)
     {
         _here[piece] = true;
         _bad.Remove(piece);
     }
 
-    /// <summary>A piece that was fetched is not right.</summary>
+    /// <summary>Marks a piece as absent after its download failed verification.</summary>
     public void Lost(int piece) => _here[piece] = false;
 
-    /// <summary>A piece that was here is not right on the disk any more.</summary>
+    /// <summary>Marks a piece as corrupt on disk.</summary>
     public void Spoilt(int piece)
     {
         _here[piece] = false;
         _bad.Add(piece);
     }
 
-    /// <summary>What the engine has found in the folder, all of it.</summary>
+    /// <summary>Replaces all flags with the result of the engine's scan of the folder.</summary>
     public void Found(bool[] pieces)
     {
         pieces.CopyTo(_here, 0);
         _bad.RemoveWhere(piece => pieces[piece]);
     }
 
-    /// <summary>A slice was read from the disk: all its pieces are right but the bad ones.</summary>
+    /// <summary>Records a slice's verification: all of its pieces are present except <paramref name="bad"/>.</summary>
     public void Read(int slice, IEnumerable<int> bad)
     {
         Part(slice).Fill(true);
@@ -61,16 +61,16 @@ internal sealed class LocalPieces(Entry entry, SliceSet held)
         _bad.RemoveWhere(piece => _here[piece]);
     }
 
-    /// <summary>Only the pieces of these slices still count as here.</summary>
+    /// <summary>Resets the flags so that exactly the pieces of these slices are present.</summary>
     public void KeepOnly(SliceSet slices) => Of(entry, slices.Slices).CopyTo(_here, 0);
 
-    /// <summary>The pieces of these slices are gone.</summary>
+    /// <summary>Marks the pieces of these slices as absent.</summary>
     public void Forget(SliceSet slices)
     {
         foreach (var slice in slices.Slices) Part(slice).Clear();
     }
 
-    /// <summary>One flag per piece: those that are here, and all of these slices.</summary>
+    /// <summary>Returns one flag per piece, set for present pieces and for all pieces of these slices.</summary>
     public bool[] With(SliceSet slices)
     {
         var pieces = Of(entry, slices.Slices);
@@ -78,20 +78,20 @@ internal sealed class LocalPieces(Entry entry, SliceSet held)
         return pieces;
     }
 
-    /// <summary>Whether the engine knows of exactly the pieces of a slice that are here.</summary>
+    /// <summary>Whether the engine's flags for a slice match the pieces that are present.</summary>
     public bool AgreesWith(bool[] pieces, int slice)
     {
         var (first, count) = entry.PiecesOf(slice);
         return pieces.AsSpan(first, count).SequenceEqual(Part(slice));
     }
 
-    /// <summary>Whether all pieces of a slice are here.</summary>
+    /// <summary>Whether all pieces of a slice are present.</summary>
     public bool IsComplete(int slice) => !Part(slice).Contains(false);
 
-    /// <summary>Percent of a slice's pieces that are here, rounded down.</summary>
+    /// <summary>Returns the percentage of a slice's pieces that are present, rounded down.</summary>
     public int Percent(int slice) => Part(slice).Count(true) * 100 / Part(slice).Length;
 
-    /// <summary>The parts of a slice that are here.</summary>
+    /// <summary>Returns the map of a slice's present pieces.</summary>
     public PartMap Parts(int slice) => PartMap.Of(Part(slice));
 
     private Span<bool> Part(int slice)

@@ -9,10 +9,10 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>One loaded model: the state of its slices, and which of its pieces are here.</summary>
+/// <summary>The local replica of a loaded model: the state of its slices and which pieces are present.</summary>
 internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid? donation, SliceStates slices)
 {
-    // By slice, the number of its last repair.
+    // The sequence number of each slice's last repair.
     private readonly Dictionary<int, int> _repairOf = [];
     private volatile int _repairs;
 
@@ -21,26 +21,25 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
     public Entry Entry => Content.Entry;
     public LocalModelKey LocalKey => key;
 
-    /// <summary>The donation that the files lie in; null for the owner's own files.</summary>
+    /// <summary>The donation that holds the files; null for the owner's own files.</summary>
     public Guid? Donation => donation;
     public bool InPlace => donation is null;
 
-    /// <summary>The folder in which the torrent's own folder lies.</summary>
+    /// <summary>The parent of the torrent's own folder.</summary>
     public required string SaveFolder { get; init; }
 
-    /// <summary>The files that its pieces lie in.</summary>
+    /// <summary>The on-disk files that hold its pieces.</summary>
     public required DiskFiles DiskFiles { get; init; }
 
     /// <summary>The owner's files as they were hashed; empty for a donation.</summary>
     public ImmutableArray<FileInPlace> Files { get; set; } = [];
 
     /// <summary>
-    /// Nothing is vouched for: the engine reads and hashes what lies in the folder, and what it finds is secured.
+    /// Whether nothing is trusted on load: the engine hashes the folder, and the complete slices it finds are flushed.
     /// </summary>
     public bool ChecksFirst { get; init; }
 
-    /// <summary>A file error stopped the torrent in the engine; it has to be opened anew before it fetches
-    /// again.</summary>
+    /// <summary>Whether a file error stopped the torrent. It must be reopened before it can fetch again.</summary>
     public bool Stopped { get; set; }
 
     /// <summary>The model's status in the current network.</summary>
@@ -51,66 +50,72 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
     /// </summary>
     public bool IsShared { get; set; }
 
-    /// <summary>Slices that the owner wants back but that no node will copy, because the model is unlisted.</summary>
+    /// <summary>
+    /// Slices whose space the owner wants back, but that no node will copy because the model is unlisted.
+    /// </summary>
     public BlockedRelease? BlockedRelease { get; set; }
 
-    /// <summary>Incomplete slices whose pieces were once part of a copy. They are not deleted to make room.</summary>
+    /// <summary>Incomplete slices whose pieces were once part of a copy. They are not deleted to free space.</summary>
     public SliceSet Partial { get; set; } = SliceSet.Empty;
 
-    /// <summary>Other folders of the model, and the free bytes that an import from each waits for.</summary>
+    /// <summary>Other folders of the model, with the free bytes that an import from each needs.</summary>
     public Dictionary<ImportSource, long> Imports { get; } = [];
 
     /// <summary>Whether the folder has <see cref="FolderMark.Scan"/>.</summary>
     public bool NeedsScan { get; set; }
 
-    /// <summary>The engine's name for the torrent; empty unless the model is shared.</summary>
+    /// <summary>The engine's key for the torrent; empty unless the model is shared.</summary>
     public string Key { get; set; } = "";
 
-    /// <summary>Which of this daemon's additions to the engine it is; events of earlier ones are too late.</summary>
+    /// <summary>
+    /// The sequence number under which it was added to the engine. Events from earlier additions are stale.
+    /// </summary>
     public long Addition { get; set; }
 
-    /// <summary>The network is private: strangers must not find the torrents.</summary>
+    /// <summary>Whether the network is private, so that outsiders must not discover the torrents.</summary>
     public bool IsPrivate { get; set; }
 
-    /// <summary>The engine's name for the version 1 twin; empty while there is none.</summary>
+    /// <summary>The engine's key for the v1 torrent; empty if there is none.</summary>
     public string TwinKey { get; set; } = "";
 
-    /// <summary>The slices that the twin serves.</summary>
+    /// <summary>The slices that the v1 torrent serves.</summary>
     public SliceSet TwinHeld { get; set; } = SliceSet.Empty;
 
-    /// <summary>The model's origin in the engine; null until it is looked at.</summary>
+    /// <summary>The state of the model's origin in the engine; null until first checked.</summary>
     public OriginLink? Origin { get; set; }
 
-    /// <summary>The disk refused to delete; it is not asked again before this time (monotonic, ms).</summary>
+    /// <summary>The earliest time to retry after a failed deletion, in monotonic milliseconds.</summary>
     public long EraseNotBeforeMs { get; set; } = long.MinValue;
 
-    /// <summary>Which pieces are here.</summary>
     public LocalPieces Pieces { get; } = new(content.Entry, slices.In(SliceState.Held));
 
-    /// <summary>When peers that sent a wrong piece are asked again.</summary>
+    /// <summary>Tracks when to retry peers that sent a corrupt piece.</summary>
     public BanWatch Bans { get; } = new();
 
-    /// <summary>Room promised to slices that are being read, fetched or secured.</summary>
+    /// <summary>Space reserved for slices that are being scanned, fetched or flushed.</summary>
     public SortedDictionary<int, SpaceReservation> Reserved { get; } = [];
 
-    /// <summary>Slices of which something is here that their donation counts already: what a fetch left that has
-    /// ended, or the file of another model.</summary>
+    /// <summary>
+    /// Slices with data that the donation's usage already includes, left by an earlier fetch or in a file shared with
+    /// another model.
+    /// </summary>
     public HashSet<int> Begun { get; } = [];
 
-    /// <summary>Slices that the plan wanted no further before they were whole. What is here of them gives way to
-    /// others.</summary>
+    /// <summary>Incomplete slices that the planner no longer wants. Their data is reclaimable.</summary>
     public HashSet<int> Dropped { get; } = [];
 
-    /// <summary>Missing slices whose bytes stayed in a file for another model, which has given it up since.</summary>
+    /// <summary>
+    /// Missing slices whose bytes were kept in a shared file for another model that has since released them.
+    /// </summary>
     public HashSet<int> LeftByOthers { get; } = [];
 
-    /// <summary>Slices that are in doubt for what another model found in a file that both have.</summary>
+    /// <summary>Slices that are suspect because another model found corruption in a shared file.</summary>
     public HashSet<int> DoubtedByOthers { get; } = [];
 
-    /// <summary>Its files were compared with those of other models since its last slice came.</summary>
+    /// <summary>Whether its files have been deduplicated against other models since its last slice arrived.</summary>
     public bool IsMerged { get; set; }
 
-    /// <summary>Bytes of dropped slices that are here; whole pieces alone.</summary>
+    /// <summary>Bytes on disk of dropped slices, counting complete pieces only.</summary>
     public long DroppedBytes => Dropped.Sum(slice => Entry.SliceBytes(slice) * Pieces.Percent(slice) / 100);
 
     public SliceSet Held => slices.In(SliceState.Held);
@@ -120,44 +125,43 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
     public SliceSet Fetching => slices.In(SliceState.Fetching);
     public SliceSet Securing => slices.In(SliceState.Securing);
 
-    /// <summary>Slices of which something is here, or on its way.</summary>
+    /// <summary>Slices in any state other than missing.</summary>
     public SliceSet NotMissing =>
         SliceSet.Of(Enumerable.Range(0, Entry.Slices).Where(slice => slices[slice] != SliceState.Missing));
 
-    /// <summary>Slices that are wanted and whose pieces are not all here.</summary>
+    /// <summary>Wanted slices that are still incomplete.</summary>
     public IReadOnlyList<int> Wanted => [.. Reading.Slices.Concat(Fetching.Slices).Order()];
 
     /// <summary>
-    /// A node serves a model from one place. Whether this one, in a donation, gives way to an owner's folder that has
-    /// come back with these slices: it does when they are all that it has, and more.
+    /// Whether this donated replica should be replaced by an owner's folder that has come back with the given slices. A
+    /// model is served from one place, and the owner's folder wins if it has a strict superset.
     /// </summary>
     public bool GivesWayTo(SliceSet others) =>
         !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);
 
-    /// <summary>Something is being read, fetched or secured.</summary>
+    /// <summary>Whether any slice is being scanned, fetched or flushed.</summary>
     public bool IsBusy => !(Reading.IsEmpty && Fetching.IsEmpty && Securing.IsEmpty);
 
     /// <summary>
-    /// Slices that were held, and of which the bad pieces are being fetched or secured: that goes on whatever the plan
-    /// wants, because almost all of them is here.
+    /// Formerly held slices whose corrupt pieces are being fetched or flushed. Repairs continue regardless of the plan,
+    /// because most of the data is already present.
     /// </summary>
     public SliceSet Mending { get; private set; } = SliceSet.Empty;
 
-    /// <summary>Slices of which there may be pieces that nobody knows of: they are read before they are
-    /// fetched.</summary>
+    /// <summary>Slices that may have unrecorded pieces on disk, and so are scanned before they are fetched.</summary>
     public SliceSet Unread { get; set; } = SliceSet.Empty;
 
-    /// <summary>The folder may hold whole slices that the store does not know: they are being looked for.</summary>
+    /// <summary>Whether the folder is being scanned for complete slices that the store does not list.</summary>
     public bool SeeksStrays { get; set; }
 
-    /// <summary>The slices that a thread is reading now; null while none reads.</summary>
+    /// <summary>The slices currently being scanned; null if no scan is running.</summary>
     public SliceSet? BeingRead { get; set; }
 
-    /// <summary>The state of a slice; may be asked from any thread.</summary>
+    /// <summary>The state of a slice. Thread-safe.</summary>
     public SliceState this[int slice] => slices[slice];
 
-    /// <summary>A slice goes to another state.</summary>
-    /// <exception cref="InvalidOperationException">It cannot go there from where it is.</exception>
+    /// <summary>Changes a slice's state.</summary>
+    /// <exception cref="InvalidOperationException">The transition is not allowed.</exception>
     public void Move(int slice, SliceState to)
     {
         var from = slices[slice];
@@ -168,24 +172,24 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
         if (to == SliceState.Held) IsMerged = false;
         if (to == SliceState.Held && Mending.Contains(slice)) _repairOf[slice] = ++_repairs;
         if (from == SliceState.Reading) BeingRead = BeingRead?.Without(slice);
-        // What was not read to its end, or was not flushed, may be there or not.
+        // After an unfinished scan or flush, the data on disk is unknown.
         if (to == SliceState.Reading) Unread = Unread.Without(slice);
         else if (to == SliceState.Missing && from is SliceState.Reading or SliceState.Securing)
             Unread = Unread.With(slice);
         if (to is not (SliceState.Fetching or SliceState.Securing)) Mending = Mending.Without(slice);
     }
 
-    /// <summary>The bad pieces of a slice that was held are fetched.</summary>
+    /// <summary>Starts fetching the corrupt pieces of a formerly held slice.</summary>
     public void Mend(int slice)
     {
         Move(slice, SliceState.Fetching);
         Mending = Mending.With(slice);
     }
 
-    /// <summary>What was being mended is fetched like everything else: as long as the plan wants it.</summary>
+    /// <summary>Turns repairs into ordinary fetches, which continue only while the planner wants them.</summary>
     public void StopMending() => Mending = SliceSet.Empty;
 
-    /// <summary>The model as it lies on the disk now.</summary>
+    /// <summary>Returns a snapshot of the model's on-disk state.</summary>
     public HeldModel OnDisk() => new(
         key, Content, donation, DiskFiles,
         InPlace ? key.Folder : Path.Combine(SaveFolder, Content.Metainfo.Name), Held, Doubted, Mending)
@@ -193,23 +197,25 @@ internal sealed class ModelCustody(ModelContent content, LocalModelKey key, Guid
         Repairs = _repairs,
     };
 
-    /// <summary>Whether the slice was mended after the reading began: what that found bad is right by now.</summary>
+    /// <summary>Whether the slice was repaired after the check started, which makes the finding stale.</summary>
     public bool WasMendedSince(SliceFinding finding) => _repairOf.GetValueOrDefault(finding.Slice) > finding.Repairs;
 
-    /// <summary>One byte per piece for the engine: fetch what is wanted, serve what is held, ask for nothing
-    /// else. Mending waits until no slice is in doubt.</summary>
+    /// <summary>
+    /// Returns the engine's priority for each piece: 1 for held and wanted pieces, otherwise 0. Repairs wait until no
+    /// slice is suspect.
+    /// </summary>
     public byte[] Priorities() =>
     [
         .. LocalPieces.Of(Entry, Held.Slices.Concat(Fetching.Slices.Where(IsAskedFor)).Concat(Securing.Slices))
             .Select(wanted => wanted ? (byte)1 : (byte)0),
     ];
 
-    /// <summary>The pieces that this node vouches for: those of its verified slices, and of the trash.</summary>
+    /// <summary>Returns the pieces that this node trusts: those of held and trashed slices.</summary>
     public bool[] VerifiedPieces() => ChecksFirst ? [] : LocalPieces.Of(Entry, Held.Slices.Concat(Trash.Slices));
 
-    /// <summary>Every piece that was verified and lies in the files now, of whole slices or not.</summary>
+    /// <summary>Returns every verified piece on disk, including those of incomplete slices.</summary>
     public bool[] PiecesHere() => Pieces.With(Trash);
 
-    // The engine takes the model anew for each doubted slice that was read, and drops the pieces that are on their way.
+    // The model is re-added to the engine after each suspect slice is verified, which drops in-flight pieces.
     private bool IsAskedFor(int slice) => Doubted.IsEmpty || !Mending.Contains(slice);
 }

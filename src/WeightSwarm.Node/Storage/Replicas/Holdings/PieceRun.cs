@@ -4,8 +4,8 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
 /// Consecutive verified pieces of one torrent, as a single queue item that grows until it is handled. The engine
-/// reports every piece of a model that is loaded, up to a million per terabyte, while custody is busy loading the next
-/// one. Thread-safe.
+/// reports every piece of a model that is loaded, up to a million per terabyte, while the replica loop is busy loading
+/// the next one. Thread-safe.
 /// </summary>
 internal sealed record PieceRun(PieceVerified First) : FetchQueue.Work
 {

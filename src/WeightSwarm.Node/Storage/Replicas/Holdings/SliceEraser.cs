@@ -7,34 +7,28 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// Deletes the bytes of slices whose time in the trash is over, and of models that the owner deletes.
-/// <para>
-/// A slice is a run of pieces and a piece lies in one file, but a file may belong to several slices. So released bytes
-/// are not moved to another folder, which would mean copying them out of shared files: they rest where they lie, as a
-/// state in the store, and stay as good for serving and for taking up again as they were. When their time is over, a
-/// file in which nothing is kept any more is deleted, and of a shared file only the range is given back to the volume
-/// (fallocate(2)). Pieces are multiples of 16 KiB, so that a range is whole blocks and no neighbour is touched.
-/// </para>
-/// <para>
-/// A file with a second name is another model's, too, or that of a program to which <c>export</c> gave it: its bytes
-/// stay, and a deleted file is only the end of this model's name.
-/// </para>
+/// Deletes the data of slices whose time in the trash has expired, and of models that the owner deletes. <para> A piece
+/// is in one file, but a file may span several slices. Moving released data to another folder would mean copying it out
+/// of shared files, so it stays in place and the trash is only a state in the store; it can still be served or
+/// restored. On expiry, a file with nothing left to keep is deleted, and otherwise a hole is punched in it
+/// (fallocate(2)). Pieces are multiples of 16 KiB, so holes are block-aligned and do not affect neighbouring data.
+/// </para> <para> A file with other hard links also belongs to another model or to an <c>export</c> target. Its data is
+/// left intact; deleting it removes only this model's link. </para>
 /// </summary>
 internal static class SliceEraser
 {
-    /// <summary>A name in a model's save folder for a file on its way to its place; what a crash leaves there goes with
-    /// the model.</summary>
+    /// <summary>
+    /// Returns the temporary path in a save folder for a file being moved into place. A file left there by a crash is
+    /// deleted with the model.
+    /// </summary>
     public static string ScratchIn(string saveFolder) => Path.Combine(saveFolder, ".scratch");
 
-    /// <summary>Deletes the bytes of some slices; the torrent must not be in the engine.</summary>
-    /// <param name="content">The model.</param>
-    /// <param name="files">The files that it lies in.</param>
-    /// <param name="saveFolder">Where its own folder lies.</param>
-    /// <param name="slices">What goes.</param>
-    /// <param name="kept">What stays; nothing of it is touched.</param>
-    /// <returns>Bytes that stay on the disk because the volume cannot give back parts of files, or because the file
-    /// has a second name.</returns>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <summary>
+    /// Deletes the data of <paramref name="slices"/> without touching <paramref name="kept"/>. The torrent must not be
+    /// in the engine.
+    /// </summary>
+    /// <returns>Bytes left on disk because the volume cannot punch holes or the file has other hard links.</returns>
+    /// <exception cref="IOException">The deletion failed.</exception>
     public static long Erase(
         ModelContent content, DiskFiles files, string saveFolder, SliceSet slices, SliceSet kept)
     {
@@ -55,11 +49,8 @@ internal static class SliceEraser
         return left;
     }
 
-    /// <summary>
-    /// Removes the folder of a model of which nothing is kept: its own files, and the folders that are empty then. What
-    /// else somebody put there stays.
-    /// </summary>
-    /// <returns>Whether the folder is gone.</returns>
+    /// <summary>Deletes all of a model's files and any folders left empty. Other files are kept.</summary>
+    /// <returns>Whether the save folder was removed.</returns>
     public static bool EraseAll(ModelContent content, DiskFiles files, string saveFolder)
     {
         var root = Path.Combine(saveFolder, content.Metainfo.Name);
@@ -72,7 +63,7 @@ internal static class SliceEraser
         var recovery = DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         if (Directory.Exists(recovery)) Directory.Delete(recovery, recursive: true);
         File.Delete(ScratchIn(saveFolder));
-        // What the engine keeps of pieces that it fetched by halves.
+        // The engine's part files, which hold incomplete pieces.
         foreach (var parts in Directory.EnumerateFiles(saveFolder, ".*.parts")) File.Delete(parts);
         foreach (var folder in Directory.Exists(root)
             ? Directory.EnumerateDirectories(root, "*", SearchOption.AllDirectories)

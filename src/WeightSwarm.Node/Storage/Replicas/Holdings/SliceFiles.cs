@@ -5,13 +5,11 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>Which files of a model a slice lies in. Files begin on piece boundaries, so each piece is in one
-/// file.</summary>
+/// <summary>Maps between slices and files. Files start on piece boundaries, so each piece is in one file.</summary>
 internal static class SliceFiles
 {
     /// <summary>
-    /// Brings a slice's files, and the folders that name them, to the disk for good: what was written before this call
-    /// survives a power cut after it.
+    /// Flushes a slice's files and their parent folders, so that earlier writes survive a power failure.
     /// </summary>
     /// <exception cref="IOException">A file is missing, or the disk is faulty.</exception>
     public static void Sync(HeldModel model, int slice)
@@ -29,7 +27,9 @@ internal static class SliceFiles
         foreach (var folder in folders) Durable.FlushFolder(folder);
     }
 
-    /// <summary>The slices that a file is part of; all of them when the path is none of the model's files.</summary>
+    /// <summary>
+    /// Returns the slices that overlap a file; all slices if the path is not one of the model's files.
+    /// </summary>
     public static IEnumerable<int> SlicesOf(Metainfo metainfo, Entry entry, string path, string saveFolder)
     {
         var relative = Path.GetRelativePath(Path.Combine(saveFolder, metainfo.Name), path);
@@ -39,7 +39,7 @@ internal static class SliceFiles
         return SlicesOf(metainfo, entry, file?.Path ?? "");
     }
 
-    /// <summary>As the other, for a path relative to the model's folder.</summary>
+    /// <summary>Returns the slices that overlap a file, given its path relative to the model's folder.</summary>
     public static IEnumerable<int> SlicesOf(Metainfo metainfo, Entry entry, string relativePath)
     {
         var file = metainfo.Files.FirstOrDefault(f => f.Path == relativePath);

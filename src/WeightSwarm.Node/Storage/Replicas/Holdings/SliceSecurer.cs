@@ -4,18 +4,18 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// Brings slices whose pieces are all here to disk for good: the engine writes what it still has in memory, then the
-/// files and the folders that name them are fsynced. Only after that a slice may be recorded and advertised.
+/// Makes complete slices durable: the engine writes out its buffers, then the files and their parent folders are
+/// fsynced. Only then may a slice be recorded and advertised.
 /// </summary>
 internal sealed class SliceSecurer(EngineHost host, FetchQueue queue)
 {
-    /// <summary>Starts to secure a slice that is being fetched, once the last of its pieces is here.</summary>
+    /// <summary>Starts flushing a slice that is being fetched, if all of its pieces are present.</summary>
     public void SecureIfComplete(ModelCustody custody, int slice, CancellationToken stopping)
     {
         if (custody[slice] == SliceState.Fetching && custody.Pieces.IsComplete(slice)) Secure(custody, slice, stopping);
     }
 
-    /// <summary>Starts to secure a slice. The end comes back as <see cref="FetchQueue.Secured"/>.</summary>
+    /// <summary>Starts flushing a slice. The result is queued as <see cref="FetchQueue.Secured"/>.</summary>
     public void Secure(ModelCustody custody, int slice, CancellationToken stopping)
     {
         custody.Move(slice, SliceState.Securing);
@@ -27,7 +27,7 @@ internal sealed class SliceSecurer(EngineHost host, FetchQueue queue)
         try
         {
             if (custody.IsShared) await host.Engine.FlushAsync(custody.Key, stopping);
-            // Nothing was written to an owner's files.
+            // The owner's files are never written to, so they need no fsync.
             if (custody.OnDisk() is { InPlace: false } model)
                 await Task.Run(() => SliceFiles.Sync(model, slice), stopping);
             return new FetchQueue.Secured(custody, slice, Problem: null);

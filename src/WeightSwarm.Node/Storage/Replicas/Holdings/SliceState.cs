@@ -1,21 +1,20 @@
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
-/// <summary>Where a slice of a model stands on this node: always exactly one of these.</summary>
+/// <summary>The state of a slice on this node.</summary>
 internal enum SliceState
 {
-    /// <summary>Nothing of it is vouched for, and nothing is asked for.</summary>
+    /// <summary>Neither held nor wanted.</summary>
     Missing,
-    /// <summary>Wanted. What an earlier run may have left of it is being read from the disk, or waits for
-    /// that.</summary>
+    /// <summary>Wanted; waiting for or undergoing a scan for data left by an earlier run.</summary>
     Reading,
-    /// <summary>Wanted, and asked for: not all of its pieces are here.</summary>
+    /// <summary>Wanted and requested; some pieces are still missing.</summary>
     Fetching,
-    /// <summary>All of its pieces are here, and are being brought to disk for good (fsync).</summary>
+    /// <summary>Complete, and being made durable (fsync).</summary>
     Securing,
-    /// <summary>Verified, on disk for good, recorded and advertised.</summary>
+    /// <summary>Verified, durable, recorded and advertised.</summary>
     Held,
-    /// <summary>It was held, and something of it is not right: it is withdrawn, and to be read from the disk.</summary>
+    /// <summary>Formerly held, but withdrawn because of suspected corruption; awaiting re-verification.</summary>
     Doubted,
-    /// <summary>Given up. Its bytes still lie where they lay; they are served, and not advertised as held.</summary>
+    /// <summary>Released. The data is still in place and served, but not advertised as held.</summary>
     Trash,
 }

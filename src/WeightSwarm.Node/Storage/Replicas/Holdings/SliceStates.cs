@@ -3,8 +3,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 
 /// <summary>
-/// The state of every slice of one model. It changes only along the arrows below; anything else is a fault of this
-/// program, and ends the daemon before it can do harm. One thread changes it; any thread may read it.
+/// The state machine for a model's slices. An invalid transition is a bug, and stops the daemon before it can do harm.
+/// Single writer; any thread may read.
 /// </summary>
 internal sealed class SliceStates
 {
@@ -12,12 +12,10 @@ internal sealed class SliceStates
     private readonly SliceState[] _states;
     private readonly SliceSet[] _sets;
 
-    /// <summary>As an earlier run left them. What is named twice is held before it is anything else.</summary>
-    /// <param name="model">The model's name, for the message of a fault.</param>
-    /// <param name="slices">How many it has.</param>
-    /// <param name="held">Verified and recorded.</param>
-    /// <param name="trash">Given up, with their bytes still there.</param>
-    /// <param name="doubted">To be read before anything of them is vouched for.</param>
+    /// <summary>
+    /// Restores the states of an earlier run. If a slice is in several sets, held takes precedence.
+    /// <paramref name="model"/> is the name used in error messages.
+    /// </summary>
     public SliceStates(string model, int slices, SliceSet held, SliceSet trash, SliceSet doubted)
     {
         (_model, _states) = (model, new SliceState[slices]);
@@ -29,34 +27,33 @@ internal sealed class SliceStates
             SliceSet.Of(Enumerable.Range(0, slices).Where(slice => _states[slice] == state)))];
     }
 
-    /// <summary>Of a model of which nothing is here.</summary>
+    /// <summary>Creates the states for a model with no local data.</summary>
     public static SliceStates AllMissing(Entry entry) =>
         new(entry.Model, entry.Slices, SliceSet.Empty, SliceSet.Empty, SliceSet.Empty);
 
-    /// <summary>The state of one slice.</summary>
     public SliceState this[int slice] => _states[slice];
 
-    /// <summary>The slices in one state.</summary>
+    /// <summary>Returns the slices in a state.</summary>
     public SliceSet In(SliceState state) => Volatile.Read(ref _sets[(int)state]);
 
-    /// <summary>Whether a slice may go from one state to another.</summary>
+    /// <summary>Whether a transition is allowed.</summary>
     public static bool Allows(SliceState from, SliceState to) => from switch
     {
-        // Securing: a check of the folder has found all of its pieces there.
+        // Flushing: a scan of the folder found all of its pieces.
         SliceState.Missing => to is SliceState.Reading or SliceState.Fetching or SliceState.Securing,
         SliceState.Reading => to is SliceState.Fetching or SliceState.Missing,
-        // Doubted: another model with the same file may have mended it.
+        // Suspect: another model that shares the file may have repaired it.
         SliceState.Fetching => to is SliceState.Securing or SliceState.Missing or SliceState.Doubted,
         SliceState.Securing => to is SliceState.Held or SliceState.Missing,
         SliceState.Held => to is SliceState.Doubted or SliceState.Trash or SliceState.Missing,
-        // Fetching: what was bad of it. Securing: an owner's file that is right, which nobody writes to.
+        // Fetching: its corrupt pieces. Flushing: an owner's file that is intact and is never written to.
         SliceState.Doubted => to is SliceState.Fetching or SliceState.Securing or SliceState.Missing,
         SliceState.Trash => to is SliceState.Held or SliceState.Missing,
         _ => false,
     };
 
-    /// <summary>A slice goes to another state.</summary>
-    /// <exception cref="InvalidOperationException">It cannot go there from where it is.</exception>
+    /// <summary>Changes a slice's state.</summary>
+    /// <exception cref="InvalidOperationException">The transition is not allowed.</exception>
     public void Move(int slice, SliceState to)
     {
         var from = _states[slice];
