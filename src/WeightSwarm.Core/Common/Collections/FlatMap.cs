@@ -3,9 +3,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Common.Collections;
 
 /// <summary>
-/// A hash map in a few flat arrays: what a node keeps of every author and every record is looked up far more often than
-/// anything else. It cannot be enumerated, so nothing can come to depend on an order. Who makes the keys does not know
-/// the salt, and so cannot choose keys that collide.
+/// A hash map in flat arrays, for the per-author and per-record state that a node looks up most often. It is not
+/// enumerable, so nothing can depend on its order. The salt is secret, so key authors cannot choose colliding keys.
 /// </summary>
 internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEquatable<TKey>
 {
@@ -14,7 +13,7 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
 
     public int Count { get; private set; }
 
-    /// <summary>The value of a key, or the default.</summary>
+    /// <summary>Returns the value for a key, or the default.</summary>
     public TValue? Find(TKey key) => SlotOf(key, HashOf(key)) is >= 0 and var slot ? _slots[slot].Value : default;
 
     public bool TryGetValue(TKey key, out TValue value)
@@ -24,7 +23,7 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
         return slot >= 0;
     }
 
-    /// <summary>The place of a key's value, made with the default if there was none.</summary>
+    /// <summary>Returns a reference to the key's value, adding a default value if the key is missing.</summary>
     public ref TValue At(TKey key)
     {
         var hash = HashOf(key);
@@ -44,7 +43,7 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
         return slot >= 0;
     }
 
-    /// <summary>How many values a condition, which sees each once, holds for.</summary>
+    /// <summary>Counts the values that match a condition. The condition is called once per value.</summary>
     public int CountWhere(Func<TValue, bool> condition)
     {
         var count = 0;
@@ -54,7 +53,7 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
         return count;
     }
 
-    /// <summary>Every value, the smallest first.</summary>
+    /// <summary>Returns all values in ascending order.</summary>
     public TValue[] SortedValues()
     {
         var values = new TValue[Count];
@@ -63,7 +62,7 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
         return values;
     }
 
-    /// <summary>Removes whatever the condition, which sees each once, holds for.</summary>
+    /// <summary>Removes the entries that match a condition. The condition is called once per entry.</summary>
     public void RemoveWhere(Func<TKey, TValue, bool> condition)
     {
         for (var slot = Count - 1; slot >= 0; slot--)

@@ -1,20 +1,18 @@
 namespace WeightSwarm.Core.Common.Collections;
 
 /// <summary>
-/// Finds the numbered slots of a table by the hash of what is in them: open addressing with linear probing, eight bytes
-/// per entry, no tombstones. It keeps hashes and numbers only; its owner compares what is in a slot. It has no order.
+/// An unordered index from hashes to a table's slot numbers: open addressing with linear probing, eight bytes per
+/// entry, no tombstones. It stores only hashes and slot numbers; the owner compares the slots' contents.
 /// </summary>
 internal sealed class SlotIndex
 {
     private const int Least = 8;
 
-    // The hash above, the slot plus one below; 0 where there is none.
+    // High 32 bits: the hash. Low 32 bits: the slot plus one. 0 marks an empty entry.
     private ulong[] _entries = new ulong[Least];
     private int _count;
 
-    /// <summary>
-    /// The first slot under a hash at or after a place, which is moved on behind it; -1 when there is none any more.
-    /// </summary>
+    /// <summary>Returns the next slot with this hash and advances the cursor, or returns -1 if none is left.</summary>
     public int Next(uint hash, ref Place place)
     {
         var mask = _entries.Length - 1;
@@ -40,7 +38,7 @@ internal sealed class SlotIndex
         _count--;
         for (var at = hole + 1 & mask; _entries[at] is var entry and not 0; at = at + 1 & mask)
         {
-            // What stands at or before its home, seen from the hole, stays.
+            // An entry stays if moving it into the hole would put it before its home position.
             if ((at - (int)(entry >> 32) & mask) < (at - hole & mask)) continue;
             _entries[hole] = entry;
             hole = at;
@@ -48,7 +46,7 @@ internal sealed class SlotIndex
         _entries[hole] = 0;
     }
 
-    /// <summary>What is in one slot has moved to another.</summary>
+    /// <summary>Records that an item moved from one slot to another.</summary>
     public void Move(uint hash, int from, int to) => _entries[Find(hash, from)] = (ulong)hash << 32 | (uint)(to + 1);
 
     private int Find(uint hash, int slot)
@@ -76,7 +74,7 @@ internal sealed class SlotIndex
                 Insert(entry);
     }
 
-    /// <summary>Where a search stands; the default is its beginning.</summary>
+    /// <summary>The position of a search. The default value starts a new search.</summary>
     internal readonly struct Place
     {
         private readonly int _next;

@@ -1,11 +1,11 @@
 namespace WeightSwarm.Core.Common.Identity;
 
-/// <summary>Base32 of RFC 4648 section 6, lower case, without padding: how ids and invites are shown.</summary>
+/// <summary>Lower-case, unpadded Base32 (RFC 4648 section 6), used to display ids and invites.</summary>
 internal static class Base32
 {
     private const string Alphabet = "abcdefghijklmnopqrstuvwxyz234567";
 
-    /// <summary>ceil(8 n / 5) characters for n bytes.</summary>
+    /// <summary>Encodes n bytes as ceil(8 n / 5) characters.</summary>
     public static string Encode(ReadOnlySpan<byte> bytes)
     {
         var text = new char[(bytes.Length * 8 + 4) / 5];
@@ -21,8 +21,8 @@ internal static class Base32
     }
 
     /// <summary>
-    /// The bytes of a text, upper or lower case; no for a foreign character, a length that no byte string has, or
-    /// leftover bits that are not zero (so that every byte string has one text).
+    /// Decodes text in either case. Fails on an invalid character, an impossible length or non-zero trailing bits, so
+    /// that each byte string has exactly one encoding.
     /// </summary>
     public static bool TryDecode(ReadOnlySpan<char> text, out byte[] bytes)
     {

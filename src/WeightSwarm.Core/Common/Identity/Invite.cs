@@ -6,28 +6,28 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Common.Identity;
 
 /// <summary>
-/// What a new node needs to find a network: its id and a few addresses of members. As text: "wsw1", then base32 of the
-/// network id (32 bytes), the number of addresses (1), each address (length 4 or 16, bytes, port big-endian), and the
-/// first four bytes of the SHA-256 of all that, so that a mistyped invite is noticed.
+/// The data a new node needs to find a network: its id and a few member addresses. The text form is "wsw1" followed by
+/// the base32 of the network id (32 bytes), the address count (1), each address (length 4 or 16, bytes, big-endian
+/// port), and the first four bytes of the SHA-256 of all that, to detect typos.
 /// </summary>
-/// <param name="Network">Which network.</param>
+/// <param name="Network">The network to join.</param>
 /// <param name="Addresses">Gossip addresses of members, at most 8.</param>
 public sealed record Invite(NetworkId Network, ImmutableArray<IPEndPoint> Addresses)
 {
     private const int MaxAddresses = 8, ChecksumBytes = 4;
 
-    /// <summary>The invite in a text, whatever stands around it; else null and why not.</summary>
+    /// <summary>Finds an invite in text, ignoring anything around it. Returns null and a reason on failure.</summary>
     public static Invite? Parse(string text, out string problem)
     {
         problem = text.Contains(InviteText.Prefix, StringComparison.OrdinalIgnoreCase)
-            ? "the invite is incomplete or mistyped; copy it again, whole, and put it in quotes if it has several lines"
-            : $"an invite starts with \"{InviteText.Prefix}\"; copy it whole";
+            ? "the invite is incomplete or mistyped; copy all of it again, and put it in quotes if it has several lines"
+            : $"an invite starts with \"{InviteText.Prefix}\"; copy all of it";
         foreach (var body in InviteText.Bodies(text))
         {
             if (!Base32.TryDecode(body, out var bytes)) continue;
             if (bytes.Length < Hash256.Size + 1 + ChecksumBytes || !HasChecksum(bytes)) continue;
             var invite = Read(bytes.AsSpan(0, bytes.Length - ChecksumBytes));
-            problem = invite is null ? "the invite holds an address that cannot be read; ask for a new one" : "";
+            problem = invite is null ? "the invite contains an invalid address; ask for a new one" : "";
             return invite;
         }
         return null;

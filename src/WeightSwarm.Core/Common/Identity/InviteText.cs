@@ -3,18 +3,18 @@ using System.Text;
 namespace WeightSwarm.Core.Common.Identity;
 
 /// <summary>
-/// Finds an invite in what people copy out of a mail or a chat: behind a command, in quotes or brackets, broken into
-/// lines, with more text behind it. The checksum tells which of the candidates is one.
+/// Finds candidate invites in text pasted from mail or chat: after a command, in quotes or brackets, split across
+/// lines, or followed by more text. The checksum identifies the real one.
 /// </summary>
 internal static class InviteText
 {
-    /// <summary>What an invite starts with.</summary>
     public const string Prefix = "wsw1";
 
     private const int LongestBody = 396, LongestText = 10_000;
 
-    /// <summary>What may follow the prefix: the next word, the next two words, and so on; letters and digits
-    /// alone.</summary>
+    /// <summary>
+    /// Yields the candidates after each prefix: one word, two words and so on, keeping only letters and digits.
+    /// </summary>
     public static IEnumerable<string> Bodies(string text)
     {
         if (text.Length > LongestText) text = text[..LongestText];

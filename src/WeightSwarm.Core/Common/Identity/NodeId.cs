@@ -2,18 +2,18 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Common.Identity;
 
-/// <summary>The id of a node or of any other key: SHA-256 of its SubjectPublicKeyInfo; shown as 52 characters of
-/// base32.</summary>
-/// <param name="Hash">The 32 bytes.</param>
+/// <summary>
+/// The id of a node or any other key: the SHA-256 of its SubjectPublicKeyInfo, shown as 52 base32 characters.
+/// </summary>
 public readonly record struct NodeId(Hash256 Hash) : IComparable<NodeId>
 {
-    /// <summary>The shortest prefix that the CLI accepts, in characters.</summary>
+    /// <summary>Minimum length of an id prefix that the CLI accepts, in characters.</summary>
     public const int ShortestPrefix = 8;
 
-    /// <summary>The id of a key.</summary>
+    /// <summary>Computes the id of a public key.</summary>
     public static NodeId Of(ReadOnlySpan<byte> subjectPublicKeyInfo) => new(Hash256.Of(subjectPublicKeyInfo));
 
-    /// <summary>Reads the whole base32 form, or says no.</summary>
+    /// <summary>Parses the full base32 form.</summary>
     public static bool TryParse(string text, out NodeId id)
     {
         id = default;
@@ -25,9 +25,9 @@ public readonly record struct NodeId(Hash256 Hash) : IComparable<NodeId>
     /// <inheritdoc/>
     public int CompareTo(NodeId other) => Hash.CompareTo(other.Hash);
 
-    /// <summary>The first ten characters: enough for people to tell nodes apart.</summary>
+    /// <summary>The first ten characters, enough for people to tell nodes apart.</summary>
     public string Brief => ToString()[..10];
 
-    /// <summary>52 characters of lower-case base32.</summary>
+    /// <summary>Returns 52 lower-case base32 characters.</summary>
     public override string ToString() => Base32.Encode(Hash.ToArray());
 }

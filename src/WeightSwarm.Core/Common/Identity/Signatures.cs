@@ -2,21 +2,20 @@ using System.Security.Cryptography;
 
 namespace WeightSwarm.Core.Common.Identity;
 
-/// <summary>A key that can sign: ECDSA P-256 in the daemon, a cheap stand-in under simulation.</summary>
+/// <summary>A signing key: ECDSA P-256 in the daemon, a cheap substitute in the simulator.</summary>
 public interface ISigner
 {
-    /// <summary>SubjectPublicKeyInfo, DER.</summary>
+    /// <summary>The public key as a DER SubjectPublicKeyInfo.</summary>
     byte[] PublicKey { get; }
 
-    /// <summary>A signature over the data, in the form that <see cref="ISignatureVerifier"/> of the same scheme
-    /// checks.</summary>
+    /// <summary>Signs data for the <see cref="ISignatureVerifier"/> of the same scheme.</summary>
     byte[] Sign(ReadOnlySpan<byte> data);
 }
 
-/// <summary>Checks signatures of one scheme. Pure: the same arguments give the same answer.</summary>
+/// <summary>Verifies signatures of one scheme. Implementations must be pure functions.</summary>
 public interface ISignatureVerifier
 {
-    /// <summary>False for a wrong signature and for a key that is not one.</summary>
+    /// <summary>Returns false if the signature is wrong or the key is invalid.</summary>
     bool Verify(ReadOnlySpan<byte> publicKey, ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature);
 }
 

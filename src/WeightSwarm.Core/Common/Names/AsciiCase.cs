@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Common.Names;
 
-/// <summary>Lower case of A to Z alone: the same on every machine and in every language.</summary>
+/// <summary>Lower-cases only A to Z, so the result does not depend on the machine or culture.</summary>
 internal static class AsciiCase
 {
     public static string Lower(string text) => text.Any(char.IsAsciiLetterUpper)

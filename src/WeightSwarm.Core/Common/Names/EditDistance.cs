@@ -1,12 +1,12 @@
 namespace WeightSwarm.Core.Common.Names;
 
 /// <summary>
-/// How many letters are to be added, dropped, replaced or swapped with the next one: Levenshtein's distance, with
-/// Damerau's swaps, each letter being touched once.
+/// The restricted Damerau-Levenshtein distance: the number of insertions, deletions, substitutions and adjacent swaps,
+/// with no character edited twice.
 /// </summary>
 public static class EditDistance
 {
-    /// <summary>Of two texts; takes the product of their lengths in time.</summary>
+    /// <summary>Computes the distance, in time proportional to the product of the lengths.</summary>
     public static int Of(string a, string b)
     {
         var (older, old, row) = (new int[b.Length + 1], new int[b.Length + 1], new int[b.Length + 1]);

@@ -1,32 +1,33 @@
 namespace WeightSwarm.Core.Common.Names;
 
 /// <summary>
-/// A pattern over a model's relative paths: <c>?</c> is one character and <c>*</c> any number of them within a segment,
-/// a segment <c>**</c> is any number of segments, none included; everything else stands for itself, and upper and lower
-/// case differ. It names whole paths: "*.json" names no file in a folder, "**/*.json" those at the top too. Immutable.
+/// An immutable, case-sensitive glob over a model's relative paths. Within a segment, <c>?</c> matches one character
+/// and <c>*</c> any number; a <c>**</c> segment matches zero or more segments; everything else is literal. The entire
+/// path must match: "*.json" matches only top-level files, "**/*.json" files at any depth.
 /// </summary>
 public sealed class FileGlob
 {
     private readonly string[] _segments;
 
     /// <param name="pattern">At most <see cref="ModelPath.LongestPath"/> characters.</param>
-    /// <exception cref="ArgumentException">It is empty or too long.</exception>
+    /// <exception cref="ArgumentException">The pattern is empty or too long.</exception>
     public FileGlob(string pattern)
     {
         if (pattern.Length is 0 or > ModelPath.LongestPath)
-            throw new ArgumentException($"a pattern has 1 to {ModelPath.LongestPath} characters", nameof(pattern));
+            throw new ArgumentException(
+                $"a pattern must have 1 to {ModelPath.LongestPath} characters", nameof(pattern));
         Pattern = pattern;
         _segments = pattern.Split('/');
     }
 
-    /// <summary>As it was given.</summary>
+    /// <summary>The original pattern text.</summary>
     public string Pattern { get; }
 
-    /// <summary>Whether it names the whole path.</summary>
+    /// <summary>Whether the pattern matches the entire path.</summary>
     public bool Matches(string path)
     {
         var names = path.Split('/');
-        // Row by row: which numbers of names the segments so far can cover. No backtracking, so no slow patterns.
+        // covered[n]: the segments so far can match the first n names. No backtracking, so no pattern is slow.
         var covered = new bool[names.Length + 1];
         covered[0] = true;
         foreach (var segment in _segments) covered = Next(covered, segment, names);
@@ -44,7 +45,7 @@ public sealed class FileGlob
         return next;
     }
 
-    /// <summary>Whether a pattern of one segment names the whole of a name.</summary>
+    /// <summary>Whether a single-segment pattern matches an entire name.</summary>
     internal static bool MatchesName(string pattern, string name)
     {
         var (p, n, star, mark) = (0, 0, -1, 0);

@@ -1,11 +1,11 @@
 namespace WeightSwarm.Core.Common.Names;
 
-/// <summary>The name of a model on the hubs: ORG/MODEL. Case is kept.</summary>
+/// <summary>A Hugging Face-style model name, ORG/MODEL. Case is preserved.</summary>
 public sealed record ModelName
 {
-    /// <summary>Longest part, before or behind the slash, in characters.</summary>
+    /// <summary>Maximum length of the organisation or model part, in characters.</summary>
     public const int MaxPart = 96;
-    /// <summary>Longest revision in characters.</summary>
+    /// <summary>Maximum length of a revision, in characters.</summary>
     public const int LongestRevision = 128;
 
     private ModelName(string organisation, string model)
@@ -14,16 +14,16 @@ public sealed record ModelName
         Model = model;
     }
 
-    /// <summary>What stands before the slash.</summary>
+    /// <summary>The part before the slash.</summary>
     public string Organisation { get; }
-    /// <summary>What stands behind it.</summary>
+    /// <summary>The part after the slash.</summary>
     public string Model { get; }
 
     /// <summary>
-    /// Reads ORG/MODEL by the rule that the hubs' clients apply: letters, digits, '.', '_' and '-'; no "--" and no
-    /// ".."; at most 96 characters a part; no part begins or ends with '-' or '.'; no ".git" at the end.
+    /// Parses ORG/MODEL by the rules of Hugging Face clients: only letters, digits, '.', '_' and '-'; no "--" or "..";
+    /// at most 96 characters per part; no part starts or ends with '-' or '.'; no trailing ".git".
     /// </summary>
-    /// <returns>The name, or null and a reason that names the text and the remedy.</returns>
+    /// <returns>The name, or null with a reason that quotes the text and gives a remedy.</returns>
     public static ModelName? Parse(string text, out string reason)
     {
         reason = Fault(text) is { } fault ? $"the model name '{Brief(text)}' {fault}; write it as ORG/MODEL" : "";
@@ -33,8 +33,7 @@ public sealed record ModelName
     }
 
     /// <summary>
-    /// Null for a revision that can be catalogued: 1 to 128 of letters, digits and "._-/+@:"; else what is wrong with
-    /// it.
+    /// Returns an error message, or null if the revision is valid: 1 to 128 letters, digits or "._-/+@:".
     /// </summary>
     public static string? RevisionFault(string revision)
     {
@@ -45,16 +44,16 @@ public sealed record ModelName
             : $"the revision '{Brief(revision)}' has a character other than letters, digits and ._-/+@:";
     }
 
-    /// <summary>True for 40 lower-case hexadecimal digits: a commit, which names the files by itself.</summary>
+    /// <summary>Whether the revision is a commit hash (40 lower-case hex digits), which pins the files.</summary>
     public static bool IsCommit(string revision) => revision.Length == 40 && revision.All(char.IsAsciiHexDigitLower);
 
     /// <summary>
-    /// The name of the torrent: the commit where the revision is one, so that a hub's own address of each file is
-    /// "base/commit/path" (BEP 19) and everybody who adds it gets the same info-hash; else ORG--MODEL.
+    /// Returns the torrent's name: the commit if the revision is one, otherwise ORG--MODEL. Using the commit makes a
+    /// hub's file URLs match "base/commit/path" (BEP 19) and gives everyone who adds it the same info-hash.
     /// </summary>
     public string TorrentName(string revision) => IsCommit(revision) ? revision : $"{Organisation}--{Model}";
 
-    /// <summary>ORG/MODEL.</summary>
+    /// <summary>Returns ORG/MODEL.</summary>
     public override string ToString() => $"{Organisation}/{Model}";
 
     private static string? Fault(string text)
@@ -74,7 +73,7 @@ public sealed record ModelName
         foreach (var c in part)
             if (!char.IsAsciiLetterOrDigit(c) && c is not ('.' or '_' or '-'))
                 return $"has the character U+{(int)c:X4}";
-        if (part[0] is '-' or '.' || part[^1] is '-' or '.') return "has a part that begins or ends with '-' or '.'";
+        if (part[0] is '-' or '.' || part[^1] is '-' or '.') return "has a part that starts or ends with '-' or '.'";
         if (part.Contains("--", StringComparison.Ordinal)) return "has '--'";
         return part.Contains("..", StringComparison.Ordinal) ? "has '..'" : null;
     }

@@ -4,20 +4,20 @@ using System.Text.Unicode;
 namespace WeightSwarm.Core.Common.Names;
 
 /// <summary>
-/// The rules for a file's path in a model: relative, '/' between segments, and such that every BitTorrent engine and
-/// filesystem spells it the same way. libtorrent drops bidirectional marks, replaces control characters and cuts
-/// segments above 240 bytes; a path that it would change could not be seeded in place, so those are refused as well.
+/// Validates file paths within a model. Paths are relative, use '/' and must be spelled identically by every BitTorrent
+/// engine and file system. libtorrent drops bidirectional marks, replaces control characters and truncates segments
+/// over 240 bytes; paths it would change cannot be seeded in place, so they are rejected too.
 /// </summary>
 public static class ModelPath
 {
-    /// <summary>Longest segment in bytes of UTF-8.</summary>
+    /// <summary>Maximum length of a segment, in UTF-8 bytes.</summary>
     public const int LongestSegment = 240;
-    /// <summary>Longest path in bytes of UTF-8.</summary>
+    /// <summary>Maximum length of a path, in UTF-8 bytes.</summary>
     public const int LongestPath = 1024;
-    /// <summary>Most segments of a path.</summary>
+    /// <summary>Maximum number of segments in a path.</summary>
     public const int MaxSegments = 64;
 
-    /// <summary>Null for a good path; else what is wrong with it, in words that follow the path.</summary>
+    /// <summary>Returns null if the path is valid, otherwise an error phrase to append to the path.</summary>
     public static string? Fault(string path)
     {
         if (path.Length == 0) return "is empty";
@@ -26,14 +26,14 @@ public static class ModelPath
         if (segments.Length > MaxSegments) return $"has {segments.Length} segments; {MaxSegments} is the limit";
         if (Encoding.UTF8.GetByteCount(path) > LongestPath) return $"is longer than {LongestPath} bytes";
         if (segments[0].Equals(".pad", StringComparison.OrdinalIgnoreCase))
-            return "lies in .pad, which padding files use";
+            return "is in .pad, which is reserved for padding files";
         foreach (var segment in segments)
             if (SegmentFault(segment) is { } fault)
                 return fault;
         return null;
     }
 
-    /// <summary>As <see cref="Fault"/>, for one segment (a file's, a folder's or a torrent's name).</summary>
+    /// <summary>Like <see cref="Fault"/>, for one segment (a file, folder or torrent name).</summary>
     public static string? SegmentFault(string segment)
     {
         if (segment.Length == 0) return "has an empty segment";
@@ -48,7 +48,7 @@ public static class ModelPath
         return bytes > LongestSegment ? $"has a segment of {bytes} bytes; {LongestSegment} is the limit" : null;
     }
 
-    /// <summary>Reads one segment from bytes that nobody checked; null and a reason if it may not be one.</summary>
+    /// <summary>Decodes and validates an untrusted segment. Returns null and a reason if it is invalid.</summary>
     public static string? ReadSegment(ReadOnlySpan<byte> utf8, out string reason)
     {
         reason = utf8.Length > LongestSegment ? $"has a segment of {utf8.Length} bytes; {LongestSegment} is the limit"
@@ -59,9 +59,7 @@ public static class ModelPath
         return reason.Length == 0 ? segment : null;
     }
 
-    /// <summary>
-    /// Torrent order: by segments, each by its bytes in UTF-8, which is the order of BEP 52's file tree.
-    /// </summary>
+    /// <summary>Compares paths in the order of BEP 52's file tree: segment by segment, by UTF-8 bytes.</summary>
     public static int Compare(string left, string right)
     {
         var common = left.AsSpan().CommonPrefixLength(right);
@@ -69,7 +67,7 @@ public static class ModelPath
         return Weight(left[common]) - Weight(right[common]);
     }
 
-    // '/' ends a segment and so sorts before every character; surrogates stand for code points above all others.
+    // '/' ends a segment, so it sorts first. Surrogates encode the highest code points, so they sort last.
     private static int Weight(char c) => c == '/' ? 0 : char.IsSurrogate(c) ? c + 0x10000 : c;
 
     private static bool Forbidden(int rune) => rune switch

@@ -2,23 +2,20 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.Core.Common.Names;
 
-/// <summary>Which of the names that there are somebody meant who typed another one.</summary>
+/// <summary>Suggests known names for a mistyped one.</summary>
 public static class Nearness
 {
     private const int MaxNames = 3, ShortestBeginning = 3;
 
-    /// <summary>Up to three names that are spelled much like what was typed, the nearest first.</summary>
+    /// <summary>Returns up to three names that resemble the typed one, closest first.</summary>
     public static ImmutableArray<string> Of(string typed, IEnumerable<string> names) =>
         Of(typed, names, name => Distance(typed, name));
 
-    /// <summary>The same, where names are compared in another way.</summary>
-    /// <param name="typed">Of a longer word more letters may be wrong.</param>
-    /// <param name="names">Those that there are.</param>
-    /// <param name="distance">How many letters of the name are wrong.</param>
+    /// <summary>Returns up to three close names by a custom distance. Longer input tolerates more edits.</summary>
     public static ImmutableArray<string> Of(string typed, IEnumerable<string> names, Func<string, int> distance)
     {
         if (typed.Length == 0) return [];
-        // Of a short word hardly anything is left after two changes.
+        // Two edits would leave almost nothing of a short word.
         var most = Math.Min(Math.Max(2, typed.Length / 4), typed.Length / 2);
         return
         [
@@ -29,9 +26,7 @@ public static class Nearness
         ];
     }
 
-    /// <summary>
-    /// How many letters are wrong in any letter case; 1 where the rest of the name is missing, however long that is.
-    /// </summary>
+    /// <summary>Returns the case-insensitive edit distance. A prefix of three or more characters counts as 1.</summary>
     public static int Distance(string typed, string name)
     {
         (typed, name) = (AsciiCase.Lower(typed), AsciiCase.Lower(name));
@@ -40,7 +35,7 @@ public static class Nearness
         return isBeginning ? 1 : EditDistance.Of(typed, name);
     }
 
-    /// <summary>"did you mean A, B? ", to stand before another remedy; empty where there is no name.</summary>
+    /// <summary>Returns "did you mean A, B? " to put before a remedy, or "" if there are no names.</summary>
     public static string Question(IReadOnlyCollection<string> names) =>
         names.Count == 0 ? "" : $"did you mean {string.Join(", ", names)}? ";
 }

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Core.Common.Names;
 
 /// <summary>
-/// The paths of one model, watched for collisions: the same path twice, two spellings that differ only in case, and a
-/// name that is both a file and a folder. Fastest when paths come in torrent order.
+/// Detects collisions among a model's paths: duplicates, names that differ only in case, and names used for both a file
+/// and a folder. Fastest when paths are added in torrent order.
 /// </summary>
 public sealed class PathSet
 {
@@ -11,7 +11,7 @@ public sealed class PathSet
 
     private string _folder = "";
 
-    /// <summary>Adds a file's path, whose form is good already; null, or what it collides with.</summary>
+    /// <summary>Adds an already validated file path. Returns a description of any collision, or null.</summary>
     public string? Add(string path)
     {
         var slash = path.LastIndexOf('/');
@@ -39,6 +39,6 @@ public sealed class PathSet
     }
 
     private static string Collision(string path, string other) => path == other
-        ? $"'{path}' stands there twice, or is both a file and a folder"
+        ? $"'{path}' appears twice, or is both a file and a folder"
         : $"'{path}' and '{other}' differ only in upper and lower case";
 }

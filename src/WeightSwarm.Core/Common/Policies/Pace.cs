@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Common.Policies;
 
-/// <summary>How hurried a deficit is; U0 is the last copy.</summary>
+/// <summary>The urgency of a replica deficit. U0 is the most urgent: only the last copy is left.</summary>
 public enum Urgency
 {
     /// <summary>At most one recent copy.</summary>
@@ -15,20 +15,19 @@ public enum Urgency
     None = 4,
 }
 
-/// <summary>The waits of the take path for one urgency, in milliseconds.</summary>
-/// <param name="ConfirmMs">A deficit must have been seen for so long.</param>
-/// <param name="StepMs">Each later place in the rendezvous order waits so much longer.</param>
-/// <param name="ClaimTtlMs">A claim without progress counts for so long.</param>
+/// <summary>The delays for taking on a replica at one urgency level, in milliseconds.</summary>
+/// <param name="ConfirmMs">How long a deficit must persist before a node acts.</param>
+/// <param name="StepMs">Additional delay per rank in the rendezvous order.</param>
+/// <param name="ClaimTtlMs">How long a claim stays valid without progress.</param>
 public readonly record struct TakeWaits(long ConfirmMs, long StepMs, long ClaimTtlMs)
 {
-    /// <summary>A claim counts for so long, whatever progress it tells of: who only says so delays nobody for
-    /// ever.</summary>
+    /// <summary>Maximum lifetime of a claim, so that false progress reports cannot block others forever.</summary>
     public long FetchMostMs => 12 * ClaimTtlMs;
 }
 
 /// <summary>
-/// Every timer of the network in one immutable value, chosen by the charter so that all nodes agree. All in
-/// milliseconds. No timer is written anywhere else.
+/// An immutable timing profile holding every network timer, in milliseconds. The charter selects it so that all nodes
+/// agree. No timer is defined anywhere else.
 /// </summary>
 public sealed record Pace
 {
@@ -36,103 +35,106 @@ public sealed record Pace
 
     /// <summary>"real" or "drill".</summary>
     public required string Name { get; init; }
-    /// <summary>A node renews its records this often.</summary>
+    /// <summary>Interval at which a node renews its records.</summary>
     public required long LeaseRenewMs { get; init; }
-    /// <summary>Records of a node live this long unless renewed.</summary>
+    /// <summary>Lifetime of a node's records unless renewed.</summary>
     public required long LeaseTtlMs { get; init; }
-    /// <summary>An absent copy counts as durable for this long (until a grace is learned per node).</summary>
+    /// <summary>How long an offline copy counts as durable, until a grace period is learned for its node.</summary>
     public required long GraceMs { get; init; }
     /// <summary>A copy counts as recent when its holder was seen within this window.</summary>
     public required long RecentMs { get; init; }
     /// <summary>A copy counts as online when its holder was seen within this window.</summary>
     public required long OnlineMs { get; init; }
-    /// <summary>A monitor probes this often.</summary>
+    /// <summary>Interval between a monitor's probes.</summary>
     public required long ProbeMs { get; init; }
-    /// <summary>So many probes in a row must fail before a monitor says down.</summary>
+    /// <summary>Number of consecutive failed probes before a monitor reports a node down.</summary>
     public required int ProbeMisses { get; init; }
-    /// <summary>A node that is so late to its own work is not well.</summary>
+    /// <summary>Processing lag at which a node considers itself degraded.</summary>
     public required long LagMs { get; init; }
-    /// <summary>The planner runs this often.</summary>
+    /// <summary>Interval between planner runs.</summary>
     public required long PlanMs { get; init; }
-    /// <summary>A release waits this long between intent and receipts (W in the trim theorem).</summary>
+    /// <summary>Delay between a release's intent and its proofs of possession (W in the trim theorem).</summary>
     public required long ReleaseWaitMs { get; init; }
-    /// <summary>How long answers to the challenges of a release count (R in docs/internals/releases.md).</summary>
+    /// <summary>How long responses to a release's challenges stay valid (R in docs/internals/releases.md).</summary>
     public required long ReceiptMs { get; init; }
-    /// <summary>An intent lives this long; longer than the wait, the answers and the skew together.</summary>
+    /// <summary>Lifetime of an intent. Exceeds the release wait, proof validity and clock skew combined.</summary>
     public required long IntentTtlMs { get; init; }
-    /// <summary>A release that was withdrawn is tried again after this time to twice this time.</summary>
+    /// <summary>Backoff after a withdrawn release: the retry comes after one to two times this value.</summary>
     public required long ReleaseBackoffMs { get; init; }
-    /// <summary>Each later place among surplus holders waits so much longer before its intent.</summary>
+    /// <summary>Additional delay before an intent, per rank among the surplus holders.</summary>
     public required long ReleaseStepMs { get; init; }
-    /// <summary>And a random part of this time on top.</summary>
+    /// <summary>Maximum random delay added before an intent.</summary>
     public required long ReleaseJitterMs { get; init; }
-    /// <summary>A surplus must have been seen for so long before a copy is trimmed.</summary>
+    /// <summary>How long a surplus must persist before a copy is trimmed.</summary>
     public required long SurplusMs { get; init; }
-    /// <summary>Nothing of an entry that changed within this time is trimmed.</summary>
+    /// <summary>How long after an entry changes its copies are protected from trimming.</summary>
     public required long EntrySettleMs { get; init; }
     /// <summary>
-    /// And of an entry that a curator changed, within this one: time enough for the founder to find a stolen key. A
-    /// model that was catalogued within this time comes after all older ones.
+    /// Like <see cref="EntrySettleMs"/>, for changes by a curator: long enough for the founder to notice a stolen key.
+    /// Models catalogued within this period rank below all older ones.
     /// </summary>
     public required long CuratorSettleMs { get; init; }
-    /// <summary>Each copy is audited this often.</summary>
+    /// <summary>Interval between audits of each copy.</summary>
     public required long AuditMs { get; init; }
-    /// <summary>A challenge of an audit waits so long for its answer, and longer by the time that its bytes
-    /// take.</summary>
+    /// <summary>Base timeout of an audit challenge; the transfer time of its bytes is added.</summary>
     public required long AuditPatienceMs { get; init; }
-    /// <summary>A holder that denies a slice is asked again after this time: longer than it takes to hear that it has
-    /// taken its word back, and longer than a start.</summary>
+    /// <summary>
+    /// Delay before challenging again a holder that denied having a slice. Longer than a node's startup and than the
+    /// time its retraction takes to arrive.
+    /// </summary>
     public required long AuditConfirmMs { get; init; }
-    /// <summary>Of a slice that both hold one node asks another for a timed hash this often.</summary>
+    /// <summary>Interval between timed-hash challenges for a slice that both nodes hold.</summary>
     public required long TimedMs { get; init; }
-    /// <summary>Released data rests in the trash for this long.</summary>
+    /// <summary>How long released data stays in the trash.</summary>
     public required long TrashMs { get; init; }
-    /// <summary>Every byte is read again within about this time.</summary>
+    /// <summary>Approximate period in which the scrub re-reads every byte.</summary>
     public required long ScrubMs { get; init; }
-    /// <summary>A node that just started judges nobody for this long.</summary>
+    /// <summary>Quiet period after startup, during which a node does not assess its peers.</summary>
     public required long StartupQuietMs { get; init; }
-    /// <summary>An absent node's copies are dropped from every count after this time.</summary>
+    /// <summary>Time offline after which a node's copies are dropped from every count.</summary>
     public required long LostMs { get; init; }
-    /// <summary>In an open network a node is on probation until it has been known for so long.</summary>
+    /// <summary>How long a newly seen node stays on probation in an open network.</summary>
     public required long ProbationMs { get; init; }
-    /// <summary>Whom a node meets within this time after it joined is not on probation.</summary>
+    /// <summary>Period after joining during which the peers a node meets are exempt from probation.</summary>
     public required long SettleMs { get; init; }
-    /// <summary>How far the clocks of two nodes may differ before one's records are refused.</summary>
+    /// <summary>Maximum clock skew between two nodes before records are rejected.</summary>
     public required long ClockSkewMs { get; init; }
-    /// <summary>The storm breaker compares with the average over this window.</summary>
+    /// <summary>Window over which the circuit breaker for mass outages averages its baseline.</summary>
     public required long BreakerWindowMs { get; init; }
-    /// <summary>Anti-entropy with each neighbour this often.</summary>
+    /// <summary>Interval between anti-entropy rounds with each neighbour.</summary>
     public required long ReconcileMs { get; init; }
-    /// <summary>Anti-entropy with a uniformly drawn member this often.</summary>
+    /// <summary>Interval between anti-entropy rounds with a uniformly random member.</summary>
     public required long ReconcileFarMs { get; init; }
-    /// <summary>New holdings of one model are published at least so far apart.</summary>
+    /// <summary>Minimum interval between published holdings for one model.</summary>
     public required long HoldingGapMs { get; init; }
-    /// <summary>A server of origin that fails is left alone for this time at first, doubled each time.</summary>
+    /// <summary>Initial backoff for a failing origin server; doubles with each failure.</summary>
     public required long OriginRetryMs { get; init; }
-    /// <summary>And for this time at most, unless it asks for more.</summary>
+    /// <summary>Maximum backoff for an origin server, unless it requests a longer one.</summary>
     public required long OriginRetryMostMs { get; init; }
-    /// <summary>An origin that has sent no byte for this time is taken to have stalled.</summary>
+    /// <summary>Time without data after which an origin counts as stalled.</summary>
     public required long OriginStallMs { get; init; }
-    /// <summary>An origin that gave other files than the model's is not asked again for this time.</summary>
+    /// <summary>How long an origin is avoided after serving files that do not match the model.</summary>
     public required long OriginDistrustMs { get; init; }
-    /// <summary>A watcher looks about this often whether a model's origin still has it.</summary>
+    /// <summary>Approximate interval between a watcher's checks that the origin still has a model.</summary>
     public required long OriginLookMs { get; init; }
-    /// <summary>Each later place in the draw of watchers waits so much longer for its first look; and no watcher looks
-    /// again sooner.</summary>
+    /// <summary>
+    /// Additional delay before a watcher's first check, per rank in the draw of watchers. Also the minimum interval
+    /// between a watcher's checks.
+    /// </summary>
     public required long OriginStepMs { get; init; }
-    /// <summary>The core is woken this often.</summary>
+    /// <summary>Interval between core ticks.</summary>
     public required long TickMs { get; init; }
-    /// <summary>A failed dial is tried again after this time, doubled each time up to sixteen-fold.</summary>
+    /// <summary>Initial backoff after a failed dial; doubles each time, up to 16 times this value.</summary>
     public required long DialRetryMs { get; init; }
-    /// <summary>Announcements of one node are at least so far apart; what comes between them is collected.</summary>
+    /// <summary>Minimum interval between a node's announcements, which are batched in between.</summary>
     public required long AnnounceMs { get; init; }
-    /// <summary>A record that was only announced is asked for after this time.</summary>
+    /// <summary>Delay before requesting a record that was announced but not received.</summary>
     public required long GraftMs { get; init; }
-    /// <summary>And of the next who announced it after this one.</summary>
+    /// <summary>Delay before requesting the record from the next announcer.</summary>
     public required long GraftAgainMs { get; init; }
-    /// <summary>A restore that nothing comes for gives up after this time.</summary>
+    /// <summary>Time without incoming data after which a restore fails.</summary>
     public required long RestorePatienceMs { get; init; }
-    /// <summary>The waits of the take path.</summary>
+    /// <summary>The delays for taking on a replica at this urgency.</summary>
     public required TakeWaits U0 { get; init; }
     /// <inheritdoc cref="U0"/>
     public required TakeWaits U1 { get; init; }
@@ -141,7 +143,7 @@ public sealed record Pace
     /// <inheritdoc cref="U0"/>
     public required TakeWaits U3 { get; init; }
 
-    /// <summary>The waits for one urgency; <see cref="Urgency.None"/> has U3's.</summary>
+    /// <summary>Returns the delays for an urgency. <see cref="Urgency.None"/> uses those of U3.</summary>
     public TakeWaits Take(Urgency urgency) => urgency switch
     {
         Urgency.U0 => U0,
@@ -150,7 +152,7 @@ public sealed record Pace
         _ => U3,
     };
 
-    /// <summary>The timers of networks that are meant to last.</summary>
+    /// <summary>The profile for production networks.</summary>
     public static Pace Real { get; } = new()
     {
         Name = "real",
@@ -205,7 +207,7 @@ public sealed record Pace
         U3 = new TakeWaits(Day, Hour, Day),
     };
 
-    /// <summary>For demonstrations and tests on one machine: the same rules, thousands of times faster.</summary>
+    /// <summary>The profile for demos and tests on one machine: the same rules, thousands of times faster.</summary>
     public static Pace Drill { get; } = new()
     {
         Name = "drill",
@@ -260,6 +262,6 @@ public sealed record Pace
         U3 = new TakeWaits(10 * Second, 5 * Second, 30 * Second),
     };
 
-    /// <summary>The pace of that name, or null.</summary>
+    /// <summary>Returns the profile with this name, or null.</summary>
     public static Pace? Named(string name) => name switch { "real" => Real, "drill" => Drill, _ => null };
 }

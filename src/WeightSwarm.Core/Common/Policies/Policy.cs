@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Common.Policies;
 
-/// <summary>What makes two copies independent.</summary>
+/// <summary>The rule that decides whether two copies are independent.</summary>
 public enum DomainRule
 {
     /// <summary>One counted copy per operator, site and network (/24 or /48).</summary>
@@ -10,15 +10,15 @@ public enum DomainRule
 }
 
 /// <summary>The rules that the charter sets for every node of a network.</summary>
-/// <param name="Copies">Wanted copies of every slice, 1 to 64.</param>
-/// <param name="Pace">All timers.</param>
-/// <param name="Domains">What makes two copies independent.</param>
+/// <param name="Copies">Target number of copies of each slice, 1 to 64.</param>
+/// <param name="Pace">The timing profile.</param>
+/// <param name="Domains">The failure domain rule.</param>
 /// <param name="SliceBytes">Target size of a slice in bytes, 1 MiB to 1 TiB.</param>
 public sealed record Policy(int Copies, Pace Pace, DomainRule Domains, long SliceBytes)
 {
-    /// <summary>The network's torrents stay off the public DHT, peer exchange and local discovery.</summary>
+    /// <summary>Whether the network's torrents stay off the public DHT, peer exchange and local discovery.</summary>
     public bool IsPrivate { get; init; }
 
-    /// <summary>Five copies, real pace, one copy per subnet, slices of 1 GiB.</summary>
+    /// <summary>Five copies, the real timing profile, one copy per subnet and 1 GiB slices.</summary>
     public static Policy Default { get; } = new(5, Pace.Real, DomainRule.Subnet, 1L << 30);
 }

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace WeightSwarm.Core.Common.Values;
 
 /// <summary>
-/// Sizes as people write them: SI units (kB, MB … EB, factors of 1000) and IEC units (KiB … EiB, factors of 1024).
-/// Decimal arithmetic only, so every machine reads a text alike.
+/// Parses and formats sizes in SI units (kB, MB … EB, powers of 1000) and IEC units (KiB … EiB, powers of 1024). Uses
+/// only decimal arithmetic, so every machine gets the same result.
 /// </summary>
 public static class ByteSize
 {
@@ -12,9 +12,9 @@ public static class ByteSize
     private const string Prefixes = "kmgtpe";
 
     /// <summary>
-    /// Reads "350MB", "1.5TiB", "0,5TB", "64 MiB", "500G" (as GB) or "1000000" (bytes), in upper or lower case; a
-    /// fraction of a byte is cut off. No for anything else: signs, thousands separators ("1,000GB" may be one), an
-    /// unknown unit, a fraction without a unit, or more than 2^63 - 1 bytes.
+    /// Parses "350MB", "1.5TiB", "0,5TB", "64 MiB", "500G" (as GB) or "1000000" (bytes), ignoring case and truncating
+    /// fractional bytes. Rejects signs, possible thousands separators ("1,000GB"), unknown units, fractions without a
+    /// unit, and more than 2^63 - 1 bytes.
     /// </summary>
     public static bool TryParse(string text, out long bytes)
     {
@@ -47,7 +47,7 @@ public static class ByteSize
         return parsed;
     }
 
-    /// <summary>One decimal and an SI unit, rounded half up: "999 B", "1.0 kB", "350.0 MB", "1.6 TB".</summary>
+    /// <summary>Formats with an SI unit and one decimal, rounded half up: "999 B", "1.0 kB", "350.0 MB".</summary>
     public static string Format(decimal bytes) => Format(bytes, compact: false);
 
     /// <summary>Like <see cref="Format(decimal)"/>, without ".0" or a decimal from 100 up: "350 MB".</summary>

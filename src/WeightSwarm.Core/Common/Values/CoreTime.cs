@@ -1,8 +1,8 @@
 namespace WeightSwarm.Core.Common.Values;
 
-/// <summary>The time that a core goes by: that of the input being handled, for all of its parts.</summary>
+/// <summary>The current time shared by all components of a core: the time of the input being handled.</summary>
 internal sealed class CoreTime(Instant start)
 {
-    /// <summary>That of the newest input.</summary>
+    /// <summary>The time of the latest input.</summary>
     public Instant Now { get; set; } = start;
 }

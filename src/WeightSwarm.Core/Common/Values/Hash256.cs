@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace WeightSwarm.Core.Common.Values;
 
-/// <summary>A SHA-256 value: 32 bytes, compared and ordered as unsigned big-endian.</summary>
+/// <summary>A 32-byte SHA-256 hash, ordered as an unsigned big-endian number.</summary>
 public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
 {
     /// <summary>Length in bytes.</summary>
@@ -23,7 +23,7 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
         _d = BinaryPrimitives.ReadUInt64BigEndian(bytes[24..]);
     }
 
-    /// <summary>SHA-256 of the data.</summary>
+    /// <summary>Computes the SHA-256 of the data.</summary>
     public static Hash256 Of(ReadOnlySpan<byte> data)
     {
         Span<byte> digest = stackalloc byte[Size];
@@ -31,14 +31,14 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
         return new Hash256(digest);
     }
 
-    /// <summary>Reads 32 bytes, or says no.</summary>
+    /// <summary>Reads a hash; fails unless the input is exactly 32 bytes.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out Hash256 hash)
     {
         hash = bytes.Length == Size ? new Hash256(bytes) : default;
         return bytes.Length == Size;
     }
 
-    /// <summary>Reads 64 hexadecimal digits, or says no.</summary>
+    /// <summary>Parses 64 hexadecimal digits.</summary>
     public static bool TryParseHex(string hex, out Hash256 hash)
     {
         Span<byte> bytes = stackalloc byte[Size];
@@ -49,7 +49,7 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
         return true;
     }
 
-    /// <summary>The first eight bytes, big-endian: enough to scatter and to sort coarsely.</summary>
+    /// <summary>The first eight bytes, big-endian: enough for bucketing and coarse sorting.</summary>
     public ulong Prefix => _a;
 
     /// <summary>The first sixteen bytes, big-endian.</summary>
@@ -58,7 +58,7 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
     /// <summary>The last sixteen bytes, big-endian.</summary>
     public UInt128 Low => new(_c, _d);
 
-    /// <summary>True for 32 zero bytes, which stand for "none".</summary>
+    /// <summary>Whether all bytes are zero, which means "none".</summary>
     public bool IsZero => (_a | _b | _c | _d) == 0;
 
     /// <summary>Writes the 32 bytes.</summary>
@@ -70,7 +70,7 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
         BinaryPrimitives.WriteUInt64BigEndian(destination[24..], _d);
     }
 
-    /// <summary>The 32 bytes in an array of their own.</summary>
+    /// <summary>Copies the 32 bytes to a new array.</summary>
     public byte[] ToArray()
     {
         var bytes = new byte[Size];
@@ -96,13 +96,13 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
         return _d.CompareTo(other._d);
     }
 
-    /// <summary>Equality of all 32 bytes.</summary>
+    /// <summary>Whether two hashes are equal.</summary>
     public static bool operator ==(Hash256 left, Hash256 right) => left.Equals(right);
 
-    /// <summary>Inequality.</summary>
+    /// <summary>Whether two hashes differ.</summary>
     public static bool operator !=(Hash256 left, Hash256 right) => !left.Equals(right);
 
-    /// <summary>64 lower-case hexadecimal digits.</summary>
+    /// <summary>Returns 64 lower-case hexadecimal digits.</summary>
     public override string ToString()
     {
         Span<byte> bytes = stackalloc byte[Size];

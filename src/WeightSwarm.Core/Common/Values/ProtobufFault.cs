@@ -2,13 +2,13 @@ using Google.Protobuf;
 
 namespace WeightSwarm.Core.Common.Values;
 
-/// <summary>The ways in which Google.Protobuf says that bytes are no message.</summary>
+/// <summary>Classifies the exceptions that Google.Protobuf throws for malformed input.</summary>
 public static class ProtobufFault
 {
     /// <summary>
-    /// Whether an exception of its parser is the input's fault. A length near 2^31 inside a nested message sends it
-    /// outside its buffer, where it fails as if by a bug of its caller (protobuf issues 5513 and 26856): eight bytes
-    /// from anybody, which must not end a daemon.
+    /// Whether a parser exception was caused by the input. A length near 2^31 in a nested message makes the parser
+    /// index outside its buffer and throw as if the caller had a bug (protobuf issues 5513 and 26856). Anyone can send
+    /// those eight bytes, so they must not crash the daemon.
     /// </summary>
     public static bool IsMalformed(Exception e) =>
         e is InvalidProtocolBufferException or IndexOutOfRangeException or ArgumentException;

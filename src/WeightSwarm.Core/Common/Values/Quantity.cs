@@ -3,12 +3,12 @@ using System.Numerics;
 namespace WeightSwarm.Core.Common.Values;
 
 /// <summary>
-/// Sizes as they stand in node records: rounded down to two steps per power of two (1, 1.5, 2, 3, 4, …), so that a
-/// record need not be renewed, nor a rendezvous weight change, with every block that is written.
+/// Rounds sizes in node records down to two steps per power of two (1, 1.5, 2, 3, 4, …), so that records and rendezvous
+/// weights do not change with every block written.
 /// </summary>
 internal static class Quantity
 {
-    /// <summary>The largest step that is not above <paramref name="bytes"/>; 0 for none.</summary>
+    /// <summary>Returns the largest step not above <paramref name="bytes"/>, or 0 if there is none.</summary>
     public static long Quantise(long bytes)
     {
         if (bytes < 2) return Math.Max(bytes, 0);

@@ -3,32 +3,34 @@ using System.Buffers.Binary;
 namespace WeightSwarm.Core.Common.Values;
 
 /// <summary>
-/// The seeded pseudo-random generator of every state in Core: the same seed gives the same run.
-/// SplitMix64 (Steele, Lea, Flood: Fast splittable pseudorandom number generators, OOPSLA 2014).
+/// The deterministic pseudo-random generator used throughout Core: the same seed gives the same run. See Steele, Lea,
+/// Flood: Fast splittable pseudorandom number generators, OOPSLA 2014.
 /// </summary>
 public sealed class SplitMix64(ulong seed)
 {
     private ulong _state = seed;
 
-    /// <summary>The next 64 bits.</summary>
+    /// <summary>Returns the next 64 bits.</summary>
     public ulong Next()
     {
         _state += 0x9E3779B97F4A7C15UL;
         return Mix(_state);
     }
 
-    /// <summary>A number in [0, <paramref name="bound"/>); bound at least 1. Bias below 2^-32 for bounds below
-    /// 2^32.</summary>
+    /// <summary>
+    /// Returns a number in [0, <paramref name="bound"/>), where the bound is at least 1. The bias is below 2^-32 for
+    /// bounds below 2^32.
+    /// </summary>
     public long Below(long bound)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bound, 1);
         return (long)Math.BigMul(Next(), (ulong)bound, out _);
     }
 
-    /// <summary>A generator of its own for a part of a state, seeded from this one.</summary>
+    /// <summary>Creates an independent generator seeded from this one.</summary>
     public SplitMix64 Split() => new(Next());
 
-    /// <summary>The finaliser alone: a bijection on 64 bits that scatters its input.</summary>
+    /// <summary>Applies the finaliser, a bijection on 64 bits that scrambles its input.</summary>
     public static ulong Mix(ulong z)
     {
         z = (z ^ (z >> 30)) * 0xBF58476D1CE4E5B9UL;
@@ -36,7 +38,7 @@ public sealed class SplitMix64(ulong seed)
         return z ^ (z >> 31);
     }
 
-    /// <summary>Takes an id into a digest: each of its four 8-byte big-endian words in turn.</summary>
+    /// <summary>Mixes an id into a digest, one 8-byte big-endian word at a time.</summary>
     public static ulong Absorb(ulong state, Hash256 id)
     {
         Span<byte> bytes = stackalloc byte[Hash256.Size];

@@ -2,12 +2,12 @@ using System.Buffers.Binary;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>Reads numbers from the front of a window; every read says whether there was enough.</summary>
+/// <summary>Reads numbers sequentially from a span. Each read returns false if too few bytes remain.</summary>
 internal ref struct ByteCursor(ReadOnlySpan<byte> window, bool bigEndian)
 {
     private readonly ReadOnlySpan<byte> _window = window;
 
-    /// <summary>Bytes that were read.</summary>
+    /// <summary>Number of bytes consumed.</summary>
     public int At { get; private set; }
 
     public bool U16(out uint value)
@@ -34,7 +34,7 @@ internal ref struct ByteCursor(ReadOnlySpan<byte> window, bool bigEndian)
         return true;
     }
 
-    /// <summary>Eight bytes, or four of a format's first version.</summary>
+    /// <summary>Reads an 8-byte size, or the 4-byte size of a format's first version.</summary>
     public bool Size(bool wide, out ulong value)
     {
         if (wide) return U64(out value);

@@ -1,13 +1,13 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// A parser that is fed a file in chunks of any size, from the front, and keeps only what it has not understood yet.
-/// Its owner reads at <see cref="Offset"/>, which may lie ahead of what was fed: a parser skips what it does not need.
-/// Whatever the bytes are, it ends with a result or a <see cref="Fault"/>, and never throws.
+/// A push parser that receives a file in chunks of any size and buffers only unparsed bytes. The caller reads at
+/// <see cref="Offset"/>, which may jump ahead because the parser skips what it does not need. Any input ends in a
+/// result or a <see cref="Fault"/>, never an exception.
 /// </summary>
-/// <param name="file">Relative path, for faults.</param>
-/// <param name="mostKept">The largest single item in bytes; the memory that it may take is twice that.</param>
-/// <param name="start">Where it starts in the file.</param>
+/// <param name="file">Relative path, for error messages.</param>
+/// <param name="mostKept">Maximum size of one item in bytes. Memory use can reach twice this.</param>
+/// <param name="start">File offset at which parsing starts.</param>
 public abstract class ChunkParser(string file, int mostKept, long start = 0)
 {
     private byte[] _kept = [];
@@ -15,19 +15,19 @@ public abstract class ChunkParser(string file, int mostKept, long start = 0)
     private int _retryAt;
     private long _skip;
 
-    /// <summary>Relative path.</summary>
+    /// <summary>The file's relative path.</summary>
     public string File => file;
-    /// <summary>What is wrong, or null.</summary>
+    /// <summary>The parse error, or null.</summary>
     public Fault? Fault { get; private set; }
-    /// <summary>Nothing more is to be fed: all is known, or there is a fault.</summary>
+    /// <summary>Whether parsing has completed or failed, so no more input is needed.</summary>
     public bool IsDone { get; private set; }
-    /// <summary>Where the next byte to be fed lies in the file.</summary>
+    /// <summary>File offset of the next byte to feed.</summary>
     public long Offset => Position + _keptCount;
 
-    /// <summary>Where the window of <see cref="Consume"/> begins in the file.</summary>
+    /// <summary>File offset of the window passed to <see cref="Consume"/>.</summary>
     protected long Position { get; private set; } = start;
 
-    /// <summary>Takes the bytes at <see cref="Offset"/>. Nothing happens once it is done.</summary>
+    /// <summary>Supplies the bytes at <see cref="Offset"/>. Does nothing once parsing is done.</summary>
     public void Feed(ReadOnlySpan<byte> bytes)
     {
         if (IsDone || bytes.IsEmpty) return;
@@ -38,11 +38,11 @@ public abstract class ChunkParser(string file, int mostKept, long start = 0)
             return;
         }
         Keep(bytes);
-        // An item that did not fit is tried again only once there is twice as much of it: no quadratic work.
+        // Retry an incomplete item only when the buffer has doubled, to avoid quadratic work.
         if (_keptCount >= _retryAt || _keptCount > mostKept) RunKept(isLast: false);
     }
 
-    /// <summary>Says that the file ends at <see cref="Offset"/>.</summary>
+    /// <summary>Signals that the file ends at <see cref="Offset"/>.</summary>
     public void End()
     {
         if (!IsDone) RunKept(isLast: true);
@@ -51,21 +51,19 @@ public abstract class ChunkParser(string file, int mostKept, long start = 0)
         _kept = [];
     }
 
-    /// <summary>
-    /// Takes what it can from the front of the window and answers how many bytes that is; 0 asks for more.
-    /// </summary>
+    /// <summary>Parses from the start of the window. Returns the bytes consumed, or 0 if more are needed.</summary>
     protected abstract int Consume(ReadOnlySpan<byte> window, bool isLast);
 
-    /// <summary>The file ended before <see cref="Done"/>. By default that is a fault.</summary>
+    /// <summary>Called if the file ends before <see cref="Done"/>. Fails by default.</summary>
     protected virtual void Ended() => Fail(Offset, "the file ends within its header");
 
-    /// <summary>Drops bytes that follow what the current <see cref="Consume"/> takes, seen or not.</summary>
+    /// <summary>Skips bytes after those the current <see cref="Consume"/> call consumes, fed yet or not.</summary>
     protected void Skip(long bytes) => _skip = bytes;
 
-    /// <summary>All is known.</summary>
+    /// <summary>Marks parsing as complete.</summary>
     protected void Done() => IsDone = true;
 
-    /// <summary>Ends with a fault.</summary>
+    /// <summary>Stops parsing with an error.</summary>
     protected void Fail(long offset, string what)
     {
         if (IsDone) return;

@@ -3,10 +3,10 @@ using System.Text.Json;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>What config.json, tokenizer_config.json or model_index.json says at its top level.</summary>
+/// <summary>Parses the top level of config.json, tokenizer_config.json or model_index.json.</summary>
 public sealed class ConfigParser(string file) : JsonChunkParser(file)
 {
-    /// <summary>The largest such file that is read, bytes.</summary>
+    /// <summary>Maximum size of a config file that is parsed, in bytes.</summary>
     public const long LargestFile = 64 << 20;
 
     private Key _key;
@@ -14,14 +14,15 @@ public sealed class ConfigParser(string file) : JsonChunkParser(file)
     private enum Key { Other, Architectures, ModelType, ClassName, AutoMap }
 
     /// <summary>
-    /// First of "architectures", or "_class_name"; else "model_type"; empty for none. See <see cref="Facts"/>.
+    /// The first "architectures" entry or "_class_name", otherwise "model_type", otherwise empty. See
+    /// <see cref="Facts"/>.
     /// </summary>
     public string Architecture => _architecture.Length > 0 ? _architecture : _modelType;
 
-    /// <summary>"auto_map" names classes in Python files, which loaders run when they are told to trust them.</summary>
+    /// <summary>Whether "auto_map" names Python classes, which loaders run if told to trust them.</summary>
     public bool HasAutoMap { get; private set; }
 
-    /// <summary>What "quantization_config" says, in the model's own part or in that of its text.</summary>
+    /// <summary>The "quantization_config" of the model or of its text sub-config.</summary>
     public Quantisation Quantisation { get; private set; } = new();
 
     private int _quantisationDepth;
@@ -54,7 +55,7 @@ public sealed class ConfigParser(string file) : JsonChunkParser(file)
             _architecture = Name(Text(ref reader, at));
     }
 
-    /// <summary>Of each field the first value counts, at whatever depth within "quantization_config".</summary>
+    /// <summary>Reads "quantization_config". The first value of each field wins, at any depth.</summary>
     private void Packing(ref Utf8JsonReader reader, long at)
     {
         if (reader.TokenType == JsonTokenType.PropertyName)

@@ -2,26 +2,27 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>How much of something is stored as one dtype.</summary>
-/// <param name="Dtype">As the format spells it: BF16, F8_E4M3, Q4_K; 1 to 16 of A-Z a-z 0-9 and underscore.</param>
-/// <param name="Parameters">Elements.</param>
-/// <param name="Bytes">Bytes in the files; 0 where the size of the dtype is not known.</param>
+/// <summary>The amount of data stored in one dtype.</summary>
+/// <param name="Dtype">The format's own name, such as BF16, F8_E4M3 or Q4_K: 1 to 16 of A-Z, a-z, 0-9 and
+/// underscore.</param>
+/// <param name="Parameters">Number of elements.</param>
+/// <param name="Bytes">Size on disk; 0 if the dtype's size is unknown.</param>
 public sealed record DtypeCount(string Dtype, long Parameters, long Bytes);
 
-/// <summary>What the tensors of a file add up to. Immutable.</summary>
+/// <summary>Immutable totals over a file's tensors.</summary>
 /// <param name="Tensors">Number of tensors.</param>
-/// <param name="Dtypes">By dtype, most parameters first.</param>
+/// <param name="Dtypes">Totals per dtype, by descending parameter count.</param>
 public sealed record TensorTotals(long Tensors, ImmutableArray<DtypeCount> Dtypes)
 {
-    /// <summary>Of no tensors.</summary>
+    /// <summary>Empty totals.</summary>
     public static TensorTotals None { get; } = new(0, []);
 
-    /// <summary>Elements of all tensors; at most 2^60.</summary>
+    /// <summary>Total number of elements, capped at 2^60.</summary>
     public long Parameters => Dtypes.Aggregate(0L, (sum, d) => TensorTally.Capped(sum, d.Parameters));
-    /// <summary>Bytes of all tensors of which they are known; at most 2^60.</summary>
+    /// <summary>Total bytes of the tensors whose size is known, capped at 2^60.</summary>
     public long Bytes => Dtypes.Aggregate(0L, (sum, d) => TensorTally.Capped(sum, d.Bytes));
 
-    /// <summary>The totals of several files together.</summary>
+    /// <summary>Adds up the totals of several files.</summary>
     public static TensorTotals Sum(IEnumerable<TensorTotals> parts)
     {
         var tally = new TensorTally();
@@ -30,7 +31,7 @@ public sealed record TensorTotals(long Tensors, ImmutableArray<DtypeCount> Dtype
     }
 }
 
-/// <summary>Adds up tensors; sums stop at 2^60 instead of overflowing.</summary>
+/// <summary>Accumulates tensor totals. Sums saturate at 2^60.</summary>
 internal sealed class TensorTally
 {
     public const long Most = 1L << 60;

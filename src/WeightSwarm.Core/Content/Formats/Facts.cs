@@ -4,43 +4,45 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>What is known of a model's weights, small enough to travel in its entry. Immutable.</summary>
+/// <summary>Immutable metadata about a model's weights, small enough to include in its catalogue entry.</summary>
 public sealed record Facts
 {
-    /// <summary>Most dtypes that are told apart; the rest is summed as <see cref="OtherDtypes"/>.</summary>
+    /// <summary>Maximum number of dtypes listed; the rest are summed as <see cref="OtherDtypes"/>.</summary>
     public const int MaxDtypes = 8;
-    /// <summary>Longest architecture, characters of printable ASCII.</summary>
+    /// <summary>Maximum length of the architecture name, in printable ASCII characters.</summary>
     public const int LongestArchitecture = 64;
-    /// <summary>The most files that lack of which the names are kept.</summary>
+    /// <summary>Maximum number of missing files listed by name.</summary>
     public const int MaxMissing = 8;
-    /// <summary>Bytes of UTF-8 that these names may take together.</summary>
+    /// <summary>Maximum combined size of the missing files' names, in UTF-8 bytes.</summary>
     public const int MissingBytes = 1024;
-    /// <summary>The name of what does not fit into <see cref="Dtypes"/>.</summary>
+    /// <summary>The dtype name for everything that does not fit in <see cref="Dtypes"/>.</summary>
     public const string OtherDtypes = "other";
 
-    /// <summary>Elements of all tensors, other forms of the same weights left out; 0 where no header says it.</summary>
+    /// <summary>
+    /// Total tensor elements, excluding alternative formats of the same weights; 0 if no header gives them.
+    /// </summary>
     public long Parameters { get; init; }
-    /// <summary>The same by dtype, most first.</summary>
+    /// <summary>Parameter counts per dtype, largest first.</summary>
     public ImmutableArray<DtypeCount> Dtypes { get; init; } = [];
-    /// <summary>Such as LlamaForCausalLM; empty where nothing says it.</summary>
+    /// <summary>The architecture, such as LlamaForCausalLM; empty if unknown.</summary>
     public string Architecture { get; init; } = "";
-    /// <summary>Weight files that are here.</summary>
+    /// <summary>Number of weight files present.</summary>
     public int ShardsPresent { get; init; }
-    /// <summary>Weight files that their names and indexes say there are; never fewer than are here.</summary>
+    /// <summary>Number of weight files implied by names and indexes; never less than the number present.</summary>
     public int ShardsExpected { get; init; }
     /// <summary>
-    /// Paths of weight files that lack, where the others' names tell them; at most <see cref="MaxMissing"/> of them,
-    /// and <see cref="MissingBytes"/> in all.
+    /// Paths of missing weight files, where the other files' names reveal them. Limited to <see cref="MaxMissing"/>
+    /// paths and <see cref="MissingBytes"/> in total.
     /// </summary>
     public ImmutableArray<string> Missing { get; init; } = [];
-    /// <summary>Weight files that were structurally broken when the model was added.</summary>
+    /// <summary>Number of weight files that were malformed when the model was added.</summary>
     public int BrokenFiles { get; init; }
-    /// <summary>See <see cref="HazardLabels"/>; of a newer version perhaps others.</summary>
+    /// <summary>Labels from <see cref="HazardLabels"/>. Newer versions may add others.</summary>
     public ImmutableArray<string> Hazards { get; init; } = [];
-    /// <summary>Other models that it needs, or was made from.</summary>
+    /// <summary>Other models that this one requires or was derived from.</summary>
     public RelatedModels Related { get; init; } = RelatedModels.None;
 
-    /// <summary>The first paths that <see cref="Missing"/> has room for; what is no path is passed over.</summary>
+    /// <summary>Returns the leading paths that fit in <see cref="Missing"/>, skipping invalid ones.</summary>
     internal static ImmutableArray<string> MissingOf(IEnumerable<string> paths)
     {
         var left = MissingBytes;
@@ -51,7 +53,7 @@ public sealed record Facts
         ];
     }
 
-    /// <summary>From bytes that nobody checked: shortened, and what is not printable ASCII replaced.</summary>
+    /// <summary>Truncates an untrusted name and replaces anything that is not printable ASCII.</summary>
     internal static string ArchitectureOf(ReadOnlySpan<byte> text)
     {
         var end = Math.Min(text.Length, LongestArchitecture);
@@ -62,17 +64,17 @@ public sealed record Facts
     }
 }
 
-/// <summary>What a user of a model has to know before loading it.</summary>
+/// <summary>Safety labels that users should see before loading a model.</summary>
 public static class HazardLabels
 {
     /// <summary>Nothing in the model runs code when it is loaded.</summary>
     public const string SafeFormatsOnly = "safe-formats-only";
-    /// <summary>There are pickles: loading one without <c>weights_only</c> runs what it says.</summary>
+    /// <summary>The model contains pickles, which can run code unless loaded with <c>weights_only</c>.</summary>
     public const string ContainsPickle = "contains-pickle";
-    /// <summary>A pickle asks for more than tensors need, or cannot be followed. Nobody should load it.</summary>
+    /// <summary>A pickle imports more than tensors need, or cannot be analysed. It should not be loaded.</summary>
     public const string DangerousPickle = "dangerous-pickle";
-    /// <summary>There are scripts or programs.</summary>
+    /// <summary>The model contains scripts or programs.</summary>
     public const string ContainsCode = "contains-code";
-    /// <summary>There are files that are not understood here: whether loading them is safe is not known.</summary>
+    /// <summary>The model contains unrecognised files, which may or may not be safe to load.</summary>
     public const string Unknown = "unknown";
 }

@@ -1,14 +1,13 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>What is structurally wrong with a weight file.</summary>
+/// <summary>A structural error in a weight file.</summary>
 /// <param name="File">Relative path.</param>
-/// <param name="Offset">
-/// Bytes from the start of the file (of the archive's member, for what lies in one); -1 for a fault of the whole file.
-/// </param>
-/// <param name="What">In words.</param>
+/// <param name="Offset">Byte offset in the file, or in the archive member if inside one; -1 if it concerns the entire
+/// file.</param>
+/// <param name="What">Description of the error.</param>
 public sealed record Fault(string File, long Offset, string What)
 {
-    /// <summary>Something that is wrong with a file as a whole.</summary>
+    /// <summary>Creates an error that concerns the entire file.</summary>
     public static Fault OfFile(string file, string what) => new(file, -1, what);
 
     /// <inheritdoc/>

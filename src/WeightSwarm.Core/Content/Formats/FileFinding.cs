@@ -2,43 +2,43 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>Something about one file that its user has to know.</summary>
+/// <summary>A safety warning about one file.</summary>
 /// <param name="Label">One of <see cref="HazardLabels"/>.</param>
 /// <param name="File">Relative path.</param>
-/// <param name="Why">In words that follow the path.</param>
+/// <param name="Why">Explanatory phrase that follows the path.</param>
 public sealed record Hazard(string Label, string File, string Why);
 
-/// <summary>What looking at one file gave. Immutable.</summary>
+/// <summary>The immutable result of inspecting one file.</summary>
 public sealed record FileFinding
 {
-    /// <summary>The most hazards that are kept of an archive's members.</summary>
+    /// <summary>Maximum number of hazards kept for an archive's members.</summary>
     public const int MaxHazards = 100;
 
-    /// <summary>Relative path.</summary>
+    /// <summary>The file's relative path.</summary>
     public required string Path { get; init; }
-    /// <summary>Its size.</summary>
+    /// <summary>The file's size.</summary>
     public long Bytes { get; init; }
-    /// <summary>How it was looked at.</summary>
+    /// <summary>The kind of file it was inspected as.</summary>
     public FileForm Form { get; init; }
-    /// <summary>Of a header that is whole; none for other forms.</summary>
+    /// <summary>Tensor totals from a complete header; empty for kinds without one.</summary>
     public TensorTotals Tensors { get; init; } = TensorTotals.None;
-    /// <summary>As the file names it; empty for none.</summary>
+    /// <summary>The architecture that the file declares, or empty.</summary>
     public string Architecture { get; init; } = "";
-    /// <summary>How many files like it hold the model, as it says itself; 0 where it does not.</summary>
+    /// <summary>Number of files that the model is split into, as this file declares; otherwise 0.</summary>
     public int Splits { get; init; }
-    /// <summary>How the weights beside it are packed; null where it does not say.</summary>
+    /// <summary>Quantisation of the weights next to this file, or null if not specified.</summary>
     public Quantisation? Packing { get; init; }
-    /// <summary>What an index names, relative to the model.</summary>
+    /// <summary>The shards that an index lists, relative to the model root.</summary>
     public ImmutableArray<IndexedShard> Shards { get; init; } = [];
-    /// <summary>Other files that it cannot do without, relative to the model.</summary>
+    /// <summary>Other files that this file requires, relative to the model root.</summary>
     public ImmutableArray<NeededFile> Needed { get; init; } = [];
-    /// <summary>See <see cref="Hazard"/>.</summary>
+    /// <summary>Safety warnings about the file.</summary>
     public ImmutableArray<Hazard> Hazards { get; init; } = [];
-    /// <summary>What is structurally wrong with it, or null.</summary>
+    /// <summary>The file's structural error, or null.</summary>
     public Fault? Fault { get; init; }
-    /// <summary>Something that is worth saying and no fault, or empty.</summary>
+    /// <summary>An informational note, or empty.</summary>
     public string Note { get; init; } = "";
 
-    /// <summary>The folder that it lies in, with a '/' at its end; empty for the model's own.</summary>
+    /// <summary>The containing folder with a trailing '/', or empty for the model root.</summary>
     public string Folder => Path[..(Path.LastIndexOf('/') + 1)];
 }

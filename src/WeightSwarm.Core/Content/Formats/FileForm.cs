@@ -1,78 +1,80 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>How a file of a model is to be looked at.</summary>
+/// <summary>The kind of a model file, which determines how it is inspected.</summary>
 public enum FileForm
 {
-    /// <summary>Text, pictures and such: nothing to look at.</summary>
+    /// <summary>Text, images and other files that need no inspection.</summary>
     Other,
-    /// <summary>Weights with a header that can be checked.</summary>
+    /// <summary>Safetensors weights, whose header can be validated.</summary>
     Safetensors,
-    /// <summary>Weights with a header that can be checked.</summary>
+    /// <summary>GGUF weights, whose header can be validated.</summary>
     Gguf,
-    /// <summary>Weights that may lie in other files, which it names.</summary>
+    /// <summary>An ONNX model, which may refer to weights in other files.</summary>
     Onnx,
-    /// <summary>Says which shard has which tensor.</summary>
+    /// <summary>An index that maps tensors to shards.</summary>
     ShardIndex,
-    /// <summary>Says the architecture.</summary>
+    /// <summary>A config file that declares the architecture.</summary>
     Config,
-    /// <summary>A zip archive that may hold pickles: PyTorch's format, Keras', NumPy's.</summary>
+    /// <summary>A zip archive that may contain pickles, as written by PyTorch, Keras and NumPy.</summary>
     Archive,
-    /// <summary>A pickle without an archive around it.</summary>
+    /// <summary>A bare pickle.</summary>
     Pickle,
-    /// <summary>Loaders would take it for a pickle, and it does not start like one of protocol 2 or newer.</summary>
+    /// <summary>A file that loaders would treat as a pickle but that lacks the header of protocol 2 or newer.</summary>
     PerhapsPickle,
-    /// <summary>HDF5: what older Keras saves; may hold Lambda layers.</summary>
+    /// <summary>HDF5, as saved by older Keras. May contain Lambda layers.</summary>
     Hdf5,
-    /// <summary>What NeMo and the first versions of torch save; holds pickles.</summary>
+    /// <summary>A tar archive containing pickles, as saved by NeMo and early versions of torch.</summary>
     Tar,
-    /// <summary>NumPy's array, which may be one of pickled objects.</summary>
+    /// <summary>A NumPy array, which may contain pickled objects.</summary>
     Numpy,
-    /// <summary>One compressed file, such as joblib's.</summary>
+    /// <summary>A single compressed file, such as joblib writes.</summary>
     Packed,
-    /// <summary>Numbers without code, of a form that is not looked into: Flax, TensorFlow Lite, older ggml.</summary>
+    /// <summary>Weights in a code-free format that is not inspected: Flax, TensorFlow Lite, older ggml.</summary>
     OtherWeights,
-    /// <summary>Bytes that are not understood here.</summary>
+    /// <summary>Unrecognised content.</summary>
     Unknown,
 }
 
-/// <summary>Tells forms apart: by the first bytes wherever they say it, else by the name.</summary>
+/// <summary>Classifies files by their leading bytes where possible, otherwise by name.</summary>
 public static class FileForms
 {
-    /// <summary>The form of a file.</summary>
-    /// <param name="path">Relative.</param>
-    /// <param name="head">Its first <see cref="FileSignature.HeadBytes"/> bytes, or all; none: the name alone.</param>
+    /// <summary>Determines a file's kind.</summary>
+    /// <param name="path">Relative path.</param>
+    /// <param name="head">Its first <see cref="FileSignature.HeadBytes"/> bytes, or all if shorter. Empty to classify
+    /// by name.</param>
     public static FileForm Of(string path, ReadOnlySpan<byte> head)
     {
         var whole = PartName.Parse(path)?.Whole ?? path;
         var named = OfName(whole);
-        // Of these the parser says what is wrong with a file that only has the name.
+        // For these kinds, the parser reports content that does not match the name.
         if (head.IsEmpty || named is FileForm.Safetensors or FileForm.Gguf or FileForm.ShardIndex or FileForm.Config
             or FileForm.Onnx) return named;
         if (FileSignature.Form(head, IsPickled(Extension(whole))) is { } form) return form;
-        // Flax's messages have no sign of their own.
+        // Flax's msgpack files have no signature.
         if (named is FileForm.PerhapsPickle || Extension(whole) == ".msgpack") return named;
         if (!FileSignature.IsHarmless(whole, head)) return FileForm.Unknown;
         return named is FileForm.OtherWeights ? named : FileForm.Other;
     }
 
-    /// <summary>Whether files of the form hold weights.</summary>
+    /// <summary>Whether files of this kind contain weights.</summary>
     public static bool IsWeights(FileForm form) =>
         form is not (FileForm.Other or FileForm.ShardIndex or FileForm.Config);
 
-    /// <summary>Whether loaders take a file of that name for pickles.</summary>
+    /// <summary>Whether loaders treat a file with this name as containing pickles.</summary>
     public static bool IsPickledName(string path) => IsPickled(Extension(path)) || Extension(path) == ".nemo";
 
-    /// <summary>Whether a zip archive is by its name none that loaders of weights write.</summary>
+    /// <summary>Whether a zip archive's name shows that no weight loader wrote it.</summary>
     public static bool IsForeignArchive(string path) => !IsPickledName(path) && Extension(path).Length > 0;
 
-    /// <summary>Whether a name is that of weights or of an archive, whatever is in it.</summary>
+    /// <summary>Whether the name alone indicates weights or an archive.</summary>
     public static bool IsWeightsName(string path) => IsWeights(OfName(path));
 
     /// <summary>
-    /// Whether a file is text under a name that only weights have; .bin and .pt are names of texts as well.
+    /// Whether a file contains text although its name is used only for weights. Names ending in .bin or .pt are also
+    /// used for text.
     /// </summary>
-    /// <param name="path">Relative.</param>
-    /// <param name="head">Its first <see cref="FileSignature.HeadBytes"/> bytes, or all.</param>
+    /// <param name="path">Relative path.</param>
+    /// <param name="head">Its first <see cref="FileSignature.HeadBytes"/> bytes, or all if shorter.</param>
     public static bool IsTextForWeights(string path, ReadOnlySpan<byte> head)
     {
         if (head.IsEmpty || !PlainText.IsOfAnyEncoding(head)) return false;
@@ -84,7 +86,7 @@ public static class FileForms
     }
 
     /// <summary>
-    /// Whether only programs write the file, so that a web page or an error under its name is never meant to be there.
+    /// Whether the file is always machine-generated, so a web page or error message in it is a mistake.
     /// </summary>
     public static bool IsWrittenByPrograms(string path)
     {
@@ -93,7 +95,7 @@ public static class FileForms
             or ".spm" or ".vocab" or ".yaml" or ".yml" or ".py";
     }
 
-    /// <summary>Whether a name is that of a script, program or library.</summary>
+    /// <summary>Whether the name indicates a script, program or library.</summary>
     public static bool IsCodeName(string path) => Extension(path) is ".py" or ".pyc" or ".pyd" or ".so" or ".dll"
         or ".dylib" or ".exe" or ".sh" or ".bat" or ".cmd" or ".ps1" or ".jar" or ".whl" or ".llamafile";
 
@@ -129,7 +131,7 @@ public static class FileForms
 
     private static FileForm Json(string name)
     {
-        // The variant stands before or behind "index": model.safetensors.index.fp16.json.
+        // The variant may come before or after "index", as in model.safetensors.index.fp16.json.
         if (name.Contains(".safetensors.index.", StringComparison.Ordinal)
             || name.Contains(".bin.index.", StringComparison.Ordinal))
             return FileForm.ShardIndex;

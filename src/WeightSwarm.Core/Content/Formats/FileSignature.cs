@@ -2,15 +2,15 @@ using System.Buffers.Binary;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>What a file is by its first bytes, whatever its name.</summary>
+/// <summary>Identifies a file by its leading bytes, regardless of its name.</summary>
 public static class FileSignature
 {
-    /// <summary>So many bytes from the front say what a file is.</summary>
+    /// <summary>Number of leading bytes needed to identify a file.</summary>
     public const int HeadBytes = 4096;
 
     private const int TarMagicAt = 257;
 
-    // Pictures, sound, films, documents, fonts and tables, and the weights of ggml before GGUF.
+    // Images, audio, video, documents, fonts, tables and pre-GGUF ggml weights.
     private static readonly byte[][] _harmless =
     [
         [0x89, .. "PNG"u8], [0xFF, 0xD8, 0xFF], [.. "GIF8"u8], [.. "RIFF"u8], [.. "%PDF"u8], [.. "OggS"u8],
@@ -19,9 +19,10 @@ public static class FileSignature
         [0xFE, 0xFF], [.. "lmgg"u8], [.. "fmgg"u8], [.. "tjgg"u8], [.. "algg"u8],
     ];
 
-    /// <summary>The form of weights and archives; null for all else.</summary>
-    /// <param name="head">The first <see cref="HeadBytes"/> of the file, or all.</param>
-    /// <param name="isPickled">By its name it holds pickles, which may be compressed without much of a sign.</param>
+    /// <summary>Detects weight and archive formats. Returns null for anything else.</summary>
+    /// <param name="head">The file's first <see cref="HeadBytes"/> bytes, or all if shorter.</param>
+    /// <param name="isPickled">Whether the name suggests pickles, in which case zlib's weak signature is
+    /// accepted.</param>
     public static FileForm? Form(ReadOnlySpan<byte> head, bool isPickled)
     {
         if (head.StartsWith("GGUF"u8)) return FileForm.Gguf;
@@ -35,9 +36,9 @@ public static class FileSignature
         return IsSafetensors(head) ? FileForm.Safetensors : null;
     }
 
-    /// <summary>Whether a loader would obey nothing in it: text, media, and known forms of numbers.</summary>
-    /// <param name="path">Relative.</param>
-    /// <param name="head">The first <see cref="HeadBytes"/> of the file, or all.</param>
+    /// <summary>Whether the content is inert to loaders: text, media or a known numeric format.</summary>
+    /// <param name="path">Relative path.</param>
+    /// <param name="head">The file's first <see cref="HeadBytes"/> bytes, or all if shorter.</param>
     public static bool IsHarmless(string path, ReadOnlySpan<byte> head)
     {
         if (PlainText.IsOfAnyEncoding(head)) return true;
@@ -47,13 +48,13 @@ public static class FileSignature
         // MP4 and AVIF; TensorFlow Lite.
         if (head.Length > 8 && (head[4..].StartsWith("ftyp"u8) || head[4..].StartsWith("TFL3"u8))) return true;
         var name = path[(path.LastIndexOf('/') + 1)..];
-        // SentencePiece's vocabulary is a message whose first field is a piece; TensorBoard's logs have no sign.
+        // A SentencePiece vocabulary is a protobuf that starts with a piece. TensorBoard logs have no signature.
         return head[0] == 0x0A && (name.EndsWith(".model", StringComparison.OrdinalIgnoreCase)
                 || name.EndsWith(".spm", StringComparison.OrdinalIgnoreCase))
             || name.Contains("tfevents", StringComparison.Ordinal);
     }
 
-    /// <summary>By what a file is compressed.</summary>
+    /// <summary>Detects the compression format.</summary>
     public static PackedBy Compression(ReadOnlySpan<byte> head)
     {
         if (head.StartsWith((ReadOnlySpan<byte>)[0x1F, 0x8B, 8])) return PackedBy.Gzip;
@@ -67,10 +68,10 @@ public static class FileSignature
             : PackedBy.Nothing;
     }
 
-    /// <summary>"a Windows program" and such; null for what is no program.</summary>
+    /// <summary>Describes an executable, such as "a script". Returns null for other content.</summary>
     public static string? Program(ReadOnlySpan<byte> head)
     {
-        if (head.StartsWith("MZqFpD"u8)) return "a program for any system (llamafile)";
+        if (head.StartsWith("MZqFpD"u8)) return "a cross-platform program (llamafile)";
         if (head.StartsWith("\u007fELF"u8)) return "a Linux program or library";
         if (head.StartsWith("#!/"u8) || head.StartsWith("#! /"u8)) return "a script";
         if (IsPortableExecutable(head)) return "a Windows program or library";
@@ -80,13 +81,13 @@ public static class FileSignature
             : null;
     }
 
-    /// <summary>ONNX Runtime's own form of a model, which has the name of ONNX at times.</summary>
+    /// <summary>Whether the content is in ONNX Runtime's own format, which is sometimes named like ONNX.</summary>
     public static bool IsOrt(ReadOnlySpan<byte> head) => head.Length > 8 && head[4..].StartsWith("ORTM"u8);
 
-    /// <summary>A zip archive with at least one member.</summary>
+    /// <summary>Whether the content is a zip archive with at least one member.</summary>
     public static bool IsZip(ReadOnlySpan<byte> head) => head.StartsWith("PK\u0003\u0004"u8);
 
-    /// <summary>A pickle of protocol 2 or newer.</summary>
+    /// <summary>Whether the content is a pickle of protocol 2 or newer.</summary>
     public static bool IsPickle(ReadOnlySpan<byte> head) =>
         head.Length >= 2 && head[0] == 0x80 && head[1] is >= 2 and <= 5;
 
@@ -102,15 +103,15 @@ public static class FileSignature
     }
 }
 
-/// <summary>How one file is compressed.</summary>
+/// <summary>The compression format of a single file.</summary>
 public enum PackedBy
 {
-    /// <summary>It is not.</summary>
+    /// <summary>Not compressed.</summary>
     Nothing,
     /// <summary>RFC 1952.</summary>
     Gzip,
     /// <summary>RFC 1950.</summary>
     Zlib,
-    /// <summary>By a method that is not read here.</summary>
+    /// <summary>An unsupported format.</summary>
     Other,
 }

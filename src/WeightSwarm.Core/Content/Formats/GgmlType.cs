@@ -3,31 +3,31 @@ using System.Globalization;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// The tensor types of ggml (ggml/include/ggml.h, ggml-common.h): so many elements make a block of so many bytes. Types
-/// that were removed have no known size.
+/// The ggml tensor types with their elements and bytes per block (ggml/include/ggml.h, ggml-common.h). Removed types
+/// have no known size.
 /// </summary>
 internal static class GgmlType
 {
     private static readonly (string Name, int Elements, int Bytes)[] _types = Table();
 
-    /// <summary>Its name in GGUF files' names, such as Q4_K; made up for a type that is not known here.</summary>
+    /// <summary>Returns the name used in GGUF file names, such as Q4_K, or "type_N" for an unknown type.</summary>
     public static string Name(uint type) => type < _types.Length && _types[type].Name.Length > 0
         ? _types[type].Name
         : string.Create(CultureInfo.InvariantCulture, $"type_{type}");
 
-    /// <summary>Elements and bytes of a block; false where that is not known.</summary>
+    /// <summary>Gets the elements and bytes per block. Returns false if they are unknown.</summary>
     public static bool Block(uint type, out int elements, out int bytes)
     {
         (elements, bytes) = type < _types.Length ? (_types[type].Elements, _types[type].Bytes) : (0, 0);
         return bytes > 0;
     }
 
-    /// <summary>Whether forks of llama.cpp had the type first, with blocks of other sizes than ggml's.</summary>
+    /// <summary>Whether llama.cpp forks introduced the type first, with block sizes different from ggml's.</summary>
     public static bool DiffersInForks(uint type) => type is 41 or 42;
 
     /// <summary>
-    /// The bytes of a tensor in the densest form of its type: a fork of llama.cpp that had Q2_0 first writes one scale
-    /// for 128 elements, and not for 64.
+    /// Returns a tensor's size in the densest variant of its type. The llama.cpp fork that introduced Q2_0 writes one
+    /// scale per 128 elements instead of 64.
     /// </summary>
     public static UInt128 LeastBytes(uint type, long elements, UInt128 bytes) =>
         type == 42 ? (UInt128)(ulong)elements / 128 * 34 : bytes;

@@ -2,11 +2,9 @@ using System.Text;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>
-/// The keys and values of a GGUF header, taken from the front of a window. Values that say nothing here are skipped.
-/// </summary>
-/// <param name="count">How many pairs there are.</param>
-/// <param name="isWide">Sizes have eight bytes; four in the format's first version.</param>
+/// <summary>Incrementally parses the key-value pairs of a GGUF header, skipping values that are not needed.</summary>
+/// <param name="count">Number of pairs.</param>
+/// <param name="isWide">Whether sizes are 8 bytes; they are 4 in GGUF version 1.</param>
 internal sealed class GgufKeys(ulong count, bool isWide)
 {
     private const uint TypeU16 = 2, TypeU32 = 4, TypeString = 8, TypeArray = 9, LastType = 12;
@@ -18,31 +16,31 @@ internal sealed class GgufKeys(ulong count, bool isWide)
     private readonly List<string> _bases = [];
     private readonly Stack<(uint Type, ulong Left, int Depth)> _arrays = new();
 
-    /// <summary>Pairs that have not begun yet.</summary>
+    /// <summary>Number of pairs not yet started.</summary>
     public ulong Left { get; private set; } = count;
-    /// <summary>All has been taken.</summary>
+    /// <summary>Whether all pairs have been parsed.</summary>
     public bool IsDone => Left == 0 && _arrays.Count == 0;
-    /// <summary>What is wrong at the start of the last window, or null.</summary>
+    /// <summary>The error found at the start of the last window, or null.</summary>
     public string? Fault { get; private set; }
-    /// <summary>Bytes that follow what the last call took, and need not be seen.</summary>
+    /// <summary>Number of bytes to skip after those that the last call consumed.</summary>
     public long Skipped { get; private set; }
-    /// <summary>general.alignment; a power of two.</summary>
+    /// <summary>The value of general.alignment, a power of two.</summary>
     public uint Alignment { get; private set; } = 32;
-    /// <summary>split.count: how many files hold the model; 0 where it does not say.</summary>
+    /// <summary>The value of split.count, the number of files the model is split into; 0 if absent.</summary>
     public int Splits { get; private set; }
-    /// <summary>general.architecture; empty for none. See <see cref="Facts"/>.</summary>
+    /// <summary>The value of general.architecture, or empty. See <see cref="Facts"/>.</summary>
     public string Architecture { get; private set; } = "";
 
-    /// <summary>general.type: "model", "adapter" and others; empty for none.</summary>
+    /// <summary>The value of general.type, such as "model" or "adapter", or empty.</summary>
     public string Type { get; private set; } = "";
-    /// <summary>Where the models lie that it was made from or changes, as it says; not checked.</summary>
+    /// <summary>The declared, unvalidated URLs of the base models.</summary>
     public IReadOnlyList<string> Bases => _bases;
-    /// <summary>general.license, as it stands there; empty for none.</summary>
+    /// <summary>The raw value of general.license, or empty.</summary>
     public string Licence { get; private set; } = "";
 
-    /// <summary>Takes a pair or elements of an array, and answers how many bytes that is; 0 asks for more.</summary>
-    /// <param name="cursor">At the front of a window.</param>
-    /// <param name="fileLeft">Bytes from there to the end of the file.</param>
+    /// <summary>Parses one pair or some array elements. Returns the bytes consumed, or 0 if more are needed.</summary>
+    /// <param name="cursor">A cursor at the start of the window.</param>
+    /// <param name="fileLeft">Bytes from the cursor to the end of the file.</param>
     public int Take(ref ByteCursor cursor, long fileLeft)
     {
         Skipped = 0;
@@ -56,8 +54,8 @@ internal sealed class GgufKeys(ulong count, bool isWide)
             Fail($"a key has {length} bytes; {GgufParser.LongestKey} is the limit");
         if (Fault is not null || !cursor.Bytes((int)length, out var key) || !cursor.U32(out var type)) return 0;
         if (type == TypeArray ? !Array(ref cursor, 1, fileLeft) : !Value(ref cursor, type, key, fileLeft)) return 0;
-        // Only now: a key whose value has not all come yet is looked at again.
-        if (!_names.Add(NameHash.Of(key))) Fail($"the key '{JsonChunkParser.Brief(key)}' stands there twice");
+        // Record the key only now, because it is parsed again if its value was incomplete.
+        if (!_names.Add(NameHash.Of(key))) Fail($"the key '{JsonChunkParser.Brief(key)}' appears twice");
         Left--;
         return cursor.At;
     }
@@ -66,12 +64,12 @@ internal sealed class GgufKeys(ulong count, bool isWide)
     {
         if (type == TypeString) return Text(ref cursor, key, fileLeft);
         var width = Width(type);
-        if (width == 0) return Fail($"the value of '{JsonChunkParser.Brief(key)}' has the type {type}, which is none");
+        if (width == 0) return Fail($"the value of '{JsonChunkParser.Brief(key)}' has the unknown type {type}");
         if (type == TypeU16) return Short(ref cursor, key);
         if (type != TypeU32) return cursor.Bytes(width, out _);
         if (!cursor.U32(out var number)) return false;
         if (!key.SequenceEqual("general.alignment"u8)) return true;
-        if (!uint.IsPow2(number)) return Fail($"general.alignment is {number}, which is no power of two");
+        if (!uint.IsPow2(number)) return Fail($"general.alignment is {number}, which is not a power of two");
         Alignment = number;
         return true;
     }
@@ -103,7 +101,7 @@ internal sealed class GgufKeys(ulong count, bool isWide)
         return true;
     }
 
-    /// <summary>general.base_model.0.repo_url, and further numbers.</summary>
+    /// <summary>Matches general.base_model.N.repo_url.</summary>
     private static bool IsBase(ReadOnlySpan<byte> key) =>
         key.StartsWith("general.base_model."u8) && key.EndsWith(".repo_url"u8);
 
@@ -112,7 +110,7 @@ internal sealed class GgufKeys(ulong count, bool isWide)
         left = Math.Max(left, 0);
         if (length > GgufParser.LongestString)
             return Fail($"a string has {length} bytes; {GgufParser.LongestString} is the limit");
-        return length <= (ulong)left || Fail($"a string has {length} bytes, and the file {left} more");
+        return length <= (ulong)left || Fail($"a string has {length} bytes, but only {left} remain in the file");
     }
 
     private bool Array(ref ByteCursor cursor, int depth, long fileLeft)
@@ -120,18 +118,18 @@ internal sealed class GgufKeys(ulong count, bool isWide)
         if (!cursor.U32(out var type) || !cursor.Size(isWide, out var elements)) return false;
         var width = (ulong)Width(type);
         var left = Math.Max(fileLeft - cursor.At, 0);
-        if (type > LastType) return Fail($"an array's elements have the type {type}, which is none");
+        if (type > LastType) return Fail($"an array's elements have the unknown type {type}");
         if (elements > GgufParser.MaxElements)
             return Fail($"an array has {elements} elements; {GgufParser.MaxElements} is the limit");
-        if (depth > DeepestArray) return Fail($"arrays lie deeper than {DeepestArray} levels");
+        if (depth > DeepestArray) return Fail($"arrays are nested more than {DeepestArray} levels deep");
         if (elements * width > (ulong)left)
-            return Fail($"an array has {elements} elements of {width} bytes, and the file {left} more");
+            return Fail($"an array has {elements} elements of {width} bytes, but only {left} bytes remain in the file");
         if (width > 0) Skipped = (long)(elements * width);
         else if (elements > 0) _arrays.Push((type, elements, depth));
         return true;
     }
 
-    /// <summary>The next elements of the innermost array, whose elements are strings or arrays.</summary>
+    /// <summary>Parses the next elements of the innermost array of strings or arrays.</summary>
     private int Element(ref ByteCursor cursor, long fileLeft)
     {
         var (type, left, depth) = _arrays.Pop();

@@ -3,22 +3,24 @@ using System.Buffers.Binary;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// The header of a GGUF file, versions 1 to 3, both byte orders (ggml/docs/gguf.md): counts, keys and values, and the
-/// tensors. A string may be as long as ggml allows; one tokenizer in a single string has 17 MB.
+/// Parses the counts, key-value pairs and tensors of a GGUF header, versions 1 to 3, in either byte order
+/// (ggml/docs/gguf.md). Strings may be as long as ggml allows; one tokenizer is stored as a single 17 MB string.
 /// </summary>
 public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, LongestItem)
 {
-    /// <summary>The most keys.</summary>
+    /// <summary>Maximum number of keys.</summary>
     public const int MaxKeys = 100_000;
-    /// <summary>The most tensors.</summary>
+    /// <summary>Maximum number of tensors.</summary>
     public const int MaxTensors = 1_000_000;
-    /// <summary>The most elements of an array.</summary>
+    /// <summary>Maximum number of elements in an array.</summary>
     public const int MaxElements = 1 << 24;
-    /// <summary>The longest string value, bytes.</summary>
+    /// <summary>Maximum length of a string value, in bytes.</summary>
     public const int LongestString = 1 << 30;
-    /// <summary>The longest key, bytes.</summary>
+    /// <summary>Maximum length of a key, in bytes.</summary>
     public const int LongestKey = 65_535;
-    /// <summary>The longest name of a tensor, bytes. The format says 64; some programs write more.</summary>
+    /// <summary>
+    /// Maximum length of a tensor name, in bytes. The format specifies 64, but some writers exceed it.
+    /// </summary>
     public const int LongestName = 1024;
 
     private const int LongestItem = 1 << 18;
@@ -29,21 +31,21 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
     private GgufKeys? _keys;
     private GgufTensors? _tensors;
 
-    /// <summary>What the tensors add up to; also where the file is truncated behind its header.</summary>
+    /// <summary>The tensor totals. Also set if the file is truncated after its header.</summary>
     public TensorTotals Totals { get; private set; } = TensorTotals.None;
-    /// <summary>general.architecture; empty for none. See <see cref="Facts"/>.</summary>
+    /// <summary>The value of general.architecture, or empty. See <see cref="Facts"/>.</summary>
     public string Architecture => _keys?.Architecture ?? "";
-    /// <summary>It changes another model, and is none alone.</summary>
+    /// <summary>Whether the file is an adapter for another model rather than a standalone model.</summary>
     public bool IsAdapter => _keys?.Type == "adapter";
-    /// <summary>Where the models lie that it was made from or changes, as it says; not checked.</summary>
+    /// <summary>The declared, unvalidated URLs of the base models.</summary>
     public IReadOnlyList<string> Bases => _keys?.Bases ?? [];
-    /// <summary>As the file names it; empty for none.</summary>
+    /// <summary>The declared licence, or empty.</summary>
     public string Licence => _keys?.Licence ?? "";
-    /// <summary>How many files hold the model; 0 where it does not say.</summary>
+    /// <summary>Number of files the model is split into; 0 if not declared.</summary>
     public int Splits => _keys?.Splits ?? 0;
     /// <summary>The format's version.</summary>
     public uint Version { get; private set; }
-    /// <summary>False for a version that is newer than this program: nothing else is known then.</summary>
+    /// <summary>False for a version newer than this program supports, in which case nothing else is parsed.</summary>
     public bool IsUnderstood => Version <= NewestVersion;
 
     private bool IsWide => Version >= 2;
@@ -63,7 +65,7 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
 
     /// <inheritdoc/>
     protected override void Ended() =>
-        Fail(fileBytes, $"the file is truncated: it ends within its header, {Missing()} before the header's end");
+        Fail(fileBytes, $"the file is truncated: it ends within its header, with {Missing()} still to be read");
 
     private string Missing() => _keys is null ? "its counts"
         : _tensors is null ? $"{_keys.Left} keys and {_tensorCount} tensors" : $"{_tensors.Left} tensors";
@@ -75,7 +77,7 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
         var version = BinaryPrimitives.ReadUInt32LittleEndian(window[4..]);
         _bigEndian = (version & 0xFFFF) == 0;
         Version = _bigEndian ? BinaryPrimitives.ReverseEndianness(version) : version;
-        if (Version is 0 or > 0xFFFF) Fail(4, $"the version {Version} is none");
+        if (Version is 0 or > 0xFFFF) Fail(4, $"the version {Version} is invalid");
         if (!IsUnderstood) Done();
         var cursor = new ByteCursor(window[8..], _bigEndian);
         if (IsDone || !cursor.Size(IsWide, out var tensors) || !cursor.Size(IsWide, out var keys)) return 0;

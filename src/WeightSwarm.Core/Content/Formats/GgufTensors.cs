@@ -1,11 +1,11 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// The list of tensors of a GGUF header, taken from the front of a window. Checked as ggml does when it loads a file
-/// (ggml/src/gguf.cpp): each tensor starts where the one before it ends, rounded up to the alignment.
+/// Incrementally parses the tensor list of a GGUF header. Validates it as ggml does on load (ggml/src/gguf.cpp): each
+/// tensor starts where the previous one ends, rounded up to the alignment.
 /// </summary>
-/// <param name="count">How many tensors there are.</param>
-/// <param name="isWide">Sizes have eight bytes; four in the format's first version.</param>
+/// <param name="count">Number of tensors.</param>
+/// <param name="isWide">Whether sizes are 8 bytes; they are 4 in GGUF version 1.</param>
 /// <param name="alignment">A power of two.</param>
 /// <param name="fileBytes">The file's size.</param>
 internal sealed class GgufTensors(ulong count, bool isWide, uint alignment, long fileBytes)
@@ -16,24 +16,24 @@ internal sealed class GgufTensors(ulong count, bool isWide, uint alignment, long
     private readonly SortedSet<ulong> _names = [];
     private Place? _last;
 
-    /// <summary>Where a tensor lies in the data.</summary>
-    /// <param name="Name">For messages.</param>
-    /// <param name="Start">Its first byte.</param>
-    /// <param name="End">Behind its last byte; its start where the size of its type is not known.</param>
-    /// <param name="LeastEnd">The same in the densest form that its type has among ggml's forks.</param>
-    /// <param name="IsSized">The size of its type is known, and the same in all programs.</param>
+    /// <summary>A tensor's byte range in the data section.</summary>
+    /// <param name="Name">The name, for error messages.</param>
+    /// <param name="Start">Offset of the first byte.</param>
+    /// <param name="End">Exclusive end; equals the start if the type's size is unknown.</param>
+    /// <param name="LeastEnd">Exclusive end for the densest variant of the type among ggml's forks.</param>
+    /// <param name="IsSized">Whether the type's size is known and the same in all implementations.</param>
     private sealed record Place(string Name, ulong Start, UInt128 End, UInt128 LeastEnd, bool IsSized);
 
-    /// <summary>Tensors that are still to come.</summary>
+    /// <summary>Number of tensors not yet parsed.</summary>
     public ulong Left { get; private set; } = count;
-    /// <summary>What is wrong at the start of the last window, or null.</summary>
+    /// <summary>The error found at the start of the last window, or null.</summary>
     public string? Fault { get; private set; }
-    /// <summary>The fault is that the file ends too early.</summary>
+    /// <summary>Whether the error is that the file ends too early.</summary>
     public bool IsTruncated { get; private set; }
-    /// <summary>What they add up to so far.</summary>
+    /// <summary>Totals of the tensors parsed so far.</summary>
     public TensorTotals Totals => _tally.Totals();
 
-    /// <summary>Takes one tensor, and answers how many bytes that is; 0 asks for more.</summary>
+    /// <summary>Parses one tensor. Returns the bytes consumed, or 0 if more are needed.</summary>
     public int Take(ref ByteCursor cursor)
     {
         if (!Name(ref cursor, out var name, out var hash) || !cursor.U32(out var rank)) return 0;
@@ -45,25 +45,25 @@ internal sealed class GgufTensors(ulong count, bool isWide, uint alignment, long
         {
             if (!cursor.Size(isWide, out var length)) return 0;
             if (length > 1UL << 32 || elements * length > long.MaxValue)
-                return Fail($"'{name}' has a dimension of {length}, or too many elements in all");
+                return Fail($"'{name}' has a dimension of {length}, or too many elements in total");
             if (i == 0) row = length;
             elements *= length;
         }
         if (!cursor.U32(out var type) || !cursor.U64(out var offset)) return 0;
-        if (!_names.Add(hash)) return Fail($"another tensor is named '{name}', too");
+        if (!_names.Add(hash)) return Fail($"more than one tensor is named '{name}'");
         Put(name, type, (long)(ulong)elements, row, offset);
         Left--;
         return Fault is null ? cursor.At : 0;
     }
 
-    /// <summary>Null when the file reaches to the end of the last tensor; else what is wrong.</summary>
-    /// <param name="headerEnd">Behind the header's last byte.</param>
+    /// <summary>Returns an error if the file ends before its last tensor does, otherwise null.</summary>
+    /// <param name="headerEnd">Offset just past the header.</param>
     public string? FaultOfEnd(long headerEnd)
     {
         if (_last is null) return null;
         var start = Padded((ulong)headerEnd);
         return start + _last.LeastEnd <= (ulong)fileBytes ? null
-            : $"the file is truncated: it ends here, and '{_last.Name}' reaches to {start + _last.End}";
+            : $"the file is truncated: it ends here, but '{_last.Name}' extends to {start + _last.End}";
     }
 
     private void Put(string name, uint type, long elements, ulong row, ulong offset)
@@ -73,14 +73,14 @@ internal sealed class GgufTensors(ulong count, bool isWide, uint alignment, long
         if (offset > (ulong)fileBytes || bytes > (ulong)fileBytes)
         {
             IsTruncated = true;
-            Fail($"the file is truncated: it ends here, and '{name}' takes {bytes} bytes from {offset} of the data on");
+            Fail($"the file is truncated: it ends here, but '{name}' needs {bytes} bytes from data offset {offset}");
         }
         else if (elements / 8 > fileBytes)
-            Fail($"'{name}' has {elements} elements, more than fit into a file of {fileBytes} bytes");
+            Fail($"'{name}' has {elements} elements, more than fit in a file of {fileBytes} bytes");
         else if (offset % alignment != 0)
-            Fail($"'{name}' starts at {offset} of the data, which is no multiple of {alignment}");
+            Fail($"'{name}' starts at data offset {offset}, which is not a multiple of {alignment}");
         else if (isSized && row % (uint)inBlock != 0)
-            Fail($"'{name}' has rows of {row} elements, and blocks of {GgmlType.Name(type)} have {inBlock}");
+            Fail($"'{name}' has rows of {row} elements, but blocks of {GgmlType.Name(type)} have {inBlock}");
         else if (GapBefore(name, offset) is { } gap)
             Fail(gap);
         if (Fault is not null) return;
@@ -94,11 +94,11 @@ internal sealed class GgufTensors(ulong count, bool isWide, uint alignment, long
     {
         var (end, least) = _last is null ? (0, 0) : (Padded(_last.End), Padded(_last.LeastEnd));
         if (offset == end || offset == least) return null;
-        if (_last is null) return $"'{name}', the first tensor, starts at {offset} of the data and not at 0";
-        if (offset < least) return $"'{name}' starts at {offset} of the data, before the end of '{_last.Name}'";
+        if (_last is null) return $"'{name}', the first tensor, starts at data offset {offset} instead of 0";
+        if (offset < least) return $"'{name}' starts at data offset {offset}, before the end of '{_last.Name}'";
         return _last.IsSized
-            ? $"'{name}' starts at {offset} of the data, and '{_last.Name}' before it ends at {_last.End}; "
-                + "ggml refuses such a gap"
+            ? $"'{name}' starts at data offset {offset}, but '{_last.Name}' ends at {_last.End}; ggml rejects such a " +
+                $"gap"
             : null;
     }
 

@@ -7,12 +7,10 @@ public static class Hdf5Header
 {
     private static ReadOnlySpan<byte> Magic => [0x89, (byte)'H', (byte)'D', (byte)'F', 0x0D, 0x0A, 0x1A, 0x0A];
 
-    /// <summary>Whether a file starts as HDF5.</summary>
+    /// <summary>Whether a file starts with the HDF5 signature.</summary>
     public static bool IsHdf5(ReadOnlySpan<byte> head) => head.StartsWith(Magic);
 
-    /// <summary>
-    /// How long the file is to be, bytes; 0 where it does not say so in eight bytes, as all programs do.
-    /// </summary>
+    /// <summary>Returns the declared file size in bytes, or 0 unless it uses the customary 8-byte offsets.</summary>
     public static long EndOfFile(ReadOnlySpan<byte> head)
     {
         if (!IsHdf5(head) || head.Length < 48) return 0;

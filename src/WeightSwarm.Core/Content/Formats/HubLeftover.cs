@@ -1,8 +1,8 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// What the hub's own client keeps of downloads into a folder: .cache/huggingface/download/NAME.ETAG.incomplete. It
-/// stays there when a later download succeeds, so it tells only of a file that is not there.
+/// Recognises the Hugging Face client's partial downloads: .cache/huggingface/download/NAME.ETAG.incomplete. They
+/// remain after a later download succeeds, so they matter only if the target file is missing.
 /// </summary>
 internal static class HubLeftover
 {
@@ -10,11 +10,11 @@ internal static class HubLeftover
     private const string Ending = ".incomplete";
     private const int ShortestTag = 40;
 
-    /// <summary>Whether a path is one.</summary>
+    /// <summary>Whether the path is such a partial download.</summary>
     public static bool IsOne(string path) =>
         FolderAt(path) >= 0 && path.EndsWith(Ending, StringComparison.Ordinal);
 
-    /// <summary>The path of the file that was being fetched; null where the name is only a hash, as of late.</summary>
+    /// <summary>Returns the download's target path, or null if the name is only a hash, as in newer clients.</summary>
     public static string? FileOf(string path)
     {
         var at = FolderAt(path);
@@ -22,7 +22,7 @@ internal static class HubLeftover
         var name = path[(at + Folder.Length)..^Ending.Length];
         var dot = name.LastIndexOf('.');
         if (dot <= 0 || name.Length - dot - 1 < ShortestTag) return null;
-        // A name without a dot of its own is the hash of one.
+        // A name without a dot is the hash of a file name.
         var file = name[..dot];
         return file.Contains('.', StringComparison.Ordinal) ? path[..at] + file : null;
     }

@@ -3,12 +3,12 @@ using System.Text.Json;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>A parser that sees JSON token by token. Only the longest string has to fit into memory.</summary>
+/// <summary>A streaming JSON parser. Only the longest token has to fit in memory.</summary>
 public abstract class JsonChunkParser : ChunkParser
 {
-    /// <summary>The longest string or number, bytes.</summary>
+    /// <summary>Maximum length of a string or number, in bytes.</summary>
     public const int LongestToken = 16 << 20;
-    /// <summary>The deepest nesting.</summary>
+    /// <summary>Maximum nesting depth.</summary>
     public const int Deepest = 64;
 
     private JsonReaderState _state = new(new JsonReaderOptions { MaxDepth = Deepest });
@@ -18,13 +18,13 @@ public abstract class JsonChunkParser : ChunkParser
     {
     }
 
-    /// <summary>Takes one token, which starts at that offset of the file.</summary>
+    /// <summary>Handles one token that starts at the given file offset.</summary>
     private protected abstract void Token(ref Utf8JsonReader reader, long at);
 
     /// <inheritdoc/>
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast) => ConsumeJson(window, isLast);
 
-    /// <summary>As <see cref="Consume"/>, for a part of a file that is JSON.</summary>
+    /// <summary>Like <see cref="Consume"/>, for a JSON section of a file.</summary>
     private protected int ConsumeJson(ReadOnlySpan<byte> window, bool isLast)
     {
         var reader = new Utf8JsonReader(window, isLast, _state);
@@ -34,13 +34,13 @@ public abstract class JsonChunkParser : ChunkParser
         }
         catch (JsonException e)
         {
-            Fail(Position + reader.BytesConsumed, $"it is not JSON: {Reason(e)}");
+            Fail(Position + reader.BytesConsumed, $"it is not valid JSON: {Reason(e)}");
         }
         _state = reader.CurrentState;
         return (int)reader.BytesConsumed;
     }
 
-    /// <summary>The bytes of a name or string, escapes resolved; a fault and nothing where they are no text.</summary>
+    /// <summary>Returns the unescaped bytes of a name or string. Fails and returns empty if they are invalid.</summary>
     private protected ReadOnlySpan<byte> Text(ref Utf8JsonReader reader, long at)
     {
         if (!reader.ValueIsEscaped) return reader.ValueSpan;
@@ -51,12 +51,12 @@ public abstract class JsonChunkParser : ChunkParser
         }
         catch (InvalidOperationException)
         {
-            Fail(at, "a string escapes half a character");
+            Fail(at, "a string contains an unpaired surrogate escape");
             return [];
         }
     }
 
-    /// <summary>The start of a text, fit for a message.</summary>
+    /// <summary>Truncates and sanitises text for use in a message.</summary>
     internal static string Brief(ReadOnlySpan<byte> text)
     {
         const int longest = 100;
@@ -65,7 +65,7 @@ public abstract class JsonChunkParser : ChunkParser
         return text.Length <= longest ? brief : brief + "…";
     }
 
-    // The exception counts lines from the start of a chunk, which means nothing to anybody.
+    // The exception's line number is relative to the chunk, so it would be misleading.
     private static string Reason(JsonException e)
     {
         var end = e.Message.IndexOf(" LineNumber:", StringComparison.Ordinal);

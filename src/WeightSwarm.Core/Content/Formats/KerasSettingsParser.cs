@@ -1,17 +1,17 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// Looks in what Keras saves for layers that run code when they are loaded: Lambda, whose settings hold Python's
-/// bytecode, and TorchModuleWrapper, whose settings hold a pickle. A plain search for the classes' names, so it may cry
-/// wolf, and is not led astray by the form around them.
+/// Scans saved Keras models for layers that run code on load: Lambda, whose config holds Python bytecode, and
+/// TorchModuleWrapper, whose config holds a pickle. It is a plain search for the class names, so it can give false
+/// positives but cannot be misled by the surrounding structure.
 /// </summary>
 public sealed class KerasSettingsParser(string file, long searchedBytes) : ChunkParser(file, 1 << 10)
 {
     private const int Overlap = 20;
 
-    /// <summary>There is a Lambda layer.</summary>
+    /// <summary>Whether a Lambda layer was found.</summary>
     public bool HasLambda { get; private set; }
-    /// <summary>There is a module of torch in a pickle.</summary>
+    /// <summary>Whether a pickled torch module was found.</summary>
     public bool HasTorchModule { get; private set; }
 
     /// <inheritdoc/>

@@ -1,11 +1,11 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>What a download that did not finish leaves: its notes, or the part that has come.</summary>
-/// <param name="Path">Relative.</param>
-/// <param name="Whole">The path that the file has once it is whole; null where the name does not tell.</param>
+/// <summary>A control file or partial file left by an unfinished download.</summary>
+/// <param name="Path">Relative path.</param>
+/// <param name="Whole">Path of the finished file; null if the name does not reveal it.</param>
 internal sealed record Leftover(string Path, string? Whole)
 {
-    // aria2, browsers, BitTorrent clients, wget's and curl's wrappers, WinSCP, Thunder, rclone, gsutil, lftp.
+    // Suffixes of aria2, browsers, BitTorrent clients, wget and curl wrappers, WinSCP, Thunder, rclone, gsutil, lftp.
     private static readonly string[] _endings =
     [
         ".aria2", ".part", ".partial", ".crdownload", ".!qb", ".!ut", ".!bt", ".bc!", ".jc!", ".!sync", ".incomplete",
@@ -13,15 +13,15 @@ internal sealed record Leftover(string Path, string? Whole)
         ".ytdl", ".az!", ".part.met", ".unfinished", ".getright", ".lftp-pget-status", "_.gstmp", "-partial", ".icloud",
     ];
 
-    // Names of other things, too: they tell only of weights, and of a file that stands beside them.
+    // Ambiguous suffixes. They count only after a weights name or the name of an existing file.
     private static readonly string[] _vague = [".tmp", ".temp", ".download", ".st"];
 
-    // Folders in which programs keep what they are still fetching.
+    // Folders in which programs keep downloads in progress.
     private static readonly string[] _folders = ["._____temp", ".rsync-partial", ".~tmp~"];
 
-    /// <summary>Reads a name; null for one that no downloader gives.</summary>
-    /// <param name="path">Relative, '/' between segments.</param>
-    /// <param name="exists">Whether there is a file or folder of that path.</param>
+    /// <summary>Recognises a partial download by its name. Returns null for other names.</summary>
+    /// <param name="path">Relative path with '/' separators.</param>
+    /// <param name="exists">Returns whether a file or folder exists at a path.</param>
     public static Leftover? Parse(string path, Func<string, bool> exists)
     {
         var name = path[(path.LastIndexOf('/') + 1)..];
@@ -38,20 +38,20 @@ internal sealed record Leftover(string Path, string? Whole)
         return InFolder(path);
     }
 
-    /// <summary>The faults of all files of which such a name says that they are not whole.</summary>
-    /// <param name="paths">All names in the folder, whether they are taken or not.</param>
+    /// <summary>Returns an error for each file that a partial download's name shows to be incomplete.</summary>
+    /// <param name="paths">All paths in the folder, including those excluded from the model.</param>
     public static IEnumerable<Fault> Faults(IReadOnlyCollection<string> paths)
     {
         var known = new SortedSet<string>(paths, StringComparer.Ordinal);
         foreach (var path in paths) AddFolders(path, known);
         foreach (var path in paths)
         {
-            // What the hub's client left there says nothing of files that came whole later.
+            // The Hugging Face client leaves these behind even if the file was completed later.
             if (HubLeftover.IsOne(path)) continue;
             if (Parse(path, known.Contains) is not { } left) continue;
             yield return left.Whole is { } whole && known.Contains(whole)
-                ? Fault.OfFile(whole, $"'{path}' beside it says that its download has not finished")
-                : Fault.OfFile(path, "it is what a download that has not finished left");
+                ? Fault.OfFile(whole, $"'{path}' next to it shows that its download has not finished")
+                : Fault.OfFile(path, "it was left by a download that has not finished");
         }
     }
 
@@ -64,23 +64,23 @@ internal sealed record Leftover(string Path, string? Whole)
     private static string? Without(string name, string ending) =>
         name.EndsWith(ending, StringComparison.OrdinalIgnoreCase) ? name[..^ending.Length] : null;
 
-    /// <summary>Ollama's parts of a download: sha256-HASH-partial-7.</summary>
+    /// <summary>Matches Ollama's download chunks, such as sha256-HASH-partial-7.</summary>
     private static bool IsNumberedPart(string name)
     {
         var at = name.LastIndexOf("-partial-", StringComparison.Ordinal);
         return at > 0 && name[(at + "-partial-".Length)..].All(char.IsAsciiDigit);
     }
 
-    /// <summary>Some write a word before the name, too.</summary>
+    /// <summary>Removes the prefix that some downloaders add.</summary>
     private static string Bare(string name)
     {
         const string studio = "downloading_";
         if (name.StartsWith(studio, StringComparison.Ordinal)) return name[studio.Length..];
-        // iCloud keeps '.NAME.icloud' in place of what it has moved away.
+        // iCloud leaves '.NAME.icloud' in place of a file it has offloaded.
         return name.Length > 1 && name[0] == '.' ? name[1..] : name;
     }
 
-    /// <summary>Syncthing's .syncthing.NAME.tmp, and rsync's .NAME.a1B2c3.</summary>
+    /// <summary>Extracts NAME from Syncthing's .syncthing.NAME.tmp or rsync's .NAME.a1B2c3.</summary>
     private static string? Synced(string name)
     {
         foreach (var start in (string[])[".syncthing.", "~syncthing~"])
@@ -91,14 +91,14 @@ internal sealed record Leftover(string Path, string? Whole)
         var dot = name.Length - random - 1;
         if (dot < 2 || name[0] != '.' || name[dot] != '.' || !name[1..dot].Contains('.', StringComparison.Ordinal))
             return null;
-        // A word of small letters is a name, such as '.a.json.backup'.
+        // An all-lower-case suffix is an ordinary name, such as '.a.json.backup'.
         var last = name[(dot + 1)..];
         return last.All(char.IsAsciiLetterOrDigit) && !last.All(char.IsAsciiLetterLower) ? name[1..dot] : null;
     }
 
     private static Leftover? InFolder(string path)
     {
-        // Safari fetches NAME into a folder NAME.download.
+        // Safari downloads NAME into a folder called NAME.download.
         const string safari = ".download/";
         var end = path.IndexOf(safari, StringComparison.OrdinalIgnoreCase);
         if (end > 0 && FileForms.IsWeightsName(path[..end])) return new Leftover(path, path[..end]);

@@ -3,12 +3,12 @@ using System.Globalization;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>What all files of a model together say. Immutable.</summary>
-/// <param name="Facts">The part that travels with the entry.</param>
-/// <param name="Faults">Files that are not what they should be, by path.</param>
-/// <param name="MissingShards">The first <see cref="ShardSets.MaxNamed"/> files that lack.</param>
-/// <param name="Hazards">File by file.</param>
-/// <param name="Notes">What else is worth saying.</param>
+/// <summary>The immutable, combined result of inspecting all of a model's files.</summary>
+/// <param name="Facts">The metadata that goes into the catalogue entry.</param>
+/// <param name="Faults">Malformed or incomplete files, by path.</param>
+/// <param name="MissingShards">The first <see cref="ShardSets.MaxNamed"/> missing files.</param>
+/// <param name="Hazards">Safety warnings for each file.</param>
+/// <param name="Notes">Informational notes.</param>
 public sealed record ModelFacts(
     Facts Facts, ImmutableArray<Fault> Faults, ImmutableArray<string> MissingShards, ImmutableArray<Hazard> Hazards,
     ImmutableArray<string> Notes)
@@ -19,9 +19,9 @@ public sealed record ModelFacts(
         "tokenizer", "vocab", "embeddings", "lora",
     ];
 
-    /// <summary>Puts together what looking at each file gave.</summary>
-    /// <param name="files">One for each file.</param>
-    /// <param name="leftOut">Names beside them that are not taken; some say that a file is not whole.</param>
+    /// <summary>Combines the results of inspecting each file.</summary>
+    /// <param name="files">One result per file.</param>
+    /// <param name="leftOut">Paths excluded from the model. Some of them show that a file is incomplete.</param>
     public static ModelFacts Of(IReadOnlyList<FileFinding> files, IEnumerable<string>? leftOut = null)
     {
         var paths = new SortedSet<string>(files.Select(f => f.Path), StringComparer.Ordinal);
@@ -54,12 +54,12 @@ public sealed record ModelFacts(
             facts, faults, [.. missing.Take(ShardSets.MaxNamed)], hazards, [.. NotesOf(files, indexed, sets)]);
     }
 
-    /// <summary>Shards that lack of renamed ones: only their headers say how many there are.</summary>
+    /// <summary>Counts the missing shards of renamed sets, whose size is known only from their headers.</summary>
     private static int LackingSplits(IReadOnlyList<FileFinding> files) =>
         files.Where(f => f.Splits > 1 && ShardName.Parse(f.Path) is null).GroupBy(f => (f.Folder, f.Splits))
             .Sum(set => (set.Key.Splits - set.Count() % set.Key.Splits) % set.Key.Splits);
 
-    /// <summary>Files that end before what another one has in them.</summary>
+    /// <summary>Finds files that are shorter than the file referring to them requires.</summary>
     private static IEnumerable<Fault> TooShort(IReadOnlyList<FileFinding> files, List<NeededFile> needed)
     {
         if (needed.Count == 0) yield break;
@@ -68,10 +68,10 @@ public sealed record ModelFacts(
         foreach (var (path, bytes) in needed)
             if (sizes.TryGetValue(path, out var size) && size < bytes)
                 yield return new Fault(
-                    path, size, $"the file is truncated: it ends here, and its tensors reach to {bytes}");
+                    path, size, $"the file is truncated: it ends here, but its tensors extend to {bytes}");
     }
 
-    /// <summary>Of bytes that another file says to be its tensors, it is known what they are.</summary>
+    /// <summary>Collects hazards. A file that another declares as its tensor data is not reported as unknown.</summary>
     private static ImmutableArray<Hazard> HazardsOf(IReadOnlyList<FileFinding> files, List<NeededFile> needed)
     {
         var numbers = new SortedSet<string>(needed.Select(n => n.Path), StringComparer.Ordinal);
@@ -83,8 +83,8 @@ public sealed record ModelFacts(
     }
 
     /// <summary>
-    /// The indexes that count: one of which no file is here says nothing where its folder has the weights in another
-    /// form, for then its own were left out on purpose.
+    /// Returns the relevant indexes. An index with none of its shards present is ignored if its folder has the weights
+    /// in another format, because its shards were then omitted on purpose.
     /// </summary>
     private static IEnumerable<FileFinding> IndexedHere(IReadOnlyList<FileFinding> files)
     {
@@ -102,11 +102,11 @@ public sealed record ModelFacts(
         return (name.Length == rest.Length || WeightSets.IsOtherForm(rest)) && !IsSideFile(name);
     }
 
-    /// <summary>What a trainer or an adapter leaves beside the weights.</summary>
+    /// <summary>Whether the file is an auxiliary one that a trainer or adapter saves next to the weights.</summary>
     private static bool IsSideFile(string name) => _sideFiles.Any(
         start => name.StartsWith(start, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Headers say which files are weights; where there are none, the forms do.</summary>
+    /// <summary>Counts the weight files identified by headers or names, falling back to file kinds.</summary>
     private static int Present(
         IReadOnlyList<FileFinding> files, List<IndexedShard> indexed, List<NeededFile> needed, ShardSets sets)
     {
@@ -152,13 +152,13 @@ public sealed record ModelFacts(
         foreach (var file in files)
             if (file.Note.Length > 0)
                 yield return $"'{file.Path}' {file.Note}";
-        foreach (var path in sets.Duplicates) yield return $"'{path}' has the number of another shard of its set";
+        foreach (var path in sets.Duplicates) yield return $"'{path}' has the same number as another shard in its set";
         var byPath = new SortedDictionary<string, FileFinding>(StringComparer.Ordinal);
         foreach (var file in files) byPath[file.Path] = file;
         foreach (var shard in indexed)
             if (byPath.TryGetValue(shard.File, out var file) && file is { Form: FileForm.Safetensors, Fault: null }
                 && file.Tensors.Tensors != shard.Tensors)
                 yield return string.Create(CultureInfo.InvariantCulture,
-                    $"'{shard.File}' has {file.Tensors.Tensors} tensors, and the index says {shard.Tensors}");
+                    $"'{shard.File}' has {file.Tensors.Tensors} tensors, but the index lists {shard.Tensors}");
     }
 }

@@ -4,8 +4,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// 64 bits that stand for a name, so that a million names need not be kept. Two names with one hash would be taken for
-/// one; that needs about 2^32 names, or somebody who only harms a file of his own.
+/// A 64-bit hash of a name, so that a million names need not be stored. Colliding names are treated as duplicates. That
+/// takes about 2^32 names, or an attacker, who would harm only their own file.
 /// </summary>
 internal static class NameHash
 {

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>A file without which another one is of no use.</summary>
-/// <param name="Path">Relative to what names it.</param>
-/// <param name="Bytes">How long it has to be at least; 0 where that is not known.</param>
+/// <summary>A file that another file requires.</summary>
+/// <param name="Path">Path relative to the referring file.</param>
+/// <param name="Bytes">Minimum size; 0 if unknown.</param>
 public sealed record NeededFile(string Path, long Bytes);

@@ -5,14 +5,14 @@ using WeightSwarm.Core.Common.Names;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// Walks an ONNX file (onnx/onnx.proto), which is one protobuf message, for the files in which its tensors lie. The
-/// numbers themselves are skipped. A file that ends within one of its fields is truncated.
+/// Scans an ONNX file (onnx/onnx.proto), a single protobuf message, for references to external tensor files. Tensor
+/// data is skipped. A file that ends within a field is reported as truncated.
 /// </summary>
-/// <param name="file">Relative path, for faults.</param>
+/// <param name="file">Relative path, for error messages.</param>
 /// <param name="fileBytes">The file's size.</param>
 public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, LongestItem)
 {
-    /// <summary>The most files that are told apart.</summary>
+    /// <summary>Maximum number of external files tracked.</summary>
     public const int MaxFiles = 10_000;
 
     private const int LongestItem = 1 << 16;
@@ -24,10 +24,10 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
     private string _key = "", _location = "";
     private long _offset, _length;
 
-    /// <summary>Messages of ONNX that lead to tensors.</summary>
+    /// <summary>The ONNX messages and fields that lead to tensors.</summary>
     private enum Kind { None, Model, Graph, Node, Attribute, Function, Sparse, Tensor, Entry, Key, Value }
 
-    /// <summary>Files with tensors, relative to the folder of this one, and how long each has to be at least.</summary>
+    /// <summary>External tensor files, relative to this file's folder, with their minimum sizes.</summary>
     public ImmutableArray<NeededFile> Needed => [.. _files.Select(f => new NeededFile(f.Key, f.Value))];
 
     /// <inheritdoc/>
@@ -49,7 +49,7 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
                 return at;
             case 2: return Number(window, ref at, out var length) ? Field(window, (int)(tag >> 3), length, at) : 0;
             default:
-                Fail(Position, "it is no ONNX: a field has a type that protobuf does not have");
+                Fail(Position, "it is not valid ONNX: a field has an unknown protobuf wire type");
                 return 0;
         }
     }
@@ -59,7 +59,7 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
     {
         while (_open.Count > 1) Close();
         if (Position >= fileBytes) Done();
-        else Fail(fileBytes, "the file ends within a field of its ONNX");
+        else Fail(fileBytes, "the file ends within an ONNX field");
     }
 
     private int Field(ReadOnlySpan<byte> window, int field, ulong length, int at)
@@ -68,8 +68,8 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
         if (end > _open.Peek().End)
         {
             Fail(end > fileBytes ? fileBytes : Position, end > fileBytes
-                ? $"the file is truncated: it ends here, and one of its fields reaches to {end}"
-                : "it is no ONNX: a field reaches beyond the message that it is in");
+                ? $"the file is truncated: it ends here, but one of its fields extends to {end}"
+                : "it is not valid ONNX: a field extends beyond its enclosing message");
             return 0;
         }
         var kind = Below(_open.Peek().Kind, field);
@@ -86,7 +86,7 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
 
     private void Jump(long bytes, int at)
     {
-        if (Position + at + bytes > fileBytes) Fail(fileBytes, "the file ends within a field of its ONNX");
+        if (Position + at + bytes > fileBytes) Fail(fileBytes, "the file ends within an ONNX field");
         else Skip(bytes);
     }
 
@@ -126,7 +126,7 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
         _ => Kind.None,
     };
 
-    /// <summary>A number of protobuf, 7 bits in a byte, the lowest first; false when it has not all come.</summary>
+    /// <summary>Reads a protobuf varint. Returns false if it is incomplete or invalid.</summary>
     private bool Number(ReadOnlySpan<byte> window, ref int at, out ulong number)
     {
         number = 0;
@@ -137,7 +137,7 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
             number |= (ulong)(octet & 0x7F) << shift;
             if (octet < 0x80) return true;
         }
-        Fail(Position, "it is no ONNX: a number of protobuf has more than ten bytes");
+        Fail(Position, "it is not valid ONNX: a protobuf varint is longer than ten bytes");
         return false;
     }
 }

@@ -4,20 +4,20 @@ using System.Text.RegularExpressions;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// The name of a piece of a file that was cut by size, because hubs and disks take no larger ones: X.gguf.part1of2,
-/// X.gguf-split-a, X.gguf.001, X.gguf.partaa. Joined in order the pieces are the file again.
+/// The name of one part of a file that was split to fit a size limit: X.gguf.part1of2, X.gguf-split-a, X.gguf.001 or
+/// X.gguf.partaa. Concatenating the parts in order restores the file.
 /// </summary>
-/// <param name="Whole">Path of the file that was cut.</param>
-/// <param name="Lead">What stands between it and the number.</param>
-/// <param name="Number">From 0 for letters; as written for digits.</param>
-/// <param name="Width">Characters of the number.</param>
-/// <param name="HasLetters">It is written in letters: a, b or aa, ab.</param>
-/// <param name="Total">How many pieces there are; 0 where the name does not tell.</param>
-/// <param name="Tail">What follows the number, such as "of2".</param>
+/// <param name="Whole">Path of the original file.</param>
+/// <param name="Lead">The text between the original name and the number.</param>
+/// <param name="Number">The part number: zero-based for letters, as written for digits.</param>
+/// <param name="Width">Number of characters in the part number.</param>
+/// <param name="HasLetters">Whether the number is written in letters: a, b or aa, ab.</param>
+/// <param name="Total">Number of parts; 0 if the name does not give it.</param>
+/// <param name="Tail">The text after the number, such as "of2".</param>
 internal sealed record PartName(
     string Whole, string Lead, int Number, int Width, bool HasLetters, int Total, string Tail)
 {
-    // From the right most names fail at their last letter; a model may have a hundred thousand.
+    // Right to left, most names fail at their last character. A model may have 100,000 names.
     private const RegexOptions Options =
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.RightToLeft;
 
@@ -26,14 +26,14 @@ internal sealed record PartName(
         new(
             "^(.+?)([-._]?(?:part|split|chunk|piece)[-._]?)([0-9]{1,5}|[a-j]|a[a-z]{1,2})([-_]?of[-_]?([0-9]{1,5}))?$",
             Options),
-        // Without a word before it: what 7-Zip, HJSplit and split(1) write.
+        // A bare suffix, as written by 7-Zip, HJSplit and split(1).
         new("^(.+)([.])([0-9]{2,4}|a[a-z]{1,2})()()$", Options),
     ];
 
-    /// <summary>What all pieces of one file have in common.</summary>
+    /// <summary>A key shared by all parts of one file.</summary>
     public string Set => $"{Whole}{Lead}*{Tail}";
 
-    /// <summary>Reads the name of a piece of a weight file; null for any other path.</summary>
+    /// <summary>Parses the path of a part of a split weight file. Returns null for any other path.</summary>
     public static PartName? Parse(string path)
     {
         var folder = path.LastIndexOf('/') + 1;
@@ -52,7 +52,7 @@ internal sealed record PartName(
         return null;
     }
 
-    /// <summary>The path of another piece of the same file.</summary>
+    /// <summary>Returns the path of another part of the same file.</summary>
     public string Sibling(int number) => $"{Whole}{Lead}{(HasLetters
         ? Letters(number) : number.ToString(CultureInfo.InvariantCulture).PadLeft(Width, '0'))}{Tail}";
 

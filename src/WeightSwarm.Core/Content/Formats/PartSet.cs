@@ -2,17 +2,17 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>The pieces of one file that was cut by size. Immutable.</summary>
-/// <param name="Whole">Path of the file that was cut.</param>
-/// <param name="Parts">Paths of those that are here, in order.</param>
-/// <param name="Missing">Paths of those that lack, as far as the names of the others tell.</param>
-/// <param name="Next">Path of the one that would follow the last; null where the names say that there is none.</param>
+/// <summary>The immutable set of parts of one file that was split by size.</summary>
+/// <param name="Whole">Path of the original file.</param>
+/// <param name="Parts">Paths of the parts present, in order.</param>
+/// <param name="Missing">Paths of the missing parts, as far as the other names reveal them.</param>
+/// <param name="Next">Path of the part that would follow the last one; null if the names give the total.</param>
 public sealed record PartSet(
     string Whole, ImmutableArray<string> Parts, ImmutableArray<string> Missing, string? Next)
 {
     private const int MaxParts = 10_000;
 
-    /// <summary>Puts together the pieces among the paths of a model.</summary>
+    /// <summary>Groups the split-file parts among a model's paths.</summary>
     public static ImmutableArray<PartSet> Of(IEnumerable<string> paths) =>
     [
         .. paths.Select(path => (Path: path, Name: PartName.Parse(path))).Where(part => part.Name is not null)
@@ -24,7 +24,7 @@ public sealed record PartSet(
     {
         parts.Sort((a, b) => a.Name.Number.CompareTo(b.Name.Number));
         var name = parts[0].Name;
-        // Letters begin with a; numbers with 1, or with 0 where there is one.
+        // Letters start at a. Numbers start at 1, or at 0 if that part exists.
         var first = name.HasLetters || name.Number == 0 ? 0 : 1;
         var last = name.Total > 0 ? name.Total - 1 + first : parts[^1].Name.Number;
         var numbers = new SortedSet<int>(parts.Select(part => part.Name.Number));

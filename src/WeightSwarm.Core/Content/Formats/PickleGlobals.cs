@@ -1,9 +1,9 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// What a pickle of tensors may name: what torch.load(weights_only=True) allows (torch/_weights_only_unpickler.py), and
-/// what NumPy's arrays need, by their exact names; and the settings that trainers save beside a model, which are
-/// classes that only hold values. A dotted name within a module is never among them.
+/// The allow-list of globals for a tensor pickle. It has the exact names that torch.load(weights_only=True) permits
+/// (torch/_weights_only_unpickler.py) and that NumPy arrays need, plus the data-only settings classes that trainers
+/// save with a model. A dotted name within a module is never allowed.
 /// </summary>
 internal static class PickleGlobals
 {
@@ -18,7 +18,7 @@ internal static class PickleGlobals
             _ => false,
         };
 
-    // Of training_args.bin and its like.
+    // Packages whose classes appear in training_args.bin and similar files.
     private static readonly string[] _trainers =
     [
         "transformers", "accelerate", "trl", "peft", "sentence_transformers", "setfit", "llamafactory", "llmtuner",
@@ -31,11 +31,13 @@ internal static class PickleGlobals
         "Level", "Backend", "Kwargs", "Samplers",
     ];
 
-    /// <summary>A class of a trainer's whose name says that it holds settings, or one of their values.</summary>
+    /// <summary>
+    /// Whether the global is a trainer's settings class, judging by name, or a value type used in one.
+    /// </summary>
     private static bool IsSetting(string module, string name) =>
         module == "datetime" && name is "timedelta" or "datetime"
         || module == "pathlib" && name is "PosixPath" or "PurePosixPath" or "WindowsPath"
-        // Many projects have a class of that name of their own.
+        // Many projects define their own class with this name.
         || name.EndsWith("TrainingArguments", StringComparison.Ordinal) && name.All(char.IsAsciiLetterOrDigit)
         || _trainers.Contains(module.Split('.')[0], StringComparer.Ordinal)
             && name.Length > 0 && char.IsAsciiLetterUpper(name[0]) && !name.Contains('.', StringComparison.Ordinal)
@@ -73,7 +75,7 @@ internal static class PickleGlobals
     private static bool IsTensor(string name) =>
         name.EndsWith("Tensor", StringComparison.Ordinal) && IsElement(name[..^"Tensor".Length]);
 
-    /// <summary>Types of elements, and the schemes by which tensors are quantised.</summary>
+    /// <summary>Whether the name is an element type or a quantisation scheme.</summary>
     private static bool IsDtype(string name) => name is "bool" or "bfloat16" or "complex32" or "complex64"
         or "complex128" or "float16" or "float32" or "float64" or "float8_e4m3fn" or "float8_e4m3fnuz" or "float8_e5m2"
         or "float8_e5m2fnuz" or "float8_e8m0fnu" or "float4_e2m1fn_x2" or "qint8" or "qint32" or "quint8" or "quint4x2"
