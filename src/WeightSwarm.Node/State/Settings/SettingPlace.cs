@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace WeightSwarm.Node.State.Settings;
 
-/// <summary>Who set a value; each wins over those before it.</summary>
+/// <summary>The source of a value, in ascending order of precedence.</summary>
 public enum SettingSource
 {
-    /// <summary>Nobody.</summary>
+    /// <summary>The built-in default.</summary>
     Standard,
     /// <summary>The configuration file.</summary>
     File,
@@ -13,17 +13,17 @@ public enum SettingSource
     Environment,
     /// <summary>The daemon's command line.</summary>
     Flag,
-    /// <summary>A command to the running daemon, which keeps it.</summary>
+    /// <summary>A command sent to the running daemon, which stores the value.</summary>
     Command,
 }
 
-/// <summary>Where a value stands, so that its owner finds it.</summary>
-/// <param name="Source">Who set it.</param>
-/// <param name="Name">Path of the file, or name of the variable, option or command.</param>
-/// <param name="Line">Of the file, from 1; 0: of none.</param>
+/// <summary>The location where a value was set, so that the owner can find it.</summary>
+/// <param name="Source">The kind of source.</param>
+/// <param name="Name">The file's path, or the name of the variable, option or command.</param>
+/// <param name="Line">One-based line number in the file; 0 if there is none.</param>
 public readonly record struct SettingPlace(SettingSource Source, string Name, int Line = 0)
 {
-    /// <summary>Nobody said anything.</summary>
+    /// <summary>The location of a default value.</summary>
     public static SettingPlace Standard { get; } = new(SettingSource.Standard, "default");
 
     /// <summary>"/etc/weightswarm/weightswarm.toml:3", "WEIGHTSWARM_LISTEN", "--listen" or "default".</summary>
@@ -31,14 +31,14 @@ public readonly record struct SettingPlace(SettingSource Source, string Name, in
         Line == 0 ? Name : string.Create(CultureInfo.InvariantCulture, $"{Name}:{Line}");
 }
 
-/// <summary>What is wrong with one value, or with one line.</summary>
-/// <param name="Place">Where it stands.</param>
-/// <param name="Setting">As in the table; empty: none is known.</param>
-/// <param name="Value">What was written; may be empty.</param>
-/// <param name="Problem">What is wrong, and the remedy.</param>
+/// <summary>An error in one value or line.</summary>
+/// <param name="Place">The error's location.</param>
+/// <param name="Setting">The setting's name; empty if unknown.</param>
+/// <param name="Value">The text as written; may be empty.</param>
+/// <param name="Problem">The error message, including the remedy.</param>
 public sealed record SettingFault(SettingPlace Place, string Setting, string Value, string Problem)
 {
-    /// <summary>In one line.</summary>
+    /// <summary>Formats the error as one line.</summary>
     public override string ToString() =>
         Setting.Length == 0 || Place.Source != SettingSource.File ? $"{Place}: {Problem}"
             : $"{Place}: {Setting}: {Problem}";

@@ -5,65 +5,66 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.State.Settings;
 
 /// <summary>
-/// Every setting of the daemon. The file, the variables, the options, their errors, the sample file and the page of the
-/// docs all come from here.
+/// Defines every daemon setting. Parsing of the file, variables and options, their error messages, the sample file and
+/// the documentation page all derive from this table.
 /// </summary>
 public static class SettingTable
 {
-    /// <summary>Where gossip and BitTorrent listen.</summary>
+    /// <summary>The listen address for gossip and BitTorrent.</summary>
     public static Setting Listen { get; } = new(
         "network.listen", SettingKind.Address, "::",
-        "The address that gossip and BitTorrent listen on: :: is all of IPv4 and IPv6, 0.0.0.0 all of IPv4; on a "
-        + "loopback address nothing leaves this machine")
+        "Listen address for gossip and BitTorrent: :: for all IPv4 and IPv6 addresses, 0.0.0.0 for all IPv4 " +
+        "addresses; with a loopback address no traffic leaves this machine")
     {
         Variable = "WEIGHTSWARM_LISTEN",
         Flag = "--listen",
     };
 
-    /// <summary>TCP port of gossip.</summary>
+    /// <summary>TCP port for gossip.</summary>
     public static Setting GossipPort { get; } = Port(
-        "gossip", DaemonOptions.DefaultGossipPort, "TCP port of gossip; 0: any free one");
+        "gossip", DaemonOptions.DefaultGossipPort, "TCP port for gossip; 0 picks a free port");
 
-    /// <summary>TCP and UDP port of BitTorrent.</summary>
+    /// <summary>TCP and UDP port for BitTorrent.</summary>
     public static Setting TorrentPort { get; } = Port(
-        "torrent", DaemonOptions.DefaultTorrentPort, "TCP and UDP port of BitTorrent; 0: any free one");
+        "torrent", DaemonOptions.DefaultTorrentPort, "TCP and UDP port for BitTorrent; 0 picks a free port");
 
-    /// <summary>TCP port of the local web.</summary>
+    /// <summary>TCP port of the local HTTP server.</summary>
     public static Setting HttpPort { get; } = Port(
-        "http", DaemonOptions.DefaultHttpPort, "TCP port of the local web, on 127.0.0.1 only; 0: any free one");
+        "http", DaemonOptions.DefaultHttpPort,
+        "TCP port of the local HTTP server, on 127.0.0.1 only; 0 picks a free port");
 
-    /// <summary>TCP port for other machines of the local network.</summary>
+    /// <summary>TCP port that serves models to the LAN.</summary>
     public static Setting LanPort { get; } = new(
         "network.lan-port", SettingKind.Port, "",
-        "TCP port under which other machines of the local network may load models; without it none may")
+        "TCP port that serves models to other machines on the local network; disabled if not set")
     {
         Variable = "WEIGHTSWARM_LAN_PORT",
         Flag = "--lan-port",
         Example = "6893",
     };
 
-    /// <summary>Whether origins may be near.</summary>
+    /// <summary>Whether origins on this machine or at private addresses are allowed.</summary>
     public static Setting LocalOrigins { get; } = new(
         "network.local-origins", SettingKind.YesOrNo, "false",
-        "Fetch from the origins of models on this machine and on private networks, too")
+        "Also allow downloads from model origins on this machine or at private IP addresses")
     {
         Variable = "WEIGHTSWARM_LOCAL_ORIGINS",
         Flag = "--local-origins",
     };
 
-    /// <summary>Whether this node looks at origins.</summary>
+    /// <summary>Whether this node checks the availability of origins.</summary>
     public static Setting WatchOrigins { get; } = new(
         "network.watch-origins", SettingKind.YesOrNo, "true",
-        "Look once a week whether the models that this node keeps can still be had where they came from")
+        "Check once a week whether the models on this node are still available from their origins")
     {
         Variable = "WEIGHTSWARM_WATCH_ORIGINS",
         IsLive = true,
     };
 
-    /// <summary>Entrances of the DHT.</summary>
+    /// <summary>DHT bootstrap nodes.</summary>
     public static Setting DhtNodes { get; } = new(
         "network.dht-nodes", SettingKind.DhtNode, "",
-        "Nodes through which the DHT is entered, in place of the mainline's own")
+        "DHT bootstrap nodes to use instead of the standard mainline ones")
     {
         Variable = "WEIGHTSWARM_DHT_NODES",
         Flag = "--dht-node",
@@ -71,9 +72,9 @@ public static class SettingTable
         Example = "dht.example.org:6881",
     };
 
-    /// <summary>Sent to other machines.</summary>
+    /// <summary>The upload rate limit.</summary>
     public static Setting Upload { get; } = new(
-        "limits.upload", SettingKind.Rate, "unlimited", "Sent to other machines, per second, at most")
+        "limits.upload", SettingKind.Rate, "unlimited", "Maximum upload rate to other machines")
     {
         Variable = "WEIGHTSWARM_UPLOAD",
         Flag = "--upload",
@@ -81,9 +82,9 @@ public static class SettingTable
         Example = "5 MB/s",
     };
 
-    /// <summary>Received from other machines.</summary>
+    /// <summary>The download rate limit.</summary>
     public static Setting Download { get; } = new(
-        "limits.download", SettingKind.Rate, "unlimited", "Received from other machines, per second, at most")
+        "limits.download", SettingKind.Rate, "unlimited", "Maximum download rate from other machines")
     {
         Variable = "WEIGHTSWARM_DOWNLOAD",
         Flag = "--download",
@@ -91,28 +92,29 @@ public static class SettingTable
         Example = "20 MB/s",
     };
 
-    /// <summary>When the other two of its section hold.</summary>
+    /// <summary>The time windows in which a schedule section's rates apply.</summary>
     public static Setting ScheduleTimes { get; } = Scheduled(
         "when", SettingKind.Times, "mon-fri 08:00-18:00",
-        "When the rates of this section hold, by this machine's clock; the section may be written several times") with
+        "When this section's rates apply, in this machine's local time; the section may be repeated") with
     {
         IsList = true,
         IsNeeded = true,
     };
 
-    /// <summary>As <see cref="Upload"/>, at these times.</summary>
+    /// <summary>Overrides <see cref="Upload"/> during the scheduled times.</summary>
     public static Setting ScheduleUpload { get; } = Scheduled(
-        "upload", SettingKind.Rate, "500 kB/s", "Sent at these times; without it: as at other times");
+        "upload", SettingKind.Rate, "500 kB/s",
+        "Maximum upload rate at these times; if not set, the same as at other times");
 
-    /// <summary>As <see cref="Download"/>, at these times.</summary>
+    /// <summary>Overrides <see cref="Download"/> during the scheduled times.</summary>
     public static Setting ScheduleDownload { get; } = Scheduled(
-        "download", SettingKind.Rate, "2 MB/s", "Received at these times; without it: as at other times");
+        "download", SettingKind.Rate, "2 MB/s",
+        "Maximum download rate at these times; if not set, the same as at other times");
 
-    /// <summary>How much is donated in <see cref="DonationPath"/>.</summary>
+    /// <summary>The space donated in <see cref="DonationPath"/>.</summary>
     public static Setting DonationSize { get; } = new(
         "donations.size", SettingKind.Size, "",
-        "Disk space that the swarm may use, one such section for each folder; 'weightswarm donate 0 PATH' takes it "
-        + "back")
+        "Disk space to donate to the network, with one section per folder; 'weightswarm donate 0 PATH' takes it back")
     {
         Example = "500GB",
         IsRepeated = true,
@@ -120,73 +122,73 @@ public static class SettingTable
         IsLive = true,
     };
 
-    /// <summary>Where it is donated.</summary>
+    /// <summary>The donation folder.</summary>
     public static Setting DonationPath { get; } = new(
         "donations.path", SettingKind.Folder, "",
-        "The folder, which has to be there; without it: 'donation' in the state folder")
+        "The donation folder, which must exist; defaults to 'donation' in the state folder")
     {
         Example = "/mnt/disk2/weightswarm",
         IsRepeated = true,
         IsLive = true,
     };
 
-    /// <summary>Whether weights move while the machine runs on its battery.</summary>
+    /// <summary>Whether transfers and checks continue on battery power.</summary>
     public static Setting WorkOnBattery { get; } = new(
         "pause.work-on-battery", SettingKind.YesOrNo, "false",
-        "Send, fetch and check weights while this machine runs on its battery, too")
+        "Keep uploading, downloading and verifying while this machine is on battery power")
     {
         Variable = "WEIGHTSWARM_WORK_ON_BATTERY",
         Flag = "--work-on-battery",
         IsLive = true,
     };
 
-    /// <summary>Whether weights move over a link that is paid for by volume.</summary>
+    /// <summary>Whether transfers and checks continue on a metered connection.</summary>
     public static Setting WorkOnMetered { get; } = new(
         "pause.work-on-metered", SettingKind.YesOrNo, "false",
-        "Send, fetch and check weights while NetworkManager calls the connection metered, too")
+        "Keep uploading, downloading and verifying while NetworkManager reports a metered connection")
     {
         Variable = "WEIGHTSWARM_WORK_ON_METERED",
         Flag = "--work-on-metered",
         IsLive = true,
     };
 
-    /// <summary>Who is told when something is wrong.</summary>
+    /// <summary>The recipients of problem notifications.</summary>
     public static Setting NotifyTo { get; } = new(
         "notify.to", SettingKind.Receiver, "",
-        "Who is told when something needs you, beside those of 'weightswarm notify add': mail addresses, webhooks and "
-        + "programs")
+        "Mail addresses, webhooks and programs to notify when something needs your attention, in addition to those " +
+        "from 'weightswarm notify add'")
     {
         IsList = true,
         IsLive = true,
         Example = "anna@example.org",
     };
 
-    /// <summary>Who is told that the node runs.</summary>
+    /// <summary>The recipients of heartbeats.</summary>
     public static Setting NotifyAlive { get; } = new(
         "notify.alive", SettingKind.Receiver, "",
-        "Webhooks that are called every five minutes while the node runs, so that somebody else can tell when it does "
-        + "not")
+        "Webhooks to call every five minutes while the node is running, so that an external monitor can detect when " +
+        "it stops")
     {
         IsList = true,
         IsLive = true,
         Example = "https://hc.example.org/ping/nas",
     };
 
-    /// <summary>Where mail is handed over.</summary>
+    /// <summary>The port of the local mail server.</summary>
     public static Setting SmtpPort { get; } = new(
-        "notify.smtp-port", SettingKind.Port, "25", "The port of this machine's mail server, on 127.0.0.1");
+        "notify.smtp-port", SettingKind.Port, "25", "Port of this machine's mail server, on 127.0.0.1");
 
-    /// <summary>How much is logged.</summary>
+    /// <summary>The minimum log level.</summary>
     public static Setting LogLevel { get; } = new(
         "log.level", SettingKind.Level, "information",
-        "How much the log says: trace, debug, information, warning, error, critical or none")
+        "Log level: trace, debug, information, warning, error, critical or none")
     {
         Variable = "WEIGHTSWARM_LOG",
         Flag = "--log",
         IsLenient = true,
     };
 
-    /// <summary>All of them, in the order of the sample file.</summary>
+    /// <summary>All settings, in the order of the sample file.</summary>
     public static ImmutableArray<Setting> All { get; } =
     [
         Listen, GossipPort, TorrentPort, HttpPort, LanPort, LocalOrigins, WatchOrigins, DhtNodes,

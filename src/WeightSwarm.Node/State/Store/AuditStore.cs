@@ -3,25 +3,25 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A signed answer that failed an audit, with what it answers.</summary>
-/// <param name="Copy">What was audited.</param>
+/// <summary>A signed response that failed an audit, together with its challenge.</summary>
+/// <param name="Copy">The audited replica.</param>
 /// <param name="AtMs">Unix milliseconds.</param>
-/// <param name="Fault">What is wrong with it, in words.</param>
-/// <param name="Challenge">The Challenge as it was sent.</param>
-/// <param name="Answer">The Answer as it came, signed by the holder.</param>
+/// <param name="Fault">A description of the failure.</param>
+/// <param name="Challenge">The Challenge message as sent.</param>
+/// <param name="Answer">The Answer message as received, signed by the holder.</param>
 internal sealed record AuditEvidence(CopyKey Copy, long AtMs, string Fault, byte[] Challenge, byte[] Answer);
 
-/// <summary>Keeps what this node's audits found, over restarts. May be called from any thread.</summary>
+/// <summary>Persists the results of this node's audits. Thread-safe.</summary>
 internal sealed class AuditStore
 {
-    /// <summary>Answers that failed, at most; the newest are kept.</summary>
+    /// <summary>Maximum number of failed responses stored; the newest are kept.</summary>
     public const int MaxEvidence = 64;
 
     private readonly Database _database;
 
     internal AuditStore(Database database) => _database = database;
 
-    /// <summary>What is kept of each copy.</summary>
+    /// <summary>Loads the audit state of every replica.</summary>
     public IReadOnlyList<KeyValuePair<CopyKey, CopyAudits>> Load() => _database.Read(session => session.Query(
         "SELECT holder, model, slice, passed_ms, failed_ms, fault, denied_ms, denied_start_ms, restart_ms, " +
         "leaves_since, passes, fails, unclear, offline FROM audit_copy ORDER BY holder, model, slice",
@@ -40,7 +40,7 @@ internal sealed class AuditStore
             Offline = row.GetInt32(13),
         })));
 
-    /// <summary>Keeps or forgets, in order.</summary>
+    /// <summary>Saves or deletes the audit state of each given replica.</summary>
     public void Save(IEnumerable<CoreOutput.AuditsKept> kept)
     {
         var all = kept.ToList();
@@ -60,7 +60,7 @@ internal sealed class AuditStore
         });
     }
 
-    /// <summary>Keeps an answer that failed; of one copy the newest.</summary>
+    /// <summary>Stores a failed response, replacing any earlier one for the same replica.</summary>
     public void Keep(AuditEvidence evidence) => _database.Write(session =>
     {
         session.Execute(
@@ -73,7 +73,7 @@ internal sealed class AuditStore
             "(SELECT rowid FROM audit_evidence ORDER BY at_ms DESC, rowid DESC LIMIT $most)", ("$most", MaxEvidence));
     });
 
-    /// <summary>The answers that failed, the newest first.</summary>
+    /// <summary>Returns the failed responses, newest first.</summary>
     public IReadOnlyList<AuditEvidence> Evidence() => _database.Read(session => session.Query(
         "SELECT holder, model, slice, at_ms, fault, challenge, answer FROM audit_evidence " +
         "ORDER BY at_ms DESC, rowid DESC",

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>How values lie in columns.</summary>
+/// <summary>Converts values to and from their column representation.</summary>
 internal static class Columns
 {
     internal static byte[] Bytes(this SqliteDataReader row, int column) => row.GetFieldValue<byte[]>(column);

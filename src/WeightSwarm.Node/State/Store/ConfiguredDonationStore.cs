@@ -2,12 +2,14 @@ using System.Globalization;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A donation as the configuration made it: where it is otherwise, a command changed it.</summary>
-/// <param name="Id">Of the donation.</param>
-/// <param name="Bytes">Its quota.</param>
+/// <summary>
+/// A donation as the configuration created it. Any difference from the current state was made by a command.
+/// </summary>
+/// <param name="Id">The donation's id.</param>
+/// <param name="Bytes">The donation's quota.</param>
 internal sealed record ConfiguredDonation(Guid Id, long Bytes);
 
-/// <summary>Keeps what was donated because the configuration says so. May be called from any thread.</summary>
+/// <summary>Records the donations created from the configuration. Thread-safe.</summary>
 internal sealed class ConfiguredDonationStore
 {
     private const string Prefix = "configured-donation:";
@@ -16,8 +18,8 @@ internal sealed class ConfiguredDonationStore
 
     internal ConfiguredDonationStore(Database database) => _database = database;
 
-    /// <summary>What was made of a path; null: nothing yet.</summary>
-    /// <param name="path">As the configuration has it.</param>
+    /// <summary>Returns the donation created for a path, or null if there is none yet.</summary>
+    /// <param name="path">The path as written in the configuration.</param>
     public ConfiguredDonation? Get(string path) => _database.Read(session => session.Query(
             "SELECT value FROM meta WHERE key = $key", row => row.GetString(0), ("$key", Prefix + path)))
         .Select(text => text.Split(' '))
@@ -25,7 +27,7 @@ internal sealed class ConfiguredDonationStore
             Guid.Parse(parts[0]), long.Parse(parts[1], CultureInfo.InvariantCulture)))
         .FirstOrDefault();
 
-    /// <summary>Remembers it, durably.</summary>
+    /// <summary>Durably records the donation created for a path.</summary>
     public void Save(string path, ConfiguredDonation made) => _database.Write(
         "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $made)", ("$key", Prefix + path),
         ("$made", string.Create(CultureInfo.InvariantCulture, $"{made.Id} {made.Bytes}")));

@@ -3,30 +3,28 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>How a read of content ended.</summary>
+/// <summary>The result of reading content.</summary>
 internal enum ContentOutcome
 {
-    /// <summary>Here, and its hash is right.</summary>
+    /// <summary>The content is present and matches its hash.</summary>
     Found,
-    /// <summary>Not here.</summary>
+    /// <summary>The content is not stored.</summary>
     Absent,
-    /// <summary>
-    /// It was here with a wrong hash; the file was moved to the quarantine and is absent from now on.
-    /// </summary>
+    /// <summary>The content did not match its hash. The file was quarantined and is now absent.</summary>
     Quarantined,
-    /// <summary>The disk does not give it; it stays where it is.</summary>
+    /// <summary>The file could not be read and was left in place.</summary>
     Unreadable,
 }
 
-/// <summary>The end of a read.</summary>
-/// <param name="Outcome">How it ended.</param>
-/// <param name="Bytes">The content when found; else null.</param>
-/// <param name="Detail">What was wrong, for the log; empty when nothing was.</param>
+/// <summary>The result of a content read.</summary>
+/// <param name="Outcome">The kind of result.</param>
+/// <param name="Bytes">The content if found, otherwise null.</param>
+/// <param name="Detail">An error description for the log; empty if there was no error.</param>
 internal sealed record ContentRead(ContentOutcome Outcome, byte[]? Bytes, string Detail);
 
 /// <summary>
-/// Manifests and .torrents by their SHA-256, one file each: content/HH/HASH under the state folder. Written atomically,
-/// and hashed again on every read, so that nothing unverified is served. May be called from any thread.
+/// Stores manifests and .torrent files by SHA-256, as content/HH/HASH under the state folder. Files are written
+/// atomically and hashed on every read, so nothing unverified is served. Thread-safe.
 /// </summary>
 internal sealed class ContentStore
 {
@@ -45,7 +43,7 @@ internal sealed class ContentStore
                 File.Delete(left);
     }
 
-    /// <summary>Keeps the bytes, durably, and answers their hash. Repeatable.</summary>
+    /// <summary>Stores the bytes durably and returns their hash. Idempotent.</summary>
     /// <exception cref="IOException">The disk is full or faulty.</exception>
     public Hash256 Put(ReadOnlySpan<byte> bytes)
     {
@@ -62,7 +60,7 @@ internal sealed class ContentStore
         return hash;
     }
 
-    /// <summary>The bytes of that hash, checked now.</summary>
+    /// <summary>Reads and verifies the content with the given hash.</summary>
     public ContentRead Read(Hash256 hash)
     {
         var path = PathOf(hash);
@@ -82,17 +80,17 @@ internal sealed class ContentStore
         return Hash256.Of(bytes) == hash ? new ContentRead(ContentOutcome.Found, bytes, "") : Quarantine(hash, path);
     }
 
-    /// <summary>Size in bytes of what is stored under that hash, unchecked; null when nothing is.</summary>
+    /// <summary>Returns the stored size in bytes without verifying the content, or null if it is absent.</summary>
     public long? SizeOf(Hash256 hash) =>
         FileFacts.Of(PathOf(hash)) is { Kind: FileKind.File } facts ? facts.Bytes : null;
 
-    /// <summary>Removes the content; nothing happens when it is not here.</summary>
+    /// <summary>Removes the content, if present.</summary>
     public void Remove(Hash256 hash)
     {
         if (SizeOf(hash) is not null) File.Delete(PathOf(hash));
     }
 
-    /// <summary>The hashes of everything stored, ascending, unchecked.</summary>
+    /// <summary>Lists all stored hashes in ascending order, without verifying the content.</summary>
     public IReadOnlyList<Hash256> List()
     {
         var hashes = new List<Hash256>();
@@ -119,7 +117,7 @@ internal sealed class ContentStore
         }
         catch (FileNotFoundException)
         {
-            // Another reader found the same damage and was first.
+            // Another reader has already quarantined the file.
             return new ContentRead(ContentOutcome.Absent, null, "");
         }
         return new ContentRead(

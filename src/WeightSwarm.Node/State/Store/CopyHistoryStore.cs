@@ -2,23 +2,23 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>From a moment on a model had so many copies.</summary>
+/// <summary>A model's replica count from a point in time onwards.</summary>
 /// <param name="Model">Model id.</param>
 /// <param name="SinceMs">Unix milliseconds.</param>
-/// <param name="Copies">Those that count, of the part that had the fewest.</param>
+/// <param name="Copies">The number of replicas that count, for the least replicated slice.</param>
 internal sealed record PastCopies(Hash256 Model, long SinceMs, int Copies);
 
 /// <summary>
-/// Keeps for a year how many copies each model had: one row for each change, and at most one an hour, which then says
-/// the fewest of that hour. Of a model that stays as it is there is one a month, so that a time in which nobody looked
-/// can be told from one in which nothing changed. May be called from any thread.
+/// Stores a year of replica counts per model: one row per change, and at most one per hour, holding that hour's
+/// minimum. An unchanged model gets one row per month, so that gaps in observation can be distinguished from periods
+/// without change. Thread-safe.
 /// </summary>
 internal sealed class CopyHistoryStore
 {
-    /// <summary>Changes within this time make one row, milliseconds.</summary>
+    /// <summary>Changes within this many milliseconds are merged into one row.</summary>
     public const long HourMs = 3_600_000;
 
-    /// <summary>After this time there is a new row in any case, milliseconds.</summary>
+    /// <summary>After this many milliseconds a new row is written even without a change.</summary>
     public const long MonthMs = 30 * 24 * HourMs;
 
     private const long KeptMs = 13 * MonthMs;
@@ -29,8 +29,8 @@ internal sealed class CopyHistoryStore
 
     internal CopyHistoryStore(Database database) => _database = database;
 
-    /// <summary>Takes down how many copies there are now; what is older than a year is forgotten.</summary>
-    /// <param name="counts">Each model once; others stay as they are.</param>
+    /// <summary>Records the current replica counts and deletes rows more than a year old.</summary>
+    /// <param name="counts">At most one count per model. Other models are unaffected.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
     public void Note(IEnumerable<(Hash256 Model, int Copies)> counts, long nowMs)
     {
@@ -53,24 +53,24 @@ internal sealed class CopyHistoryStore
         }
     }
 
-    /// <summary>What is known of a model, the oldest first.</summary>
+    /// <summary>Returns a model's history, oldest first.</summary>
     public IReadOnlyList<PastCopies> Of(Hash256 model) => _database.Read(session => session.Query(
         "SELECT since_ms, copies FROM copy_count WHERE model = $model ORDER BY since_ms",
         row => new PastCopies(model, row.GetInt64(0), row.GetInt32(1)), ("$model", model.ToArray())));
 
-    /// <summary>The row to write; null: what is written says it.</summary>
+    /// <summary>Returns the row to write, or null if no update is needed.</summary>
     private PastCopies? RowOf(Hash256 model, int copies, long nowMs)
     {
         if (_latest!.GetValueOrDefault(model) is not { } last) return new PastCopies(model, nowMs, copies);
         var age = nowMs - last.SinceMs;
-        // A clock that was set back writes over nothing.
+        // Do not overwrite history after the clock is set back.
         if (age < 0) return null;
         if (age < HourMs) return copies < last.Copies ? last with { Copies = copies } : null;
         return copies != last.Copies || age >= MonthMs ? new PastCopies(model, nowMs, copies) : null;
     }
 
     private Dictionary<Hash256, PastCopies> LoadLatest(long untilMs) => _database.Read(session => session.Query(
-        // SQLite takes the other columns from the row that has the greatest.
+        // SQLite takes the other columns from the row with the maximum.
         "SELECT model, max(since_ms), copies FROM copy_count WHERE since_ms <= $until GROUP BY model",
         row => new PastCopies(row.Hash(0), row.GetInt64(1), row.GetInt32(2)),
         ("$until", untilMs))).ToDictionary(row => row.Model);

@@ -4,15 +4,14 @@ using SQLitePCL;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// The one connection to the database file, behind a lock. A write is durable (WAL, synchronous=FULL) before it
-/// returns. Damage found at any time turns into <see cref="StoreCorruptException"/>, and from then on nothing is
-/// written.
+/// The single, lock-protected connection to the database file. Writes are durable (WAL, synchronous=FULL) before they
+/// return. Any corruption raises <see cref="StoreCorruptException"/> and blocks all further writes.
 /// </summary>
 internal sealed class Database : IDisposable
 {
     private const int NoCheckpointOnClose = 1006; // SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE
 
-    // PERM, BUSY, READONLY, IOERR, FULL, CANTOPEN, PROTOCOL: the machine's doing. Any other code is a bug of ours.
+    // PERM, BUSY, READONLY, IOERR, FULL, CANTOPEN and PROTOCOL come from the environment. Any other code is a bug.
     private static readonly int[] MachineErrors = [3, 5, 8, 10, 13, 14, 15];
 
     private readonly Lock _lock = new();
@@ -23,11 +22,10 @@ internal sealed class Database : IDisposable
 
     private Database(SqliteConnection connection, string path) => (_connection, _path) = (connection, path);
 
-    /// <summary>Where the file lies.</summary>
     internal string FilePath => _path;
 
     /// <summary>Checks the file, creates or migrates it, and opens it for reading and writing.</summary>
-    /// <exception cref="StoreCorruptException">The file is damaged, or no database.</exception>
+    /// <exception cref="StoreCorruptException">The file is corrupt or not a database.</exception>
     /// <exception cref="StoreException">The file is newer than this program, or cannot be opened.</exception>
     internal static Database Open(string path)
     {
@@ -46,13 +44,13 @@ internal sealed class Database : IDisposable
         }
     }
 
-    /// <summary>Reads; the session must not leave <paramref name="work"/>.</summary>
+    /// <summary>Runs a read. The session must not escape <paramref name="work"/>.</summary>
     internal T Read<T>(Func<SqlSession, T> work)
     {
         lock (_lock) return Guard(() => work(new SqlSession(_connection)));
     }
 
-    /// <summary>Does all of <paramref name="work"/> or nothing; it is on disk when this returns.</summary>
+    /// <summary>Runs <paramref name="work"/> in a transaction, which is on disk when this returns.</summary>
     internal T Write<T>(Func<SqlSession, T> work)
     {
         lock (_lock)
@@ -63,12 +61,13 @@ internal sealed class Database : IDisposable
             });
     }
 
-    /// <summary>Runs one statement in a transaction of its own; answers the number of rows changed.</summary>
+    /// <summary>Runs one statement in its own transaction and returns the number of rows changed.</summary>
     internal int Write(string sql, params (string Name, object? Value)[] values) =>
         Write(session => session.Execute(sql, values));
 
-    /// <summary>Calls with the name of the table for each row that is added, changed or deleted, within the
-    /// write.</summary>
+    /// <summary>
+    /// Registers a callback that runs during a write for each inserted, updated or deleted row, with its table name.
+    /// </summary>
     internal void OnChange(Action<string, RowChange> changed)
     {
         lock (_lock)
@@ -77,15 +76,15 @@ internal sealed class Database : IDisposable
     }
 
     /// <summary>
-    /// Copies all that is in the file, as it is at the end of the call. Reads and writes go on between its steps, and
-    /// what they change is in the copy.
+    /// Makes an online backup. Reads and writes continue between steps, and the copy reflects the state at the end of
+    /// the call.
     /// </summary>
-    /// <param name="path">Where nothing is yet.</param>
-    /// <param name="cancellation">Ends it; the copy is then of no use.</param>
+    /// <param name="path">The destination, which must not exist.</param>
+    /// <param name="cancellation">Aborts the backup, leaving an unusable copy.</param>
     /// <exception cref="StoreException">The copy cannot be written, or this file is damaged.</exception>
     internal void CopyTo(string path, CancellationToken cancellation)
     {
-        const int stepPages = 256; // 1 MiB: nobody waits long
+        const int stepPages = 256; // 1 MiB, so that the lock is held only briefly
         using var target = new SqliteConnection(ConnectionString(path, SqliteOpenMode.ReadWriteCreate));
         target.Open();
         new SqlSession(target).Execute("PRAGMA journal_mode = MEMORY");
@@ -112,7 +111,7 @@ internal sealed class Database : IDisposable
         }
     }
 
-    /// <summary>Closes the file; a healthy one is checkpointed, a damaged one is left alone.</summary>
+    /// <summary>Closes the file. A healthy file is checkpointed; a corrupt one is left untouched.</summary>
     public void Dispose()
     {
         lock (_lock)
@@ -144,7 +143,7 @@ internal sealed class Database : IDisposable
 
     private T Guard<T>(Func<T> work)
     {
-        // After a start that failed, loops outlive the store for a moment: by this they know that nothing is wrong.
+        // After a failed start, loops briefly outlive the store. They treat this exception as a normal shutdown.
         ObjectDisposedException.ThrowIf(_isClosed, this);
         if (_damage is not null) throw new StoreCorruptException(_path, _damage.Message, _damage);
         try

@@ -3,27 +3,27 @@ using Microsoft.Data.Sqlite;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Looks at a database file without writing to it.</summary>
+/// <summary>Checks a database file without writing to it.</summary>
 internal static class DatabaseCheck
 {
     private const int Corrupt = 11, NotADatabase = 26; // SQLITE_CORRUPT, SQLITE_NOTADB
     private const int UnreadableSector = 266, BadChecksum = 8202, BadFileSystem = 8458; // SQLITE_IOERR_READ, _DATA, …
 
-    /// <summary>Whether SQLite says that the file itself is wrong, or that the disk cannot read it any more.</summary>
+    /// <summary>Whether the error means that the file is corrupt or the disk can no longer read it.</summary>
     internal static bool IsDamage(SqliteException e) => e.SqliteErrorCode is Corrupt or NotADatabase
         || e.SqliteExtendedErrorCode is UnreadableSector or BadChecksum or BadFileSystem;
 
-    /// <summary>The schema version of a healthy file, or 0 when there is none yet.</summary>
-    /// <exception cref="StoreCorruptException">The file is damaged, or no database.</exception>
-    /// <exception cref="StoreException">The file belongs to something else or to a newer version, or cannot be
+    /// <summary>Checks the file's integrity and returns its schema version, or 0 if there is no database yet.</summary>
+    /// <exception cref="StoreCorruptException">The file is corrupt or not a database.</exception>
+    /// <exception cref="StoreException">The file belongs to another program or a newer version, or cannot be
     /// read.</exception>
     internal static int VersionOf(string path)
     {
         if (!File.Exists(path) || new FileInfo(path).Length == 0)
         {
-            // SQLite would delete the log of an emptied file, and with it what can still be saved.
+            // SQLite would delete the write-ahead log of an empty file, and any recoverable data with it.
             if (File.Exists(path + "-wal") && new FileInfo(path + "-wal").Length > 0)
-                throw new StoreCorruptException(path, "it is empty or gone, but its log is there");
+                throw new StoreCorruptException(path, "it is empty or missing, but its write-ahead log exists");
             return 0;
         }
         try
@@ -52,21 +52,23 @@ internal static class DatabaseCheck
         var isOurs = session.Scalar("PRAGMA application_id") == DatabaseSchema.ApplicationId;
         var isEmpty = session.Scalar("SELECT count(*) FROM sqlite_schema") == 0;
         if (isEmpty && version == 0) return 0;
-        if (!isOurs) throw new StoreException($"{path} is a database of another program: move it away, or choose " +
-            "another --state");
+        if (!isOurs) throw new StoreException(
+            $"{path} is a database of another program: move it away, or choose another --state");
         if (version > DatabaseSchema.Newest) throw Newer(path, version);
         if (!EndedCleanly(session)) findings = session.Query("PRAGMA integrity_check(3)", row => row.GetString(0));
         if (findings is not ["ok"]) throw new StoreCorruptException(path, string.Join("; ", findings));
         return version;
     }
 
-    /// <summary>A run that damage has ended may have met what the quick check does not see: an index that is
-    /// wrong.</summary>
+    /// <summary>
+    /// After an unclean shutdown a full check is needed, because the quick check misses corrupt indexes.
+    /// </summary>
     private static bool EndedCleanly(SqlSession session) =>
         session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", NodeStore.CleanKey)) != 0;
 
     private static StoreException Newer(string path, int version) => new(string.Create(
         CultureInfo.InvariantCulture,
-        $"the database {path} has version {version}; this weightswarm knows versions up to {DatabaseSchema.Newest}. ") +
-        "It has not been touched: install the newer weightswarm again");
+        $"the database {path} has version {version}; this weightswarm supports versions up to " +
+        $"{DatabaseSchema.Newest}. ") +
+        "It has not been touched: reinstall the newer weightswarm");
 }

@@ -2,14 +2,16 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The copy of the database that a damaged one is replaced by.</summary>
+/// <summary>Maintains the backup that replaces a corrupt database.</summary>
 internal static class DatabaseCopy
 {
     private const long SpareBytes = 64 << 20;
 
-    /// <summary>Makes a new copy beside the old one, and replaces that only by a sound one.</summary>
-    /// <exception cref="StoreCorruptException">The database itself is damaged.</exception>
-    /// <exception cref="StoreException">There is no room, or the disk refuses.</exception>
+    /// <summary>
+    /// Writes a new backup beside the old one, and replaces the old one only if the new one is intact.
+    /// </summary>
+    /// <exception cref="StoreCorruptException">The database itself is corrupt.</exception>
+    /// <exception cref="StoreException">There is not enough free space, or the write failed.</exception>
     internal static void Save(Database database, CancellationToken cancellation)
     {
         var (path, unfinished) = (database.FilePath, database.FilePath + DatabaseRescue.UnfinishedSuffix);
@@ -33,8 +35,7 @@ internal static class DatabaseCopy
         }
     }
 
-    /// <summary>A page that was damaged on the disk is damaged in the copy: then it is the database that must
-    /// go.</summary>
+    /// <summary>A corrupt page is also corrupt in the backup, so on failure check the source database too.</summary>
     private static void CheckCopy(string path, string copy)
     {
         try
@@ -44,11 +45,11 @@ internal static class DatabaseCopy
         catch (StoreCorruptException e)
         {
             DatabaseCheck.VersionOf(path);
-            throw new StoreException($"the copy of {path} is not what was written: {e.Detail}", e);
+            throw new StoreException($"the copy of {path} failed verification: {e.Detail}", e);
         }
     }
 
-    /// <summary>The last room of the volume is for the database itself.</summary>
+    /// <summary>Leaves the last free space on the volume to the database itself.</summary>
     private static void RefuseTightVolume(string path)
     {
         var needed = new FileInfo(path).Length + SpareBytes;

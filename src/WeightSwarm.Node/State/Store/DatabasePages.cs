@@ -5,9 +5,9 @@ using Microsoft.Data.Sqlite;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Reads a damaged database whose list of tables is lost, as in a small file without its end. Its pages are put behind
-/// a first page that names one table, and that table is said to begin at each of them in turn: where its rows are,
-/// SQLite finds them.
+/// Recovers rows from a corrupt database whose schema table is lost, as in a truncated small file. The pages are placed
+/// after a new first page that defines a single table. That table's root is then pointed at each leaf page in turn, so
+/// that SQLite reads any matching rows.
 /// </summary>
 internal static class DatabasePages
 {
@@ -15,7 +15,7 @@ internal static class DatabasePages
     private const int MaxPages = 2_000;
     private const byte LeafOfTable = 0x0D;
 
-    // What tells their rows from those of every other table.
+    // Conditions that distinguish each table's rows from those of all other tables.
     private static readonly (string Table, string Check)[] Tables =
     [
         ("membership", "typeof(network) = 'blob' AND length(network) = 32 AND typeof(charter) = 'blob'"),
@@ -27,9 +27,9 @@ internal static class DatabasePages
             "typeof(subject) = 'blob' AND typeof(envelope) = 'blob'"),
     ];
 
-    /// <summary>Copies what is found of the network, the donations and the records.</summary>
-    /// <param name="damaged">The damaged file. It is only read.</param>
-    /// <param name="database">Fresh.</param>
+    /// <summary>Copies the recoverable membership, donation, label and record rows.</summary>
+    /// <param name="damaged">The corrupt file, which is not modified.</param>
+    /// <param name="database">The new, empty database.</param>
     internal static void Save(string damaged, Database database)
     {
         var (scratch, head) = (database.FilePath + "-pages", database.FilePath + "-head");
@@ -50,7 +50,9 @@ internal static class DatabasePages
         }
     }
 
-    /// <summary>A database with that table alone, and without its rules: they would need pages of their own.</summary>
+    /// <summary>
+    /// Creates a database with only this table and no constraints, which would need pages of their own.
+    /// </summary>
     private static void WriteHead(string head, SqlSession session, string table)
     {
         File.Delete(head);

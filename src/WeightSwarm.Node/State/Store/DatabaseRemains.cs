@@ -3,8 +3,8 @@ using Microsoft.Data.Sqlite;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// What can still be read of a damaged database: the network, the donations and the owner's settings, which no disk and
-/// no other node can give back. What lies on the disks is found there.
+/// Salvages data that neither the disks nor other nodes can restore from a corrupt database: the network membership,
+/// the donations and the owner's settings. Replicas are rediscovered from the disks.
 /// </summary>
 internal static class DatabaseRemains
 {
@@ -13,9 +13,9 @@ internal static class DatabaseRemains
         "membership", "invite_peer", "sequence", "label", "limit_rule", "decline_rule", "donation", "record", "peer",
     ];
 
-    /// <summary>Copies row by row what is whole, and leaves out the rest.</summary>
-    /// <param name="damaged">The damaged file. It is only read.</param>
-    /// <param name="database">Fresh.</param>
+    /// <summary>Copies the intact rows and skips the rest.</summary>
+    /// <param name="damaged">The corrupt file, which is not modified.</param>
+    /// <param name="database">The new, empty database.</param>
     internal static void Save(string damaged, Database database)
     {
         if (!File.Exists(damaged) || new FileInfo(damaged).Length == 0) return;
@@ -23,7 +23,7 @@ internal static class DatabaseRemains
         try
         {
             connection.Open();
-            // Without it SQLite reads nothing of a file that is shorter than it should be.
+            // Without this, SQLite reads nothing from a truncated file.
             new SqlSession(connection).Execute("PRAGMA writable_schema = ON");
             new SqlSession(connection).Scalar("SELECT count(*) FROM sqlite_schema");
             foreach (var table in Tables) database.Write(session => Copy(connection, session, table));
@@ -32,11 +32,11 @@ internal static class DatabaseRemains
         {
             DatabasePages.Save(damaged, database);
         }
-        // A folder that is given back ends when the store knows nothing in it, and now it knows nothing.
+        // A donation being returned is removed once the store lists nothing in it, which is now true of all.
         database.Write("UPDATE donation SET is_returning = 0");
     }
 
-    /// <summary>Copies the rows that are whole of one table; answers how many that were.</summary>
+    /// <summary>Copies the intact rows of one table and returns their number.</summary>
     internal static int Copy(SqliteConnection from, SqlSession to, string table, string check = "true")
     {
         var columns = to.Query($"SELECT name FROM pragma_table_info('{table}')", row => row.GetString(0));
@@ -58,12 +58,12 @@ internal static class DatabaseRemains
         }
         catch (SqliteException)
         {
-            // The rest of the table cannot be read, or a row is none that this program has written.
+            // The rest of the table is unreadable, or a row was not written by this program.
         }
         return rows;
     }
 
-    /// <summary>Where bytes of a file were lost, it mostly reads as zeros: no text and no id has only those.</summary>
+    /// <summary>Lost bytes mostly read as zeros, which never occur in valid text or make up a whole id.</summary>
     private static bool IsPlausible(object value) => value switch
     {
         string text => !text.Contains('\0') && !text.Contains('\uFFFD'),

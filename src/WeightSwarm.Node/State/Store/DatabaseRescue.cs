@@ -5,12 +5,12 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Takes the place of a damaged database: by its copy, or without one by what can still be read of it. The damaged file
-/// is set aside. Nothing that the new one says of a disk is relied on before it was read again.
+/// Replaces a corrupt database with its backup or, if there is none, with whatever can be salvaged. The corrupt file is
+/// set aside. Replicas listed in the new database are re-verified before they are trusted.
 /// </summary>
 /// <remarks>
-/// The new file is complete before the damaged one is touched, and lies under the copy's name until it takes its place:
-/// an end between two steps leaves a file that the next start finds.
+/// The new file is complete before the corrupt one is touched, and has the backup's name until the final rename. A
+/// crash between steps therefore leaves a file that the next start finds.
 /// </remarks>
 internal static class DatabaseRescue
 {
@@ -21,15 +21,15 @@ internal static class DatabaseRescue
 
     private static readonly string[] Companions = ["", "-wal", "-shm"];
 
-    /// <summary>Whether the file is gone or empty though there is a copy of it.</summary>
+    /// <summary>Whether the file is missing or empty although a backup exists.</summary>
     internal static bool IsLost(string path) =>
         File.Exists(path + CopySuffix) && (!File.Exists(path) || new FileInfo(path).Length == 0);
 
-    /// <summary>A healthy database lies at <paramref name="path"/> when this returns.</summary>
-    /// <param name="path">The damaged database.</param>
-    /// <param name="damage">What is wrong with it.</param>
+    /// <summary>Replaces the corrupt database at <paramref name="path"/> with a healthy one.</summary>
+    /// <param name="path">The corrupt database.</param>
+    /// <param name="damage">The detected corruption.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
-    /// <exception cref="StoreCorruptException">It cannot be set aside.</exception>
+    /// <exception cref="StoreCorruptException">The corrupt file cannot be set aside.</exception>
     internal static void Run(string path, StoreCorruptException damage, long nowMs)
     {
         try
@@ -39,7 +39,7 @@ internal static class DatabaseRescue
             if (copyMs is null) MakeFromRemains(path, copy);
             var aside = NextAside(path);
             Distrust(copy, new StoreRescue(nowMs, damage.Detail, aside, copyMs));
-            // The database first: without its log it would pass for an older one that is whole.
+            // Move the database first: without its log it would look like an intact older version.
             foreach (var companion in Companions)
                 if (File.Exists(path + companion))
                     File.Move(path + companion, aside + companion);
@@ -49,17 +49,17 @@ internal static class DatabaseRescue
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SqliteException)
         {
             throw new StoreCorruptException(
-                path, damage.Detail, $"It cannot be set aside: {e.Message.TrimEnd('.')}. Look at the disk, the free " +
-                "space and the permissions of its folder, and start the daemon again", e);
+                path, damage.Detail, $"It cannot be set aside: {e.Message.TrimEnd('.')}. Check the disk, the free " +
+                $"space and the permissions of its folder, and start the daemon again", e);
         }
     }
 
-    /// <summary>How the database came to be; null when it was never rescued, or that is long ago.</summary>
+    /// <summary>Returns the details of the last rescue, or null if there was none or it has been cleared.</summary>
     internal static StoreRescue? Read(Database database) => database.Read(session => session.QueryOne(
         "SELECT value FROM meta WHERE key = $key",
         row => JsonSerializer.Deserialize(row.GetString(0), RescueJson.Default.StoreRescue)!, ("$key", RescueKey)));
 
-    /// <summary>Forgets that the database was rescued, and deletes the damaged files.</summary>
+    /// <summary>Clears the record of the rescue and deletes the corrupt files.</summary>
     internal static void Forget(Database database)
     {
         database.Write("DELETE FROM meta WHERE key = $key", ("$key", RescueKey));
@@ -88,8 +88,8 @@ internal static class DatabaseRescue
     }
 
     /// <summary>
-    /// A donation whose generation is not known is read before anything in it is vouched for. So are an owner's files:
-    /// their slices are put in doubt here.
+    /// Forces re-verification. A donation with an unknown generation is read before its contents are advertised. Slices
+    /// of the owner's own files are marked suspect for the same effect.
     /// </summary>
     private static void Distrust(string copy, StoreRescue rescue)
     {
@@ -110,7 +110,9 @@ internal static class DatabaseRescue
         });
     }
 
-    /// <summary>A free name. Of many damaged files the oldest are deleted: a dying disk is not to be filled.</summary>
+    /// <summary>
+    /// Returns an unused name for the corrupt file. Deletes the oldest such files so as not to fill a failing disk.
+    /// </summary>
     private static string NextAside(string path)
     {
         var known = Asides(path);
@@ -127,7 +129,7 @@ internal static class DatabaseRescue
     private static int NumberOf(string aside) =>
         int.TryParse(aside.AsSpan(aside.LastIndexOf('-') + 1), out var number) ? number : 0;
 
-    /// <summary>Deletes a database with all that SQLite has put beside it.</summary>
+    /// <summary>Deletes a database together with its -wal and -shm files.</summary>
     internal static void Delete(string database)
     {
         foreach (var companion in Companions) File.Delete(database + companion);

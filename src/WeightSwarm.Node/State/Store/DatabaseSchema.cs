@@ -5,21 +5,22 @@ using Microsoft.Data.Sqlite;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// The schema and its history: a fresh file runs Schema.sql, an older one runs the migrations above its user_version.
+/// Creates and migrates the schema. A new file runs Schema.sql; an older one runs the migrations above its
+/// user_version.
 /// </summary>
 internal static class DatabaseSchema
 {
-    /// <summary>"WSwm": tells the file apart from other SQLite databases.</summary>
+    /// <summary>"WSwm", which distinguishes the file from other SQLite databases.</summary>
     internal const int ApplicationId = 0x5753776D;
 
     private static readonly SortedDictionary<int, string> Migrations = ReadMigrations();
 
-    /// <summary>The version that this program writes.</summary>
+    /// <summary>The schema version that this program writes.</summary>
     internal static int Newest { get; } = Migrations.Keys.Max();
 
-    /// <summary>Makes a fresh file, or brings an older one up to date, in one transaction.</summary>
-    /// <param name="connection">Open, in no transaction.</param>
-    /// <param name="version">The file's user_version; 0 for a fresh one.</param>
+    /// <summary>Initialises a new file or migrates an older one, in one transaction.</summary>
+    /// <param name="connection">An open connection with no active transaction.</param>
+    /// <param name="version">The file's user_version; 0 for a new file.</param>
     internal static void Apply(SqliteConnection connection, int version)
     {
         if (version == Newest) return;

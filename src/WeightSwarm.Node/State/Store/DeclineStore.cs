@@ -2,20 +2,20 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A rule by which the owner declines models.</summary>
-/// <param name="Number">How the owner calls it; it stays the same while the rule is there.</param>
-/// <param name="Rule">What is declined.</param>
-/// <param name="SinceMs">Since when, Unix milliseconds.</param>
+/// <summary>A stored rule by which the owner declines models.</summary>
+/// <param name="Number">The number that the owner refers to it by; stable for as long as the rule exists.</param>
+/// <param name="Rule">The criteria for declining a model.</param>
+/// <param name="SinceMs">Creation time, Unix milliseconds.</param>
 internal sealed record KeptRule(int Number, DeclineRule Rule, long SinceMs);
 
-/// <summary>Keeps the rules by which the owner declines models. May be called from any thread.</summary>
+/// <summary>Stores the rules by which the owner declines models. Thread-safe.</summary>
 internal sealed class DeclineStore
 {
     private readonly Database _database;
 
     internal DeclineStore(Database database) => _database = database;
 
-    /// <summary>The rules by number.</summary>
+    /// <summary>Loads the rules, ordered by number.</summary>
     public IReadOnlyList<KeptRule> Load() => _database.Read(session => session.Query(
         "SELECT number, licence, larger_than, name, hazard, reason, since_ms FROM decline_rule ORDER BY number",
         row => new KeptRule(
@@ -30,7 +30,7 @@ internal sealed class DeclineStore
             },
             row.GetInt64(6))));
 
-    /// <summary>Adds a rule, durably, and answers its number.</summary>
+    /// <summary>Adds a rule durably and returns its number.</summary>
     public int Add(DeclineRule rule, long sinceMs) => _database.Write(session =>
     {
         session.Execute(
@@ -41,8 +41,10 @@ internal sealed class DeclineStore
         return (int)session.Scalar("SELECT last_insert_rowid()")!.Value;
     });
 
-    /// <summary>Takes a rule out, durably; false when there is none of that number. Models that were declined because
-    /// their owner had ended sharing them may be shared again.</summary>
+    /// <summary>
+    /// Removes a rule durably; returns false if there is none with that number. Models that were declined because their
+    /// owner stopped sharing them may then be shared again.
+    /// </summary>
     public bool Remove(int number) => _database.Write(session =>
     {
         var models = session.Execute(

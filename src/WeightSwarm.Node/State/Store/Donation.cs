@@ -1,23 +1,27 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A folder on a volume that its owner lends to the network. Immutable.</summary>
-/// <param name="Id">Also in the folder's marker file, which ties the folder to this node.</param>
-/// <param name="Path">Absolute, links resolved.</param>
-/// <param name="QuotaBytes">At most so many bytes, counted by blocks, lie in it.</param>
-/// <param name="ReserveBytes">So many bytes of the volume stay free for its owner.</param>
+/// <summary>A folder that its owner lends to the network. Immutable.</summary>
+/// <param name="Id">Also stored in the folder's marker file, which ties the folder to this node.</param>
+/// <param name="Path">Absolute path, with links resolved.</param>
+/// <param name="QuotaBytes">Maximum size of its contents, counted in allocated blocks.</param>
+/// <param name="ReserveBytes">Space on the volume to leave free for the owner.</param>
 /// <param name="CreatedMs">Unix milliseconds.</param>
-/// <param name="Returning">It is being given back: nothing new, and what is there is handed over.</param>
-/// <param name="Drain">Its disk is not trusted any more; null while it is.</param>
+/// <param name="Returning">Whether it is being returned: it accepts nothing new, and its replicas are handed
+/// over.</param>
+/// <param name="Drain">Set once its disk is no longer trusted; otherwise null.</param>
 internal sealed record Donation(
     Guid Id, string Path, long QuotaBytes, long ReserveBytes, long CreatedMs, bool Returning, Drain? Drain = null)
 {
     /// <summary>
-    /// The <see cref="DeadlineClock"/> time after which the excess goes without copies elsewhere; null: never.
+    /// The <see cref="DeadlineClock"/> time after which the excess is deleted even without replicas elsewhere; null for
+    /// never.
     /// </summary>
     public long? DeadlineMs { get; init; }
 }
 
-/// <summary>A donation whose disk failed: nothing new, and what is there is handed over.</summary>
+/// <summary>
+/// The state of a donation whose disk has failed: it accepts nothing new, and its replicas are handed over.
+/// </summary>
 /// <param name="SinceMs">Unix milliseconds.</param>
-/// <param name="Reason">What the disk did, in words.</param>
+/// <param name="Reason">A description of the disk failure.</param>
 internal sealed record Drain(long SinceMs, string Reason);
