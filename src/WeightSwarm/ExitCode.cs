@@ -1,6 +1,6 @@
 namespace WeightSwarm.Cli;
 
-/// <summary>What the process ends with: the only table of exit codes.</summary>
+/// <summary>All exit codes of the process.</summary>
 internal enum ExitCode
 {
     Ok = 0,
@@ -13,12 +13,12 @@ internal enum ExitCode
     Incomplete = 7,
     NoSpace = 8,
 
-    /// <summary><c>health</c> answered, and a model is below <c>thin</c>.</summary>
+    /// <summary><c>health</c> found a model below <c>thin</c>.</summary>
     BelowThin = 10,
 
-    /// <summary><c>doctor</c> answered, and something needs the owner.</summary>
+    /// <summary><c>doctor</c> found a problem that needs attention.</summary>
     NeedsOwner = 11,
 
-    /// <summary>128 + SIGINT, as shells count.</summary>
+    /// <summary>128 + SIGINT, by shell convention.</summary>
     Interrupted = 130,
 }

@@ -8,15 +8,15 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>show MODEL</c>: one model; also hands out its magnet link, its .torrent and its proof.</summary>
+/// <summary><c>show MODEL</c>: shows a model's details, magnet link, .torrent or commit proof.</summary>
 internal static class ShowCommand
 {
-    /// <param name="Model">Which model.</param>
-    /// <param name="Magnet">Print the magnet link alone.</param>
+    /// <param name="Model">The model to show.</param>
+    /// <param name="Magnet">Print only the magnet link.</param>
     /// <param name="Torrent">Absolute path to write the .torrent to, or null.</param>
-    /// <param name="Version1">Magnet and .torrent of the version 1 twin.</param>
-    /// <param name="Proof">Check that the files are those of the model's commit, and say so.</param>
-    /// <param name="Objects">Absolute path to write git's objects to, or null.</param>
+    /// <param name="Version1">Use the v1 torrent for the magnet link and .torrent.</param>
+    /// <param name="Proof">Verify that the files match the model's commit, and print the result.</param>
+    /// <param name="Objects">Absolute path to write the git objects to, or null.</param>
     internal sealed record Options(
         string Model, bool Magnet, string? Torrent, bool Version1, bool Proof, string? Objects);
 
@@ -25,7 +25,7 @@ internal static class ShowCommand
         var model = CommonOptions.Model();
         var magnet = new Option<bool>("--magnet")
         {
-            Description = "Print the magnet link alone, for any BitTorrent client",
+            Description = "Print only the magnet link, for any BitTorrent client",
         };
         var torrent = new Option<string?>("--torrent")
         {
@@ -39,14 +39,14 @@ internal static class ShowCommand
         };
         var proof = new Option<bool>("--proof")
         {
-            Description = "Check that the files are those of the commit that the model is called by, and show it",
+            Description = "Verify that the files match the model's commit, and show the proof",
         };
         var objects = new Option<string?>("--objects")
         {
-            Description = "With --proof: write it to a new folder DIR, where git can check it",
+            Description = "With --proof: write the proof to a new folder DIR that git can verify",
             HelpName = "DIR",
         };
-        var command = new Command("show", "Show one model: files, holders, magnet link, proof of its origin")
+        var command = new Command("show", "Show a model's files, holders, magnet link or proof of origin")
         {
             model, magnet, torrent, version1, proof, objects,
         };
@@ -54,7 +54,7 @@ internal static class ShowCommand
         command.Validators.Add(result =>
         {
             if (result.GetResult(objects) is { Implicit: false } && !result.GetValue(proof))
-                result.AddError("--objects goes with --proof");
+                result.AddError("--objects requires --proof");
         });
         commandLine.Bind(command, parsed => new Options(
             parsed.GetRequiredValue(model), parsed.GetValue(magnet),
@@ -80,7 +80,7 @@ internal static class ShowCommand
         if (options.Objects is { } folder)
         {
             ProofFolder.Write(folder, reply.Proof);
-            session.Say($"wrote {folder}; 'git --git-dir {folder} log' reads it");
+            session.Say($"wrote {folder}; inspect it with 'git --git-dir {folder} log'");
         }
         session.Print("show", json => WriteJson(json, reply, options), text =>
         {
@@ -137,7 +137,7 @@ internal static class ShowCommand
             : $"{MissingText.Beside(model.State, model.Missing)}; added {Words.Ago(model.AddedMs, now)}");
         text.Fact("ID", model.InfoHashV2);
         text.Fact("ID, v1", model.InfoHashV1);
-        text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, kept in "
+        text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, stored as "
             + Plural.Format(model.Slices, "part"));
         if (MissingText.DescribeExtent(model.Extent, model.Name, model.Revision) is { Length: > 0 } extent)
             text.Fact("Files", extent);
@@ -149,12 +149,12 @@ internal static class ShowCommand
         text.Fact("Source", Words.OrDash(model.Source));
         if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not a copy)");
         text.Fact("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
-        text.Fact("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, "
-            + $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in a folder of yours" : "")}");
+        text.Fact("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
+            $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}");
         if (reply.Read is { } read) text.Fact("Last read", ReadReport.Text(read, now));
         if (reply.ProofKept)
             text.Fact("Proof",
-                $"'weightswarm show {ShellText.Word(model.Name)} --proof' shows which commit the files are bound to");
+                $"'weightswarm show {ShellText.Word(model.Name)} --proof' shows which commit the files belong to");
         text.Fact("Magnet", $"'weightswarm show {ShellText.Word(model.Name)} --magnet' prints the link");
         text.Line();
         var files = new Table(">SIZE", "?SHA-256", "FILE");

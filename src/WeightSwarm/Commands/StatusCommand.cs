@@ -4,14 +4,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>status</c>: whether all is well, and what this node does.</summary>
+/// <summary><c>status</c>: shows the node's problems and current activity.</summary>
 internal static class StatusCommand
 {
     internal sealed record Options;
 
     public static Command Create(CommandLine commandLine)
     {
-        var command = new Command("status", "Show whether all is well, and what this node does");
+        var command = new Command("status", "Show this node's status and current activity");
         Watching.Bind(commandLine, command, _ => new Options(), RunAsync);
         return command;
     }

@@ -5,28 +5,28 @@ using FileInfo = System.IO.FileInfo;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary>Arguments of <c>add</c> that are torrents: a magnet link, or a path to a .torrent.</summary>
+/// <summary>Recognises torrent arguments of <c>add</c>: a magnet link or the path of a .torrent file.</summary>
 internal static class TorrentArgument
 {
     private const string Ending = ".torrent";
 
-    // The daemon takes no larger request.
+    // The daemon's request size limit.
     private const long MaxBytes = 63 << 20;
 
-    /// <exception cref="CliException">It is too large.</exception>
+    /// <exception cref="CliException">The file is too large.</exception>
     public static bool IsOne(string argument) => TorrentKinds.IsMagnet(argument) || Read(argument) is not null;
 
     public static TorrentSource Of(string argument) => TorrentKinds.IsMagnet(argument)
         ? new TorrentSource { Magnet = argument }
         : new TorrentSource { Metainfo = ByteString.CopyFrom(Read(argument)) };
 
-    /// <summary>Null where it is no file with a torrent: whatever else exists is a model.</summary>
+    /// <summary>Returns null if the path is not a torrent file; it is then treated as a model.</summary>
     private static byte[]? Read(string path)
     {
         if (!path.EndsWith(Ending, StringComparison.OrdinalIgnoreCase) || !File.Exists(path)) return null;
         if (new FileInfo(path).Length > MaxBytes)
             throw new CliException(
-                ExitCode.Usage, "usage", $"'{path}' is larger than 63 MiB: give the torrent's magnet link instead");
+                ExitCode.Usage, "usage", $"'{path}' is larger than 63 MiB: use the torrent's magnet link instead");
         try
         {
             var bytes = File.ReadAllBytes(path);

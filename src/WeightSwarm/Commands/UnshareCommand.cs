@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>unshare MODEL</c>: ends this node's part in one model.</summary>
+/// <summary><c>unshare MODEL</c>: stops sharing a model from this node.</summary>
 internal static class UnshareCommand
 {
     internal sealed record Options(string Model, bool Now, bool Yes);
@@ -17,13 +17,14 @@ internal static class UnshareCommand
         {
             Description = "Delete it from donated folders without waiting for other copies",
         };
-        var yes = new Option<bool>("--yes", "-y") { Description = "With --now: delete without a question" };
+        var yes = new Option<bool>(
+            "--yes", "-y") { Description = "With --now: delete without asking for confirmation" };
         var command = new Command(
-            "unshare", "Stop sharing one model; your own files stay, and what you keep for others goes")
+            "unshare", "Stop sharing a model and remove it from donated folders; your own files are kept")
         {
             model, now, yes,
         };
-        // Never `withdraw`: who tidies a disk up must not take a model from the network.
+        // Not an alias of `withdraw`: cleaning up a disk must not remove a model from the network.
         command.Aliases.Add("rm");
         commandLine.Bind(
             command, parsed => new Options(parsed.GetRequiredValue(model), parsed.GetValue(now), parsed.GetValue(yes)),
@@ -44,16 +45,16 @@ internal static class UnshareCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Says what would be lost and asks on a terminal. Returns the id of the model that was shown.</summary>
-    /// <exception cref="CliException">The answer is no, or the daemon is too old.</exception>
+    /// <summary>Shows what would be lost and asks for confirmation on a terminal. Returns the model's id.</summary>
+    /// <exception cref="CliException">The user did not confirm, or the daemon is too old.</exception>
     private static async Task<string> ConfirmAsync(Options options, Session session, DaemonConnection daemon)
     {
         var preview = await daemon.Client.UnshareAsync(
             new UnshareRequest { Model = options.Model, Now = true, Preview = true }, daemon.Unary());
         if (!preview.Deletes)
             throw new CliException(ExitCode.Failure, "old-daemon",
-                $"the running daemon is too old for --now: it has unshared {preview.Name} and waits for other copies. "
-                + "Restart it with this version, then repeat the command");
+                $"the running daemon is too old for --now: it has unshared {preview.Name} and is waiting for other " +
+                $"copies. Restart it with this version, then repeat the command");
         if (!preview.InDonation || session.Json) return preview.InfoHashV2;
         UnshareReport.WriteLoss(session.Terminal.Aside(), preview);
         return options.Yes || !session.CanAsk || AddCommand.IsYes(session, "Delete it?") ? preview.InfoHashV2

@@ -8,12 +8,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>verify [MODEL]</c>: reads everything that this node holds, now, and has what is bad mended.</summary>
+/// <summary><c>verify [MODEL]</c>: verifies all stored data now and starts repairs.</summary>
 internal static class VerifyCommand
 {
     private const int MaxShown = 20;
 
-    /// <param name="Model">Which model; empty: all.</param>
+    /// <param name="Model">The model to verify; empty for all.</param>
     internal sealed record Options(string Model);
 
     public static Command Create(CommandLine commandLine)
@@ -21,7 +21,7 @@ internal static class VerifyCommand
         var model = CommonOptions.Model();
         model.Arity = ArgumentArity.ZeroOrOne;
         var command = new Command(
-            "verify", "Read all that this node keeps, and mend what is bad; with MODEL that one alone")
+            "verify", "Verify all stored data, or one model, and repair any damage")
         {
             model,
         };
@@ -32,7 +32,7 @@ internal static class VerifyCommand
     public static async Task<ExitCode> RunAsync(Options options, Session session)
     {
         using var daemon = await session.ConnectAsync();
-        session.AfterInterrupt = "the daemon reads everything by itself in time; 'weightswarm status' shows when";
+        session.AfterInterrupt = "the daemon verifies all data periodically; 'weightswarm status' shows when";
         var result = await ProgressDisplay
             .ShowAsync(session.Terminal, report => VerifyAsync(daemon, options, report));
         session.Print("verify", json => WriteJson(json, result), text => WriteText(text, result));
@@ -88,7 +88,7 @@ internal static class VerifyCommand
 
     private static void WriteText(TextOutput text, VerifyResult result)
     {
-        if (result.Models.Count == 0) text.Line("Nothing is kept here yet, so there is nothing to read.");
+        if (result.Models.Count == 0) text.Line("Nothing to verify: this node stores no data yet.");
         foreach (var model in result.Models) WriteModel(text, model);
     }
 
@@ -97,18 +97,19 @@ internal static class VerifyCommand
         var read = $"{model.Model.Name}@{model.Model.Revision}: {Plural.Format(model.Slices, "part")}, "
             + ByteSize.FormatCompact(model.Bytes) + " read";
         if (model.SlicesDoubted > 0)
-            text.Line($"{model.Model.Name}@{model.Model.Revision}: {Plural.Format(model.SlicesDoubted, "part")} "
-                + "in doubt from before, being read and mended");
+            text.Line($"{model.Model.Name}@{model.Model.Revision}: {Plural.Format(model.SlicesDoubted, "part")} " +
+                $"already suspect, being re-verified and repaired");
         if (model.Bad.Count == 0)
         {
-            text.Line($"{read}, all of it right");
+            text.Line($"{read}, no errors");
             return;
         }
         text.Line($"{read}, {Plural.Format(model.Bad.Count, "bad piece")} in {model.Folder}");
         foreach (var bad in model.Bad.Take(MaxShown)) text.Line($"  {bad.Fault,-10}  part {bad.Slice}: {bad.Detail}");
         if (model.Bad.Count > MaxShown) text.Line($"  and {model.Bad.Count - MaxShown} more");
         text.Line(model.Bad.All(bad => bad.Mending)
-            ? "  others are not given this part; what is bad is fetched again, and then it is offered anew"
-            : "  others are not given this part; what cannot be written to is not mended: see `weightswarm status`");
+            ? "  damaged parts are not shared until they have been downloaded again"
+            : "  damaged parts are not shared, and files that are not writable are not repaired: see `weightswarm " +
+                "status`");
     }
 }

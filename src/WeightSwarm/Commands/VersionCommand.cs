@@ -4,15 +4,15 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>version</c>: this program's; <c>status</c> tells the daemon's.</summary>
+/// <summary><c>version</c>: prints the CLI's version. <c>status</c> shows the daemon's.</summary>
 internal static class VersionCommand
 {
     internal sealed record Options;
 
-    /// <summary>The version without its commit.</summary>
+    /// <summary>The version without the commit suffix.</summary>
     public static string OfProgram => Parts[0];
 
-    // "0.1.0+commit", where the build knew its commit.
+    // "0.1.0+commit", if the commit was known at build time.
     private static string[] Parts => typeof(VersionCommand).Assembly
         .GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+');
 

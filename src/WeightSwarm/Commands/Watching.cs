@@ -6,41 +6,41 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>--watch</c>: what a verb shows, again and again on one screen, until Ctrl-C.</summary>
+/// <summary><c>--watch</c>: redraws a command's output in place until Ctrl-C.</summary>
 internal static class Watching
 {
-    private const string Footer = "Ctrl-C ends this view", Rest = "; the daemon goes on";
+    private const string Footer = "Press Ctrl-C to exit", Rest = "; the daemon keeps running";
 
-    // Another screen, without a cursor, on which long lines are cut; and back.
+    // Switch to and from the alternate screen, with the cursor hidden and line wrapping off.
     private const string Enter = "\e[?1049h\e[?25l\e[?7l", Leave = "\e[?7h\e[?25h\e[?1049l";
     private const string Home = "\e[H", RestOfLine = "\e[K", RestOfScreen = "\e[J";
 
     private static readonly TimeSpan _pause = TimeSpan.FromSeconds(2);
 
-    /// <summary>Binds a verb that only shows something, and gives it the option.</summary>
+    /// <summary>Binds a read-only command and adds the --watch option.</summary>
     public static void Bind<TOptions>(
         CommandLine commandLine, Command command, Func<ParseResult, TOptions> options,
         Func<TOptions, Session, Task<ExitCode>> run)
     {
         var watch = new Option<bool>("--watch", "-w")
         {
-            Description = "Show it anew every 2 seconds, until Ctrl-C; on a terminal only",
+            Description = "Refresh every 2 seconds until Ctrl-C (terminal only)",
         };
         command.Add(watch);
-        commandLine.Bind(command, parsed => (Verb: options(parsed), Watches: parsed.GetValue(watch)),
-            (chosen, session) => chosen.Watches
-                ? RunAsync(session, screen => run(chosen.Verb, screen)) : run(chosen.Verb, session));
+        commandLine.Bind(command, parsed => (Options: options(parsed), Watch: parsed.GetValue(watch)),
+            (chosen, session) => chosen.Watch
+                ? RunAsync(session, screen => run(chosen.Options, screen)) : run(chosen.Options, session));
     }
 
-    /// <summary>Ends with the code of the last look, and leaves what it showed on the terminal.</summary>
+    /// <summary>Returns the exit code of the last refresh and leaves its output on the terminal.</summary>
     private static async Task<ExitCode> RunAsync(Session session, Func<Session, Task<ExitCode>> look)
     {
         var terminal = session.Terminal;
         if (session.Json || !terminal.OutIsTerminal || terminal.Environment("TERM") == "dumb")
             throw new CliException(
                 ExitCode.Usage, "usage",
-                "--watch draws on a terminal, for people: without it the command answers once, as often as you run it");
-        // The first look fails as it does without --watch.
+                "--watch needs a terminal and text output: in scripts, run the command repeatedly without it");
+        // The first run fails as it would without --watch.
         var (code, text) = await LookAsync(session, look);
         var problem = "";
         terminal.Out.Write(Enter);
@@ -57,8 +57,8 @@ internal static class Watching
                 }
                 catch (Exception e) when (!session.Cancellation.IsCancellationRequested && ProblemOf(e) is { } message)
                 {
-                    // A daemon that starts anew comes back.
-                    problem = $"{Words.Printable(message)}\nBefore that:\n\n";
+                    // Keep polling: the daemon may be restarting.
+                    problem = $"{Words.Printable(message)}\nLast output:\n\n";
                 }
             }
         }

@@ -5,10 +5,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>why MODEL</c>: for each part who has a copy, which copies count, and what happens next.</summary>
+/// <summary><c>why MODEL</c>: shows each slice's holders, which copies count, and the next action.</summary>
 internal static class WhyCommand
 {
-    /// <param name="Model">Which model.</param>
     internal sealed record Options(string Model);
 
     public static Command Create(CommandLine commandLine)
@@ -59,22 +58,25 @@ internal static class WhyCommand
     private static void WriteText(TextOutput text, WhyReply reply)
     {
         var model = reply.Model;
-        text.Line($"{model.Name}@{Words.Brief(model.Revision)}: {model.TargetCopies} copies wanted of "
-            + (model.Slices == 1 ? "it" : $"each of its {model.Slices} parts"));
+        text.Line($"{model.Name}@{Words.Brief(model.Revision)}: {model.TargetCopies} " +
+            $"{(model.TargetCopies == 1 ? "copy" : "copies")} wanted"
+            + (model.Slices == 1 ? "" : $" of each of its {model.Slices} parts"));
         if (reply.Origin.Length > 0) text.Line($"{$"origin {model.Origin}".TrimEnd()}: {reply.Origin}");
         if (reply.NotWatched.Length > 0) text.Line(reply.NotWatched);
         foreach (var (first, last) in Alike(reply.Slices))
         {
             text.Line();
             var parts = first.Slice == 0 && last + 1 == reply.Model.Slices
-                ? "All of it" : Words.SliceRange(first.Slice, last);
+                ? "All parts" : Words.SliceRange(first.Slice, last);
             text.Line($"{parts}: {Copies(first)}");
             foreach (var copy in first.Copies) text.Hanging($"  {Words.Brief(copy.NodeId)}   ", Verdict(copy));
             text.Hanging("  next: ", first.Next);
         }
     }
 
-    /// <summary>Runs of slices of which the same is to be said: the first, and the number of the last.</summary>
+    /// <summary>
+    /// Groups consecutive slices with the same status; returns each run's first slice and last index.
+    /// </summary>
     private static IEnumerable<(WhySlice First, uint Last)> Alike(IEnumerable<WhySlice> slices)
     {
         WhySlice? first = null;
@@ -97,18 +99,18 @@ internal static class WhyCommand
 
     private static uint Claimed(WhySlice slice) => slice.Durable - Math.Min(slice.Durable, slice.Verified);
 
-    /// <summary>"2 copies, 1 of them checked, 2 online; 1 on the way, 1 more wanted".</summary>
+    /// <summary>Formats a summary such as "2 copies, 1 audited, 2 online; 1 in progress; 1 more wanted".</summary>
     private static string Copies(WhySlice slice)
     {
         var copies = slice.Durable == 1 ? "1 copy" : $"{slice.Durable} copies";
-        var known = slice.Durable == 0 ? "" : $", {slice.Verified} checked, {slice.Online} online";
-        return copies + known + (slice.Claims > 0 ? $"; {slice.Claims} on the way" : "")
+        var known = slice.Durable == 0 ? "" : $", {slice.Verified} audited, {slice.Online} online";
+        return copies + known + (slice.Claims > 0 ? $"; {slice.Claims} in progress" : "")
             + (slice.Need > 0 ? $"; {slice.Need} more wanted" : "");
     }
 
     private static string Verdict(WhyCopy copy)
     {
-        var kind = copy.Claim ? "fetches it" : copy.Counted ? "counts" : "does not count";
+        var kind = copy.Claim ? "downloading" : copy.Counted ? "counts" : "does not count";
         return copy.Reason.Length == 0 ? kind : $"{kind}: {copy.Reason}";
     }
 }

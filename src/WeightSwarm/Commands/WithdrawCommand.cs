@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Commands;
 
-/// <summary><c>withdraw MODEL</c>: the network makes no more copies of a model, and deletes none.</summary>
+/// <summary><c>withdraw MODEL</c>: stops the replication of a model without deleting its copies.</summary>
 internal static class WithdrawCommand
 {
     internal sealed record Options(string Model);
@@ -14,7 +14,8 @@ internal static class WithdrawCommand
     {
         var model = CommonOptions.Model();
         var command = new Command(
-            "withdraw", "Take a model out of the catalogue; no more copies are made, and none is deleted") { model };
+            "withdraw",
+            "Remove a model from the catalogue; existing copies are kept, but no new ones are made") { model };
         commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(model)), RunAsync);
         return command;
     }
@@ -30,11 +31,11 @@ internal static class WithdrawCommand
             json.WriteString("revision", reply.Revision);
             json.WriteNumber("other_curators", reply.Others);
         }, text => text.Line(reply.Others > 0
-            ? $"{reply.Name}@{reply.Revision} stays in the catalogue: {Plural.Format(reply.Others, "other curator")} "
-                + "added it, too"
-            : $"{reply.Name}@{reply.Revision} is withdrawn: no more copies are made of it, and those that exist stay "
-                + "where they are. A holder frees the space with "
-                + $"`weightswarm unshare {ShellText.Word($"{reply.Name}@{reply.Revision}")} --now`"));
+            ? $"{reply.Name}@{reply.Revision} stays in the catalogue: {Plural.Format(reply.Others, "other curator")} " +
+                $"also added it"
+            : $"{reply.Name}@{reply.Revision} is withdrawn: existing copies are kept, but no new ones are made. " +
+                $"Holders can free the space with `weightswarm unshare " +
+                $"{ShellText.Word($"{reply.Name}@{reply.Revision}")} --now`"));
         return ExitCode.Ok;
     }
 }

@@ -8,13 +8,13 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli.Connection;
 
-/// <summary>A connection to the daemon of a state folder, over its control socket.</summary>
+/// <summary>A connection to a daemon over the control socket in its state folder.</summary>
 internal sealed class DaemonConnection : IDisposable
 {
-    /// <summary>The code of the error where the socket is another user's.</summary>
+    /// <summary>Error code for a socket that this user may not access.</summary>
     public const string NotPermitted = "daemon-not-permitted";
 
-    // Every answer but those of `add` and `restore`, which are streams, comes from what the daemon already knows.
+    // Unary calls are served from the daemon's current state; long operations use streaming calls.
     private static readonly TimeSpan _patience = TimeSpan.FromMinutes(2);
 
     private readonly GrpcChannel _channel;
@@ -30,14 +30,13 @@ internal sealed class DaemonConnection : IDisposable
         Client = new V1.Control.ControlClient(_channel);
     }
 
-    /// <summary>The control socket's absolute path; it belongs to the user that the daemon runs as.</summary>
+    /// <summary>Absolute path of the control socket, which is owned by the daemon's user.</summary>
     public string SocketPath { get; }
 
-    /// <summary>The daemon's service.</summary>
     public V1.Control.ControlClient Client { get; }
 
-    /// <summary>Connects; knocks first, so that a daemon that is not there is told from one that fails.</summary>
-    /// <exception cref="CliException">No daemon answers.</exception>
+    /// <summary>Connects after probing the socket, to distinguish an absent daemon from a failing one.</summary>
+    /// <exception cref="CliException">The daemon is unreachable.</exception>
     public static async Task<DaemonConnection> OpenAsync(
         string stateFolder, TimeProvider clock, CancellationToken cancellation)
     {
@@ -54,10 +53,10 @@ internal sealed class DaemonConnection : IDisposable
         return new DaemonConnection(path, clock, cancellation);
     }
 
-    /// <summary>The options of a call with one answer: cancelled with the command, and never without an end.</summary>
+    /// <summary>Options for a unary call: cancelled with the command, with the default timeout.</summary>
     public CallOptions Unary() => Unary(_patience);
 
-    /// <summary>The same, with an end so soon.</summary>
+    /// <summary>Options for a unary call with the given timeout.</summary>
     public CallOptions Unary(TimeSpan patience) =>
         new(deadline: _clock.GetUtcNow().UtcDateTime + patience, cancellationToken: _cancellation);
 
@@ -65,7 +64,7 @@ internal sealed class DaemonConnection : IDisposable
     public CallOptions UnaryAfterInterrupt() =>
         Unary(TimeSpan.FromSeconds(10)).WithCancellationToken(CancellationToken.None);
 
-    /// <summary>The options of a call that streams its progress: as long as it takes.</summary>
+    /// <summary>Options for a streaming call, which has no timeout.</summary>
     public CallOptions Streaming() => new(cancellationToken: _cancellation);
 
     /// <inheritdoc/>
@@ -90,21 +89,21 @@ internal sealed class DaemonConnection : IDisposable
         {
             var join = $"sudo usermod -aG {StateFolder.SystemUser} {Environment.UserName}";
             return new CliException(ExitCode.DaemonUnreachable, NotPermitted,
-                $"you may not command the daemon of '{stateFolder}': use sudo, or "
-                + (isSystem ? $"join its group with '{join}' and log in again" : $"be the user who owns '{path}'"));
+                $"you do not have permission to control the daemon for '{stateFolder}': use sudo, or "
+                + (isSystem ? $"join its group with '{join}' and log in again" : $"run as the user who owns '{path}'"));
         }
         var start = isSystem
             ? "'sudo systemctl start weightswarm'"
-            : $"'weightswarm --state {ShellText.Word(stateFolder)} daemon', "
-                + $"or reach the system's with --state {StateFolder.OfSystem}";
+            : $"'weightswarm --state {ShellText.Word(stateFolder)} daemon', or use the system service with --state " +
+                $"{StateFolder.OfSystem}";
         return new CliException(ExitCode.DaemonUnreachable, "daemon-unreachable",
-            $"no daemon answers on '{path}' ({Cause(error)}): start it with {start}");
+            $"cannot connect to the daemon at '{path}' ({Cause(error)}): start it with {start}");
     }
 
     private static string Cause(SocketError error) => error switch
     {
-        SocketError.ConnectionRefused => "nobody listens there",
-        SocketError.AddressNotAvailable => "there is no such socket",
+        SocketError.ConnectionRefused => "connection refused",
+        SocketError.AddressNotAvailable => "no such socket",
         _ => error.ToString(),
     };
 }

@@ -3,13 +3,10 @@ using Grpc.Core;
 
 namespace WeightSwarm.Cli.Connection;
 
-/// <summary>What the daemon's errors mean to the command line.</summary>
+/// <summary>Converts RPC errors to CLI errors.</summary>
 internal static class DaemonErrors
 {
-    /// <summary>
-    /// The exit code and the word that the daemon sends in trailers; where it sends none, as for an error of the
-    /// transport, what the status says.
-    /// </summary>
+    /// <summary>Uses the exit code and error code in the trailers, or derives them from the gRPC status.</summary>
     public static CliException From(RpcException error)
     {
         var (exitCode, code) = FromStatus(error.StatusCode);
@@ -17,19 +14,19 @@ internal static class DaemonErrors
         return new CliException(exitCode, Trailer(error, "weightswarm-code") ?? code, Words(error));
     }
 
-    /// <summary>The daemon closed the stream of <paramref name="verb"/> well, and yet gave no result.</summary>
+    /// <summary>Creates the error for a <paramref name="verb"/> stream that ended normally without a result.</summary>
     public static CliException NoResult(string verb) => new(ExitCode.Failure, "no-result",
-        $"the daemon ended '{verb}' without a result; its log says why");
+        $"the daemon finished '{verb}' without a result; see its log for details");
 
     private static string Words(RpcException error) => error.Status switch
     {
-        // The status was made on this side, of an exception whose words are for programmers.
+        // The status was created on the client side, and its detail is not meant for users.
         { DebugException: { } cause } => $"the connection to the daemon failed: {cause.GetBaseException().Message}",
         { StatusCode: StatusCode.Unimplemented } =>
-            "the daemon is older than this program, and does not know that: restart it, as with "
-                + "'sudo systemctl restart weightswarm'",
+            "the running daemon is too old for this command: restart it, for example with 'sudo systemctl restart " +
+            "weightswarm'",
         { Detail: { Length: > 0 } detail } => detail,
-        _ => $"the daemon answered {error.StatusCode}",
+        _ => $"the daemon returned {error.StatusCode}",
     };
 
     private static string? Trailer(RpcException error, string key) => error.Trailers.GetValue(key);
@@ -39,7 +36,7 @@ internal static class DaemonErrors
         exitCode = default;
         if (!int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var value)) return false;
         exitCode = (ExitCode)value;
-        // Zero is no error, and a number from a newer daemon is a failure that this version cannot tell apart.
+        // Ignore 0, and exit codes from a newer daemon that this version does not know.
         return value != 0 && Enum.IsDefined(exitCode);
     }
 

@@ -4,14 +4,14 @@ using WeightSwarm.Cli.Output;
 
 namespace WeightSwarm.Cli.Connection;
 
-/// <summary>The SHA-256 of a file of whoever types the command, which the daemon may not be able to read.</summary>
+/// <summary>Hashes a file in the CLI process, because the daemon may not be able to read it.</summary>
 internal static class FileHash
 {
     private const int BufferBytes = 1 << 20, Digits = 64;
 
     /// <summary>
-    /// 64 hexadecimal digits. Caches of hubs name their files by it; such a name is believed, since it is only looked
-    /// up.
+    /// Returns the SHA-256 in hex. A file named after a hash, as in model caches, is not read: the result is only used
+    /// for a lookup.
     /// </summary>
     public static async Task<string> OfAsync(
         string path, ProgressDisplay.Report report, CancellationToken cancellation)

@@ -1,13 +1,13 @@
 namespace WeightSwarm.Cli.Connection;
 
-/// <summary>The user's token for a hub, from where the hub's own programs keep it.</summary>
+/// <summary>Finds the user's Hugging Face token in the places that the official clients use.</summary>
 internal static class HubToken
 {
     private const int LongestFile = 4096;
 
-    /// <summary>The token; empty where there is none.</summary>
-    /// <param name="environment">Reads a variable.</param>
-    /// <param name="isOtherHub">A hub was named: what was kept for the usual one is not for it.</param>
+    /// <summary>Returns the token, or an empty string if there is none.</summary>
+    /// <param name="environment">Reads an environment variable.</param>
+    /// <param name="isOtherHub">Whether another server was specified; the token file is not used for it.</param>
     public static string Find(Func<string, string?> environment, bool isOtherHub)
     {
         if (environment("HF_HUB_DISABLE_IMPLICIT_TOKEN")?.ToUpperInvariant() is "1" or "ON" or "YES" or "TRUE")
@@ -35,7 +35,7 @@ internal static class HubToken
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Most models need none, and the hub says so if this one does.
+            // Most models need no token, and Hugging Face reports it if this one does.
             return "";
         }
     }

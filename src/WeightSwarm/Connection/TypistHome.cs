@@ -1,19 +1,17 @@
 namespace WeightSwarm.Cli.Connection;
 
-/// <summary>The home folder of whoever types the command: with sudo that is not root's.</summary>
+/// <summary>Finds the home folder of the invoking user, which under sudo is not root's.</summary>
 internal static class TypistHome
 {
     private const string Accounts = "/etc/passwd";
 
-    /// <summary>Absolute; empty where there is none.</summary>
-    /// <param name="environment">Reads a variable.</param>
-    /// <param name="isRoot">Whether root runs the command.</param>
+    /// <summary>Returns the absolute path, or an empty string if there is none.</summary>
     public static string Of(Func<string, string?> environment, bool isRoot) =>
         isRoot && environment("SUDO_USER") is { Length: > 0 } user && HomeOf(user) is { Length: > 0 } home
             ? home
             : environment("HOME") ?? "";
 
-    /// <summary>See passwd(5): the sixth field.</summary>
+    /// <summary>The home folder is the sixth field; see passwd(5).</summary>
     private static string? HomeOf(string user)
     {
         try

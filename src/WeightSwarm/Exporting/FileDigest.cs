@@ -13,7 +13,7 @@ internal sealed class FileDigest(ProgressDisplay.Report report, CancellationToke
 
     private readonly byte[] _buffer = new byte[1 << 20];
 
-    /// <summary>Whether an open file has the model file's bytes; writes them to a copy meanwhile, if given.</summary>
+    /// <summary>Returns whether an open file matches the model's file, optionally copying it while reading.</summary>
     public bool Matches(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle? copy = null)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -29,8 +29,8 @@ internal sealed class FileDigest(ProgressDisplay.Report report, CancellationToke
         return (ulong)done == file.Bytes && Convert.ToHexStringLower(hash.GetHashAndReset()) == file.Sha256;
     }
 
-    /// <summary>Like <see cref="Matches"/>, for the node's own bytes.</summary>
-    /// <exception cref="CliException">They differ.</exception>
+    /// <summary>Like <see cref="Matches"/>, but throws on a mismatch. Used for the node's own files.</summary>
+    /// <exception cref="CliException">The hash does not match.</exception>
     public void Verify(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle? copy = null)
     {
         if (!Matches(file, source, copy))

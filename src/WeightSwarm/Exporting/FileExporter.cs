@@ -19,15 +19,15 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
     private const long MaxReserveBytes = 1L << 30;
     private const UnixFileMode ReadByAll = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
     private const string Alternatives =
-        "--copy copies the files, and 'weightswarm env' has programs load them from this node without a copy";
+        "use --copy to copy the files, or 'weightswarm env' to let programs load them from this node without a copy";
 
     // Settings and tokenizers, which tools rewrite in place.
     private static readonly string[] _textEndings = [".json", ".txt", ".model", ".tiktoken", ".jinja", ".yaml"];
 
-    /// <summary>The number of the owner's large files that were copied because they are writable.</summary>
+    /// <summary>Number of the owner's large files that were copied because they are writable.</summary>
     public int OwnersFilesCopied { get; private set; }
 
-    /// <summary>Exports a file that is not empty. It gets its name only after it has been verified.</summary>
+    /// <summary>Exports a non-empty file. It gets its final name only after verification.</summary>
     /// <returns>Whether it was copied.</returns>
     /// <exception cref="CliException">It is damaged, cannot be linked, or does not fit.</exception>
     public bool Export(LocatedFileInfo file, UserFolder folder, string name)
@@ -46,9 +46,11 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
         }
     }
 
-    /// <summary>Verifies a file that an earlier export left, and protects it if it is the node's own.</summary>
-    /// <returns>False if it is another file with other bytes.</returns>
-    /// <exception cref="CliException">It is the node's file, and damaged.</exception>
+    /// <summary>
+    /// Verifies a file from an earlier export, and write-protects it if it is linked to the node's file.
+    /// </summary>
+    /// <returns>False if it is an unrelated file with different content.</returns>
+    /// <exception cref="CliException">It is linked to the node's file and is damaged.</exception>
     public bool Accept(LocatedFileInfo file, SafeFileHandle existing, UserFolder folder)
     {
         var stamp = FileStamp.Of(existing);
@@ -62,10 +64,11 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
 
     private bool Write(LocatedFileInfo file, SafeFileHandle source, UserFolder folder, string name)
     {
-        // Whoever owns the model's folder could have root read any file, and the target's owner can read a partial one.
+        // Verify first: the model folder's owner could make root read any file, and the target's owner can read a
+        // partial copy.
         if (Session.IsRoot && folder.User != 0 && !file.Donated && FileOwner.Of(source) != folder.User)
             digest.Verify(file, source);
-        // Creating it also shows that this user may write here, before root makes a link.
+        // Creating the file also proves that this user may write here, before root creates a link.
         using (var target = folder.Run(name, path => File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite)))
         {
             var isReflink = !alwaysCopies && HardLink.TryReflink(source, target);
@@ -92,7 +95,8 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
         if (FileStamp.Of(source).Device != FileStamp.Of(folder.At("."))?.Device)
             throw Refuse(LinkOutcome.OtherVolume, file, folder, "");
         if (file.Donated)
-            return MayProtect(file, source) ? true : throw Refuse(LinkOutcome.NotPermitted, file, folder, "not yours");
+            return MayProtect(file, source)
+                ? true : throw Refuse(LinkOutcome.NotPermitted, file, folder, "you do not own it");
         if (WriteProtection.IsSet(source) && FileOwner.Of(source) == tree.GetRecipient(folder)) return true;
         OwnersFilesCopied++;
         return false;
@@ -104,7 +108,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
     private void Protect(SafeFileHandle file, UserFolder folder)
     {
         WriteProtection.Set(file);
-        // The service's files are for its group only, and the other program has to read them.
+        // The service's files are readable only by its group, but the other program must read them.
         if (Session.IsRoot && FileOwner.Of(file) == daemon && tree.GetRecipient(folder) != daemon)
             File.SetUnixFileMode(file, File.GetUnixFileMode(file) | ReadByAll);
     }
@@ -112,16 +116,16 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
     private void Copy(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle target, UserFolder folder)
     {
         var volume = new DriveInfo(folder.At("."));
-        // A large copy that nobody asked for must not fill the disk.
+        // A large implicit copy must not fill the disk.
         var reserve = alwaysCopies || IsSmall(file) ? 0 : Math.Min(volume.TotalSize / 20, MaxReserveBytes);
         var free = (ulong)Math.Max(0, volume.AvailableFreeSpace - reserve);
         if (free < file.Bytes)
             throw new CliException(
                 ExitCode.NoSpace, "no-space",
-                $"'{file.Path}' has {ByteSize.FormatCompact(file.Bytes)}, and '{folder.Path}' has room for " +
-                $"{ByteSize.FormatCompact(free)}"
-                    + (reserve == 0 ? "" : "; a file of your own is linked instead of copied if it is read-only: "
-                        + $"`chmod a-w {ShellText.Word(file.Place)}`"));
+                $"'{file.Path}' needs {ByteSize.FormatCompact(file.Bytes)}, but '{folder.Path}' has only " +
+                $"{ByteSize.FormatCompact(free)} available"
+                    + (reserve == 0 ? "" : $"; to link your own file instead of copying it, make it read-only: " +
+                        $"`chmod a-w {ShellText.Word(file.Place)}`"));
         digest.Verify(file, source, target);
     }
 
@@ -144,12 +148,12 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
         {
             LinkOutcome.OtherVolume => new CliException(
                 ExitCode.Refused, "other-volume",
-                $"'{folder.Path}' is on another file system than '{file.Place}', so a file cannot be in both; "
+                $"'{folder.Path}' is on a different file system from '{file.Place}', so the file cannot be linked; "
                     + Alternatives),
             LinkOutcome.NotPermitted when !Session.IsRoot => new CliException(
                 ExitCode.Refused, "not-permitted",
-                $"'{file.Place}' belongs to another user, and may not be linked by you ({reason}): run the same "
-                    + "command with sudo; what it makes is yours all the same"),
+                $"cannot link '{file.Place}', which belongs to another user ({reason}): run the same command with " +
+                $"sudo; the exported files will still be yours"),
             _ => new CliException(
                 ExitCode.Refused, "no-link",
                 $"'{file.Place}' cannot be linked into '{folder.Path}' ({reason}); {Alternatives}"),

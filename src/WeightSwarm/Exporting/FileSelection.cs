@@ -4,16 +4,16 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Exporting;
 
-/// <summary>Which files of a model another program gets.</summary>
+/// <summary>Selects the files of a model to export for each target program.</summary>
 internal static class FileSelection
 {
     private const int MaxNamed = 3;
 
-    // So llama.cpp's converter calls what has a model see images.
+    // The name that llama.cpp's converter gives to a multimodal projector.
     private const string Projector = "mmproj";
 
-    /// <summary>How Ollama gets the model.</summary>
-    /// <exception cref="CliException">It is not clear which file is meant, or it is not here.</exception>
+    /// <summary>Builds the layout for Ollama.</summary>
+    /// <exception cref="CliException">The GGUF file is ambiguous or not stored on this node.</exception>
     public static StoreLayout ForOllama(LocateReply model, string[] globs)
     {
         var files = Chosen(model, globs).Where(StoreLayouts.IsGguf).ToList();
@@ -22,12 +22,12 @@ internal static class FileSelection
         if (weights.Count == 0)
             throw new CliException(
                 ExitCode.Refused, "no-gguf",
-                $"{model.Model.Name} has no GGUF file{(globs.Length > 0 ? " of that name" : "")}, and Ollama loads no "
-                    + "others; --to hf-cache is for programs that do");
+                $"{model.Model.Name} has no {(globs.Length > 0 ? "matching " : "")}GGUF file, and Ollama loads only " +
+                $"GGUF; use --to hf-cache for programs that load other formats");
         if (weights.Count > 1)
             throw new CliException(
                 ExitCode.Usage, "several-files",
-                $"Ollama takes one GGUF file, and here are {weights.Count}: choose one, as with --files "
+                $"Ollama needs a single GGUF file, but there are {weights.Count}: choose one, for example with --files "
                     + ShellText.Word(weights[0].Path))
             { Details = [.. weights.Select(file => file.Path)] };
         var projector = projectors.Count == 1 ? projectors[0] : null;
@@ -35,8 +35,8 @@ internal static class FileSelection
         return StoreLayouts.OllamaOf(model, weights[0], projector);
     }
 
-    /// <summary>How LM Studio gets it: of a model with GGUF files, those.</summary>
-    /// <exception cref="CliException">A file is not here.</exception>
+    /// <summary>Builds the layout for LM Studio. By default, only the GGUF files if the model has any.</summary>
+    /// <exception cref="CliException">A file is not stored on this node.</exception>
     public static StoreLayout ForLmStudio(LocateReply model, string[] globs)
     {
         var files = Chosen(model, globs);
@@ -45,8 +45,8 @@ internal static class FileSelection
         return StoreLayouts.LmStudioOf(model, files);
     }
 
-    /// <summary>How the cache of the hub's clients gets it.</summary>
-    /// <exception cref="CliException">A file is not here.</exception>
+    /// <summary>Builds the layout for the Hugging Face cache.</summary>
+    /// <exception cref="CliException">A file is not stored on this node.</exception>
     public static StoreLayout ForHubCache(LocateReply model, string[] globs)
     {
         var files = Chosen(model, globs);
@@ -71,10 +71,9 @@ internal static class FileSelection
         var more = lacking.Count > MaxNamed ? $" and {lacking.Count - MaxNamed} more" : "";
         throw new CliException(
             ExitCode.Incomplete, "not-here",
-            $"{lacking.Count} of {files.Count} files are not whole on this node: "
-                + $"{string.Join(", ", lacking.Take(MaxNamed))}{more}; "
-                + $"'weightswarm restore {ShellText.Word(model.Model.Name)} DIR' "
-                + "fetches the model into a folder, and --files chooses those that are here");
+            $"{lacking.Count} of {files.Count} files are missing or incomplete on this node: " +
+            $"{string.Join(", ", lacking.Take(MaxNamed))}{more}; use 'weightswarm restore " +
+            $"{ShellText.Word(model.Model.Name)} DIR' to download the model, or --files to select the complete ones");
     }
 
     private static bool IsProjector(LocatedFileInfo file) =>
