@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Copies of other nodes that are not what their holders say.</summary>
+/// <summary>Reports copies on other nodes that failed an audit.</summary>
 internal sealed class AuditTroubles(SwarmInbox inbox) : ITroubleSource
 {
     /// <inheritdoc/>
@@ -14,12 +14,13 @@ internal sealed class AuditTroubles(SwarmInbox inbox) : ITroubleSource
         var failed = await inbox.AskAsync(
             core => core?.View is { } view ? FailedOf(core, view).Count : 0, cancellation);
         return failed == 0 ? [] : [new Trouble(
-            TroubleKinds.AuditsFailed, "", $"Copies of others that failed a check do not count: {failed}",
-            "Others replace them; `weightswarm why MODEL` names their holders")];
+            TroubleKinds.AuditsFailed, "", $"Copies on other nodes that failed an audit and do not count: {failed}",
+            "Other nodes will replace them; `weightswarm why MODEL` lists their holders")];
     }
 
-    /// <summary>The copies that failed an audit of this node's. What its holder has taken back is nobody's
-    /// worry.</summary>
+    /// <summary>
+    /// Returns the copies that failed this node's audits, except those their holders no longer announce.
+    /// </summary>
     public static IReadOnlyList<CopyKey> FailedOf(SwarmCore core, SwarmView view) =>
         [.. core.Audits.Failed.Keys.Where(copy => view.Models.Any(m => m.Entry.ModelId == copy.Model
             && m.Holders.Any(h => h.Node == copy.Holder && h.Verified.Contains(copy.Slice))))];

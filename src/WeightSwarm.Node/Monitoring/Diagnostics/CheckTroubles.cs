@@ -7,7 +7,7 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Copies that should have been read again, and were not.</summary>
+/// <summary>Reports local slices that are overdue for a scrub.</summary>
 internal sealed class CheckTroubles(IHeldModels held, ScrubProgress scrub, SwarmInbox inbox, Clock clock)
     : ITroubleSource
 {
@@ -23,10 +23,10 @@ internal sealed class CheckTroubles(IHeldModels held, ScrubProgress scrub, Swarm
             key => models[key].Content.Entry.Model, pace.ScrubMs, clock.Now.UnixMs);
     }
 
-    /// <summary>Those that are late by a day of a period of thirty.</summary>
-    /// <param name="reads">Of each part that is held.</param>
-    /// <param name="nameOf">What people call a model.</param>
-    /// <param name="periodMs">Every byte is read again within about this time.</param>
+    /// <summary>Reports slices that are overdue by a thirtieth of the scrub period (one day in thirty).</summary>
+    /// <param name="reads">The read times of each held slice.</param>
+    /// <param name="nameOf">Returns a model's display name.</param>
+    /// <param name="periodMs">The approximate time within which every byte is re-read.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
     internal static IEnumerable<Trouble> Of(
         IEnumerable<SliceReadTime> reads, Func<LocalModelKey, string> nameOf, long periodMs, long nowMs)
@@ -38,10 +38,9 @@ internal sealed class CheckTroubles(IHeldModels held, ScrubProgress scrub, Swarm
         var (key, lastMs) = late.MinBy(read => read.LastMs);
         return [new Trouble(
             TroubleKinds.NotChecked, "",
-            $"{Plural.Format(late.Count, "part")} on this disk should have been checked by now, and " +
-            $"{(late.Count == 1 ? "was" : "were")} not: {nameOf(key)} was last read " +
-            $"{Plural.Format((nowMs - lastMs) / DayMs, "day")} ago",
-            "Check everything now with `weightswarm verify`. A pause, or a disk that is always busy, holds it up")];
+            $"{Plural.Format(late.Count, "part")} on this disk {(late.Count == 1 ? "is" : "are")} overdue for " +
+            $"verification: {nameOf(key)} was last read {Plural.Format((nowMs - lastMs) / DayMs, "day")} ago",
+            "Verify everything now with `weightswarm verify`. A pause or a constantly busy disk delays verification")];
     }
 
     // A fetch dated in the future by a wrong clock must not hide that the reads have stopped.

@@ -3,7 +3,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>What went wrong with copies on this machine.</summary>
+/// <summary>Reports problems with local replicas.</summary>
 internal sealed class CustodyTroubles(CustodyWarnings warnings, DonationLedger ledger) : ITroubleSource
 {
     /// <inheritdoc/>
@@ -26,7 +26,7 @@ internal sealed class CustodyTroubles(CustodyWarnings warnings, DonationLedger l
                 donations.Values.Any(path => files.Folder.StartsWith(path + "/", StringComparison.Ordinal))
                     ? TroubleKinds.FilesRefused : TroubleKinds.FolderChanged,
                 files.Folder),
-            var other => throw new InvalidOperationException($"{other} has no kind of trouble"),
+            var other => throw new InvalidOperationException($"{other} has no diagnostic kind"),
         };
         return new Trouble(kind, about, warning.Text, warning.Remedy);
     }

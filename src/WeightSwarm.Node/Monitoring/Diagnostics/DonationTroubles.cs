@@ -5,7 +5,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Donated folders that cannot be used as they should be, and what their owner takes back.</summary>
+/// <summary>Reports donated folders that cannot be used normally, and a drain in progress.</summary>
 internal sealed class DonationTroubles(DonationLedger ledger, NodeStore store) : ITroubleSource
 {
     /// <inheritdoc/>
@@ -16,8 +16,8 @@ internal sealed class DonationTroubles(DonationLedger ledger, NodeStore store) :
     {
         if (store.Drain.Get() is { } order)
             yield return new Trouble(
-                TroubleKinds.Draining, "", "This node drains and takes nothing new",
-                "`weightswarm drain show` says how far it is, and `weightswarm drain cancel` ends it")
+                TroubleKinds.Draining, "", "This node is draining and takes no new copies",
+                "`weightswarm drain show` shows the progress, and `weightswarm drain cancel` stops it")
             {
                 SinceMs = order.SinceMs,
             };
@@ -34,10 +34,10 @@ internal sealed class DonationTroubles(DonationLedger ledger, NodeStore store) :
         var needed = status.UsedBytes + status.ReservedBytes + status.MetadataBacklogBytes;
         return new Trouble(
             TroubleKinds.DiskFull, path,
-            $"The donation {path} has no room for {ByteSize.Format(status.MetadataBacklogBytes)} of recovery " +
-            "metadata, which is needed to restore its models without this node",
+            $"The donation {path} has no space for {ByteSize.Format(status.MetadataBacklogBytes)} of recovery " +
+            $"metadata, which is needed to restore its models without this node",
             needed <= status.Donation.QuotaBytes ? "Free some space on its volume, outside the donated folder"
-                : $"Raise its size: `weightswarm donate {needed / Megabyte + 1}MB {ShellText.Word(path)}`");
+                : $"Increase its size: `weightswarm donate {needed / Megabyte + 1}MB {ShellText.Word(path)}`");
     }
 
     private static Trouble? Of(DonationStatus status, DonationFault fault)
@@ -45,13 +45,13 @@ internal sealed class DonationTroubles(DonationLedger ledger, NodeStore store) :
         var path = status.Donation.Path;
         var (kind, what) = fault.Cause switch
         {
-            DonationCause.Away => (TroubleKinds.DonationAway, "away"),
-            DonationCause.ReadOnly => (TroubleKinds.DiskReadOnly, "away"),
-            DonationCause.NotPermitted => (TroubleKinds.WrongOwner, "away"),
-            DonationCause.Unreadable => (TroubleKinds.DiskFails, "away"),
-            DonationCause.Failing => (TroubleKinds.DiskFails, "drained"),
-            DonationCause.Unsuited => (TroubleKinds.DiskUnsuited, "of no use"),
-            // What the volume refused is told by whoever wanted to write.
+            DonationCause.Away => (TroubleKinds.DonationAway, "unavailable"),
+            DonationCause.ReadOnly => (TroubleKinds.DiskReadOnly, "unavailable"),
+            DonationCause.NotPermitted => (TroubleKinds.WrongOwner, "unavailable"),
+            DonationCause.Unreadable => (TroubleKinds.DiskFails, "unavailable"),
+            DonationCause.Failing => (TroubleKinds.DiskFails, "being drained"),
+            DonationCause.Unsuited => (TroubleKinds.DiskUnsuited, "unusable"),
+            // Failed writes are reported by the writer.
             _ => (null, ""),
         };
         return kind is null ? null
@@ -61,14 +61,14 @@ internal sealed class DonationTroubles(DonationLedger ledger, NodeStore store) :
             };
     }
 
-    /// <summary>Less is left on the volume than its owner keeps free, though the donation is not used up.</summary>
+    /// <summary>Reports a donation that is below its quota but whose volume is down to the owner's reserve.</summary>
     private static Trouble? Full(DonationStatus status)
     {
         var (path, reserve) = (status.Donation.Path, status.Donation.ReserveBytes);
         return status.VolumeFreeBytes > reserve || status.UsedBytes >= status.Donation.QuotaBytes ? null
             : new Trouble(
-                TroubleKinds.DiskFull, path, $"The donation {path} takes nothing new: its volume has " +
-                $"{ByteSize.Format(status.VolumeFreeBytes)} free, and {ByteSize.Format(reserve)} stay free for you",
-                $"Free some space there, or give less with `weightswarm donate SIZE {ShellText.Word(path)}`");
+                TroubleKinds.DiskFull, path, $"The donation {path} takes no new copies: its volume has " +
+                $"{ByteSize.Format(status.VolumeFreeBytes)} free, and {ByteSize.Format(reserve)} is reserved for you",
+                $"Free some space there, or donate less with `weightswarm donate SIZE {ShellText.Word(path)}`");
     }
 }

@@ -1,12 +1,12 @@
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>How grave a trouble is. Greater is graver.</summary>
+/// <summary>The severity of a diagnostic. Higher values are more severe.</summary>
 public enum Gravity
 {
-    /// <summary>Good to know; nobody has to do anything.</summary>
+    /// <summary>For information; no action is needed.</summary>
     Note,
-    /// <summary>The node does less than it could until its owner does something.</summary>
+    /// <summary>The node works at reduced capacity until its owner acts.</summary>
     Attention,
-    /// <summary>Copies are in danger until its owner does something.</summary>
+    /// <summary>Copies are at risk until the owner acts.</summary>
     Danger,
 }

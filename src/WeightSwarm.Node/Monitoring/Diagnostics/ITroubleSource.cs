@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Looks at one thing, and says what is wrong with it now.</summary>
+/// <summary>Checks one aspect of the node and reports its current problems.</summary>
 internal interface ITroubleSource
 {
-    /// <summary>Every trouble that there is at this moment. May take as long as a disk takes to answer.</summary>
+    /// <summary>Returns all current problems. May block on a slow disk.</summary>
     Task<IEnumerable<Trouble>> LookAsync(CancellationToken cancellation);
 }

@@ -1,17 +1,17 @@
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>What the last look in the background found. May be used from any thread.</summary>
+/// <summary>Holds the result of the latest background check. Thread-safe.</summary>
 internal sealed class LatestTroubles
 {
     private volatile IReadOnlyList<Trouble>? _all;
 
-    /// <summary>The gravest first; null before the first look, a minute after the start.</summary>
+    /// <summary>The diagnostics, most severe first; null until the first check, a minute after startup.</summary>
     public IReadOnlyList<Trouble>? All => _all;
 
-    /// <summary>There was a look, and this is what it found.</summary>
+    /// <summary>Raised with the result of each check.</summary>
     public event Action<IReadOnlyList<Trouble>>? Looked;
 
-    /// <summary>Takes down what a look found.</summary>
+    /// <summary>Records the result of a check.</summary>
     internal void Set(IReadOnlyList<Trouble> troubles)
     {
         _all = troubles;

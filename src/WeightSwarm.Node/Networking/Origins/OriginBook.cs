@@ -10,14 +10,14 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>What the owner ought to know of an origin.</summary>
-/// <param name="Origin">Its address.</param>
-/// <param name="Text">A sentence without its full stop.</param>
+/// <summary>A warning about an origin, for the node's owner.</summary>
+/// <param name="Origin">The origin's URL.</param>
+/// <param name="Text">A sentence without a full stop.</param>
 internal sealed record OriginWarning(string Origin, string Text);
 
 /// <summary>
-/// Every origin that this daemon has used, what is wrong with each, and the paths under which the engines reach them.
-/// Nothing is asked of an origin until an engine asks for a byte. May be called from any thread.
+/// Tracks every origin this daemon has used, its health, and the secret paths through which the engines reach it. An
+/// origin is not contacted until an engine requests data. Thread-safe.
 /// </summary>
 internal sealed class OriginBook : IDisposable
 {
@@ -31,7 +31,7 @@ internal sealed class OriginBook : IDisposable
     private readonly Clock _clock;
     private volatile Pace _pace = Pace.Real;
 
-    /// <summary>A book without a page.</summary>
+    /// <summary>Creates an empty tracker.</summary>
     public OriginBook(DaemonOptions options, Clock clock, ILogger<OriginBook> log)
     {
         (_options, _clock) = (options, clock);
@@ -41,17 +41,17 @@ internal sealed class OriginBook : IDisposable
 
     internal RangeRelay Relay { get; }
 
-    /// <summary>Which addresses may be connected to now.</summary>
+    /// <summary>The addresses that may currently be connected to.</summary>
     internal AddressRule Rule => AddressRule.For(_options.Listen, _pace == Pace.Drill, _options.LocalOrigins);
 
-    /// <summary>The network's timers; those of pace real until they are told.</summary>
+    /// <summary>The network's timing profile; the real-time profile until set.</summary>
     public Pace Pace
     {
         get => _pace;
         set => _pace = value;
     }
 
-    /// <summary>What the owner ought to know, in words.</summary>
+    /// <summary>Current warnings for the owner.</summary>
     public IReadOnlyList<OriginWarning> Warnings =>
     [
         .. _models.Values.Select(WarningOf).OfType<OriginWarning>().Distinct()
@@ -59,8 +59,8 @@ internal sealed class OriginBook : IDisposable
     ];
 
     /// <summary>
-    /// Why no entry should be given this origin, in words that follow the URL; null for none: most nodes of the
-    /// network would refuse to connect there.
+    /// Returns why entries should not use this origin (most nodes would not connect to it), as text that follows the
+    /// URL; null if it is acceptable.
     /// </summary>
     public string? Refusal(Origin origin)
     {
@@ -68,21 +68,21 @@ internal sealed class OriginBook : IDisposable
         var isOwn = origin.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
         var address = isOwn ? IPAddress.Loopback : IPAddress.TryParse(origin.Host, out var literal) ? literal : null;
         return address is null || rule.Allows(address) ? null
-            : "is not on the internet, and nodes fetch from nowhere else unless they are started with --local-origins";
+            : "is not on the internet, and nodes do not fetch from local addresses unless started with --local-origins";
     }
 
-    /// <summary>Whether the entry has an origin that may be asked now, as far as is known.</summary>
+    /// <summary>Whether the entry has an origin that is believed to be usable now.</summary>
     public bool IsUsable(Entry entry)
     {
         if (entry.Origin.Length == 0 || Origin.Parse(entry.Origin, out _) is not { } origin) return false;
         var now = _clock.Now.MonotonicMs;
-        // What is over before a request would be given up needs no detour.
+        // A backoff shorter than the request timeout does not make the origin unusable.
         if (_servers.TryGetValue(origin.Server, out var server) && server.Health.WaitMs(now) > _pace.OriginStallMs)
             return false;
         return !_models.TryGetValue((entry.ModelId, origin.ToString()), out var model) || model.Health.WaitMs(now) == 0;
     }
 
-    /// <summary>What the origin of an entry is good for now, in words; empty when it has none.</summary>
+    /// <summary>Describes the current status of an entry's origin; empty if it has none.</summary>
     public string Describe(Entry entry)
     {
         if (entry.Origin.Length == 0) return "";
@@ -94,11 +94,10 @@ internal sealed class OriginBook : IDisposable
         if (_servers.TryGetValue(origin.Server, out var server) && server.Health.WaitMs(now) > 0)
             return $"not used for {DurationText.FormatCompact(server.Health.WaitMs(now))}: " +
                 $"{server.Health.Trouble?.Detail}";
-        return "available: a source while too few holders are present, and never a copy";
+        return "available: used as a source while too few holders are online; never counts as a copy";
     }
 
-    /// <summary>A new secret path for an engine, which ends in a slash; null when the entry has no good
-    /// origin.</summary>
+    /// <summary>Creates a secret path token for an engine; null if the entry has no valid origin.</summary>
     internal string? Open(ModelContent content)
     {
         if (content.Entry.Origin.Length == 0 || Origin.Parse(content.Entry.Origin, out _) is not { } origin)
@@ -110,13 +109,13 @@ internal sealed class OriginBook : IDisposable
         return token;
     }
 
-    /// <summary>The path leads nowhere from now on.</summary>
+    /// <summary>Revokes a token.</summary>
     internal void Close(string token) => _doors.TryRemove(token, out _);
 
-    /// <summary>The server that an origin is on: how it is, and how many may ask it at a time.</summary>
+    /// <summary>Returns the health and concurrency limit of the server that hosts an origin.</summary>
     internal OriginServer ServerOf(Origin origin) => _servers.GetOrAdd(origin.Server, _ => new OriginServer());
 
-    /// <summary>What a path leads to; null for a path that nobody was given.</summary>
+    /// <summary>Returns the model that a token was issued for; null for an unknown token.</summary>
     internal OriginModel? Behind(string token) => _doors.GetValueOrDefault(token);
 
     /// <inheritdoc/>
@@ -126,7 +125,7 @@ internal sealed class OriginBook : IDisposable
         foreach (var server in _servers.Values) server.Dispose();
     }
 
-    /// <summary>A server that is slow or busy is none of the owner's business; an origin that is wrong is.</summary>
+    /// <summary>Warns only about faulty origins; a slow or busy server is not worth the owner's attention.</summary>
     private OriginWarning? WarningOf(OriginModel model)
     {
         var wait = model.Health.WaitMs(_clock.Now.MonotonicMs);

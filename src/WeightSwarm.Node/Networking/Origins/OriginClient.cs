@@ -6,8 +6,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// The HTTP client that origins and hubs are asked with: no cookies, no proxy, no redirects of its own, nothing
-/// decoded, and connections only to addresses that the rule allows, after names have been resolved.
+/// The HTTP client for origins and hubs. Uses no cookies, proxy, automatic redirects or decompression, and connects
+/// only to addresses that the rule allows, checked after DNS resolution.
 /// </summary>
 internal sealed class OriginClient : IDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class OriginClient : IDisposable
     private readonly Func<AddressRule> _rule;
     private readonly HttpMessageInvoker _http;
 
-    /// <param name="rule">Asked at each connection.</param>
+    /// <param name="rule">Evaluated for each connection.</param>
     public OriginClient(Func<AddressRule> rule)
     {
         _rule = rule;
@@ -24,26 +24,26 @@ internal sealed class OriginClient : IDisposable
             AllowAutoRedirect = false,
             AutomaticDecompression = DecompressionMethods.None,
             UseCookies = false,
-            // A proxy would resolve names itself, and connect to whatever they mean there.
+            // A proxy would resolve names itself and bypass the address rule.
             UseProxy = false,
             Credentials = null,
             ActivityHeadersPropagator = null,
             ConnectTimeout = ConnectWithin,
             PooledConnectionIdleTimeout = IdleFor,
             MaxResponseHeadersLength = 32,
-            // What is left of an answer that is not wanted is not read.
+            // Do not drain unwanted response bodies.
             MaxResponseDrainSize = 0,
             ConnectCallback = ConnectAsync,
         });
     }
 
-    /// <summary>Asks for a range, or for everything; answers with the headers, before the body.</summary>
-    /// <param name="url">Whom, and for what.</param>
-    /// <param name="range">Null: everything.</param>
-    /// <param name="token">A bearer token for whoever answers there; empty: none.</param>
-    /// <param name="cancellation">Ends the call.</param>
-    /// <exception cref="HttpRequestException">There is no answer.</exception>
-    /// <exception cref="OriginAddressException">The name leads only to addresses that are not allowed.</exception>
+    /// <summary>Sends a GET request and returns as soon as the response headers arrive.</summary>
+    /// <param name="url">The URL to request.</param>
+    /// <param name="range">The range to request; null for the whole resource.</param>
+    /// <param name="token">The bearer token to send; empty for none.</param>
+    /// <param name="cancellation">Cancels the request.</param>
+    /// <exception cref="HttpRequestException">No response was received.</exception>
+    /// <exception cref="OriginAddressException">The host resolves only to disallowed addresses.</exception>
     public async Task<HttpResponseMessage> GetAsync(
         Uri url, ByteRange? range, string token, CancellationToken cancellation)
     {
@@ -63,7 +63,7 @@ internal sealed class OriginClient : IDisposable
         catch (Exception e) when (e is not (HttpRequestException or IOException or OperationCanceledException
             or ObjectDisposedException))
         {
-            // The handler throws other types for some URLs and responses, both of which strangers choose.
+            // The handler throws other types for some URLs and responses, both of which are untrusted.
             throw new HttpRequestException($"the request failed: {e.Message}", e);
         }
     }
@@ -88,40 +88,37 @@ internal sealed class OriginClient : IDisposable
         }
     }
 
-    /// <summary>The addresses of a name that a rule allows, at least one.</summary>
-    /// <exception cref="OriginAddressException">It allows none of them.</exception>
-    /// <exception cref="SocketException">The name leads nowhere.</exception>
+    /// <summary>Resolves a host to the addresses that a rule allows; returns at least one.</summary>
+    /// <exception cref="OriginAddressException">The rule allows none of the addresses.</exception>
+    /// <exception cref="SocketException">The host name does not resolve.</exception>
     public static async Task<IPAddress[]> AllowedAsync(string host, AddressRule rule, CancellationToken cancellation)
     {
         var allowed = (await AddressesOf(host, rule, cancellation)).Where(rule.Allows).ToArray();
         return allowed.Length > 0 ? allowed : throw new OriginAddressException(
-            $"{host} is not a server on the internet, and this daemon fetches from no other" +
+            $"{host} is not a server on the internet, and this daemon does not fetch from such hosts" +
             (rule.Public ? " unless it is started with --local-origins" : ": it listens on loopback only"));
     }
 
     private static async Task<IPAddress[]> AddressesOf(string host, AddressRule rule, CancellationToken cancellation)
     {
         if (IPAddress.TryParse(host.Trim('[', ']'), out var literal)) return [literal];
-        // A daemon that stays on loopback asks no name server either.
+        // A loopback-only daemon makes no DNS queries either.
         if (!rule.Public && !host.Equals("localhost", StringComparison.OrdinalIgnoreCase)) return [];
         return await Dns.GetHostAddressesAsync(host, cancellation);
     }
 }
 
-/// <summary>A name leads only to addresses that origins may not lead to.</summary>
+/// <summary>Thrown when a host resolves only to addresses that origins may not use.</summary>
 internal sealed class OriginAddressException : IOException
 {
-    /// <summary>With what is wrong, in words.</summary>
     public OriginAddressException(string message) : base(message)
     {
     }
 
-    /// <summary>With a cause.</summary>
     public OriginAddressException(string message, Exception inner) : base(message, inner)
     {
     }
 
-    /// <summary>Without words.</summary>
     public OriginAddressException()
     {
     }

@@ -1,34 +1,34 @@
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>Why an origin did not give what it was asked for.</summary>
+/// <summary>The reason a request to an origin failed.</summary>
 internal enum OriginFault
 {
-    /// <summary>It gave it.</summary>
+    /// <summary>The request succeeded.</summary>
     None,
-    /// <summary>429: it asks for fewer requests.</summary>
+    /// <summary>HTTP 429: too many requests.</summary>
     Busy,
-    /// <summary>5xx, no connection, or a connection that was cut.</summary>
+    /// <summary>HTTP 5xx, or a failed or dropped connection.</summary>
     Failing,
-    /// <summary>It sent nothing for too long.</summary>
+    /// <summary>No data arrived within the timeout.</summary>
     Stalled,
-    /// <summary>401 or 403 from the origin itself, or from where it has just redirected to.</summary>
+    /// <summary>HTTP 401 or 403 from the origin or from a fresh redirect target.</summary>
     Refused,
-    /// <summary>404 or 410 from there.</summary>
+    /// <summary>HTTP 404 or 410 from the origin or from a fresh redirect target.</summary>
     Gone,
-    /// <summary>Something else than the file: a page, another length, an encoding, another range.</summary>
+    /// <summary>The response is not the requested data: a web page, or the wrong length, encoding or range.</summary>
     NotTheFile,
-    /// <summary>A redirect that is not followed, or an address that is not connected to.</summary>
+    /// <summary>A disallowed redirect or address.</summary>
     NotAllowed,
-    /// <summary>Bytes that do not have the hash of their piece.</summary>
+    /// <summary>The data does not match its piece hash.</summary>
     WrongBytes,
 }
 
-/// <summary>A fault, in words, and how long the origin asks to be left alone.</summary>
-/// <param name="Fault">Which.</param>
-/// <param name="Detail">In words.</param>
-/// <param name="AskedWaitMs">From Retry-After and the like; 0 when it asked for nothing.</param>
+/// <summary>A failed request to an origin.</summary>
+/// <param name="Fault">The kind of failure.</param>
+/// <param name="Detail">A description for users.</param>
+/// <param name="AskedWaitMs">The delay requested by Retry-After or a similar header; 0 if none.</param>
 internal sealed record OriginTrouble(OriginFault Fault, string Detail, long AskedWaitMs = 0)
 {
-    /// <summary>Whether it is the server's trouble, and so that of all models there, or this model's alone.</summary>
+    /// <summary>Whether the problem affects the whole server rather than only this model.</summary>
     public bool IsServers => Fault is OriginFault.Busy or OriginFault.Failing or OriginFault.Stalled;
 }

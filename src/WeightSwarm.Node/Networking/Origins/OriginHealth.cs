@@ -3,12 +3,12 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// A circuit breaker: whether a server, or one model there, may be asked now. After each fault it is left alone, twice
-/// as long each time; one success forgets them all. May be called from any thread.
+/// A circuit breaker for a server or for one model on it. The backoff doubles with each fault, and one success resets
+/// it. Thread-safe.
 /// </summary>
 internal sealed class OriginHealth
 {
-    // An origin that asks for more than a day asks for a day: it may have its clock wrong.
+    // Requested delays are capped at one day, because the origin's clock may be wrong.
     private const long MaxAskedMs = 86_400_000;
 
     private readonly Lock _lock = new();
@@ -16,7 +16,7 @@ internal sealed class OriginHealth
     private long _untilMs;
     private OriginTrouble? _trouble;
 
-    /// <summary>What is wrong with it, until it succeeds; null for nothing.</summary>
+    /// <summary>The current problem, cleared by a success; null if none.</summary>
     public OriginTrouble? Trouble
     {
         get
@@ -25,15 +25,13 @@ internal sealed class OriginHealth
         }
     }
 
-    /// <summary>Milliseconds until it may be asked; 0 for now.</summary>
+    /// <summary>Returns the remaining backoff in milliseconds.</summary>
     public long WaitMs(long nowMs)
     {
         lock (_lock) return Math.Max(0, _untilMs - nowMs);
     }
 
-    /// <summary>
-    /// It gave what it was asked for. What was under way before it was to be left alone changes nothing about that.
-    /// </summary>
+    /// <summary>Records a success. Ignored during a backoff, because the request started before it.</summary>
     public void Succeeded(long nowMs)
     {
         lock (_lock)
@@ -41,11 +39,11 @@ internal sealed class OriginHealth
                 (_faults, _untilMs, _trouble) = (0, 0, null);
     }
 
-    /// <summary>It did not.</summary>
-    /// <param name="trouble">Why.</param>
-    /// <param name="pace">The timers.</param>
-    /// <param name="nowMs">Monotonic.</param>
-    /// <param name="jitterPerMille">0 to 999: so that nodes that failed together do not come back together.</param>
+    /// <summary>Records a failure and starts a backoff.</summary>
+    /// <param name="trouble">The problem.</param>
+    /// <param name="pace">The timing profile.</param>
+    /// <param name="nowMs">Monotonic time.</param>
+    /// <param name="jitterPerMille">0 to 999, so that nodes that failed together do not retry together.</param>
     public void Failed(OriginTrouble trouble, Pace pace, long nowMs, int jitterPerMille)
     {
         lock (_lock)
@@ -53,13 +51,13 @@ internal sealed class OriginHealth
             var wait = WaitFor(trouble, _faults, pace);
             wait += wait * jitterPerMille / 4000;
             _faults++;
-            // Requests run side by side: one fault that is told twice, or a lesser one, does not shorten a wait.
+            // Requests run concurrently; a duplicate or lesser fault must not shorten the backoff.
             if (nowMs + wait < _untilMs) return;
             (_untilMs, _trouble) = (nowMs + wait, trouble);
         }
     }
 
-    /// <summary>How long to leave it alone, milliseconds.</summary>
+    /// <summary>Computes the backoff in milliseconds.</summary>
     public static long WaitFor(OriginTrouble trouble, int faultsBefore, Pace pace)
     {
         var (first, most) = trouble.Fault switch

@@ -4,18 +4,14 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// The origin of one torrent in one engine, as a web seed, while it is wanted. Each time it is taken up again it has
-/// another path: an engine remembers of a path what it found missing there. Not for several threads at once.
+/// Attaches a torrent's origin to an engine as a web seed while it is needed. Each attachment uses a new path, because
+/// the engine remembers what it found missing at a path. Not thread-safe.
 /// </summary>
 internal sealed class OriginLink(OriginBook book, WebSeedShim shim, ITorrentEngine engine) : IDisposable
 {
     private string? _token;
 
-    /// <summary>Takes the origin up or lets go of it.</summary>
-    /// <param name="key">The torrent in the engine.</param>
-    /// <param name="content">The model.</param>
-    /// <param name="wanted">Whether bytes of it are wanted now.</param>
-    /// <param name="cancellation">Ends the call.</param>
+    /// <summary>Attaches or detaches the origin, depending on whether its data is currently wanted.</summary>
     public async Task TendAsync(string key, ModelContent content, bool wanted, CancellationToken cancellation)
     {
         wanted = wanted && book.IsUsable(content.Entry);
@@ -31,7 +27,7 @@ internal sealed class OriginLink(OriginBook book, WebSeedShim shim, ITorrentEngi
         await engine.RemoveWebSeedAsync(key, url, cancellation);
     }
 
-    /// <summary>The engine has let go of the torrent, or is about to.</summary>
+    /// <summary>Revokes the path. Call when the engine has removed the torrent or is about to.</summary>
     public void Dispose()
     {
         if (_token is not null) book.Close(_token);

@@ -5,9 +5,7 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>
-/// One model at its origin: its files there, and what is wrong with it. May be called from any thread.
-/// </summary>
+/// <summary>A model at its origin: its files and their health. Thread-safe.</summary>
 internal sealed class OriginModel(ModelContent content, Origin origin, OriginServer server)
 {
     private const int MaxWitnesses = 16;
@@ -23,22 +21,22 @@ internal sealed class OriginModel(ModelContent content, Origin origin, OriginSer
 
     public OriginServer Server => server;
 
-    /// <summary>Its files there.</summary>
+    /// <summary>The model's files at the origin.</summary>
     public OriginFiles Files { get; } = new(origin, file =>
     {
         var known = content.Metainfo.Files[file];
         return (known.Path, known.Bytes);
     });
 
-    /// <summary>Of this model alone.</summary>
+    /// <summary>The health of this model, as opposed to its server.</summary>
     public OriginHealth Health { get; } = new();
 
     public MetainfoFile FileAt(int file) => content.Metainfo.Files[file];
 
     /// <summary>
-    /// The file that the engine means by a path below its web seed: the torrent's name, then the file's path; for a
-    /// torrent of a single file libtorrent says the name alone, even where the file lies in a folder of that name. -1
-    /// when the torrent has no such file.
+    /// Returns the index of the file for a path below the web seed; -1 if there is none. The path is the torrent's name
+    /// followed by the file's path. For a single-file torrent libtorrent sends only the name, even if the file is in a
+    /// folder of that name.
     /// </summary>
     public int Find(string path)
     {
@@ -48,7 +46,7 @@ internal sealed class OriginModel(ModelContent content, Origin origin, OriginSer
         return _files.GetValueOrDefault(path, -1);
     }
 
-    /// <summary>Who watches the bytes of a file from there on: whoever saw those just before, or a new one.</summary>
+    /// <summary>Takes the verifier that stopped at this offset, or creates a new one.</summary>
     public PieceWitness WitnessAt(int file, long offset)
     {
         lock (_witnesses)
@@ -57,8 +55,10 @@ internal sealed class OriginModel(ModelContent content, Origin origin, OriginSer
                 : new PieceWitness(content.Metainfo, FileAt(file), offset);
     }
 
-    /// <summary>Keeps a witness for the request that goes on where this one ended: the engine asks in runs of
-    /// blocks, and not of pieces.</summary>
+    /// <summary>
+    /// Keeps a verifier for the request that continues at its offset, since the engine requests runs of blocks rather
+    /// than whole pieces.
+    /// </summary>
     public void Keep(int file, PieceWitness witness)
     {
         lock (_witnesses)

@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>One server that origins are on: its health, and how many requests it gets at a time.</summary>
+/// <summary>The health and concurrency limit of a server that hosts origins.</summary>
 internal sealed class OriginServer : IDisposable
 {
-    /// <summary>Requests at a time from this daemon, over all models.</summary>
+    /// <summary>Maximum number of concurrent requests from this daemon, across all models.</summary>
     public const int MaxRequests = 4;
 
     public OriginHealth Health { get; } = new();

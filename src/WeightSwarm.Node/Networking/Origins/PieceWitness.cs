@@ -4,13 +4,12 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// Watches a file's bytes go by and says whether whole pieces have their hash. The engine checks every piece before it
-/// counts; this only tells whose bytes were wrong, which the engine does not say. A piece whose first byte was not seen
-/// is passed over.
+/// Checks piece hashes as a file's bytes stream past. The engine verifies every piece anyway, but does not report which
+/// source sent bad data. Pieces whose first byte was not seen are skipped.
 /// </summary>
-/// <param name="metainfo">Of the model; a hybrid.</param>
-/// <param name="file">Which file.</param>
-/// <param name="offset">Where in the file the bytes begin.</param>
+/// <param name="metainfo">The model's hybrid torrent.</param>
+/// <param name="file">The file being read.</param>
+/// <param name="offset">Offset in the file of the first byte.</param>
 internal sealed class PieceWitness(Metainfo metainfo, MetainfoFile file, long offset) : IDisposable
 {
     private static readonly byte[] Zeros = new byte[64 << 10];
@@ -18,13 +17,13 @@ internal sealed class PieceWitness(Metainfo metainfo, MetainfoFile file, long of
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA1);
     private bool _sawStart;
 
-    /// <summary>The next byte that it expects.</summary>
+    /// <summary>Offset of the next expected byte.</summary>
     public long Offset { get; private set; } = offset;
 
-    /// <summary>The first piece of the file that ended here with a wrong hash; null for none.</summary>
+    /// <summary>The first piece that had a wrong hash; null if none.</summary>
     public int? Bad { get; private set; }
 
-    /// <summary>The next bytes of the file, in order.</summary>
+    /// <summary>Processes the next bytes of the file.</summary>
     public void See(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)
@@ -45,7 +44,7 @@ internal sealed class PieceWitness(Metainfo metainfo, MetainfoFile file, long of
 
     private void Begin()
     {
-        // What was hashed of a piece that never ended belongs to no piece.
+        // Discard the hash state of any unfinished piece.
         _hash.GetHashAndReset();
         _sawStart = true;
     }

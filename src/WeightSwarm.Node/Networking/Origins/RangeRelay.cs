@@ -8,23 +8,17 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// Brings a range from an origin to the engine, whatever the origin does meanwhile: it waits, asks again from where it
-/// was, and gives up by answering nothing more. One buffer of memory for each request.
+/// Relays a range from an origin to the engine. On failure it backs off and resumes, and eventually gives up by sending
+/// nothing more. Uses one buffer per request.
 /// </summary>
 internal sealed partial class RangeRelay(OriginClient client, Func<Pace> pace, Clock clock, ILogger log)
 {
-    // So many times the patience with a stall is a request held while nothing comes; the engine waits longer.
+    // A request that makes no progress is held for this many stall timeouts; the engine's own timeout is longer.
     private const int HoldStalls = 3, BufferBytes = 64 << 10;
 
     private readonly RangeSource _source = new(client, clock);
 
-    /// <summary>Returns true once the whole range was written, false when the engine had better ask again
-    /// later.</summary>
-    /// <param name="model">Whose.</param>
-    /// <param name="file">Which file.</param>
-    /// <param name="range">Which bytes of it.</param>
-    /// <param name="write">Takes the bytes in order.</param>
-    /// <param name="cancellation">The engine has hung up.</param>
+    /// <summary>Writes a range of a file in order; false if the engine should retry later.</summary>
     public async Task<bool> RunAsync(
         OriginModel model, int file, ByteRange range, Func<ReadOnlyMemory<byte>, CancellationToken, Task> write,
         CancellationToken cancellation)
@@ -58,7 +52,7 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Pace> pace, C
 
     private long Deadline() => clock.Now.MonotonicMs + HoldStalls * pace().OriginStallMs;
 
-    /// <summary>Waits until the origin may be asked; false when that is too far away.</summary>
+    /// <summary>Waits for the origin's backoff to end; false if that would take too long.</summary>
     private async Task<bool> MayAskAsync(OriginModel model, long until, CancellationToken cancellation)
     {
         while (true)
@@ -125,19 +119,19 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Pace> pace, C
         LogTrouble(model.Name, model.Origin, trouble.Detail, health.WaitMs(now));
     }
 
-    /// <summary>The engine refuses the piece; we see to it that it is not offered more of the same.</summary>
+    /// <summary>Suspends an origin that sent a bad piece. The engine rejects the piece itself.</summary>
     private bool Wrong(OriginModel model, int piece)
     {
-        var trouble = new OriginTrouble(OriginFault.WrongBytes, $"its bytes of piece {piece} have a wrong hash");
+        var trouble = new OriginTrouble(OriginFault.WrongBytes, $"piece {piece} has a wrong hash");
         model.Health.Failed(trouble, pace(), clock.Now.MonotonicMs, 0);
         LogWrong(model.Name, model.Origin, piece);
         return false;
     }
 
-    [LoggerMessage(2060, LogLevel.Information, "{Model}: the origin {Origin}: {Detail}; asked again in {WaitMs} ms")]
+    [LoggerMessage(2060, LogLevel.Information, "{Model}: origin {Origin}: {Detail}; retrying in {WaitMs} ms")]
     private partial void LogTrouble(string model, Origin origin, string detail, long waitMs);
 
     [LoggerMessage(2061, LogLevel.Warning,
-        "{Model}: the origin {Origin} gives wrong bytes of piece {Piece}, and is not asked again for now")]
+        "{Model}: origin {Origin} sent corrupt data for piece {Piece} and will not be used for now")]
     private partial void LogWrong(string model, Origin origin, int piece);
 }

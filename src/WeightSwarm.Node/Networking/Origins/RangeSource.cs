@@ -4,16 +4,16 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>An answer of an origin that is what was asked for, or its beginning.</summary>
+/// <summary>An origin's response that contains the requested range or a prefix of it.</summary>
 internal sealed class RangeAnswer(HttpResponseMessage response, Stream body, long skip, long last) : IDisposable
 {
-    /// <summary>Bytes before the first wanted one.</summary>
+    /// <summary>Number of body bytes before the first requested byte.</summary>
     public long Skip => skip;
 
-    /// <summary>The last byte of the file that it gives.</summary>
+    /// <summary>File offset of the last byte in the response.</summary>
     public long Last => last;
 
-    /// <summary>The next bytes; none, and what is wrong, where the answer ends early or stalls.</summary>
+    /// <summary>Reads the next bytes; returns 0 and the problem if the response ends early or stalls.</summary>
     public async Task<(int Read, OriginTrouble? Trouble)> ReadAsync(
         Memory<byte> buffer, Pace pace, Clock clock, CancellationToken cancellation)
     {
@@ -22,15 +22,15 @@ internal sealed class RangeAnswer(HttpResponseMessage response, Stream body, lon
         try
         {
             var read = await body.ReadAsync(buffer, either.Token);
-            return read > 0 ? (read, null) : (0, Cut("its answer ends too early"));
+            return read > 0 ? (read, null) : (0, Cut("the response ended early"));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return (0, new OriginTrouble(OriginFault.Stalled, "it stopped in the middle of an answer"));
+            return (0, new OriginTrouble(OriginFault.Stalled, "the server stalled in the middle of a response"));
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
-            return (0, Cut($"the connection was cut: {e.Message}"));
+            return (0, Cut($"the connection was lost: {e.Message}"));
         }
     }
 
@@ -40,18 +40,18 @@ internal sealed class RangeAnswer(HttpResponseMessage response, Stream body, lon
 }
 
 /// <summary>
-/// Asks an origin for a range once, following its redirects, and asking the origin itself anew when the place that it
-/// redirected to before refuses.
+/// Requests a range from an origin once, following redirects. Falls back to the origin itself if a cached redirect
+/// target rejects the request.
 /// </summary>
 internal sealed class RangeSource(OriginClient client, Clock clock)
 {
-    /// <summary>The answer, or what is wrong.</summary>
+    /// <summary>Returns the response or the problem.</summary>
     public async Task<(RangeAnswer? Answer, OriginTrouble? Trouble)> OpenAsync(
         OriginFiles files, int file, ByteRange range, Pace pace, CancellationToken cancellation)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(pace.OriginStallMs), clock.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation);
-        var trouble = new OriginTrouble(OriginFault.Stalled, "it does not answer");
+        var trouble = new OriginTrouble(OriginFault.Stalled, "the server is not responding");
         try
         {
             (var answer, trouble) = await FollowAsync(files, file, range, either.Token);
@@ -59,7 +59,7 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            // Its time is over.
+            // Timed out.
         }
         catch (OriginAddressException e)
         {
@@ -67,9 +67,9 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SocketException)
         {
-            trouble = new OriginTrouble(OriginFault.Failing, $"it cannot be reached: {e.Message}");
+            trouble = new OriginTrouble(OriginFault.Failing, $"the server cannot be reached: {e.Message}");
         }
-        // The origin may know a better place by now.
+        // The origin may redirect somewhere better next time.
         files.ForgetTarget(file);
         return (null, trouble);
     }
@@ -91,7 +91,7 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
             }
             if (hops == 0 && files.IsRedirected(file, url) && !response.IsSuccessStatusCode)
             {
-                // What it was redirected to earlier has expired, or moved: the origin says where it is now.
+                // The cached target has expired or moved; ask the origin again.
                 response.Dispose();
                 files.ForgetTarget(file);
                 url = files.HomeOf(file);
@@ -102,7 +102,7 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
             return (answer, trouble);
         }
         return (null, new OriginTrouble(
-            OriginFault.NotAllowed, $"it redirects more than {RedirectRule.MaxHops} times"));
+            OriginFault.NotAllowed, $"the server redirects more than {RedirectRule.MaxHops} times"));
     }
 
     private async Task<(RangeAnswer?, OriginTrouble?)> JudgeAsync(
@@ -119,7 +119,7 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
 
     private void Remember(OriginFiles files, int file, Uri target)
     {
-        // From an origin that answers itself now there is nothing to remember.
+        // Nothing to cache if the origin now serves the file itself.
         if (target == files.HomeOf(file)) return;
         var now = clock.Now;
         files.Redirected(file, target, now.MonotonicMs + RedirectRule.LifetimeMs(target, now.UnixMs));

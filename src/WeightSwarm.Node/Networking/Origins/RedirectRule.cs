@@ -3,38 +3,40 @@ using System.Web;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>How redirects are followed: by us and not by the engine, bounded, and never to less safety.</summary>
+/// <summary>
+/// The redirect policy. The daemon follows redirects, not the engine, up to a limit and never to a less secure URL.
+/// </summary>
 internal static class RedirectRule
 {
-    /// <summary>Most redirects for one request.</summary>
+    /// <summary>Maximum number of redirects per request.</summary>
     public const int MaxHops = 5;
 
     private const int LongestUrl = 8192, LongestHost = 254;
 
-    // A signed URL that is about to expire is not begun with: the signature must outlive the request.
+    // Stop using a signed URL shortly before it expires, because the signature must outlive the request.
     private const long MarginMs = 5 * 60_000, ShortestMs = 5_000, StandardMs = 10 * 60_000, LongestMs = 24 * 3600_000;
 
-    /// <summary>What a redirect says; null for an answer that is none.</summary>
+    /// <summary>Returns the Location header of a redirect; null if the response is not a redirect.</summary>
     public static string? LocationOf(HttpResponseMessage response) =>
         (int)response.StatusCode is 301 or 302 or 303 or 307 or 308
             && response.Headers.TryGetValues("Location", out var values) ? values.FirstOrDefault() : null;
 
-    /// <summary>Where a redirect leads; null and why it is not followed.</summary>
+    /// <summary>Returns the redirect target, or null and the reason it is not followed.</summary>
     public static Uri? Next(Uri from, string location, out string fault)
     {
         var to = Resolve(from, location);
         if (to is null)
-            fault = "it redirects to something that is no URL";
+            fault = "the server redirects to an invalid URL";
         else if (to.Scheme != Uri.UriSchemeHttps && to.Scheme != Uri.UriSchemeHttp)
-            fault = $"it redirects to the scheme {to.Scheme}";
+            fault = $"the server redirects to the scheme {to.Scheme}";
         else if (from.Scheme == Uri.UriSchemeHttps && to.Scheme != Uri.UriSchemeHttps)
-            fault = $"it redirects from https to http, on {to.Host}";
-        else if (to.UserInfo.Length > 0) fault = $"it redirects to {to.Host} with a user name or password";
+            fault = $"the server redirects from https to http, on {to.Host}";
+        else if (to.UserInfo.Length > 0) fault = $"the server redirects to {to.Host} with a user name or password";
         else fault = "";
         return fault.Length == 0 ? to : null;
     }
 
-    /// <summary>Resolves a URL from a response header; null unless a request can be made with it.</summary>
+    /// <summary>Resolves a URL from a response header; null if it cannot be requested.</summary>
     public static Uri? Resolve(Uri from, string reference)
     {
         try
@@ -50,8 +52,8 @@ internal static class RedirectRule
     }
 
     /// <summary>
-    /// How long a target may be used without asking the origin again: as long as its signature says (X-Amz-Expires,
-    /// X-Goog-Expires in seconds; Expires, se as a time), less a margin; ten minutes when it says nothing.
+    /// Returns how long a redirect target may be cached: the lifetime of its signature (X-Amz-Expires or X-Goog-Expires
+    /// in seconds, Expires or se as a time) less a margin, or ten minutes if it has none.
     /// </summary>
     public static long LifetimeMs(Uri target, long nowUnixMs)
     {
@@ -65,7 +67,7 @@ internal static class RedirectRule
             query["se"], CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var end))
             signed = end.ToUnixTimeMilliseconds() - nowUnixMs;
         if (signed is not { } life) return StandardMs;
-        // One that lives for less than the margin is used for most of its life.
+        // A short-lived URL is used for half of its lifetime.
         var safe = life > 2 * MarginMs ? life - MarginMs : life / 2;
         return Math.Clamp(safe, ShortestMs, LongestMs);
     }

@@ -3,12 +3,12 @@ using System.Net.Http.Headers;
 
 namespace WeightSwarm.Node.Networking.Origins;
 
-/// <summary>How long a server asks to be left alone.</summary>
+/// <summary>Reads the retry delay that a server requests.</summary>
 internal static class RetryAfter
 {
     /// <summary>
-    /// The longest of Retry-After (RFC 9110, seconds or a date) and the remaining time of a RateLimit field
-    /// ("t=" in seconds, draft-ietf-httpapi-ratelimit-headers); 0 for neither.
+    /// Returns the longer of Retry-After (RFC 9110, seconds or a date) and the time left in a RateLimit field ("t=" in
+    /// seconds, draft-ietf-httpapi-ratelimit-headers); 0 if neither is present.
     /// </summary>
     public static long Ms(HttpResponseHeaders headers, DateTimeOffset now)
     {

@@ -8,9 +8,9 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>
-/// The web seed that engines are given in place of an origin: on 127.0.0.1, behind a path that nobody can guess. An
-/// engine takes a file that got an error status for missing, and follows redirects to where it must not; so it gets
-/// exactly the range that it asks for, or no answer at all, upon which it asks again.
+/// The web seed that engines use in place of an origin, on 127.0.0.1 behind an unguessable path. An engine treats any
+/// error status as a missing file and follows redirects anywhere, so it gets either exactly the requested range or no
+/// response, which makes it retry.
 /// </summary>
 internal sealed class WebSeedShim(OriginBook book) : WebServer("web-seed")
 {
@@ -64,11 +64,13 @@ internal sealed class WebSeedShim(OriginBook book) : WebServer("web-seed")
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
-            // The engine has what it wants, or has let go of the origin.
+            // The engine has enough data, or has detached the origin.
         }
     }
 
-    /// <summary>From the bytes of the request: an escaped separator is none.</summary>
+    /// <summary>
+    /// Resolves the model and file from the raw request target, so an escaped slash is not a separator.
+    /// </summary>
     private (OriginModel Model, int File)? Find(HttpContext context)
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;

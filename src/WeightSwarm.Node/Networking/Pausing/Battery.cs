@@ -2,24 +2,25 @@ using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>The machine runs on its battery, or on that of its power supply (UPS).</summary>
-/// <param name="folder">/sys/class/power_supply, or one like it.</param>
-/// <param name="settings">Whether the owner allows work all the same.</param>
+/// <summary>Pauses work while the machine runs on battery or UPS power.</summary>
+/// <param name="folder">/sys/class/power_supply, or a folder with the same layout.</param>
+/// <param name="settings">Specifies whether the owner allows work on battery.</param>
 internal sealed class Battery(string folder, LiveSettings settings) : IPauseSource
 {
-    /// <summary>As the kernel names them.</summary>
+    /// <summary>The folder in which the kernel lists power supplies.</summary>
     public const string SystemFolder = "/sys/class/power_supply";
 
     /// <inheritdoc/>
     public PauseReason? Look() => settings.Latest.Get<bool>(SettingTable.WorkOnBattery) || !IsInUse(folder) ? null
         : new PauseReason(
-            "battery", "while this machine runs on its battery",
-            $"plug it in, or allow it: `{SettingTable.WorkOnBattery.Key} = true` in "
-            + $"[{SettingTable.WorkOnBattery.Section}] of the configuration");
+            "battery", "while this machine is on battery power",
+            $"plug it in, or set `{SettingTable.WorkOnBattery.Key} = true` in [{SettingTable.WorkOnBattery.Section}] " +
+            $"of the configuration");
 
-    /// <summary>Whether a battery feeds the machine. One without a battery never runs on it, and the battery of a
-    /// mouse is not the machine's.</summary>
-    /// <param name="folder">With a folder for each supply.</param>
+    /// <summary>
+    /// Whether the machine is running on battery. Batteries of peripherals, such as a mouse, are ignored.
+    /// </summary>
+    /// <param name="folder">Contains one folder per power supply.</param>
     public static bool IsInUse(string folder)
     {
         var isDischarging = false;
@@ -52,7 +53,7 @@ internal sealed class Battery(string folder, LiveSettings settings) : IPauseSour
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Not every supply says everything, and one may be pulled out just now.
+            // Not every supply has every attribute, and one may have just been unplugged.
             return "";
         }
     }

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>Says whether the machine's way to the internet is paid for by volume.</summary>
+/// <summary>Detects whether the machine's internet connection is metered.</summary>
 internal interface IMeteredLink
 {
-    /// <summary>Whether it is, as far as the system knows. May take seconds.</summary>
+    /// <summary>Whether the system reports the connection as metered. May take several seconds.</summary>
     Task<bool> IsMeteredAsync();
 }

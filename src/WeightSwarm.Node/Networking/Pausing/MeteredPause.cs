@@ -3,7 +3,7 @@ using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>The machine's link is paid for by volume. The system is asked every half minute.</summary>
+/// <summary>Pauses work while the connection is metered. Queries the system every 30 seconds.</summary>
 internal sealed class MeteredPause(IMeteredLink link, LiveSettings settings, Clock clock) : IPauseSource
 {
     private const long EveryMs = 30_000;
@@ -17,10 +17,10 @@ internal sealed class MeteredPause(IMeteredLink link, LiveSettings settings, Clo
     public PauseReason? Look() => settings.Latest.Get<bool>(SettingTable.WorkOnMetered) || !IsMetered() ? null
         : new PauseReason(
             "metered", "while the network connection is metered",
-            $"use another one, or allow it: `{SettingTable.WorkOnMetered.Key} = true` in "
-            + $"[{SettingTable.WorkOnMetered.Section}] of the configuration");
+            $"use another connection, or set `{SettingTable.WorkOnMetered.Key} = true` in " +
+            $"[{SettingTable.WorkOnMetered.Section}] of the configuration");
 
-    /// <summary>By the last answer: nobody waits for the next one.</summary>
+    /// <summary>Returns the latest result without waiting for a query in progress.</summary>
     private bool IsMetered()
     {
         lock (_lock)

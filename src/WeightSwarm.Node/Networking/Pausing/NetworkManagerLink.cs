@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>Asks NetworkManager, by systemd's own client of D-Bus. Where there is none, no link is metered.</summary>
+/// <summary>Queries NetworkManager through busctl. Without NetworkManager, no connection counts as metered.</summary>
 internal sealed class NetworkManagerLink : IMeteredLink
 {
     private const string RunFolder = "/run/NetworkManager", Name = "org.freedesktop.NetworkManager";
@@ -38,11 +38,13 @@ internal sealed class NetworkManagerLink : IMeteredLink
         }
         catch (Win32Exception)
         {
-            // Without that client nobody can be asked.
+            // busctl is not installed.
             return false;
         }
     }
 
-    /// <summary>Reads the answer: "u 1" is yes, "u 3" a guess that it is, as with a phone's hotspot.</summary>
+    /// <summary>
+    /// Parses busctl's output: "u 1" is metered, and "u 3" is probably metered, such as a phone's hotspot.
+    /// </summary>
     public static bool IsMetered(string answer) => answer.Trim() is "u 1" or "u 3";
 }

@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>The owner has told the node to rest, for so long or until told to go on. Outlives the daemon.</summary>
+/// <summary>A pause requested by the owner, either timed or until resumed. Persists across restarts.</summary>
 internal sealed class OwnersPause : IPauseSource
 {
     private readonly PauseStore _store;
@@ -12,14 +12,14 @@ internal sealed class OwnersPause : IPauseSource
     private readonly Lock _lock = new();
     private PauseOrder? _order;
 
-    // Monotonic time at which the order was given or loaded.
+    // Monotonic time at which the pause was requested or loaded.
     private long _sinceMs;
 
-    /// <summary>As an earlier run left it.</summary>
+    /// <summary>Loads any pause stored by an earlier run.</summary>
     public OwnersPause(NodeStore store, Clock clock) =>
         (_store, _clock, _order, _sinceMs) = (store.Pause, clock, store.Pause.Get(), clock.Now.MonotonicMs);
 
-    /// <summary>Replaces the order; null ends it. Durable when it returns.</summary>
+    /// <summary>Replaces the pause, or ends it if null. The change is durable on return.</summary>
     public void Set(PauseOrder? order)
     {
         var now = _clock.Now;
@@ -37,13 +37,14 @@ internal sealed class OwnersPause : IPauseSource
         if (GetCurrentOrder() is not { } order) return null;
         var now = _clock.Time.GetUtcNow();
         if (order.UntilMs is not { } until)
-            return new PauseReason("owner", "until you say `weightswarm resume`", "`weightswarm resume` goes on");
+            return new PauseReason(
+                "owner", "until you run `weightswarm resume`", "run `weightswarm resume` to continue");
         var end = DateTimeOffset.FromUnixTimeMilliseconds(until);
         return new PauseReason(
-            "owner", $"until {TextOf(end, now)}", "`weightswarm resume` goes on at once", until);
+            "owner", $"until {TextOf(end, now)}", "run `weightswarm resume` to continue now", until);
     }
 
-    /// <summary>Returns the order, limited to its duration if the clock was set back; clears an expired one.</summary>
+    /// <summary>Returns the pause, limited to its duration if the clock was set back; clears an expired one.</summary>
     private PauseOrder? GetCurrentOrder()
     {
         const long toleranceMs = 60_000;
@@ -58,7 +59,7 @@ internal sealed class OwnersPause : IPauseSource
             if (maxLeftMs > 0) return null;
             try
             {
-                // A stored order would come back into force at the next boot in the past.
+                // If it stayed stored, the pause would apply again after a boot with the clock in the past.
                 Set(null);
             }
             catch (StoreException e) when (e is not StoreCorruptException)
@@ -69,7 +70,7 @@ internal sealed class OwnersPause : IPauseSource
         }
     }
 
-    /// <summary>By the clock on the wall: "18:30", "Tuesday 18:30", "3 May 2027 18:30".</summary>
+    /// <summary>Formats the end in local time: "18:30", "Tuesday 18:30" or "3 May 2027 18:30".</summary>
     private string TextOf(DateTimeOffset end, DateTimeOffset now) =>
         TimeZoneInfo.ConvertTime(end, _clock.Time.LocalTimeZone).ToString(
             end - now <= TimeSpan.FromHours(12) ? "HH:mm"

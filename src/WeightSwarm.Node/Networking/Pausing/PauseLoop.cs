@@ -4,7 +4,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>Looks again and again whether work may move, and stops BitTorrent when it may not.</summary>
+/// <summary>Polls the pause conditions, and pauses or resumes BitTorrent accordingly.</summary>
 internal sealed partial class PauseLoop(
     WorkGate gate, EngineHost engine, Clock clock, HostFailure failure, ILogger<PauseLoop> log)
     : BackgroundLoop(failure)
@@ -14,7 +14,7 @@ internal sealed partial class PauseLoop(
     private readonly SemaphoreSlim _one = new(1, 1);
     private bool _isPaused;
 
-    /// <summary>Looks now; what has changed is in force when this returns.</summary>
+    /// <summary>Checks the conditions now; any change is in effect on return.</summary>
     public async Task ApplyAsync(CancellationToken cancellation)
     {
         await _one.WaitAsync(cancellation);
@@ -52,6 +52,6 @@ internal sealed partial class PauseLoop(
     [LoggerMessage(2110, LogLevel.Information, "Paused: {Reasons}")]
     private partial void LogPaused(string reasons);
 
-    [LoggerMessage(2111, LogLevel.Information, "The pause is over")]
+    [LoggerMessage(2111, LogLevel.Information, "Resumed")]
     private partial void LogGoesOn();
 }

@@ -1,15 +1,15 @@
 namespace WeightSwarm.Node.Networking.Pausing;
 
-/// <summary>Why nothing may move now.</summary>
-/// <param name="Name">Stable, in kebab-case: programs compare it.</param>
-/// <param name="What">In words, such as "you have paused it".</param>
-/// <param name="Remedy">How to go on, with the command in backticks.</param>
-/// <param name="UntilMs">When it ends by itself, Unix milliseconds; null: that is not known.</param>
+/// <summary>A reason for pausing work.</summary>
+/// <param name="Name">A stable kebab-case name that programs compare.</param>
+/// <param name="What">A phrase that describes the pause, such as "while the network connection is metered".</param>
+/// <param name="Remedy">How to resume, with the command in backticks.</param>
+/// <param name="UntilMs">When the pause ends, in Unix milliseconds; null if unknown.</param>
 internal sealed record PauseReason(string Name, string What, string Remedy, long? UntilMs = null);
 
-/// <summary>Something for which a node may have to rest. May be called from any thread.</summary>
+/// <summary>A condition that can pause the node. Implementations must be thread-safe.</summary>
 internal interface IPauseSource
 {
-    /// <summary>The reason, as it stands now; null: none.</summary>
+    /// <summary>Returns the current reason to pause; null if none.</summary>
     PauseReason? Look();
 }

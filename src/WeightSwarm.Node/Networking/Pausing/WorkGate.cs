@@ -1,9 +1,8 @@
 namespace WeightSwarm.Node.Networking.Pausing;
 
 /// <summary>
-/// The one place that says whether work may move now: whether weights may be sent, fetched, or read for a check. It
-/// says nothing of the gossip of the network, which goes on, so that nobody takes this node for gone. May be used from
-/// any thread.
+/// Decides whether weights may currently be uploaded, downloaded or read for verification. Gossip is not affected, so
+/// that peers do not consider a paused node offline. Thread-safe.
 /// </summary>
 internal sealed class WorkGate : IDisposable
 {
@@ -13,7 +12,7 @@ internal sealed class WorkGate : IDisposable
     private TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _moving = new();
 
-    /// <summary>With the reasons as they stand now.</summary>
+    /// <summary>Creates the gate and evaluates the sources.</summary>
     public WorkGate(IEnumerable<IPauseSource> sources)
     {
         _sources = [.. sources];
@@ -21,13 +20,13 @@ internal sealed class WorkGate : IDisposable
         Look();
     }
 
-    /// <summary>Every reason to rest; none: work may move.</summary>
+    /// <summary>All current reasons to pause; empty if work may proceed.</summary>
     public IReadOnlyList<PauseReason> Reasons => _reasons;
 
-    /// <summary>Nothing may move.</summary>
+    /// <summary>Whether work is paused.</summary>
     public bool IsPaused => _reasons.Length > 0;
 
-    /// <summary>Cancelled when the next pause begins; already, while there is one.</summary>
+    /// <summary>A token that is cancelled when a pause starts, and is already cancelled during one.</summary>
     public CancellationToken Moving
     {
         get
@@ -36,13 +35,13 @@ internal sealed class WorkGate : IDisposable
         }
     }
 
-    /// <summary>Returns when work may move.</summary>
+    /// <summary>Waits until work may proceed.</summary>
     public Task OpenAsync(CancellationToken cancellation)
     {
         lock (_lock) return _open.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Asks for the reasons anew.</summary>
+    /// <summary>Re-evaluates the sources.</summary>
     public void Look()
     {
         PauseReason[] reasons = [.. _sources.Select(source => source.Look()).OfType<PauseReason>()];
@@ -60,7 +59,7 @@ internal sealed class WorkGate : IDisposable
                 _open.SetResult();
             }
         }
-        // Not under the lock: whoever is stopped by it may ask something here.
+        // Cancel outside the lock, because callbacks may call back into this class.
         stopped.Cancel();
     }
 

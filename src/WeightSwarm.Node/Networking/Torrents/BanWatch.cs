@@ -1,29 +1,28 @@
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
-/// Says when the bans of one torrent are to be lifted, by adding it to its engine anew. The engine bans a peer for one
-/// wrong piece, and never asks it again. But a holder with one rotten piece may be the only source of all the others,
-/// and mends that one. So bans last while anything comes from elsewhere, and twice as long each time that lifting them
-/// brought nothing.
+/// Decides when to lift a torrent's bans by re-adding it to the engine. The engine bans a peer permanently for one bad
+/// piece, but that peer may be the only source of the other pieces, and it will repair the bad one. Bans therefore stay
+/// while data arrives from elsewhere, and the wait doubles each time that lifting them brings no progress.
 /// </summary>
 internal sealed class BanWatch
 {
-    // After a wrong piece the engine takes up to seven seconds to ask an idle peer for it.
+    // After a bad piece, the engine takes up to seven seconds to request it from an idle peer.
     private const long MinQuietMs = 8_000, MaxQuietMs = 3_600_000;
 
     private volatile bool _mayHaveBans;
     private long _quietMs = MinQuietMs, _quietSinceMs, _received = -1, _doneAtLift = -1;
 
-    /// <summary>A wrong piece has come since the bans were last lifted.</summary>
+    /// <summary>Whether a bad piece has arrived since the bans were last lifted.</summary>
     public bool MayHaveBans => _mayHaveBans;
 
-    /// <summary>A piece came whose hash is wrong; may be called from any thread.</summary>
+    /// <summary>Records a piece that failed its hash check. Thread-safe.</summary>
     public void PieceFailed() => _mayHaveBans = true;
 
-    /// <summary>Whether to lift the bans now; after a yes they count as lifted.</summary>
-    /// <param name="received">Bytes of payload since the torrent was added, waste included.</param>
-    /// <param name="done">Bytes of the wanted pieces that are here.</param>
-    /// <param name="nowMs">Monotonic.</param>
+    /// <summary>Whether to lift the bans now. After returning true, they are considered lifted.</summary>
+    /// <param name="received">Payload bytes received since the torrent was added, including wasted bytes.</param>
+    /// <param name="done">Bytes of wanted pieces that are complete.</param>
+    /// <param name="nowMs">Monotonic time.</param>
     public bool ShouldLift(long received, long done, long nowMs)
     {
         if (!_mayHaveBans) return false;

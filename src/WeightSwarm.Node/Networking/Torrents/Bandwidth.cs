@@ -6,8 +6,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
-/// The owner's limits over all engines of the daemon: its own and those of restores. Times of day are those of the
-/// machine's time zone. May be called from any thread.
+/// Applies the owner's rate limits across all of the daemon's engines: its own and those of restores. Times of day are
+/// in the machine's time zone. Thread-safe.
 /// </summary>
 internal sealed class Bandwidth : IDisposable
 {
@@ -22,7 +22,7 @@ internal sealed class Bandwidth : IDisposable
     private readonly List<Member> _members;
     private LimitSchedule? _commanded;
 
-    /// <summary>Over the daemon's engine; others may join.</summary>
+    /// <summary>Starts with the daemon's engine; others can join later.</summary>
     public Bandwidth(EngineHost host, NodeStore store, LiveSettings settings, Clock clock)
     {
         (_store, _settings, _clock) = (store, settings, clock);
@@ -30,7 +30,7 @@ internal sealed class Bandwidth : IDisposable
         settings.Changed += Kick;
     }
 
-    /// <summary>The rules that commands set, and the daemon keeps.</summary>
+    /// <summary>The rules set by commands and stored by the daemon.</summary>
     public LimitSchedule Commanded
     {
         get
@@ -39,16 +39,16 @@ internal sealed class Bandwidth : IDisposable
         }
     }
 
-    /// <summary>The rules of the configuration file, the environment and the command line.</summary>
+    /// <summary>The rules from the configuration file, the environment and the command line.</summary>
     public LimitSchedule Configured => new(LimitSettings.Rules(_settings.Latest));
 
-    /// <summary>All of them: of two rules for the same times that of a command is asked first.</summary>
+    /// <summary>All rules. Where two cover the same times, the one set by a command takes precedence.</summary>
     public LimitSchedule Schedule => new([.. Commanded.Rules, .. Configured.Rules]);
 
-    /// <summary>What holds now, and until when.</summary>
+    /// <summary>Returns the limits currently in force and when they next change.</summary>
     public LimitDecision Decide() => Schedule.At(_clock.Time.GetUtcNow(), _clock.Time.LocalTimeZone);
 
-    /// <summary>Keeps new rules in place of <see cref="Commanded"/>; they are in force when this returns.</summary>
+    /// <summary>Stores new rules in place of <see cref="Commanded"/>; they are in force on return.</summary>
     public Task SetAsync(LimitSchedule schedule, CancellationToken cancellation)
     {
         lock (_lock)
@@ -60,7 +60,7 @@ internal sealed class Bandwidth : IDisposable
         return ApplyAsync(cancellation);
     }
 
-    /// <summary>Puts an engine under the limits, together with the others, until the answer is disposed.</summary>
+    /// <summary>Adds an engine to those that share the limits, until the result is disposed of.</summary>
     public async Task<IDisposable> JoinAsync(ITorrentEngine engine, CancellationToken cancellation)
     {
         var member = new Member(engine);
@@ -70,7 +70,7 @@ internal sealed class Bandwidth : IDisposable
         return new Membership(this, member);
     }
 
-    /// <summary>Tells every engine its limits, dividing them where there are several.</summary>
+    /// <summary>Sets each engine's limits, dividing them if there are several engines.</summary>
     public async Task ApplyAsync(CancellationToken cancellation)
     {
         await _one.WaitAsync(cancellation);
@@ -86,7 +86,7 @@ internal sealed class Bandwidth : IDisposable
                 limits.Up, [.. members.Select(m => m.UpRate)], [.. members.Select(m => m.Given.Up)]);
             var downs = LimitShares.Of(
                 limits.Down, [.. members.Select(m => m.DownRate)], [.. members.Select(m => m.Given.Down)]);
-            // Who gets less is told first, so that the sum is never above the limit.
+            // Lower limits before raising others, so that the sum never exceeds the total.
             var shares = members.Select((m, i) => (Member: m, Share: new RateLimits(ups[i], downs[i])));
             foreach (var (member, share) in shares.OrderByDescending(s => Shrinks(s.Member.Given, s.Share)))
                 await member.GiveAsync(share, cancellation);
@@ -97,7 +97,7 @@ internal sealed class Bandwidth : IDisposable
         }
     }
 
-    /// <summary>Returns when the limits are to be looked at again: soon while they are divided.</summary>
+    /// <summary>Waits until the limits need re-evaluating, which is within a second while engines share them.</summary>
     internal async Task WaitAsync(TimeSpan most, CancellationToken cancellation)
     {
         var wait = most;
@@ -115,7 +115,7 @@ internal sealed class Bandwidth : IDisposable
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            // The time is over: look again.
+            // Timed out; re-evaluate.
         }
     }
 
@@ -150,7 +150,7 @@ internal sealed class Bandwidth : IDisposable
         public void Dispose() => bandwidth.Leave(member);
     }
 
-    /// <summary>One engine, what it was given, and how fast it was since it was last measured.</summary>
+    /// <summary>An engine with its assigned limits and its rates since the last measurement.</summary>
     private sealed class Member(ITorrentEngine engine)
     {
         private (long Up, long Down, long Ms)? _last;
@@ -174,7 +174,7 @@ internal sealed class Bandwidth : IDisposable
             }
             catch (ObjectDisposedException)
             {
-                // A restore has just ended: its engine moves nothing any more.
+                // A restore has just ended and its engine is closed.
                 (UpRate, DownRate) = (0, 0);
             }
         }

@@ -3,11 +3,11 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>Puts the limits in force at the daemon's start, and whenever the hour or the engines change.</summary>
+/// <summary>Applies the rate limits at startup and whenever the schedule or the set of engines changes.</summary>
 internal sealed partial class BandwidthLoop(Bandwidth bandwidth, HostFailure failure, ILogger<BandwidthLoop> log)
     : BackgroundLoop(failure)
 {
-    // The machine's clock may be set, and it may have slept: neither is announced.
+    // Poll regularly, because there is no notification when the clock is set or the machine wakes.
     private static readonly TimeSpan Most = TimeSpan.FromSeconds(30);
 
     /// <inheritdoc/>
@@ -25,6 +25,6 @@ internal sealed partial class BandwidthLoop(Bandwidth bandwidth, HostFailure fai
         }
     }
 
-    [LoggerMessage(2101, LogLevel.Information, "Limits in bytes per second (0: none): {Up} up, {Down} down")]
+    [LoggerMessage(2101, LogLevel.Information, "Rate limits in bytes per second (0: none): {Up} up, {Down} down")]
     private partial void LogLimits(int up, int down);
 }

@@ -2,14 +2,14 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>What the engine knew of the DHT, kept in the state folder: some hundred addresses.</summary>
+/// <summary>Stores the engine's DHT state, a few hundred addresses, in the state folder.</summary>
 internal static class DhtFile
 {
     private const string FileName = "dht-nodes";
     private const long MaxBytes = 1 << 20;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>Empty where there is none, or none that can be read: it is no loss.</summary>
+    /// <summary>Loads the state; empty if the file is missing or unreadable, which is harmless.</summary>
     public static byte[] Load(string stateFolder)
     {
         var file = new FileInfo(Path.Combine(stateFolder, FileName));

@@ -6,22 +6,22 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>Makes engines: the daemon's own, and one of its own for each restore.</summary>
+/// <summary>Creates engines: one for the daemon and one for each restore.</summary>
 internal interface IEngineFactory
 {
-    /// <summary>An engine that listens there.</summary>
-    /// <exception cref="TorrentEngineException">The address is in use, or not this machine's.</exception>
+    /// <summary>Creates an engine that listens on the address in the options.</summary>
+    /// <exception cref="TorrentEngineException">The address is in use or does not belong to this machine.</exception>
     ITorrentEngine Create(TorrentEngineOptions options);
 }
 
-/// <summary>libtorrent's engines.</summary>
+/// <summary>Creates libtorrent engines.</summary>
 internal sealed class LibtorrentFactory : IEngineFactory
 {
     /// <inheritdoc/>
     public ITorrentEngine Create(TorrentEngineOptions options) => LibtorrentEngine.Create(options);
 }
 
-/// <summary>The daemon's engine, open from the start of the daemon to its end.</summary>
+/// <summary>Owns the daemon's engine, which stays open for the daemon's lifetime.</summary>
 internal sealed partial class EngineHost : IAsyncDisposable
 {
     private static readonly TimeSpan _closesWithin = TimeSpan.FromSeconds(8);
@@ -29,7 +29,7 @@ internal sealed partial class EngineHost : IAsyncDisposable
     private readonly ILogger _log;
 
     /// <summary>Opens the engine.</summary>
-    /// <exception cref="SetupException">The port cannot be had.</exception>
+    /// <exception cref="SetupException">The port is unavailable.</exception>
     public EngineHost(DaemonOptions options, IEngineFactory factory, ILogger<EngineHost>? log = null)
     {
         _log = log ?? NullLogger<EngineHost>.Instance;
@@ -47,24 +47,26 @@ internal sealed partial class EngineHost : IAsyncDisposable
         }
     }
 
-    /// <summary>The engine.</summary>
     public ITorrentEngine Engine { get; }
 
-    /// <summary>How every engine of a daemon is set up; on loopback nothing leaves the machine.</summary>
-    /// <param name="options">Of the daemon.</param>
-    /// <param name="port">Of this engine; 0: any free one.</param>
+    /// <summary>
+    /// Creates the options for one of the daemon's engines; port 0 means any free port. On loopback, no traffic leaves
+    /// the machine.
+    /// </summary>
     public static TorrentEngineOptions OptionsFor(DaemonOptions options, int port) =>
         OptionsFor(new IPEndPoint(options.BindAddress, port)) with { DhtNodes = options.DhtNodes };
 
-    /// <summary>The same, with the DHT's usual entrances.</summary>
+    /// <summary>Creates engine options with the default DHT bootstrap nodes.</summary>
     public static TorrentEngineOptions OptionsFor(IPEndPoint listen) => new()
     {
         Listen = listen,
         TouchesTheInternet = !IPAddress.IsLoopback(listen.Address),
     };
 
-    /// <summary>Takes a torrent out of the engine; answers whether the engine has let go of its files in time. A disk
-    /// that does not answer keeps them open.</summary>
+    /// <summary>
+    /// Removes a torrent and returns whether the engine released its files in time. An unresponsive disk keeps them
+    /// open.
+    /// </summary>
     public async Task<bool> RemoveAsync(string key, TimeSpan patience, CancellationToken cancellation)
     {
         try
@@ -78,7 +80,7 @@ internal sealed partial class EngineHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes the engine. One whose disk does not answer is left to the end of the process.</summary>
+    /// <summary>Closes the engine. If its disk is unresponsive, cleanup is left to process exit.</summary>
     public async ValueTask DisposeAsync()
     {
         try
@@ -92,6 +94,6 @@ internal sealed partial class EngineHost : IAsyncDisposable
     }
 
     [LoggerMessage(3090, LogLevel.Warning,
-        "A disk does not answer: the daemon ends without waiting for what BitTorrent still wants of it")]
+        "A disk is not responding; stopping without waiting for pending BitTorrent disk operations")]
     private partial void LogNotClosed();
 }

@@ -3,19 +3,22 @@ using System.Collections.Immutable;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>
-/// Divides one limit among engines, so that their sum obeys it: each gets what it seems to need, what is left is shared
-/// evenly (max-min fairness), and nobody gets less than a small part, so that a quiet engine can begin.
+/// Divides a rate limit among engines by max-min fairness: each gets its estimated demand and the rest is shared
+/// evenly. Every engine gets a small minimum, so that an idle one can start.
 /// </summary>
 internal static class LimitShares
 {
-    /// <summary>An engine always has at least this part of the limit: a quiet one that begins shows it by using it
-    /// up.</summary>
+    /// <summary>
+    /// Every engine gets at least the limit divided by this. An idle engine signals demand by using it up.
+    /// </summary>
     private const int LeastPart = 100;
 
-    /// <summary>The new shares; they sum to at most <paramref name="limit"/>, and each is at least 1.</summary>
-    /// <param name="limit">Bytes per second; 0 is unlimited, and so is then every share.</param>
-    /// <param name="rates">What each engine moved in the last span, bytes per second.</param>
-    /// <param name="shares">The shares of the last span; an engine near its share may want more.</param>
+    /// <summary>
+    /// Computes the new shares. They sum to at most <paramref name="limit"/>, and each is at least 1.
+    /// </summary>
+    /// <param name="limit">Bytes per second; 0 is unlimited, which makes every share unlimited.</param>
+    /// <param name="rates">Each engine's rate in the last interval, in bytes per second.</param>
+    /// <param name="shares">The shares in the last interval; an engine close to its share may want more.</param>
     public static ImmutableArray<int> Of(int limit, IReadOnlyList<long> rates, IReadOnlyList<int> shares)
     {
         if (limit == 0) return [.. rates.Select(_ => 0)];

@@ -3,16 +3,16 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>How fast models move.</summary>
-/// <param name="Up">Bytes per second to others.</param>
-/// <param name="Down">Bytes per second from them.</param>
+/// <summary>Transfer rates of model data.</summary>
+/// <param name="Up">Upload rate in bytes per second.</param>
+/// <param name="Down">Download rate in bytes per second.</param>
 internal readonly record struct TrafficRates(long Up, long Down);
 
-/// <summary>How fast models move now, and how much this node has given in all. May be used from any thread.</summary>
+/// <summary>Measures current transfer rates and this node's total upload. Thread-safe.</summary>
 internal sealed class Traffic(EngineHost host, NodeStore store, Clock clock) : IDisposable
 {
     private const string Sent = "net.sent_payload_bytes", Received = "net.recv_payload_bytes";
-    // Two readings this far apart give a rate; older ones say what was, not what is.
+    // Range of intervals between two readings that gives a meaningful current rate.
     private const long LeastMs = 400, MaxMs = 30_000;
 
     private readonly SemaphoreSlim _one = new(1, 1);
@@ -21,7 +21,7 @@ internal sealed class Traffic(EngineHost host, NodeStore store, Clock clock) : I
 
     private sealed record Reading(long Up, long Down, long Ms);
 
-    /// <summary>How fast models move at this moment.</summary>
+    /// <summary>Returns the current transfer rates.</summary>
     public async Task<TrafficRates> NowAsync(CancellationToken cancellation)
     {
         await _one.WaitAsync(cancellation);
@@ -35,7 +35,7 @@ internal sealed class Traffic(EngineHost host, NodeStore store, Clock clock) : I
                 now = await ReadAsync(cancellation);
             }
             var (before, ms) = (_earlier, Math.Max(1, now.Ms - _earlier.Ms));
-            // Several may look at once: the reading that they share stays until it is old enough for the next.
+            // Concurrent callers share the earlier reading, so replace it only once it is old enough.
             if (ms > 4 * LeastMs) _earlier = now;
             return new TrafficRates((now.Up - before.Up) * 1000 / ms, (now.Down - before.Down) * 1000 / ms);
         }
@@ -45,7 +45,7 @@ internal sealed class Traffic(EngineHost host, NodeStore store, Clock clock) : I
         }
     }
 
-    /// <summary>All that was given, with what is not kept yet.</summary>
+    /// <summary>Returns the total upload, including bytes not yet saved.</summary>
     public async Task<Given> GivenAsync(CancellationToken cancellation)
     {
         var sent = (await ReadAsync(cancellation)).Up;
@@ -53,7 +53,7 @@ internal sealed class Traffic(EngineHost host, NodeStore store, Clock clock) : I
         return kept with { Bytes = kept.Bytes + sent - Interlocked.Read(ref _kept) };
     }
 
-    /// <summary>Keeps the sum, so that it outlives the daemon.</summary>
+    /// <summary>Saves the total upload so that it survives a restart.</summary>
     public async Task KeepAsync(CancellationToken cancellation)
     {
         var sent = (await ReadAsync(cancellation)).Up;

@@ -2,10 +2,10 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Networking.Torrents;
 
-/// <summary>Keeps what the node has given, now and then and at its end.</summary>
+/// <summary>Saves the node's total upload periodically and at shutdown.</summary>
 internal sealed class TrafficLoop(Traffic traffic, Clock clock, HostFailure failure) : BackgroundLoop(failure)
 {
-    // Each time wakes a disk that may sleep.
+    // Each save may wake a sleeping disk.
     private static readonly TimeSpan _every = TimeSpan.FromMinutes(10);
 
     /// <inheritdoc/>
