@@ -5,18 +5,19 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>Which files of a catalogued model are here, as far as names, sizes and known hashes say.</summary>
+/// <summary>
+/// The files of a catalogued model that are present locally, judging by names, sizes and known hashes.
+/// </summary>
 /// <param name="Content">The catalogued model.</param>
-/// <param name="Files">By the path that it has for each; without empty files.</param>
+/// <param name="Files">Local files keyed by their path in the catalogued model, excluding empty files.</param>
 internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<string, FoundFile> Files)
 {
-    /// <summary>The entry of the catalogue.</summary>
     public Entry Entry => Content.Entry;
 
-    /// <summary>How much of it is here.</summary>
+    /// <summary>Total size of the files that are present.</summary>
     public long Bytes { get; } = Files.Values.Sum(file => file.Bytes);
 
-    /// <summary>Every byte of it is here.</summary>
+    /// <summary>Whether the entire model is present.</summary>
     public bool IsWhole => Bytes == Entry.Bytes;
 
     /// <summary>Whether the catalogued model has every file that was found, so that sharing it loses nothing.</summary>
@@ -25,10 +26,10 @@ internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<
         var (commit, entryCommit) = (CommitCheck.CommitOf(model.Revision), CommitCheck.CommitOf(Entry.Revision));
         var isOtherCommit = commit is not null && entryCommit is not null && commit != entryCommit;
         if (isOtherCommit && model.IsWholeCommit && !IsWhole) return false;
-        // A fine-tune has the paths and sizes of its base model, and so has many a later revision.
+        // A fine-tune has the same paths and sizes as its base model, as do many later revisions.
         var needsHashes = isOtherCommit
             || model.Name.Length > 0 && !model.Name.Equals(Entry.Model, StringComparison.OrdinalIgnoreCase);
-        // Ollama adds a template and parameters of its own to the GGUF files of a hub's model.
+        // Ollama adds its own template and parameters to the GGUF files of a Hugging Face model.
         var skipsOllamasFiles = model.Source.Length > 0 && Entry.Source.Length == 0;
         var hashes = Files.Values.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
         return Files.Count > 0 && model.Files.Where(file => file.Bytes > 0)
@@ -38,7 +39,7 @@ internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<
                 : hashes.Contains(file.Sha256));
     }
 
-    /// <summary>The slices that lie wholly in files which are here, or in those of these paths.</summary>
+    /// <summary>Returns the slices contained entirely in the local files, or in the given paths.</summary>
     public SliceSet Slices(IEnumerable<string>? among = null)
     {
         var paths = (among ?? Files.Keys).ToHashSet(StringComparer.Ordinal);
@@ -50,7 +51,9 @@ internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<
         }));
     }
 
-    /// <summary>Compares by SHA-256 where the program that keeps a file knows it, else by path and size.</summary>
+    /// <summary>
+    /// Matches files by SHA-256 if the program that stores them recorded it, otherwise by path and size.
+    /// </summary>
     public static Coverage Of(ModelContent content, FoundModel model)
     {
         var byHash = model.Files.Where(file => file.Sha256.Length > 0).ToLookup(file => file.Sha256);

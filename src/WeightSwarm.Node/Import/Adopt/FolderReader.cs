@@ -10,16 +10,15 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>Reads a model whose files lie in a folder by their own names, as `add` would take it.</summary>
+/// <summary>Reads a model stored in a folder under its real file names, selecting files as `add` would.</summary>
 internal static class FolderReader
 {
     // Hugging Face keeps files of up to 10 MB in git, and a cache knows no SHA-256 for those.
     private const int MaxHashedBytes = 16 << 20;
 
-    /// <summary>The model at a path; where it is not whole, or cannot be read, that says why.</summary>
-    /// <param name="store">Who keeps it.</param>
-    /// <param name="path">A folder, or one file.</param>
-    /// <param name="cancellation">Ends the reading within one file.</param>
+    /// <summary>
+    /// Reads the model in a folder or single file. If it is incomplete or unreadable, the result says why.
+    /// </summary>
     public static FoundModel Read(ModelStore store, string path, CancellationToken cancellation)
     {
         var found = new FoundModel { Store = store, Name = "", Path = path };
@@ -44,7 +43,7 @@ internal static class FolderReader
             };
 
             string NameOf(string unfinished) =>
-                HubTree.Of(source.Path, source.Commit)?.PathOf(HubCache.BlobOf(unfinished)) ?? "a file of it";
+                HubTree.Of(source.Path, source.Commit)?.PathOf(HubCache.BlobOf(unfinished)) ?? "one of its files";
         }
         catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
         {
@@ -67,15 +66,15 @@ internal static class FolderReader
     }
 
     /// <summary>
-    /// Of a hub's cache, where a file is a link to a blob that has its SHA-256 as its name. That blob may be a link in
-    /// turn, to a name that says something else.
+    /// Returns the SHA-256 of a file in a Hugging Face cache, taken from the name of the blob it links to. Follows only
+    /// one link, because the blob may itself link to a differently named file.
     /// </summary>
     private static string BlobHash(string path) =>
         new FileInfo(path).LinkTarget is { } target && Hash256.TryParseHex(Path.GetFileName(target), out _)
             ? Path.GetFileName(target)
             : "";
 
-    /// <summary>Files of which only the link is left: somebody deleted what they lead to.</summary>
+    /// <summary>Lists the links whose targets were deleted.</summary>
     private static ImmutableArray<string> LostLinks(string path) => !Directory.Exists(path) ? [] :
     [
         .. Directory.EnumerateFiles(path, "*", SearchOption.AllDirectories)

@@ -5,71 +5,72 @@ using WeightSwarm.Core.Content.Provenance;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>A file of a model that was found on this machine.</summary>
-/// <param name="Path">In the model: relative, '/' between segments.</param>
-/// <param name="Place">On the disk, absolute.</param>
-/// <param name="Bytes">Its length.</param>
-/// <param name="Sha256">In hex, as the program that keeps it says; empty where it does not.</param>
+/// <summary>A file of a model found on this machine.</summary>
+/// <param name="Path">Relative path within the model, separated by '/'.</param>
+/// <param name="Place">Absolute path on disk.</param>
+/// <param name="Bytes">Size in bytes.</param>
+/// <param name="Sha256">Hexadecimal, as recorded by the program that stores the file; empty if unknown.</param>
 public sealed record FoundFile(string Path, string Place, long Bytes, string Sha256);
 
-/// <summary>A folder in which a program keeps models.</summary>
-/// <param name="Tool">The program, as people call it; "folder" for one that somebody named.</param>
-/// <param name="Path">Absolute.</param>
+/// <summary>A folder in which a program stores models.</summary>
+/// <param name="Tool">The program's display name, or "folder" for a folder given by the user.</param>
+/// <param name="Path">Absolute path.</param>
 public sealed record ModelStore(string Tool, string Path);
 
-/// <summary>A model that some program keeps on this machine. Nothing but headers of its weights was read.</summary>
+/// <summary>A model that a program stores on this machine. Only the headers of its weights have been read.</summary>
 public sealed record FoundModel
 {
-    /// <summary>Who keeps it.</summary>
+    /// <summary>The store that contains the model.</summary>
     public required ModelStore Store { get; init; }
 
-    /// <summary>ORG/MODEL; empty where nothing says it.</summary>
+    /// <summary>ORG/MODEL; empty if unknown.</summary>
     public required string Name { get; init; }
 
-    /// <summary>As it would be catalogued; empty: derived from the content.</summary>
+    /// <summary>The revision to catalogue; empty to derive it from the content.</summary>
     public string Revision { get; init; } = "";
 
-    /// <summary>SPDX; empty where nothing says it.</summary>
+    /// <summary>SPDX identifier; empty if unknown.</summary>
     public string Licence { get; init; } = "";
 
-    /// <summary>Where it came from, in words; empty: a hub, under that name.</summary>
+    /// <summary>Description of where the model came from; empty means a hub, under this name.</summary>
     public string Source { get; init; } = "";
 
-    /// <summary>Where it lies: a folder, one file, or what lists its files.</summary>
+    /// <summary>Location on disk: a folder, a single file, or a manifest that lists the files.</summary>
     public required string Path { get; init; }
 
     /// <summary>
-    /// Whether the files lie below <see cref="Path"/> by their paths in the model; else they have other names there.
+    /// Whether the files are stored below <see cref="Path"/> under their paths in the model, rather than under other
+    /// names.
     /// </summary>
     public bool IsPlain { get; init; } = true;
 
-    /// <summary>Its files; empty where they could not be listed.</summary>
+    /// <summary>The model's files; empty if they could not be listed.</summary>
     public ImmutableArray<FoundFile> Files { get; init; } = [];
 
-    /// <summary>Files that are known to lack.</summary>
+    /// <summary>Files known to be missing.</summary>
     public ImmutableArray<string> Missing { get; init; } = [];
 
-    /// <summary>Why it cannot be shared as it is, beside what lacks; empty where it can.</summary>
+    /// <summary>Why the model cannot be shared as is, apart from missing files; empty if it can.</summary>
     public string Problem { get; init; } = "";
 
-    /// <summary>There are weights, and not only settings or a tokenizer.</summary>
+    /// <summary>Whether there are weights, not just configuration or a tokenizer.</summary>
     public bool HasWeights { get; init; }
 
     /// <summary>Whether the files are known to be all those of the commit in <see cref="Revision"/>.</summary>
     public bool IsWholeCommit { get; init; }
 
-    /// <summary>Why it may be the owner's private work, in words that follow its name; else empty.</summary>
+    /// <summary>Why the model may be private work, as a phrase to follow its name; otherwise empty.</summary>
     public string PrivateReason { get; init; } = "";
 
-    /// <summary>Sum of the files.</summary>
+    /// <summary>Total size of the files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 
-    /// <summary>Its name, or where it lies.</summary>
+    /// <summary>The name, or the path if there is no name.</summary>
     public string Title => Name.Length > 0 ? Name : Path;
 
     /// <summary>
-    /// Whether somebody means it: by its name or the last part of that, in any letter case, or by the address of its
-    /// page; with '@' and the beginning of its revision, if need be.
+    /// Whether the text refers to this model: by its name or the name's last segment, ignoring case, or by its page
+    /// URL, optionally followed by '@' and a revision prefix.
     /// </summary>
     public bool IsNamed(string text)
     {
@@ -79,7 +80,7 @@ public sealed record FoundModel
             && (address.Path.Length == 0 || Files.Any(file => ModelAddress.Selects(address.Path, file.Path)));
     }
 
-    /// <summary>The model with only the file or folder that a URL points at; itself if that is all it has.</summary>
+    /// <summary>Narrows the model to the file or folder that a URL points at.</summary>
     public FoundModel Select(string path)
     {
         var files = Files.RemoveAll(file => !ModelAddress.Selects(path, file.Path));

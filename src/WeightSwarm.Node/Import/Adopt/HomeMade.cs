@@ -10,7 +10,9 @@ internal static class HomeMade
     private static readonly string[] _trainingFiles =
         ["trainer_state.json", "training_args.bin", "optimizer.pt", "optimizer.bin", "scheduler.pt"];
 
-    /// <summary>The reason, in words that follow the model's name; empty if there is no sign of it.</summary>
+    /// <summary>
+    /// Explains why a model may be private, as a phrase to follow its name; empty if nothing suggests it.
+    /// </summary>
     public static string Explain(AddPlan plan)
     {
         var (root, files) = (plan.Scan.Root, plan.Scan.Files);
@@ -18,12 +20,12 @@ internal static class HomeMade
             return "was cloned from a server that may be private";
         if (plan.Revision.Length > 0)
         {
-            // A cache's snapshot consists of links to its blobs, and a program that saves into it leaves plain files.
+            // A cache snapshot consists of links to blobs; a program that saves into it leaves regular files.
             var links = files.Count(file => new FileInfo(file.FullPath).LinkTarget is not null);
             return links > 0 && links < files.Length ? "has files that were added or changed after the download" : "";
         }
         if (GitClone.Objects(root) is not null || HubDownload.IsOne(root))
-            return "is not exactly what was downloaded";
+            return "differs from what was downloaded";
         if (files.Any(file => _trainingFiles.Contains(Path.GetFileName(file.Path)))) return "was trained here";
         return root.Contains("/imported-models/", StringComparison.Ordinal) ? "was imported into LM Studio" : "";
     }
@@ -33,7 +35,7 @@ internal static class HomeMade
         host.Equals(known, StringComparison.OrdinalIgnoreCase)
             || host.EndsWith($".{known}", StringComparison.OrdinalIgnoreCase));
 
-    // A remote is a URL, or git's own form user@host:path.
+    // A remote is a URL or has git's user@host:path form.
     private static bool IsPublic(string remote) => IsPublicHost(
         remote.Contains("://", StringComparison.Ordinal) && Uri.TryCreate(remote, UriKind.Absolute, out var url)
             ? url.Host : remote.Split(':')[0].Split('@')[^1]);

@@ -11,30 +11,30 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// What llama.cpp fetched before it took over the hub's own cache: all files in one folder, as ORG_MODEL_FILE, with the
-/// hub's ETag in FILE.etag, or its address in FILE.json, and a manifest=ORG=MODEL=TAG.json for some.
+/// Reads the cache that llama.cpp used before it adopted the Hugging Face cache: one folder of files named
+/// ORG_MODEL_FILE, with the ETag in FILE.etag or the URL in FILE.json, and for some a manifest=ORG=MODEL=TAG.json.
 /// </summary>
 internal static class LlamaCache
 {
     private const string Manifest = "manifest=", Coming = ".downloadInProgress";
 
-    // What nobody else writes.
+    // Suffixes that only llama.cpp uses.
     private static readonly string[] _endings = [".gguf.etag", ".gguf.json", ".gguf" + Coming];
 
-    /// <param name="Model">ORG/MODEL; empty where nothing says it.</param>
-    /// <param name="File">Its path in there.</param>
+    /// <param name="Model">ORG/MODEL; empty if unknown.</param>
+    /// <param name="File">Path within the model.</param>
     private sealed record Name(string Model, string File);
 
     private sealed record Kept(string Place, Name Name);
 
-    /// <summary>Whether llama.cpp keeps files in that folder.</summary>
+    /// <summary>Whether a folder is a llama.cpp cache.</summary>
     public static bool IsOne(string folder) => Directory.EnumerateFiles(folder).Any(file =>
         Path.GetFileName(file).StartsWith(Manifest, StringComparison.Ordinal)
         || Array.Exists(_endings, ending => file.EndsWith(ending, StringComparison.Ordinal)));
 
-    /// <summary>Its models: each file, or all shards of one, with the projector for pictures that it has.</summary>
-    /// <param name="store">Where it was found.</param>
-    /// <param name="folder">In there, that with the files.</param>
+    /// <summary>
+    /// Reads the models in a cache folder. A model is one file or a set of shards, plus its image projector.
+    /// </summary>
     public static IEnumerable<FoundModel> Read(ModelStore store, string folder)
     {
         var names = Directory.EnumerateFiles(folder, Manifest + "*").SelectMany(Listed)
@@ -76,7 +76,7 @@ internal static class LlamaCache
         };
     }
 
-    /// <summary>What the name, which joins three with '_', does not tell alone.</summary>
+    /// <summary>Recovers the model and file name, which ORG_MODEL_FILE alone leaves ambiguous.</summary>
     private static Name NameOf(string path, Dictionary<string, Name> listed)
     {
         var flat = Path.GetFileName(path);
@@ -92,7 +92,7 @@ internal static class LlamaCache
     private static IEnumerable<(string Flat, Name Name)> Listed(string manifest)
     {
         var parts = Path.GetFileNameWithoutExtension(manifest)[Manifest.Length..].Split('=')[..^1];
-        // An organisation's name seldom has a '_'.
+        // Organisation names rarely contain '_'.
         var model = parts.Length == 1 ? parts[0].Split('_', 2) : parts;
         if (ModelName.Parse(string.Join('/', model), out _) is not { } name) yield break;
         foreach (var kind in new[] { "ggufFile", "mmprojFile" })

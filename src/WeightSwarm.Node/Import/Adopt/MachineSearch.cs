@@ -4,24 +4,24 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>A folder that was looked into.</summary>
-/// <param name="Store">Which.</param>
-/// <param name="Problem">Why it could not be read; empty: it could, or there is none.</param>
+/// <summary>A store that was searched.</summary>
+/// <param name="Store">The store.</param>
+/// <param name="Problem">Why it could not be read; empty if it was read or does not exist.</param>
 public sealed record SearchedStore(ModelStore Store, string Problem);
 
-/// <summary>What a search found.</summary>
-/// <param name="Models">Of one place after the other.</param>
-/// <param name="Stores">Every place that was looked into.</param>
+/// <summary>The result of searching this machine for models.</summary>
+/// <param name="Models">The models found, store by store.</param>
+/// <param name="Stores">Every store that was searched.</param>
 public sealed record SearchResult(ImmutableArray<FoundModel> Models, ImmutableArray<SearchedStore> Stores);
 
 /// <summary>
-/// Finds the models that programs keep on this machine. Only lists folders, and reads small files and the headers of
-/// weights; writes nothing.
+/// Finds the models that programs store on this machine. Only lists folders and reads small files and weight headers;
+/// writes nothing.
 /// </summary>
 public static class MachineSearch
 {
-    /// <summary>Looks into every store, each real folder once.</summary>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <summary>Searches every store, visiting each real folder once.</summary>
+    /// <exception cref="OperationCanceledException">The search was cancelled.</exception>
     public static SearchResult Run(IEnumerable<ModelStore> stores, CancellationToken cancellation = default)
     {
         var models = ImmutableArray.CreateBuilder<FoundModel>();

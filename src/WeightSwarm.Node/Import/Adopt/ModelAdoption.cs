@@ -11,20 +11,20 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// Shares a model where another program keeps it: as the catalogued model that it is, else as a new one. Its files are
-/// read once, and never written, moved or copied.
+/// Shares a model from another program's store, as the matching catalogued model or as a new one. The files are read
+/// once and never written, moved or copied.
 /// </summary>
 internal sealed class ModelAdoption(
     ModelAdder adder, CatalogueSurvey survey, PartAdoption parts, NodeStore store, StateFolder state)
 {
-    /// <summary>Does it all; durable when it returns.</summary>
-    /// <param name="model">As it was found.</param>
-    /// <param name="licence">Goes before that of the model; may be empty.</param>
-    /// <param name="caller">The user who asked, and who must be able to read the files.</param>
-    /// <param name="progress">Of the reading.</param>
-    /// <param name="phase">Told what is done now.</param>
-    /// <param name="cancellation">Ends it; nothing is shared then.</param>
-    /// <exception cref="ControlException">It cannot be shared; nothing was changed.</exception>
+    /// <summary>Adopts a model. The result is durable on return.</summary>
+    /// <param name="model">The model to share.</param>
+    /// <param name="licence">Overrides the model's own licence; may be empty.</param>
+    /// <param name="caller">The requesting user, who must be able to read the files.</param>
+    /// <param name="progress">Receives hashing progress.</param>
+    /// <param name="phase">Called with the name of each phase.</param>
+    /// <param name="cancellation">If cancelled, nothing is shared.</param>
+    /// <exception cref="ControlException">The model cannot be shared; nothing was changed.</exception>
     public async Task<AddOutcome> AdoptAsync(
         FoundModel model, string licence, LocalUser caller, IProgress<WeightProgress> progress, Action<string> phase,
         CancellationToken cancellation)
@@ -39,8 +39,8 @@ internal sealed class ModelAdoption(
             return await PlacedAsync(
                 PathsOf(cover), new AddOrder("", cover.Entry.Model, "", cover.Entry.Revision, 0) { Caller = caller },
                 progress, phase, cancellation);
-        // A folder of a commit that differs from the catalogued one is spoilt. One without a commit has files of its
-        // own choice, and a licence makes that a revision of its own.
+        // A commit's folder that differs from the catalogued one is damaged. A folder without a commit has its own
+        // selection of files, and passing a licence makes that a separate revision.
         if (licence.Length == 0 && (!model.IsPlain || model.Revision.Length == 0)) licence = model.Licence;
         if (model.IsPlain)
             return await adder.AddAsync(
@@ -48,7 +48,7 @@ internal sealed class ModelAdoption(
         if (model.Name.Length == 0)
             throw ControlException.Usage(
                 "no-name",
-                $"nothing says which model '{model.Path}' is: 'weightswarm add PATH --name ORG/MODEL' adds it");
+                $"cannot tell which model '{model.Path}' is: add it with 'weightswarm add PATH --name ORG/MODEL'");
         var revision = model.Revision;
         // Ollama's revision names the weights only, and a tag can get another template for the same weights.
         if (cover is null && model.Source.Length > 0 && await survey.HasOtherAsync(model, cancellation))
@@ -66,7 +66,9 @@ internal sealed class ModelAdoption(
     private static string ComputeMark(FoundModel model) =>
         Hash256.Of(Encoding.ASCII.GetBytes(string.Concat(model.Files.Select(file => file.Sha256)))).ToString()[..8];
 
-    /// <summary>Whether the files lie there as the catalogued model has them: their folder is shared then.</summary>
+    /// <summary>
+    /// Whether the local layout matches the catalogued model's, so the folder can be shared directly.
+    /// </summary>
     private static bool IsAsCatalogued(Coverage cover, FoundModel model) => model.IsPlain
         && cover.Entry.Files == model.Files.Length && cover.Files.All(file => file.Key == file.Value.Path);
 

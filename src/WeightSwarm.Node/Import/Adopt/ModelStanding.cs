@@ -2,29 +2,29 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>How well the network has a model that is on this machine.</summary>
+/// <summary>How well the network has replicated a model found on this machine.</summary>
 internal enum Standing
 {
-    /// <summary>Nobody has it, or not all of it.</summary>
+    /// <summary>The network has no complete replica.</summary>
     Missing,
-    /// <summary>There are fewer copies than wanted.</summary>
+    /// <summary>There are fewer replicas than the target.</summary>
     Few,
-    /// <summary>There are enough.</summary>
+    /// <summary>There are enough replicas.</summary>
     Safe,
-    /// <summary>This node shares it.</summary>
+    /// <summary>This node shares the model.</summary>
     Shared,
-    /// <summary>This node shares it, and a curator has not accepted it yet.</summary>
+    /// <summary>This node shares the model, but no curator has accepted it yet.</summary>
     Proposed,
-    /// <summary>It is catalogued, and other nodes watch over it.</summary>
+    /// <summary>The model is catalogued, but only other nodes track its health.</summary>
     Unknown,
 }
 
-/// <summary>How the network stands with one model.</summary>
-/// <param name="Standing">In one word.</param>
-/// <param name="Entry">The catalogued model that it is, or is a part of; null: there is none.</param>
-/// <param name="Copies">Counted, of the slice that has the fewest.</param>
-/// <param name="Target">Wanted.</param>
-/// <param name="IsPart">The catalogued model has more files than are here.</param>
-/// <param name="IsTooSmall">That part is less than one slice.</param>
+/// <summary>The network's status for one model found on this machine.</summary>
+/// <param name="Standing">The overall status.</param>
+/// <param name="Entry">The catalogued model that it matches in full or in part; null if there is none.</param>
+/// <param name="Copies">Counted replicas of the least replicated slice.</param>
+/// <param name="Target">Target number of replicas.</param>
+/// <param name="IsPart">Whether the catalogued model has files that are not present locally.</param>
+/// <param name="IsTooSmall">Whether the local files cover no complete slice.</param>
 internal sealed record ModelStanding(
     Standing Standing, Entry? Entry, int Copies, int Target, bool IsPart, bool IsTooSmall);

@@ -6,12 +6,12 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// The models of Ollama: <c>manifests/HOST/NAMESPACE/MODEL/TAG</c> lists the layers of each, which lie in <c>blobs</c>
-/// under their SHA-256. Their names in a model are given here: the weights are model.gguf.
+/// Reads Ollama's model store. <c>manifests/HOST/NAMESPACE/MODEL/TAG</c> lists a model's layers, which are stored in
+/// <c>blobs</c> by SHA-256. This class assigns their file names, such as model.gguf for the weights.
 /// </summary>
 internal static class OllamaStore
 {
-    /// <summary>How the kind of a layer begins in a manifest.</summary>
+    /// <summary>Prefix of layer media types in a manifest.</summary>
     public const string Media = "application/vnd.ollama.image.";
 
     private const string Own = "registry.ollama.ai", Hub = "hf.co", OnlyTag = "latest";
@@ -19,13 +19,13 @@ internal static class OllamaStore
 
     private sealed record Layer(string Kind, string Name, string Sha256, long Bytes, bool IsDerived);
 
-    /// <summary>Whether Ollama keeps its models in that folder.</summary>
+    /// <summary>Whether a folder is an Ollama store.</summary>
     public static bool IsOne(string folder) =>
         Directory.Exists(Path.Combine(folder, "manifests")) && Directory.Exists(Path.Combine(folder, "blobs"));
 
     /// <summary>
-    /// What Ollama calls a file of a hub's model: hf.co/ORG/MODEL:TAG. The tag is what the file's name says beside the
-    /// model's.
+    /// Returns Ollama's name, hf.co/ORG/MODEL:TAG, for a file of a Hugging Face model. The tag is the file name without
+    /// the model's name.
     /// </summary>
     /// <param name="model">ORG/MODEL.</param>
     /// <param name="file">The path of the GGUF file.</param>
@@ -42,15 +42,13 @@ internal static class OllamaStore
     public static bool IsMetadata(FoundFile file) =>
         Path.GetExtension(file.Path) is ".json" or ".txt" || file.Path.StartsWith("LICENSE", StringComparison.Ordinal);
 
-    /// <summary>Where the manifest of such a name lies in the store.</summary>
+    /// <summary>Returns the relative path of the manifest for an Ollama model name.</summary>
     public static string ManifestAt(string name) => $"manifests/{name.Replace(':', '/')}";
 
-    /// <summary>Where a blob lies in the store.</summary>
+    /// <summary>Returns the relative path of a blob.</summary>
     public static string BlobAt(string sha256) => $"blobs/sha256-{sha256}";
 
-    /// <summary>Its models; tags that mean the same model give one.</summary>
-    /// <param name="store">Where it was found.</param>
-    /// <param name="folder">In there, that with the manifests and blobs.</param>
+    /// <summary>Reads the models in a store folder. Tags with identical content yield one model.</summary>
     public static IEnumerable<FoundModel> Read(ModelStore store, string folder) =>
         Directory.EnumerateFiles(Path.Combine(folder, "manifests"), "*", SearchOption.AllDirectories)
             .Where(path => !Path.GetFileName(path).StartsWith('.'))
@@ -66,15 +64,15 @@ internal static class OllamaStore
         var name = NameOf(host, space, model);
         var found = new FoundModel { Store = store, Name = name, Path = manifest, IsPlain = false };
         if (LayersOf(manifest) is not { } layers)
-            return found with { Problem = $"'{manifest}' is no manifest that can be read", HasWeights = true };
+            return found with { Problem = $"'{manifest}' is not a readable manifest", HasWeights = true };
         found = found with
         {
             PrivateReason = layers.Exists(layer => layer.IsDerived) || WasCreatedHere(manifest)
-                ? "looks as if it was made with 'ollama create'"
+                ? "appears to have been made with 'ollama create'"
                 : host != Own && !HomeMade.IsPublicHost(host) ? $"comes from the registry {host}" : "",
         };
         var isFromHub = host != Own;
-        // The other layers Ollama makes itself: the hub's files alone are what everybody has.
+        // Ollama generates the other layers; only the hub's files are the same for everyone.
         if (isFromHub) layers.RemoveAll(layer => layer.Kind is not ("model" or "projector" or "adapter"));
         var files = layers.Select(layer => new FoundFile(
             PathOf(layer, isFromHub ? HubFile(model, tag) : "model.gguf"), BlobOf(folder, layer.Sha256),
@@ -82,7 +80,7 @@ internal static class OllamaStore
         var weights = layers.Find(layer => layer.Kind == "model")?.Sha256;
         return found with
         {
-            // A tag is given anew at times, and what it stood for is another model.
+            // A tag can be reassigned to a different model.
             Revision = weights is null ? "" : $"{tag}-{weights[..12]}",
             Source = $"{host}/{space}/{model}:{tag}",
             Licence = LicenceOf(files, BlobOf(folder, weights ?? "")),
@@ -92,14 +90,14 @@ internal static class OllamaStore
         };
     }
 
-    /// <summary>ORG/MODEL; what only Ollama has gets a name that no organisation on a hub has.</summary>
+    /// <summary>Builds ORG/MODEL. Models exclusive to Ollama get an organisation name that no hub uses.</summary>
     private static string NameOf(string host, string space, string model)
     {
         var organisation = host != Own ? space : space == "library" ? "ollama" : $"ollama.{space}";
         return ModelName.Parse($"{organisation}/{model}", out _)?.ToString() ?? "";
     }
 
-    // Ollama ends the manifests that it creates with a newline, also where no layer names its source.
+    // Manifests that Ollama creates end with a newline, even if no layer names its source.
     private static bool WasCreatedHere(string manifest) => SmallFile.Bytes(manifest) is var bytes
         && bytes.AsSpan().StartsWith("{\"schemaVersion\":2,\"mediaType\""u8) && bytes.AsSpan().EndsWith("}]}\n"u8);
 
@@ -144,14 +142,14 @@ internal static class OllamaStore
         _ => $"layer-{layer.Sha256[..12]}",
     };
 
-    /// <summary>Most quantisations on hubs are called so: Tiny-1B-GGUF has Tiny-1B-Q4_K_M.gguf.</summary>
+    /// <summary>Follows the usual naming of quantisations: Tiny-1B-GGUF contains Tiny-1B-Q4_K_M.gguf.</summary>
     private static string HubFile(string model, string tag) =>
         tag == OnlyTag ? $"{Stem(model)}.gguf" : $"{Stem(model)}-{tag}.gguf";
 
     private static string Stem(string model) =>
         model.EndsWith("-GGUF", StringComparison.OrdinalIgnoreCase) ? model[..^5] : model;
 
-    /// <summary>Several layers of a kind, such as two licences, get numbers.</summary>
+    /// <summary>Numbers the files when several layers have the same kind, such as two licences.</summary>
     private static IEnumerable<FoundFile> Distinct(List<FoundFile> files)
     {
         var paths = new PathSet();
@@ -171,7 +169,7 @@ internal static class OllamaStore
         return !File.Exists(path) && File.Exists(older) ? older : path;
     }
 
-    /// <summary>All texts that come with it bind; without any, what the weights say of themselves does.</summary>
+    /// <summary>Combines all bundled licence texts; if there are none, uses the licence in the GGUF header.</summary>
     private static string LicenceOf(List<FoundFile> files, string weights)
     {
         var licences = files.Where(file => file.Path == "LICENSE")

@@ -12,20 +12,19 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// Shares those slices of a catalogued model that lie wholly in files which are here: one quantisation out of many, or
-/// a model without its card.
+/// Shares the slices of a catalogued model that are contained entirely in local files, such as one quantisation of
+/// many, or a model without its card.
 /// </summary>
 internal sealed class PartAdoption(FetchQueue custody, NodeStore store, StateFolder state)
 {
     private const int MaxNamed = 3;
 
-    /// <summary>Reads the files once, and shares the slices; durable when it returns.</summary>
-    /// <param name="cover">What is here of it.</param>
-    /// <param name="path">Where that was found.</param>
-    /// <param name="progress">Of the reading.</param>
-    /// <param name="phase">Told what is done now.</param>
-    /// <param name="cancellation">Ends it; nothing is shared then.</param>
-    /// <exception cref="ControlException">There is no whole slice, or a file is not what it seems.</exception>
+    /// <summary>
+    /// Hashes the files found at <paramref name="path"/> and shares the slices. The result is durable on return; if
+    /// cancelled, nothing is shared.
+    /// </summary>
+    /// <exception cref="ControlException">There is no complete slice, or a file does not match the
+    /// manifest.</exception>
     public async Task<AddOutcome> AdoptAsync(
         Coverage cover, string path, IProgress<WeightProgress> progress, Action<string> phase,
         CancellationToken cancellation)
@@ -34,11 +33,12 @@ internal sealed class PartAdoption(FetchQueue custody, NodeStore store, StateFol
         if (cover.Slices().IsEmpty)
             throw new ControlException(
                 ControlExit.Incomplete, "less-than-a-slice",
-                $"what is here of {entry.Model} is less than one of its {entry.Slices} parts, and cannot be shared: "
-                    + $"`weightswarm restore {ShellText.Word(entry.Model)} {ShellText.Word(path)}` brings the rest");
+                $"the local files of {entry.Model} do not cover any of its {entry.Slices} parts, so they cannot be " +
+                $"shared: `weightswarm restore {ShellText.Word(entry.Model)} {ShellText.Word(path)}` downloads the " +
+                $"rest");
         if (store.Models.List().Any(local => !local.InPlace && local.Key.Model == entry.ModelId))
             throw new ControlException(
-                ControlExit.Refused, "donated", $"{entry.Model} is kept in a donation of this node already");
+                ControlExit.Refused, "donated", $"{entry.Model} is already stored in one of this node's donations");
         var folder = PlacedFiles.Make(state, cover.Files.ToImmutableSortedDictionary(
             file => file.Key, file => file.Value.Place, StringComparer.Ordinal));
         try
@@ -49,8 +49,8 @@ internal sealed class PartAdoption(FetchQueue custody, NodeStore store, StateFol
             if (slices.IsEmpty)
                 throw new ControlException(
                     ControlExit.VerificationFailed, "differs",
-                    $"'{cover.Files.Values.First().Place}' is not the file of {entry.Model} that it seems to be: "
-                        + "download it again");
+                    $"'{cover.Files.Values.First().Place}' does not match the catalogued file of {entry.Model}: " +
+                    $"download it again");
             await custody.AdoptAsync(cover.Content, folder, [.. right.Select(file => file.InPlace)], slices);
             return new AddOutcome(entry, true, [NoteOf(cover, slices)], right.Select(file => file.Path));
         }
@@ -87,7 +87,7 @@ internal sealed class PartAdoption(FetchQueue custody, NodeStore store, StateFol
         var missing = cover.Content.Manifest.Files.Where(file => file.Bytes > 0 && !cover.Files.ContainsKey(file.Path))
             .Select(file => file.Path).ToList();
         var more = missing.Count > MaxNamed ? $" and {missing.Count - MaxNamed} more" : "";
-        return $"{slices.Count} of its {cover.Entry.Slices} parts are shared: it has no "
+        return $"{slices.Count} of its {cover.Entry.Slices} parts are shared; missing here: "
             + string.Join(", ", missing.Take(MaxNamed)) + more;
     }
 }

@@ -13,10 +13,11 @@ internal sealed class PrivacyCheck(
     private const int MaxParallel = 8;
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>For each model the reason, in words that follow its name; empty if none is known.</summary>
+    /// <summary>Returns for each model why it is private, as a phrase to follow its name, or an empty string.</summary>
     /// <param name="models">The models; null for one that needs no check.</param>
     /// <param name="endpoint">The user's HF_ENDPOINT; may be empty.</param>
-    /// <param name="token">Without one the hub is not asked: to strangers a private model looks deleted.</param>
+    /// <param name="token">Without a token the hub is not queried, because to anonymous clients a private model looks
+    /// deleted.</param>
     /// <param name="cancellation">Cancels the requests.</param>
     public async Task<string[]> ExplainAsync(
         IReadOnlyList<FoundModel?> models, string endpoint, string token, CancellationToken cancellation)
@@ -34,7 +35,7 @@ internal sealed class PrivacyCheck(
             {
                 if (reasons[i].Length == 0 && models[i] is { Name.Length: > 0 } model && IsFromHub(model)
                     && await IsPrivateAsync(model.Name, endpoint, token, stop))
-                    reasons[i] = "is a private repository on its hub";
+                    reasons[i] = "is a private repository on Hugging Face";
             });
         return reasons;
     }

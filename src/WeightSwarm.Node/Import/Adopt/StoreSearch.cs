@@ -4,19 +4,18 @@ using WeightSwarm.Node.Import.Add;
 namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>
-/// Finds the models below a folder. What lies in a folder says whose it is, and not its place: programs take over each
-/// other's, and people move them.
+/// Finds the models below a folder. A store's format is detected from its content, not its location, because programs
+/// reuse each other's stores and users move them.
 /// </summary>
 internal static class StoreSearch
 {
     private const int MaxDepth = 8;
 
-    // With one of these, all files of a folder belong together, and so do the folders in it.
+    // Any of these names marks a folder and its subfolders as a single model.
     private static readonly string[] _ofOneModel = ["model_index.json", "config.json", "README.md", ".git"];
 
     /// <summary>
-    /// The models, in order of their paths. Links to folders are not followed, and hidden folders not looked into; what
-    /// cannot be read is left out.
+    /// Lists the models in path order. Skips links to folders, hidden folders and anything unreadable.
     /// </summary>
     public static IEnumerable<FoundModel> ModelsIn(ModelStore store, CancellationToken cancellation) =>
         Directory.Exists(store.Path)
@@ -34,7 +33,7 @@ internal static class StoreSearch
         var names = files.Concat(folders).Select(path => Path.GetFileName(path)).ToList();
         var isOne = names.Contains("model_index.json") || weights.Count > 0 && (
             names.Intersect(_ofOneModel, StringComparer.OrdinalIgnoreCase).Any()
-            // Shards are one model, for which their folder stands; what else lies loose is one each.
+            // A folder of shards is one model; any other loose weight file is a separate model.
             || weights.Exists(file => ShardName.Parse(file) is not null)
             || ModelSource.At(folder, "")[0].Name.Length > 0);
         if (isOne) return [FolderReader.Read(store, folder, cancellation)];
@@ -53,7 +52,7 @@ internal static class StoreSearch
             .Select(snapshot => FolderReader.Read(store, snapshot, cancellation));
     }
 
-    /// <summary>One folder that is closed is no reason to leave out the others.</summary>
+    /// <summary>Treats an unreadable folder as empty, so that the search continues.</summary>
     private static List<T> Listed<T>(Func<IEnumerable<T>> list)
     {
         try

@@ -2,20 +2,20 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>Where programs keep the models of one person, and of the whole machine.</summary>
+/// <summary>The per-user and system-wide locations in which programs store models.</summary>
 public static class UsualStores
 {
-    /// <summary>The programs, as people call them.</summary>
+    /// <summary>Display names of the programs.</summary>
     public const string HuggingFace = "Hugging Face", Ollama = "Ollama", LmStudio = "LM Studio";
 
     private const string LlamaCpp = "llama.cpp";
 
     /// <summary>
-    /// The places that variables name, and the usual ones beside them: who moves a cache often leaves models behind.
-    /// Whether they exist is not looked at.
+    /// Lists the locations set by environment variables and also the default ones, because moving a cache often leaves
+    /// models behind. Does not check that they exist.
     /// </summary>
-    /// <param name="environment">Reads a variable.</param>
-    /// <param name="home">The person's home folder, absolute; empty for none.</param>
+    /// <param name="environment">Reads an environment variable.</param>
+    /// <param name="home">Absolute path of the user's home folder; may be empty.</param>
     public static ImmutableArray<ModelStore> Of(Func<string, string?> environment, string home) =>
     [
         .. Places(environment, home).Select(place => new ModelStore(place.Tool, place.Path))
@@ -23,13 +23,13 @@ public static class UsualStores
     ];
 
     /// <summary>
-    /// Where a program looks for its models now: in the place that a variable names; else in the first usual one that
-    /// exists, or would be made.
+    /// Returns the location a program currently uses: the one set by an environment variable, else the first default
+    /// that exists, else the default it would create.
     /// </summary>
-    /// <param name="tool">One that keeps models in a usual place.</param>
-    /// <param name="environment">Reads a variable.</param>
-    /// <param name="home">The person's home folder, absolute; empty for none.</param>
-    /// <returns>Absolute; null where there is neither a variable nor a home.</returns>
+    /// <param name="tool">A program with a known store location.</param>
+    /// <param name="environment">Reads an environment variable.</param>
+    /// <param name="home">Absolute path of the user's home folder; may be empty.</param>
+    /// <returns>An absolute path; null if there is neither a variable nor a home folder.</returns>
     public static string? InUse(string tool, Func<string, string?> environment, string home)
     {
         var places = Places(environment, home).Where(place => place.Tool == tool).ToList();
@@ -47,7 +47,7 @@ public static class UsualStores
             (HuggingFace, Named("HF_HUB_CACHE"), true), (HuggingFace, Named("HUGGINGFACE_HUB_CACHE"), true),
             (HuggingFace, Below(Named("HF_HOME"), "hub"), true),
             (HuggingFace, Below(caches, "huggingface/hub"), false),
-            // Only old versions of one program look there.
+            // Used only by old versions of one program.
             (HuggingFace, Named("TRANSFORMERS_CACHE"), false),
             (Ollama, Named("OLLAMA_MODELS"), true), (Ollama, Below(home, ".ollama/models"), false),
             (Ollama, "/usr/share/ollama/.ollama/models", false), (Ollama, "/var/snap/ollama/common/models", false),
@@ -60,7 +60,7 @@ public static class UsualStores
         string? Named(string variable) => environment(variable) is { Length: > 0 } path
             ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(Expanded(path))) : null;
 
-        // As the hub's client does it; a shell has done it before.
+        // Expands "~" as the Hugging Face client does; a shell will already have done so.
         string Expanded(string path) => path.StartsWith("~/", StringComparison.Ordinal) ? home + path[1..] : path;
     }
 

@@ -1,12 +1,12 @@
 namespace WeightSwarm.Node.Import.Adopt;
 
-/// <summary>Tells folders with a model from others by the names in them.</summary>
+/// <summary>Recognises weight files by name.</summary>
 internal static class WeightNames
 {
     private static readonly string[] _endings =
         [".safetensors", ".gguf", ".onnx", ".ckpt", ".pth", ".nemo", ".llamafile"];
 
-    /// <summary>Whether a name is that of weights, and of hardly anything else.</summary>
+    /// <summary>Whether a file name almost certainly denotes weights.</summary>
     public static bool IsOne(string path)
     {
         var name = Path.GetFileName(path);

@@ -11,13 +11,13 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Compares the catalogue's entries for a commit with the hub's file list. The revision alone proves nothing: a cache
-/// with one file of a commit is catalogued under that commit, too.
+/// Compares the catalogue's entries for a commit with the hub's file list. The revision alone proves nothing, because a
+/// cache with a single file of a commit is also catalogued under that commit.
 /// </summary>
 internal sealed class CommitEntries(
     SwarmInbox inbox, ModelContents contents, CatalogueKeys keys, CatalogueService catalogue)
 {
-    /// <summary>Adds to a plan the entry that has its files, if any, and the entries that lack some.</summary>
+    /// <summary>Adds to a plan the entry that has all its files, if any, and the entries that lack some.</summary>
     /// <exception cref="ControlException">This node has no network.</exception>
     internal async Task<HubPlan> CompareAsync(HubPlan plan, CancellationToken cancellation)
     {
@@ -44,12 +44,12 @@ internal sealed class CommitEntries(
         return plan.Known is not null || plan.Partial.IsEmpty ? plan : plan with
         {
             Notes = plan.Notes.Add(
-                $"the catalogue had {plan.Partial.Max(entry => entry.Files)} files of this commit, which has "
-                    + $"{plan.Model.Files.Length}; the whole commit is added beside them"),
+                $"the catalogue has only {plan.Partial.Max(entry => entry.Files)} of this commit's " +
+                $"{plan.Model.Files.Length} files; the complete commit is added as a separate entry"),
         };
     }
 
-    /// <summary>Records what the comparison showed in the entries that this node wrote.</summary>
+    /// <summary>Records the comparison's result in the entries that this node wrote.</summary>
     /// <returns>The plan with its known entry updated.</returns>
     internal async Task<HubPlan> RecordAsync(HubPlan plan, CancellationToken cancellation)
     {
@@ -76,7 +76,7 @@ internal sealed class CommitEntries(
     private static bool HasAll(Entry entry, Manifest manifest, ImmutableArray<HubFile> wanted)
     {
         var listed = manifest.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
-        // An entry that was compared with the commit's list before lacks only small files in which a secret was found.
+        // An entry already compared with the commit's file list can lack only small files that contained a secret.
         var wasCompared = entry.Extent == Extent.Commit
             || entry.Extent == Extent.Selection && entry.Revision != CommitCheck.CommitOf(entry.Revision);
         return wanted.All(file => listed.TryGetValue(file.Path, out var own)

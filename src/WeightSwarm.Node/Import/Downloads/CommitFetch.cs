@@ -8,30 +8,30 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Fetches the commit of a model from the hub that its files came from, under the same rules: the same addresses, and
-/// the token for nobody else.
+/// Fetches a model's commit from the hub that served its files, under the same rules: the same addresses are allowed,
+/// and the token is sent to no one else.
 /// </summary>
 internal sealed class CommitFetch(DaemonOptions options, OriginBook origins, Clock clock)
 {
-    // The model is here already: a hub that goes on failing costs it its proof, and no more than that.
+    // The model is already downloaded, so a hub that keeps failing costs only the proof.
     private const int MaxAttempts = 4;
 
-    // A server has to put the commit together before it answers.
+    // The server has to build the pack before it responds.
     private const long LeastSilenceMs = 10_000;
 
     private readonly CommitSource _source = new(clock);
 
-    /// <summary>The commit with the folders on the way to the files.</summary>
-    /// <param name="hub">The hub.</param>
-    /// <param name="model">ORG/MODEL, as it is called there.</param>
-    /// <param name="token">As the hub may have it; empty: none.</param>
+    /// <summary>Fetches the commit and the trees that lead to the files.</summary>
+    /// <param name="hub">The hub to fetch from.</param>
+    /// <param name="model">ORG/MODEL, as named on the hub.</param>
+    /// <param name="token">The access token for this hub; may be empty.</param>
     /// <param name="commit">40 hexadecimal digits.</param>
     /// <param name="paths">The model's files.</param>
-    /// <param name="folder">For git, on a disk with some room; is deleted.</param>
-    /// <param name="wait">Told why it has to try again.</param>
-    /// <param name="cancellation">Ends the call.</param>
-    /// <exception cref="GitException">It cannot be had.</exception>
-    /// <exception cref="IOException">The disk refuses, or the hub's address is not allowed.</exception>
+    /// <param name="folder">Scratch folder for git, on a disk with free space; deleted afterwards.</param>
+    /// <param name="wait">Called with the reason for each retry.</param>
+    /// <param name="cancellation">Cancels the fetch.</param>
+    /// <exception cref="GitException">The commit cannot be fetched.</exception>
+    /// <exception cref="IOException">A disk error occurred, or the hub's address is not allowed.</exception>
     public async Task<CommitProof> FetchAsync(
         Hub hub, string model, string token, string commit, IReadOnlyList<string> paths, string folder,
         Action<string> wait, CancellationToken cancellation)
@@ -54,7 +54,7 @@ internal sealed class CommitFetch(DaemonOptions options, OriginBook origins, Clo
             }
             catch (SocketException e)
             {
-                throw new GitException($"{hub} cannot be found: {e.Message}", e);
+                throw new GitException($"cannot resolve {hub}: {e.Message}", e);
             }
         }
     }
