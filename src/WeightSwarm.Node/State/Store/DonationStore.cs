@@ -1,13 +1,13 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Keeps the list of donations. May be called from any thread.</summary>
+/// <summary>Stores the donations. Thread-safe.</summary>
 internal sealed class DonationStore
 {
     private readonly Database _database;
 
     internal DonationStore(Database database) => _database = database;
 
-    /// <summary>Every donation, the oldest first.</summary>
+    /// <summary>Lists all donations, oldest first.</summary>
     public IReadOnlyList<Donation> List() => _database.Read(session => session.Query(
         "SELECT id, path, quota_bytes, reserve_bytes, created_ms, is_returning, since_ms, reason, deadline_ms " +
         "FROM donation LEFT JOIN donation_drain ON donation_drain.donation = donation.id " +
@@ -19,7 +19,7 @@ internal sealed class DonationStore
             DeadlineMs = row.IsDBNull(8) ? null : row.GetInt64(8),
         }));
 
-    /// <summary>Adds the donation, or replaces the one with its id. Durable.</summary>
+    /// <summary>Durably adds the donation, or replaces the one with the same id.</summary>
     public void Save(Donation donation) => _database.Write(session =>
     {
         var id = ("$id", (object?)Columns.Of(donation.Id));
@@ -43,18 +43,18 @@ internal sealed class DonationStore
         return true;
     });
 
-    /// <summary>The generation of the donation that the store knows; 0 at first.</summary>
+    /// <summary>Returns the stored generation of a donation; initially 0.</summary>
     public long Generation(Guid id) => _database.Read(session => session.Scalar(
         "SELECT number FROM donation_generation WHERE donation = $id", ("$id", Columns.Of(id)))) ?? 0;
 
-    /// <summary>Durable when it returns.</summary>
+    /// <summary>Durably saves a donation's generation.</summary>
     public void SaveGeneration(Guid id, long number) => _database.Write(
         "INSERT INTO donation_generation (donation, number) VALUES ($id, $number) " +
         "ON CONFLICT (donation) DO UPDATE SET number = excluded.number",
         ("$id", Columns.Of(id)), ("$number", number));
 
     /// <summary>
-    /// Forgets a donation that holds nothing more; answers false, and forgets nothing, while a local model lies in it.
+    /// Deletes an empty donation. Returns false and changes nothing if it still contains a local model.
     /// </summary>
     public bool Delete(Guid id) => _database.Write(session =>
     {

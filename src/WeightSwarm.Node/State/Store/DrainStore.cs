@@ -1,23 +1,24 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>That the owner wants the node to hand over everything.</summary>
-/// <param name="SinceMs">Since when, Unix milliseconds.</param>
-/// <param name="DeadlineMs">End of waiting for other nodes, by the <see cref="DeadlineClock"/>; null: never.</param>
+/// <summary>The owner's request that the node hand over all its replicas.</summary>
+/// <param name="SinceMs">The time of the request, Unix milliseconds.</param>
+/// <param name="DeadlineMs">The <see cref="DeadlineClock"/> time at which to stop waiting for other nodes; null for
+/// never.</param>
 internal sealed record DrainOrder(long SinceMs, long? DeadlineMs);
 
-/// <summary>Keeps whether the node drains. May be called from any thread.</summary>
+/// <summary>Stores whether the node is draining. Thread-safe.</summary>
 internal sealed class DrainStore
 {
     private readonly Database _database;
 
     internal DrainStore(Database database) => _database = database;
 
-    /// <summary>The order, or null for a node that does not drain.</summary>
+    /// <summary>Returns the request, or null if the node is not draining.</summary>
     public DrainOrder? Get() => _database.Read(session => session.QueryOne(
         "SELECT since_ms, deadline_ms FROM drain",
         row => new DrainOrder(row.GetInt64(0), row.IsDBNull(1) ? null : row.GetInt64(1))));
 
-    /// <summary>Replaces the order; null ends it. Durable.</summary>
+    /// <summary>Durably replaces the request; null ends the drain.</summary>
     public void Save(DrainOrder? order) => _database.Write(session =>
     {
         session.Execute("DELETE FROM drain WHERE true");

@@ -2,26 +2,26 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>How one trial restore of a model ended.</summary>
+/// <summary>The result of one test restore of a model.</summary>
 /// <param name="Model">Model id.</param>
-/// <param name="AtMs">Unix milliseconds of its start.</param>
-/// <param name="TookMs">How long it took, milliseconds.</param>
-/// <param name="Bytes">Restored and verified; 0 unless it succeeded.</param>
-/// <param name="Ok">Every file was fetched and verified.</param>
-/// <param name="Outcome">"ok", or the word of the error.</param>
+/// <param name="AtMs">Start time, Unix milliseconds.</param>
+/// <param name="TookMs">Duration in milliseconds.</param>
+/// <param name="Bytes">Bytes restored and verified; 0 unless the restore succeeded.</param>
+/// <param name="Ok">Whether every file was fetched and verified.</param>
+/// <param name="Outcome">"ok", or the error code.</param>
 internal sealed record RestoreDrillRecord(Hash256 Model, long AtMs, long TookMs, long Bytes, bool Ok, string Outcome);
 
-/// <summary>Keeps the last trial restores of each model. May be called from any thread.</summary>
+/// <summary>Stores the most recent test restores of each model. Thread-safe.</summary>
 internal sealed class DrillStore
 {
-    /// <summary>How many are kept of each model.</summary>
+    /// <summary>Maximum number of results stored per model.</summary>
     public const int Kept = 20;
 
     private readonly Database _database;
 
     internal DrillStore(Database database) => _database = database;
 
-    /// <summary>Adds one, and forgets those of the model before the last <see cref="Kept"/>.</summary>
+    /// <summary>Adds a result and deletes all but the model's last <see cref="Kept"/>.</summary>
     public void Add(RestoreDrillRecord drill) => _database.Write(session =>
     {
         session.Execute(
@@ -35,11 +35,11 @@ internal sealed class DrillStore
             ("$model", drill.Model.ToArray()), ("$kept", Kept));
     });
 
-    /// <summary>The trial restores of a model, the latest first.</summary>
+    /// <summary>Returns a model's test restores, newest first.</summary>
     public IReadOnlyList<RestoreDrillRecord> Of(Hash256 model) => Query(
         "WHERE model = $model ORDER BY id DESC", ("$model", model.ToArray()));
 
-    /// <summary>The latest of each model.</summary>
+    /// <summary>Returns the latest test restore of each model.</summary>
     public IReadOnlyList<RestoreDrillRecord> Latest() => Query(
         "WHERE id IN (SELECT max(id) FROM restore_drill GROUP BY model) ORDER BY model");
 

@@ -3,12 +3,12 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A durable note on the folder of a local model. The names are stored.</summary>
+/// <summary>A durable flag or value attached to a local model's folder. The names are persisted.</summary>
 internal enum FolderMark
 {
     /// <summary>The folder may contain complete slices that the store does not list, and must be scanned.</summary>
     Scan,
-    /// <summary>The owner ordered the folder's deletion, which has not finished.</summary>
+    /// <summary>The owner requested the folder's deletion, which has not finished.</summary>
     Delete,
     /// <summary>The owner asked for the donation back while the model was catalogued.</summary>
     Handover,

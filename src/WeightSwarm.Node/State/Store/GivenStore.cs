@@ -1,11 +1,11 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>What the node has sent to others since it began.</summary>
-/// <param name="Bytes">Of models, over BitTorrent.</param>
-/// <param name="SinceMs">Unix milliseconds since when it is counted.</param>
+/// <summary>The total that the node has uploaded to others.</summary>
+/// <param name="Bytes">Bytes of model data sent over BitTorrent.</param>
+/// <param name="SinceMs">The time at which counting started, Unix milliseconds.</param>
 internal sealed record Given(long Bytes, long SinceMs);
 
-/// <summary>Keeps how much the node has given. May be called from any thread.</summary>
+/// <summary>Stores the node's upload total. Thread-safe.</summary>
 internal sealed class GivenStore
 {
     private const string BytesKey = "given_bytes", SinceKey = "given_since_ms";
@@ -14,11 +14,11 @@ internal sealed class GivenStore
 
     internal GivenStore(Database database) => _database = database;
 
-    /// <summary>What was saved last; null: nothing yet.</summary>
+    /// <summary>Returns the last saved total, or null if there is none.</summary>
     public Given? Get() => _database.Read(session => Value(session, BytesKey) is { } bytes
         && Value(session, SinceKey) is { } since ? new Given(bytes, since) : null);
 
-    /// <summary>Replaces it. Durable.</summary>
+    /// <summary>Durably replaces the total.</summary>
     public void Save(Given given) => _database.Write(session =>
     {
         foreach (var (key, value) in new[] { (BytesKey, given.Bytes), (SinceKey, given.SinceMs) })

@@ -2,35 +2,35 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>What a file's hashes depend on besides its bytes, and the name that they are kept under.</summary>
+/// <summary>The key of cached hashes: the torrent's name and the parameters that affect hashing.</summary>
 /// <param name="Torrent">The torrent's name.</param>
-/// <param name="PieceLength">Bytes.</param>
-/// <param name="Padded">Whether the last v1 piece of each file is filled up with zeros.</param>
+/// <param name="PieceLength">Piece length in bytes.</param>
+/// <param name="Padded">Whether the last v1 piece of each file is padded with zeros.</param>
 internal sealed record IngestKey(string Torrent, long PieceLength, bool Padded);
 
 /// <summary>
-/// A file of an unfinished <c>add</c> of which every byte was hashed. Good only while the file is the same.
+/// The hashes of a fully hashed file from an unfinished <c>add</c>. Valid only while the file is unchanged.
 /// </summary>
 /// <param name="Path">Absolute.</param>
 /// <param name="Bytes">Size.</param>
 /// <param name="ModifiedNs">Modification time, Unix nanoseconds.</param>
-/// <param name="ChangedNs">Change time, Unix nanoseconds; nobody can set it.</param>
+/// <param name="ChangedNs">Change time (ctime), Unix nanoseconds; cannot be set.</param>
 /// <param name="Inode">Inode number.</param>
-/// <param name="Sha256">Of the whole file.</param>
-/// <param name="Root">BEP 52's pieces root of a file of one piece; zero otherwise.</param>
+/// <param name="Sha256">SHA-256 of the whole file.</param>
+/// <param name="Root">The BEP 52 pieces root for a single-piece file; otherwise zero.</param>
 /// <param name="PiecesV1">SHA-1 of each piece, 20 bytes each.</param>
-/// <param name="Layer">BEP 52's piece layer; empty for a file of at most one piece.</param>
+/// <param name="Layer">The BEP 52 piece layer; empty for a file of at most one piece.</param>
 internal sealed record IngestedFile(
     string Path, long Bytes, long ModifiedNs, long ChangedNs, ulong Inode, Hash256 Sha256, Hash256 Root,
     byte[] PiecesV1, byte[] Layer);
 
 /// <summary>
-/// Keeps what an unfinished <c>add</c> has hashed, so that a second one need not read it again. Entries that nobody
-/// came back for are deleted after <see cref="MaxAge"/>. May be called from any thread.
+/// Caches the hashes of an unfinished <c>add</c>, so that a retry need not read the files again. Entries expire after
+/// <see cref="MaxAge"/>. Thread-safe.
 /// </summary>
 internal sealed class IngestStore
 {
-    /// <summary>How long an entry is of use.</summary>
+    /// <summary>The lifetime of an entry.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromDays(7);
 
     private const string OfKey = "torrent = $torrent AND piece_length = $length AND padded = $padded";
@@ -40,7 +40,7 @@ internal sealed class IngestStore
 
     internal IngestStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
 
-    /// <summary>Every file kept under a key, the stale ones of all keys being deleted first.</summary>
+    /// <summary>Deletes all expired entries, then loads the files stored under a key.</summary>
     public IReadOnlyList<IngestedFile> Load(IngestKey key) => _database.Write(session =>
     {
         session.Execute(
@@ -55,7 +55,7 @@ internal sealed class IngestStore
             Values(key));
     });
 
-    /// <summary>Keeps these files, all or none; the same path replaces what was there.</summary>
+    /// <summary>Saves the files in one transaction, replacing entries with the same path.</summary>
     public void Keep(IngestKey key, IEnumerable<IngestedFile> files) => _database.Write(session =>
     {
         var now = _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -72,7 +72,7 @@ internal sealed class IngestStore
         return true;
     });
 
-    /// <summary>Forgets everything kept for a torrent: its <c>add</c> is through.</summary>
+    /// <summary>Deletes all entries for a torrent once its <c>add</c> has finished.</summary>
     public void Forget(string torrent) =>
         _database.Write("DELETE FROM ingest WHERE torrent = $torrent", ("$torrent", torrent));
 

@@ -5,26 +5,25 @@ using WeightSwarm.Node.State.Durability;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// How long the nodes that this one has met stayed. A node counts from its second day on, since many only have a look,
-/// and is gone for good after the time that the pace real says. So what is known of everybody ends that long before the
-/// last word that was heard of anybody, and no further is it counted; while this node is off, nothing is. May be called
-/// from any thread.
+/// Computes lifetime statistics for the nodes that this node has met. A node counts from its second day, since many
+/// join only briefly, and has departed after the real timing profile's loss timeout. The observation window therefore
+/// ends that long before the last contact with any node, and does not advance while this node is off. Thread-safe.
 /// </summary>
 internal sealed class LifetimeStore
 {
     private const long DayMs = 86_400_000;
 
-    /// <summary>What a row adds, up to $until; of a node of one day it is nothing.</summary>
+    /// <summary>The observed time of one row up to $until; zero for a node seen for at most one day.</summary>
     private const string Watched = "max(0, min(last_ms, $until) - first_ms - $day)";
 
     private readonly Database _database;
 
     internal LifetimeStore(Database database) => _database = database;
 
-    /// <summary>What was seen.</summary>
-    /// <param name="startedMs">When this run began, Unix milliseconds.</param>
-    /// <param name="nowMs">Now. Until everybody had two occasions to speak in this run, the one before it
-    /// counts.</param>
+    /// <summary>Loads the lifetime observations.</summary>
+    /// <param name="startedMs">The start of this run, Unix milliseconds.</param>
+    /// <param name="nowMs">The current time. For the first two lease renewal intervals of a run, the previous run's
+    /// window applies.</param>
     public LifetimeRecord Load(long startedMs, long nowMs)
     {
         var isSettled = nowMs - startedMs >= 2 * Pace.Real.LeaseRenewMs;

@@ -3,20 +3,20 @@ using System.Collections.Immutable;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Rates for some hours of the week, or for all of them. A rate that is null leaves that direction to the next rule.
+/// Rate limits for some or all hours of the week. A null rate defers to the next rule for that direction.
 /// </summary>
-/// <param name="Windows">When it holds; empty: always, which makes it the default.</param>
-/// <param name="Up">Bytes per second, 0 unlimited, or null.</param>
-/// <param name="Down">Bytes per second, 0 unlimited, or null.</param>
+/// <param name="Windows">The times when the rule applies. Empty means always, which makes it the default rule.</param>
+/// <param name="Up">Upload limit in bytes per second; 0 for unlimited.</param>
+/// <param name="Down">Download limit in bytes per second; 0 for unlimited.</param>
 internal sealed record LimitRule(ImmutableArray<WeekWindow> Windows, int? Up, int? Down)
 {
-    /// <summary>Between two windows in text: neither can contain it.</summary>
+    /// <summary>Separates windows in text; cannot occur within a window.</summary>
     public const string Separator = "; ";
 
-    /// <summary>The windows in one line; empty for the default.</summary>
+    /// <summary>The windows as one line; empty for the default rule.</summary>
     public string When => string.Join(Separator, Windows);
 
-    /// <summary>Whether it holds at a local time.</summary>
+    /// <summary>Whether the rule applies at a local time.</summary>
     public bool Holds(DateTime local) =>
         Windows.IsEmpty || Windows.Any(w => w.Contains(local.DayOfWeek, local.TimeOfDay));
 }

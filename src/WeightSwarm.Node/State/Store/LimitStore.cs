@@ -1,14 +1,14 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Keeps the owner's bandwidth limits. May be called from any thread.</summary>
+/// <summary>Stores the owner's bandwidth limits. Thread-safe.</summary>
 internal sealed class LimitStore
 {
     private readonly Database _database;
 
     internal LimitStore(Database database) => _database = database;
 
-    /// <summary>The rules in their order.</summary>
-    /// <exception cref="StoreException">A row is not of this program's making.</exception>
+    /// <summary>Loads the rules in order.</summary>
+    /// <exception cref="StoreException">A row is invalid.</exception>
     public IReadOnlyList<LimitRule> Load() => _database.Read(session => session.Query(
         "SELECT windows, up_bytes, down_bytes FROM limit_rule ORDER BY rank",
         row => new LimitRule(
@@ -26,5 +26,5 @@ internal sealed class LimitStore
     });
 
     private static WeekWindow Window(string text) => WeekWindow.Parse(text)
-        ?? throw new StoreException($"the store has a bandwidth limit for '{text}', which is no time of a week");
+        ?? throw new StoreException($"the store has a bandwidth limit for '{text}', which is not a valid time window");
 }

@@ -48,8 +48,8 @@ internal sealed class LocalEntryStore
     }
 
     /// <summary>
-    /// Stores an entry and renumbers the model's slices in the same transaction. Only custody may change the slice
-    /// size, and only while the model is not loaded.
+    /// Stores an entry and renumbers the model's slices in the same transaction. Only the replica layer may change the
+    /// slice size, and only while the model is not loaded.
     /// </summary>
     internal void Replace(Entry entry)
     {

@@ -5,8 +5,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Keeps which model files lie where, and which slices of them are verified. Every change is on disk before the call
-/// returns, so that what is advertised afterwards survives a crash. May be called from any thread.
+/// Stores the location of each model's files and which slices are verified. Every change is on disk before the call
+/// returns, so whatever is advertised afterwards survives a crash. Thread-safe.
 /// </summary>
 internal sealed class LocalModelStore
 {
@@ -17,7 +17,7 @@ internal sealed class LocalModelStore
 
     private readonly Database _database;
     private readonly TimeProvider _time;
-    // Guarded by the lock of the database.
+    // Guarded by the database lock.
     private HashSet<Hash256>? _ids;
 
     private sealed record ModelRow(long Id, LocalModelKey Key, Guid? Donation);
@@ -36,10 +36,10 @@ internal sealed class LocalModelStore
             ("$model", model.ToArray()))
         .ConvertAll(row => Model(row, Slices(session, row.Id), Files(session, row.Id))));
 
-    /// <summary>Every local model, ordered by model and folder.</summary>
+    /// <summary>Lists all local models, ordered by model and folder.</summary>
     public IReadOnlyList<LocalModel> List() => _database.Read(session =>
     {
-        // Three statements, whatever the number of models: there may be thousands.
+        // Use three queries regardless of the number of models, which may be thousands.
         var slices = session
             .Query("SELECT local_model, slice FROM local_slice", row => (Id: row.GetInt64(0), Slice: row.GetInt32(1)))
             .ToLookup(row => row.Id, row => row.Slice);
@@ -49,7 +49,7 @@ internal sealed class LocalModelStore
             .ConvertAll(row => Model(row, slices[row.Id], files[row.Id]));
     });
 
-    /// <summary>One local model; null when it is not known to lie in that folder.</summary>
+    /// <summary>Finds a local model; null if it is not recorded in that folder.</summary>
     public LocalModel? Find(LocalModelKey key) => _database.Read(session =>
     {
         var rows = session.Query(
@@ -57,12 +57,10 @@ internal sealed class LocalModelStore
         return rows is [var row] ? Model(row, Slices(session, row.Id), Files(session, row.Id)) : null;
     });
 
-    /// <summary>
-    /// Adds a model without verified slices. One that is there already keeps its slices and its donation.
-    /// </summary>
-    /// <param name="key">Which model, and where.</param>
-    /// <param name="donation">The donation that the folder lies in; null for files in place.</param>
-    /// <param name="files">Stamps of files in place; they replace older ones.</param>
+    /// <summary>Adds a model with no verified slices. An existing one keeps its slices and its donation.</summary>
+    /// <param name="key">The model and its folder.</param>
+    /// <param name="donation">The donation that contains the folder; null for in-place files.</param>
+    /// <param name="files">Stamps of the in-place files, which replace any existing ones.</param>
     public void Add(LocalModelKey key, Guid? donation, IEnumerable<FileInPlace> files) => _database.Write(session =>
     {
         session.Execute(
@@ -75,7 +73,7 @@ internal sealed class LocalModelStore
         return true;
     });
 
-    /// <summary>Forgets a model's folder with all that is known about it; its files are not touched.</summary>
+    /// <summary>Removes all rows for a model's folder. The files are not touched.</summary>
     public void Remove(LocalModelKey key) => _database.Write(session =>
     {
         _ids = null;
@@ -83,7 +81,7 @@ internal sealed class LocalModelStore
         return session.Execute("DELETE FROM local_model WHERE model = $model AND folder = $folder", Key(key));
     });
 
-    /// <summary>Forgets the slices of a model's donated folders and marks those for deletion, atomically.</summary>
+    /// <summary>Atomically clears the slices of a model's donated folders and marks the folders for deletion.</summary>
     internal void BeginDeleting(Hash256 model) => _database.Write(session =>
     {
         foreach (var row in session.Query(
@@ -103,7 +101,9 @@ internal sealed class LocalModelStore
             session.Execute($"DELETE FROM {table} WHERE local_model = $id", ("$id", id));
     }
 
-    /// <summary>Records a slice as verified. The caller has synced its files and folder to disk before.</summary>
+    /// <summary>
+    /// Records a slice as verified. The caller must already have synced its files and folder to disk.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
     public void MarkSliceVerified(LocalModelKey key, int slice)
     {
@@ -116,15 +116,15 @@ internal sealed class LocalModelStore
         if (changed == 0) throw Unknown(key);
     }
 
-    /// <summary>A slice is no longer held; nothing happens when it was not.</summary>
+    /// <summary>Withdraws a slice. Does nothing if it was not held.</summary>
     public void WithdrawSlice(LocalModelKey key, int slice) => _database.Write(
         $"DELETE FROM local_slice WHERE local_model = {IdOf} AND slice = $slice", [.. Key(key), ("$slice", slice)]);
 
-    /// <summary>No slice of the model in this folder is held any more: its files changed or vanished.</summary>
+    /// <summary>Withdraws all slices in a folder whose files have changed or disappeared.</summary>
     public void WithdrawAll(LocalModelKey key) =>
         _database.Write($"DELETE FROM local_slice WHERE local_model = {IdOf}", Key(key));
 
-    /// <summary>Replaces the stamps of files in place.</summary>
+    /// <summary>Replaces the stamps of the in-place files.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
     public void SaveFiles(LocalModelKey key, IEnumerable<FileInPlace> files) => _database.Write(session =>
     {
@@ -132,7 +132,7 @@ internal sealed class LocalModelStore
         return true;
     });
 
-    /// <summary>Keeps the engine's resume data.</summary>
+    /// <summary>Saves the engine's resume data.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
     public void SaveResume(LocalModelKey key, ReadOnlyMemory<byte> resume)
     {
@@ -142,7 +142,7 @@ internal sealed class LocalModelStore
         if (changed == 0) throw Unknown(key);
     }
 
-    /// <summary>The engine's resume data; empty when there is none.</summary>
+    /// <summary>Loads the engine's resume data; empty if there is none.</summary>
     public byte[] LoadResume(LocalModelKey key) => _database.Read(session => session.QueryOne(
         "SELECT resume FROM local_model WHERE model = $model AND folder = $folder",
         row => row.Bytes(0), Key(key))) ?? [];
@@ -182,5 +182,5 @@ internal sealed class LocalModelStore
         [("$model", key.Model.ToArray()), ("$folder", key.Folder)];
 
     private static InvalidOperationException Unknown(LocalModelKey key) =>
-        new($"the model {key.Model} is not known to lie in {key.Folder}");
+        new($"the model {key.Model} is not recorded in {key.Folder}");
 }

@@ -6,13 +6,13 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Everything that is stored in one transaction when a node founds, joins or leaves a network.</summary>
+/// <summary>The data stored in one transaction when a node creates, joins or leaves a network.</summary>
 /// <param name="Network">The next network; null for none.</param>
 internal sealed record MembershipChange(NetworkId? Network)
 {
     /// <summary>The first peers to dial.</summary>
     public IReadOnlyList<InvitePeer> Peers { get; init; } = [];
-    /// <summary>The charter and the entries of a network that is being founded.</summary>
+    /// <summary>The charter and entries of a newly created network.</summary>
     public IReadOnlyList<Record> Records { get; init; } = [];
     /// <summary>The models that the owner offers to the next network.</summary>
     public IReadOnlyList<Offer> Offers { get; init; } = [];

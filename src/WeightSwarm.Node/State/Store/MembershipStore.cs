@@ -5,20 +5,20 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>An address that an invite named.</summary>
-/// <param name="EndPoint">Where to dial.</param>
-/// <param name="Node">Who should answer there; null when the invite did not say.</param>
+/// <summary>A peer address from an invite.</summary>
+/// <param name="EndPoint">The address to dial.</param>
+/// <param name="Node">The expected node id; null if the invite did not include one.</param>
 internal sealed record InvitePeer(IPEndPoint EndPoint, NodeId? Node);
 
 /// <summary>The network that this node belongs to. Immutable.</summary>
-/// <param name="Network">Its id.</param>
-/// <param name="Charter">The charter's envelope as received; empty while a joining node has not heard it yet.</param>
+/// <param name="Network">The network's id.</param>
+/// <param name="Charter">The charter's envelope as received; empty until a joining node receives it.</param>
 /// <param name="InvitePeers">First peers to dial.</param>
-/// <param name="JoinedMs">Unix milliseconds of joining or founding.</param>
+/// <param name="JoinedMs">The time the node joined or created the network, Unix milliseconds.</param>
 internal sealed record NetworkMembership(
     NetworkId Network, ReadOnlyMemory<byte> Charter, ImmutableArray<InvitePeer> InvitePeers, long JoinedMs);
 
-/// <summary>Keeps which network the node belongs to: none or one. May be called from any thread.</summary>
+/// <summary>Stores the node's membership of at most one network. Thread-safe.</summary>
 internal sealed class MembershipStore
 {
     private const string RecordColumns = "author, kind, subject, seq, expires_ms, envelope";
@@ -34,7 +34,7 @@ internal sealed class MembershipStore
 
     internal MembershipStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
 
-    /// <summary>The membership, or null for a node without a network.</summary>
+    /// <summary>Returns the membership, or null if the node has no network.</summary>
     public NetworkMembership? Get() => _database.Read(session =>
     {
         var peers = session.Query(
@@ -46,8 +46,8 @@ internal sealed class MembershipStore
     });
 
     /// <summary>
-    /// Joins a network, durably. Joining the same one again keeps the known charter (unless a new one is given) and
-    /// adds the peers.
+    /// Durably joins a network. Joining the same one again adds the peers and keeps the known charter unless a new one
+    /// is given.
     /// </summary>
     /// <exception cref="InvalidOperationException">The node belongs to another network.</exception>
     public void Join(NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InvitePeer> peers) => _database.Write(
@@ -55,14 +55,14 @@ internal sealed class MembershipStore
         {
             var known = session.QueryOne("SELECT network FROM membership", row => row.Bytes(0));
             if (known is not null && !known.AsSpan().SequenceEqual(network.Hash.ToArray()))
-                throw new InvalidOperationException($"this node belongs to another network than {network}");
+                throw new InvalidOperationException($"this node belongs to a network other than {network}");
             Insert(session, network, charter, peers);
             return true;
         });
 
     /// <summary>
-    /// Leaves the current network, if any, and enters the next one, in one durable transaction. The charter and entries
-    /// of the old network are set aside, and return if the node joins it again: no other node may have them.
+    /// Leaves the current network, if any, and enters the next one, in one durable transaction. The old network's
+    /// charter and entries are archived and restored on rejoining, because no other node may have them.
     /// </summary>
     public void Replace(MembershipChange change) => _database.Write(session =>
     {
@@ -79,7 +79,7 @@ internal sealed class MembershipStore
         return true;
     });
 
-    /// <summary>Replaces the charter's envelope by a newer one.</summary>
+    /// <summary>Replaces the charter's envelope with a newer one.</summary>
     /// <exception cref="InvalidOperationException">The node belongs to no network.</exception>
     public void SaveCharter(ReadOnlyMemory<byte> envelope)
     {

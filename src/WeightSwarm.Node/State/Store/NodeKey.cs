@@ -7,8 +7,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// A private key on disk: the node's own, or a founder's or curator's. ECDSA over P-256, PKCS#8 in PEM (RFC 7468),
-/// readable by its owner only. May be used from any thread.
+/// A private key of a node, founder or curator. ECDSA over P-256, stored as PKCS#8 in PEM (RFC 7468) and readable only
+/// by its owner. Thread-safe.
 /// </summary>
 internal sealed class NodeKey : ISigner, IDisposable
 {
@@ -29,14 +29,14 @@ internal sealed class NodeKey : ISigner, IDisposable
     /// <inheritdoc/>
     public byte[] PublicKey { get; }
 
-    /// <summary>SHA-256 of <see cref="PublicKey"/>. A founder's key has the network's id.</summary>
+    /// <summary>SHA-256 of <see cref="PublicKey"/>. For a founder's key, this is the network id.</summary>
     public NodeId Id { get; }
 
-    /// <summary>A new key, in memory only.</summary>
+    /// <summary>Generates a key without saving it.</summary>
     public static NodeKey Generate() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
-    /// <summary>Reads the key at <paramref name="path"/>, or makes one there when nothing is there.</summary>
-    /// <exception cref="SetupException">As <see cref="Load"/>.</exception>
+    /// <summary>Reads the key at <paramref name="path"/>, or creates it if it does not exist.</summary>
+    /// <exception cref="SetupException">See <see cref="Load"/>.</exception>
     public static NodeKey LoadOrCreate(string path)
     {
         if (FileFacts.Of(path) is not null) return Load(path);
@@ -46,7 +46,8 @@ internal sealed class NodeKey : ISigner, IDisposable
     }
 
     /// <summary>Reads the key at <paramref name="path"/>.</summary>
-    /// <exception cref="SetupException">It is missing, unreadable, open to others, or no P-256 key.</exception>
+    /// <exception cref="SetupException">The key is missing, unreadable, accessible to other users, or not a P-256
+    /// key.</exception>
     public static NodeKey Load(string path)
     {
         RefuseOpenMode(path);
@@ -55,14 +56,14 @@ internal sealed class NodeKey : ISigner, IDisposable
         {
             key.ImportFromPem(File.ReadAllText(path));
             if (key.ExportParameters(includePrivateParameters: true).Curve.Oid.Value == P256) return new NodeKey(key);
-            throw new CryptographicException("another curve than P-256");
+            throw new CryptographicException("the curve is not P-256");
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
             key.Dispose();
             throw new SetupException(
-                $"the key {path} is not a P-256 private key in PKCS#8 PEM ({e.Message}): put the right one back " +
-                "from a backup, or move it away to start with a new identity", e);
+                $"the key {path} is not a P-256 private key in PKCS#8 PEM ({e.Message}): restore it from a backup, " +
+                $"or move it away to start with a new identity", e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -72,7 +73,7 @@ internal sealed class NodeKey : ISigner, IDisposable
     }
 
     /// <summary>Writes the key with mode 0600, atomically and durably; the folder must exist.</summary>
-    /// <exception cref="IOException">There is a file already, or the disk refuses.</exception>
+    /// <exception cref="IOException">The file already exists, or the write failed.</exception>
     public void Save(string path)
     {
         var pem = Encoding.ASCII.GetBytes(_key.ExportPkcs8PrivateKeyPem() + "\n");
@@ -80,20 +81,20 @@ internal sealed class NodeKey : ISigner, IDisposable
         CryptographicOperations.ZeroMemory(pem);
     }
 
-    /// <summary>64 bytes: r | s (IEEE P1363) over SHA-256 of the data.</summary>
+    /// <summary>Signs the SHA-256 of the data. Returns 64 bytes: r | s (IEEE P1363).</summary>
     public byte[] Sign(ReadOnlySpan<byte> data)
     {
         const DSASignatureFormat p1363 = DSASignatureFormat.IeeeP1363FixedFieldConcatenation;
         lock (_lock) return _key.SignData(data, HashAlgorithmName.SHA256, p1363);
     }
 
-    /// <summary>Lends the key for the length of a call.</summary>
+    /// <summary>Runs a function with exclusive access to the key.</summary>
     internal T Use<T>(Func<ECDsa, T> work)
     {
         lock (_lock) return work(_key);
     }
 
-    /// <summary>Forgets the key in memory.</summary>
+    /// <summary>Releases the in-memory key.</summary>
     public void Dispose() => _key.Dispose();
 
     private static void RefuseOpenMode(string path)
@@ -110,7 +111,7 @@ internal sealed class NodeKey : ISigner, IDisposable
         if ((mode & Others) == 0) return;
         var octal = Convert.ToString((int)mode, 8).PadLeft(4, '0');
         throw new SetupException(
-            $"the key {path} has mode {octal}: others than its owner can use it. " +
-            $"Run: chmod 600 {ShellText.Word(path)} (and if others may have read it, start with a new key)");
+            $"the key {path} has mode {octal}: other users can access it. Run: chmod 600 {ShellText.Word(path)} (and " +
+            $"if others may have read it, start with a new key)");
     }
 }

@@ -1,18 +1,18 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Everything that a node keeps between runs: one SQLite file and a folder of content. Synchronous; every write is on
-/// disk before it returns. May be called from any thread; one process at a time (see StateFolder's lock).
+/// A node's persistent state: one SQLite file and a content folder. Synchronous; every write is on disk before it
+/// returns. Thread-safe, but limited to one process at a time by the state folder's lock.
 /// </summary>
 internal sealed class NodeStore : IDisposable
 {
     /// <summary>Name of the database file in the state folder.</summary>
     public const string DatabaseName = "weightswarm.db";
 
-    /// <summary>Of the value that says whether the last run ended by its own will.</summary>
+    /// <summary>The meta key that records whether the last run shut down cleanly.</summary>
     internal const string CleanKey = "closed_cleanly";
 
-    /// <summary>Tables with what neither the disks nor other nodes can give back.</summary>
+    /// <summary>Tables whose data cannot be restored from the disks or from other nodes.</summary>
     private static readonly HashSet<string> OwnersTables =
     [
         "membership", "invite_peer", "donation", "donation_deadline", "drain", "label", "limit_rule", "decline_rule",
@@ -64,12 +64,12 @@ internal sealed class NodeStore : IDisposable
     }
 
     /// <summary>Opens or creates the store in the state folder, which must exist.</summary>
-    /// <remarks>A damaged database is set aside, and its copy takes its place: see <see cref="Rescue"/>.</remarks>
-    /// <exception cref="StoreCorruptException">The database is damaged, and cannot be set aside.</exception>
-    /// <exception cref="StoreException">It cannot be opened, or is of a newer version.</exception>
+    /// <remarks>A corrupt database is set aside and replaced with its backup; see <see cref="Rescue"/>.</remarks>
+    /// <exception cref="StoreCorruptException">The database is corrupt and cannot be set aside.</exception>
+    /// <exception cref="StoreException">The database cannot be opened, or has a newer version.</exception>
     public static NodeStore Open(string folder, TimeProvider time) => Open(folder, time, PowerCut.BootOfSystem());
 
-    /// <summary>The same, in a run of the system that has another name.</summary>
+    /// <summary>Opens or creates the store with an explicit boot id.</summary>
     internal static NodeStore Open(string folder, TimeProvider time, string boot)
     {
         var (database, rescued) = OpenOrRescue(Path.Combine(folder, DatabaseName), time);
@@ -84,103 +84,106 @@ internal sealed class NodeStore : IDisposable
         }
     }
 
-    /// <summary>Whether the run before this one ended by <see cref="Dispose"/> (or there was none).</summary>
+    /// <summary>Whether the previous run ended with <see cref="Dispose"/>; true on the first run.</summary>
     public bool ClosedCleanly { get; }
 
     /// <summary>
-    /// Slices that were withdrawn by this start and are read again, because the power may have failed soon after they
-    /// were verified.
+    /// Number of slices withdrawn at startup for re-verification, because power may have failed soon after they were
+    /// verified.
     /// </summary>
     public int InDoubt { get; }
 
-    /// <summary>Whether this start made the database anew, since there was no copy: what it knew of the disks has to be
-    /// found there.</summary>
+    /// <summary>
+    /// Whether this start rebuilt the database without a backup, so that the disks must be rescanned.
+    /// </summary>
     public bool IsAnew { get; }
 
-    /// <summary>How the database was rescued after damage; null when it was not, or that is long ago.</summary>
+    /// <summary>Details of the last recovery from corruption; null if there was none or it has been cleared.</summary>
     public StoreRescue? Rescue { get; private set; }
 
-    /// <summary>Which network the node belongs to.</summary>
+    /// <summary>The node's network membership.</summary>
     public MembershipStore Membership { get; }
-    /// <summary>Sequence numbers of own records.</summary>
+    /// <summary>Sequence numbers for this node's records.</summary>
     public SequenceStore Sequence { get; }
     /// <summary>The accepted records.</summary>
     public RecordStore Records { get; }
-    /// <summary>The list of donations.</summary>
+    /// <summary>The donations.</summary>
     public DonationStore Donations { get; }
-    /// <summary>Which model files lie where, and what of them is verified.</summary>
+    /// <summary>Local model folders and their verified slices.</summary>
     public LocalModelStore Models { get; }
     /// <summary>The entries of the models on this node.</summary>
     public LocalEntryStore Entries { get; }
     /// <summary>The models that this node offers to its network.</summary>
     public OfferStore Offers { get; }
-    /// <summary>What an unfinished <c>add</c> has hashed.</summary>
+    /// <summary>Cached hashes from an unfinished <c>add</c>.</summary>
     public IngestStore Ingest { get; }
-    /// <summary>Whom to dial after a start.</summary>
+    /// <summary>The peers to dial at startup.</summary>
     public PeerStore Peers { get; }
-    /// <summary>What this node knows of others by its own experience.</summary>
+    /// <summary>This node's first-hand reputation data on other nodes.</summary>
     public ReputationStore Reputation { get; }
-    /// <summary>What was donated because the configuration says so.</summary>
+    /// <summary>The donations created from the configuration.</summary>
     public ConfiguredDonationStore ConfiguredDonations { get; }
-    /// <summary>Who is told of troubles.</summary>
+    /// <summary>The recipients of problem notifications.</summary>
     public NoticeStore Notices { get; }
     /// <summary>The owner's bandwidth limits.</summary>
     public LimitStore Limits { get; }
-    /// <summary>What the owner says of the node.</summary>
+    /// <summary>The node's labels.</summary>
     public LabelStore Labels { get; }
-    /// <summary>How trial restores ended.</summary>
+    /// <summary>Test restore results.</summary>
     public DrillStore Drills { get; }
-    /// <summary>How many copies each model had.</summary>
+    /// <summary>The replica count history of each model.</summary>
     public CopyHistoryStore CopyHistory { get; }
-    /// <summary>When own data was read again, and what was found.</summary>
+    /// <summary>Scrub times and results.</summary>
     public ScrubStore Scrubs { get; }
-    /// <summary>What was given up and not deleted yet.</summary>
+    /// <summary>Released slices that are not yet deleted.</summary>
     public TrashStore Trash { get; }
-    /// <summary>The clock of deadlines and of the trash.</summary>
+    /// <summary>The clock for deadlines and the trash.</summary>
     internal DeadlineClock Deadlines { get; }
 
-    /// <summary>Whether the node drains.</summary>
+    /// <summary>The node's drain request.</summary>
     public DrainStore Drain { get; }
-    /// <summary>Whether the owner has paused the node.</summary>
+    /// <summary>The owner's pause request.</summary>
     public PauseStore Pause { get; }
 
-    /// <summary>How much the node has given.</summary>
+    /// <summary>The node's upload total.</summary>
     public GivenStore Given { get; }
-    /// <summary>For how long owners have lacked room.</summary>
+    /// <summary>The duration of free space shortages on the owner's volumes.</summary>
     public ShortageStore Shortages { get; }
-    /// <summary>Which models the owner declines.</summary>
+    /// <summary>The owner's rules for declining models.</summary>
     public DeclineStore Declines { get; }
-    /// <summary>How long nodes stay.</summary>
+    /// <summary>Node lifetime statistics.</summary>
     public LifetimeStore Lifetimes { get; }
-    /// <summary>What audits of others found.</summary>
+    /// <summary>The results of this node's audits of others.</summary>
     public AuditStore Audits { get; }
-    /// <summary>Models in which this node's part was ended.</summary>
+    /// <summary>The models that this node has stopped sharing.</summary>
     public UnsharedStore Unshared { get; }
-    /// <summary>Manifests and .torrents by hash.</summary>
+    /// <summary>Manifests and .torrent files by hash.</summary>
     public ContentStore Content { get; }
 
     /// <summary>
-    /// Answers true once something has changed that only this database has, since the last answer; false after
+    /// Waits until irreplaceable data has changed since the last successful wait. Returns false after
     /// <paramref name="most"/>.
     /// </summary>
     public Task<bool> OwnersChangeAsync(TimeSpan most, CancellationToken cancellation) =>
         _ownersChange.WaitAsync(most, cancellation);
 
     /// <summary>
-    /// Replaces the copy of the database by a new one, if that is sound. Reads and writes go on meanwhile.
+    /// Replaces the database backup with a new one, if that is intact. Reads and writes continue meanwhile.
     /// </summary>
-    /// <exception cref="StoreCorruptException">The database is damaged.</exception>
-    /// <exception cref="StoreException">There is no room, or the disk refuses.</exception>
+    /// <exception cref="StoreCorruptException">The database is corrupt.</exception>
+    /// <exception cref="StoreException">There is not enough free space, or the write failed.</exception>
     public void SaveCopy(CancellationToken cancellation) => DatabaseCopy.Save(_database, cancellation);
 
-    /// <summary>The owner has been told of the rescue for long enough: the damaged file is deleted.</summary>
+    /// <summary>
+    /// Clears the rescue notice and deletes the corrupt file, once it has been reported for long enough.
+    /// </summary>
     public void EndRescue()
     {
         DatabaseRescue.Forget(_database);
         Rescue = null;
     }
 
-    /// <summary>Records the clean end and closes the file.</summary>
+    /// <summary>Records a clean shutdown and closes the file.</summary>
     public void Dispose()
     {
         if (_disposed) return;
@@ -192,7 +195,7 @@ internal sealed class NodeStore : IDisposable
         }
         catch (StoreException)
         {
-            // The next start then treats this end as a crash, which is right: the last write failed.
+            // The next start treats this as a crash, which is correct because the last write failed.
         }
         finally
         {
@@ -205,7 +208,7 @@ internal sealed class NodeStore : IDisposable
     {
         try
         {
-            if (DatabaseRescue.IsLost(path)) throw new StoreCorruptException(path, "it is gone or empty");
+            if (DatabaseRescue.IsLost(path)) throw new StoreCorruptException(path, "it is missing or empty");
             return (Database.Open(path), false);
         }
         catch (StoreCorruptException damage)
@@ -215,7 +218,7 @@ internal sealed class NodeStore : IDisposable
         }
     }
 
-    // The engine saves its state in a model's row again and again: that is no news.
+    // Ignore updates to local_model rows, where the engine frequently saves its resume data.
     private void Changed(string table, RowChange change)
     {
         if (!OwnersTables.Contains(table) || table == "local_model" && change == RowChange.Changed) return;
