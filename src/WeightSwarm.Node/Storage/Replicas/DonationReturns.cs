@@ -16,13 +16,11 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// What owners and volumes ask to have given up, told to the core; and the end of donations that are given back.
-/// <para>
-/// Models that the catalogue dropped may lie there. Nobody takes copies of them any more, so waiting would never end;
-/// and that an entry is gone authorises no deletion. Their files stay, and are the owner's. So do those of a model that
-/// this node serves from another folder: the network does not know of them, and cannot take them over.
-/// A withdrawal does not end a return that was ordered before it: that waits for the owner.
-/// </para>
+/// Publishes release demands to the core, and removes donations once they have been returned. <para> A donation may
+/// hold models that were removed from the catalogue. No peer will copy them, so waiting would never end, but removal of
+/// an entry does not authorise deletion. Their files are left to the owner. The same applies to a model that this node
+/// serves from another folder: the network does not know about those files and cannot take them over. If a model is
+/// withdrawn after the return was requested, the return waits for the owner. </para>
 /// </summary>
 internal sealed partial class DonationReturns(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, CustodyTable table,
@@ -31,15 +29,15 @@ internal sealed partial class DonationReturns(
 {
     private const int MaxNamed = 5;
 
-    // Since when (monotonic, ms) nothing but dropped models has lain in a donation that is given back.
+    // For each returning donation, the monotonic time (ms) since which it has held only unlisted models.
     private readonly Dictionary<Guid, long> _onlyDropped = [];
     private readonly OwnersRoom _room = new(store.Shortages, clock);
     private ImmutableArray<ReleaseDemand> _demanded = [];
 
-    /// <summary>Tells the core what has to be given up.</summary>
+    /// <summary>Reports to the core what must be released.</summary>
     public void PublishDemands(ImmutableArray<DonationStatus> donations, Pace pace, bool isClockSuspect)
     {
-        // Without a network there is nobody to drain to.
+        // Without a network there are no peers to drain to.
         var drain = store.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
         ImmutableArray<ReleaseDemand> demands = [.. donations
             .SelectMany(status => new[]
@@ -73,7 +71,7 @@ internal sealed partial class DonationReturns(
         }
     }
 
-    /// <summary>Ends the donations that are given back and in which nothing lies any more.</summary>
+    /// <summary>Removes the returning donations that are empty.</summary>
     public async Task EndAsync(ImmutableArray<DonationStatus> donations, Pace pace, CancellationToken stopping)
     {
         foreach (var status in donations.Where(s => !s.Donation.Returning))
@@ -83,8 +81,7 @@ internal sealed partial class DonationReturns(
     }
 
     /// <summary>
-    /// Of a donation that is given back, what never became a slice goes at once, and the donation ends when nothing
-    /// lies in it any more.
+    /// Deletes a returning donation's incomplete data immediately, and removes the donation once it is empty.
     /// </summary>
     private async Task EndAsync(Donation donation, Pace pace, CancellationToken stopping)
     {
@@ -98,8 +95,8 @@ internal sealed partial class DonationReturns(
     }
 
     /// <summary>
-    /// Lets go of what nobody can take over once nothing else is in the donation; answers what that was, in
-    /// words. Entries come with the first records after a start, so it has to have been so for a while.
+    /// Abandons the models that no peer can take over, once nothing else is in the donation, and returns their
+    /// descriptions. The condition must hold for a while, because entries arrive with the first records after startup.
     /// </summary>
     private async Task<List<string>> LeaveBehindAsync(Donation donation, Pace pace, CancellationToken stopping)
     {
@@ -127,12 +124,14 @@ internal sealed partial class DonationReturns(
         return inbox.AskAsync(core => models.All(model => core?.View?.Find(model) is null), stopping);
     }
 
-    /// <summary>The other folder of this node that has all that this one has; null where there is none.</summary>
+    /// <summary>
+    /// Returns this node's replica in another folder if it has all of this folder's slices; otherwise null.
+    /// </summary>
     private ModelCustody? ServedElsewhere(LocalModel local) =>
         table.Models.TryGetValue(local.Key.Model, out var custody) && custody.LocalKey != local.Key
         && local.Verified.Slices.All(custody.Held.Contains) ? custody : null;
 
-    /// <summary>Whether the return waits for a model: for its trash, a deadline, work or the owner.</summary>
+    /// <summary>Whether the return must wait for a model's trash, a deadline, running work or the owner.</summary>
     private bool MustWaitFor(Donation donation, LocalModel local)
     {
         if (store.Models.Marks.Has(local.Key, FolderMark.Delete)) return true;
@@ -143,7 +142,9 @@ internal sealed partial class DonationReturns(
             || custody.Listing != ListingState.Local && store.Models.Marks.Has(local.Key, FolderMark.Handover);
     }
 
-    /// <summary>The network is told first; then the engine and the store let go. No file is touched.</summary>
+    /// <summary>
+    /// Retracts a model from the network, then removes it from the engine and the store. No files are touched.
+    /// </summary>
     private async Task<string> LeaveBehindAsync(LocalModel local, CancellationToken stopping)
     {
         if (ServedElsewhere(local) is { } served)
@@ -167,16 +168,16 @@ internal sealed partial class DonationReturns(
         var more = left.Count > MaxNamed ? $", and {left.Count - MaxNamed} more" : "";
         var named = string.Join(", ", left.Take(MaxNamed)) + more;
         warnings.Set(new CustodyWarnings.LeftBehind(path),
-            $"{path} is given back, with files that no other node can take over, so none of them is deleted: {named}",
-            $"They may be the last copy: `weightswarm ls --from {ShellText.Word(path)}` lists them, and this node " +
-            "manages them again after " +
-            $"`weightswarm donate SIZE {ShellText.Word(path)}`");
+            $"{path} was given back, but it has files that no other node can take over, so they were not deleted: " +
+            $"{named}",
+            $"They may be the last copy: `weightswarm ls --from {ShellText.Word(path)}` lists them, and `weightswarm " +
+            $"donate SIZE {ShellText.Word(path)}` makes this node manage them again");
         LogLeft(path, named);
     }
 
-    [LoggerMessage(2080, LogLevel.Information, "{Path} is given back: nothing of this node lies in it any more")]
+    [LoggerMessage(2080, LogLevel.Information, "{Path} is given back: this node no longer stores anything there")]
     private partial void LogReturned(string path);
 
-    [LoggerMessage(2081, LogLevel.Warning, "{Path} is given back; these files stay there: {Models}")]
+    [LoggerMessage(2081, LogLevel.Warning, "{Path} is given back; these files remain there: {Models}")]
     private partial void LogLeft(string path, string models);
 }

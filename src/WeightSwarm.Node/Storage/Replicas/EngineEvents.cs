@@ -7,16 +7,13 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
-/// <summary>
-/// What the engine reports of the models in it: pieces that are right, pieces that are not, files that it cannot use.
-/// </summary>
+/// <summary>Handles torrent engine events: verified pieces, failed pieces and file errors.</summary>
 internal sealed class EngineEvents(
     CustodyTable table, HoldingBook holdings, ModelTorrents torrents, SliceSecurer securer, FilesInPlace inPlace,
     DiskRefusals refusals, SharedDamage shared,
     ExportedFiles exported)
 {
-    /// <summary>Something happened to a torrent. What comes late, of one that was taken out since, says
-    /// nothing.</summary>
+    /// <summary>Handles a torrent event. Late events from a torrent that has since been removed are ignored.</summary>
     public async Task HappenedAsync(TorrentEvent happened, CancellationToken stopping)
     {
         if (FindCustody(happened) is not { } custody) return;
@@ -26,7 +23,7 @@ internal sealed class EngineEvents(
                 custody.Bans.PieceFailed();
                 custody.Pieces.Lost(piece.Piece);
                 holdings.Withdraw(
-                    custody, custody.Entry.SliceOf(piece.Piece), $"piece {piece.Piece} has a wrong hash");
+                    custody, custody.Entry.SliceOf(piece.Piece), $"piece {piece.Piece} failed its hash check");
                 break;
             case TorrentChecked: await CheckedAsync(custody, stopping); break;
             case TorrentFileError error: await refusals.FailedAsync(custody, error, stopping); break;
@@ -41,7 +38,9 @@ internal sealed class EngineEvents(
         foreach (var piece in pieces) await VerifiedAsync(custody, piece, stopping);
     }
 
-    /// <summary>A slice is on disk for good, or could not be brought there; neither, if it was given up.</summary>
+    /// <summary>
+    /// Handles the success or failure of a slice's flush. Ignored if the slice has since been cancelled.
+    /// </summary>
     public async Task SecuredAsync(FetchQueue.Secured secured, CancellationToken stopping)
     {
         var (custody, slice) = (secured.Custody, secured.Slice);
@@ -62,7 +61,7 @@ internal sealed class EngineEvents(
 
     private async Task VerifiedAsync(ModelCustody custody, int piece, CancellationToken stopping)
     {
-        // Of a piece that was bad, this may have been reported before it was found so.
+        // This event may predate the discovery that the piece is corrupt.
         if (custody.Pieces.IsBad(piece)
             && (await torrents.PiecesAsync(custody, stopping) is not { } pieces || !pieces[piece])) return;
         custody.Pieces.Arrived(piece);
@@ -70,8 +69,8 @@ internal sealed class EngineEvents(
     }
 
     /// <summary>
-    /// The engine has looked at the folder. What was vouched for and is not there is withdrawn; what was found and not
-    /// known before is secured, as if it had just been fetched.
+    /// Applies the engine's scan of the folder: withdraws held slices that are missing, and flushes newly found ones as
+    /// if they had just been fetched.
     /// </summary>
     private async Task CheckedAsync(ModelCustody custody, CancellationToken stopping)
     {
@@ -81,7 +80,7 @@ internal sealed class EngineEvents(
         foreach (var slice in custody.Held.Slices.Where(slice => !custody.Pieces.IsComplete(slice)))
             holdings.Withdraw(custody, slice, $"its pieces are no longer in {custody.LocalKey.Folder}");
         if (!custody.ChecksFirst) return;
-        // What is in doubt is read first, and what lies in the trash stays there.
+        // Suspect slices must be re-verified first, and trashed slices stay in the trash.
         for (var slice = 0; slice < custody.Entry.Slices; slice++)
             if (custody[slice] is SliceState.Missing or SliceState.Fetching && custody.Pieces.IsComplete(slice))
                 securer.Secure(custody, slice, stopping);

@@ -17,8 +17,8 @@ internal sealed partial class EntryResolver(
     private readonly ConcurrentDictionary<Hash256, bool> _fetching = [];
 
     /// <summary>
-    /// Returns the content under the network's entry if the network shares the model, else under the stored one.
-    /// Metadata that is missing is fetched in the background; the result is then provisional, or null.
+    /// Returns the content under the network's entry if the network shares the model, otherwise under the stored one.
+    /// Missing metadata is fetched in the background; the result is then provisional or null.
     /// </summary>
     public (ModelContent? Content, bool IsFinal) Resolve(Hash256 model, Listing listing, CancellationToken stopping)
     {

@@ -5,20 +5,21 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Puts the files of a model that was brought whole where custody wants them: in one rename, or, where the files of a
-/// donation are cut, slice by slice, so that no more room is needed than for one slice.
+/// Moves a completely downloaded model into its save folder with one rename. If the donation uses one file per slice,
+/// the files are split slice by slice, which needs extra space for only one slice.
 /// </summary>
 internal static class ArrivedFiles
 {
     private const int BufferBytes = 1 << 20;
 
-    /// <summary>Durable when it returns. What a crash leaves is either there whole or no longer at its old
-    /// place.</summary>
-    /// <param name="from">Where the files lie; nothing is left of that folder.</param>
-    /// <param name="folder">The model's save folder; what is there now goes.</param>
-    /// <param name="metainfo">Names the files; others are deleted.</param>
-    /// <param name="layout">How they are to lie.</param>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <summary>
+    /// Moves the files; durable on return. After a crash, data is either complete or gone from its old location.
+    /// </summary>
+    /// <param name="from">The source folder, which is removed.</param>
+    /// <param name="folder">The model's save folder. Its existing contents are deleted.</param>
+    /// <param name="metainfo">Lists the files to keep; others are deleted.</param>
+    /// <param name="layout">The target layout.</param>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public static void Place(string from, string folder, Metainfo metainfo, DiskFiles layout)
     {
         var place = Path.Combine(folder, metainfo.Name);
@@ -36,7 +37,7 @@ internal static class ArrivedFiles
         Durable.FlushFolder(Path.GetDirectoryName(folder)!);
     }
 
-    /// <summary>Files that are no part of the model, such as a key that a hub had among them.</summary>
+    /// <summary>Deletes files that are not part of the model, such as a key file that came with the download.</summary>
     private static void DeleteOthers(string from, Metainfo metainfo)
     {
         var known = metainfo.Files.Select(file => Path.Combine(from, file.Path)).ToHashSet(StringComparer.Ordinal);
@@ -54,7 +55,7 @@ internal static class ArrivedFiles
         if (parts.Count > 1)
         {
             using var whole = new FileStream(source, FileMode.Open, FileAccess.ReadWrite, FileShare.None, 0);
-            // From the end, which can be given back at once.
+            // Work from the end, so that truncating frees the space immediately.
             foreach (var part in parts.AsEnumerable().Reverse())
             {
                 whole.Position = (part.FirstPiece - file.FirstPiece) * pieceLength;

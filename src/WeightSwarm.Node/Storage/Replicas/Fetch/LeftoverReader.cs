@@ -8,15 +8,15 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Pieces of a slice that was never whole are recorded nowhere. Where an earlier run may have left some, the slice is
-/// read before it is fetched, and only what is not right is asked for: an end of the daemon costs no verified piece.
+/// Scans a slice for pieces left by an earlier run before it is fetched. Pieces of incomplete slices are not recorded
+/// anywhere, so this keeps a restart from losing verified pieces.
 /// </summary>
 internal sealed partial class LeftoverReader(
     Func<IScrubReader> readers, FetchQueue queue, Clock clock, ILogger<LeftoverReader> log)
 {
     /// <summary>
-    /// Starts to read all that waits for it, on one thread for each model; what is wanted meanwhile is read next. The
-    /// findings come back as <see cref="FetchQueue.Looked"/>.
+    /// Starts scanning a model's waiting slices, on one thread per model. Slices requested meanwhile go in the next
+    /// scan. The findings are queued as <see cref="FetchQueue.Looked"/>.
     /// </summary>
     public void ReadWhatWaits(ModelCustody custody, CancellationToken stopping)
     {
@@ -25,11 +25,12 @@ internal sealed partial class LeftoverReader(
         queue.Begin(() => ReadAsync(custody, slices, stopping));
     }
 
-    /// <summary>Counts what is right of the slices that were read as here, and answers how many pieces that are. The
-    /// rest of them is to be fetched.</summary>
+    /// <summary>
+    /// Marks the intact pieces of the scanned slices as present and returns their number. The rest will be fetched.
+    /// </summary>
     public int Take(FetchQueue.Looked looked)
     {
-        // What was given up meanwhile may have been deleted since it was read, even if it is wanted again.
+        // A slice cancelled during the scan may since have been deleted, even if it is wanted again.
         var (custody, read) = (looked.Custody, looked.Custody.BeingRead ?? SliceSet.Empty);
         custody.BeingRead = null;
         var all = 0;
@@ -78,9 +79,9 @@ internal sealed partial class LeftoverReader(
     }
 
     [LoggerMessage(2094, LogLevel.Information,
-        "{Model}: {Pieces} pieces of slice {Slice} are here from an earlier run and are not fetched")]
+        "{Model}: reusing {Pieces} pieces of slice {Slice} from an earlier run")]
     private partial void LogFound(string model, int slice, int pieces);
 
-    [LoggerMessage(2095, LogLevel.Debug, "Stopped while reading what is here of {Model}")]
+    [LoggerMessage(2095, LogLevel.Debug, "Stopped while scanning the existing data of {Model}")]
     private partial void LogStopped(string model);
 }

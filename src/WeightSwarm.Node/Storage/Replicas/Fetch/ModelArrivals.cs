@@ -9,15 +9,15 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// A model that was brought whole, and not slice by slice by the engine, becomes one like any other of its donation:
-/// held, and given up when others have enough copies.
+/// Adds a model that was downloaded complete, outside the engine, to a donation. From then on it is held like any
+/// other, and released when peers have enough copies.
 /// </summary>
 internal sealed class ModelArrivals(
     NodeStore store, DonationLedger ledger, CustodyTable table, SliceFetcher fetcher, ModelTorrents torrents,
     LocalModels locals, HoldingBook holdings)
 {
-    /// <summary>Every byte of the model is on the disk, and was hashed.</summary>
-    /// <exception cref="IOException">The donation is gone, or its disk refuses.</exception>
+    /// <summary>Ingests a model whose every byte is on disk and has been hashed.</summary>
+    /// <exception cref="IOException">The donation is gone, or a disk operation failed.</exception>
     public async Task TakeInAsync(FetchQueue.TakeIn arrival, CancellationToken stopping)
     {
         var (entry, content) = (arrival.Content.Entry, arrival.Content);
@@ -25,7 +25,7 @@ internal sealed class ModelArrivals(
         {
             if (known.Held.Count == entry.Slices)
             {
-                // It may be that very folder, where an earlier run ended before it could say so.
+                // This may be the save folder itself, if an earlier run stopped before reporting success.
                 if (!arrival.Folder.StartsWith(known.SaveFolder + "/", StringComparison.Ordinal))
                     await Task.Run(() => Directory.Delete(arrival.Folder, recursive: true), stopping);
                 return;
@@ -34,10 +34,10 @@ internal sealed class ModelArrivals(
             await torrents.LeaveAsync(known, stopping);
         }
         if (ledger.Look(arrival.Donation) is not { State: not DonationState.Away } status)
-            throw new IOException($"the donation with '{arrival.Folder}' is away");
+            throw new IOException($"the donation that contains '{arrival.Folder}' is unavailable");
         var folder = DonationFolder.OfModel(status.Donation.Path, entry.ModelId);
         var key = new LocalModelKey(entry.ModelId, folder);
-        // What was there of it is replaced by the same bytes; until they are in place, it is not vouched for.
+        // Existing data is replaced with identical bytes, and is not trusted until they are in place.
         foreach (var slice in store.Scrubs.Doubted(key)) holdings.EndDoubt(key, slice);
         store.Models.Remove(key);
         locals.SaveEntry(entry);

@@ -13,19 +13,20 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Models that the plan wants and of which nothing is here: first their manifest and .torrent are brought, then they
-/// get a folder in a donation.
+/// Opens models that the planner wants and that have no local data: fetches their manifest and .torrent, then creates
+/// their folder in a donation.
 /// </summary>
 internal sealed partial class ModelOpener(
     SwarmInbox inbox, FetchQueue queue, ModelContents contents, NodeStore store, DonationLedger ledger,
     CustodyTable table, CustodyWarnings warnings, TrashBin trash, ModelTorrents torrents, IdenticalFiles identical,
     LocalModels locals, Listings listings, ILogger<ModelOpener> log)
 {
-    // The slices that wait for the content of their model.
+    // Slices waiting for their model's metadata.
     private readonly SortedDictionary<Hash256, SortedSet<int>> _waiting = [];
 
-    /// <summary>Brings what is needed to fetch a slice. The end comes back as
-    /// <see cref="FetchQueue.Prepared"/>.</summary>
+    /// <summary>
+    /// Starts fetching the metadata that a slice needs. The result is queued as <see cref="FetchQueue.Prepared"/>.
+    /// </summary>
     public void Prepare(Hash256 model, int slice, CancellationToken stopping)
     {
         if (!_waiting.TryGetValue(model, out var slices))
@@ -36,10 +37,10 @@ internal sealed partial class ModelOpener(
         slices.Add(slice);
     }
 
-    /// <summary>The plan does not want a slice any more.</summary>
+    /// <summary>Removes a waiting slice that the planner no longer wants.</summary>
     public void Forget(Hash256 model, int slice) => _waiting.GetValueOrDefault(model)?.Remove(slice);
 
-    /// <summary>Cancels the slices that wait for the content of a model (null: of any), and returns them.</summary>
+    /// <summary>Cancels and returns the waiting slices of a model (null: all models).</summary>
     public IReadOnlyList<(Hash256 Model, int Slice)> Cancel(Hash256? model)
     {
         var cancelled = _waiting.Where(waiting => model is null || waiting.Key == model)
@@ -48,8 +49,7 @@ internal sealed partial class ModelOpener(
         return cancelled;
     }
 
-    /// <summary>Answers the slices that are still wanted of a model that was prepared, and waits for none of them any
-    /// more.</summary>
+    /// <summary>Removes and returns the waiting slices of a model whose preparation has finished.</summary>
     public IReadOnlyCollection<int> Take(FetchQueue.Prepared prepared)
     {
         if (!_waiting.Remove(prepared.Model, out var slices)) return [];
@@ -58,15 +58,12 @@ internal sealed partial class ModelOpener(
     }
 
     /// <summary>
-    /// The model as it is here; one that is not yet gets a folder on the donation with most room. Null when none has
-    /// room for one slice, or the folder cannot be used.
+    /// Returns a model's replica, creating it in the donation with the most space if necessary. Returns null if no
+    /// donation has <paramref name="sliceBytes"/> (the largest wanted slice) free, or the folder is unusable.
     /// </summary>
-    /// <param name="content">The model.</param>
-    /// <param name="sliceBytes">The size of its largest slice that is wanted.</param>
-    /// <param name="stopping">Ends the call.</param>
     public async Task<ModelCustody?> OpenAsync(ModelContent content, long sliceBytes, CancellationToken stopping)
     {
-        // While it was prepared the owner may have added the model: it is here, in place, and is not to be replaced.
+        // The owner may have added the model in place during preparation; do not replace it.
         if (table.Models.TryGetValue(content.Entry.ModelId, out var known)) return known;
         if (!(await listings.FindAsync(content.Entry.ModelId, stopping)).Shares(content.Entry)) return null;
         if (await ChooseAsync(content, sliceBytes, stopping) is not { } donation) return null;
@@ -82,8 +79,8 @@ internal sealed partial class ModelOpener(
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             warnings.Set(new CustodyWarnings.Files(folder),
-                $"{content.Entry.Model}: {folder} cannot be made: {e.Message}",
-                $"Look whose the folders above are: `namei -l {ShellText.Word(folder)}`");
+                $"{content.Entry.Model}: cannot create {folder}: {e.Message}",
+                $"Check who owns the parent folders: `namei -l {ShellText.Word(folder)}`");
             return null;
         }
         store.Models.Add(key, donation.Id, []);
@@ -91,15 +88,17 @@ internal sealed partial class ModelOpener(
         {
             SaveFolder = folder,
             DiskFiles = files,
-            // An earlier run may have left verified pieces there that were not a whole slice yet.
+            // An earlier run may have left verified pieces of an incomplete slice.
             ChecksFirst = Directory.EnumerateFileSystemEntries(folder).Any(),
         };
         await locals.OnCreatedAsync(content, donation.Id, folder, stopping);
         return await torrents.AddAsync(custody, here: null, stopping) ? custody : null;
     }
 
-    /// <summary>A donation with room, best one that has the model's files; where none has any room, the one whose
-    /// trash makes the most of it.</summary>
+    /// <summary>
+    /// Chooses a donation with space, preferring one that already has the model's files. If none has space, uses the
+    /// one with the most space after emptying its trash.
+    /// </summary>
     private async Task<Donation?> ChooseAsync(ModelContent content, long bytes, CancellationToken stopping)
     {
         if (ledger.Choose(bytes, identical.DonationsFor(content)) is { } roomy) return roomy;
@@ -122,8 +121,8 @@ internal sealed partial class ModelOpener(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The state folder's volume is full or faulty: it is tried again when the plan wants the model again.
-            return new FetchQueue.Prepared(model, null, $"its manifest and .torrent cannot be kept: {e.Message}");
+            // The state folder's volume is full or faulty. This is retried when the planner next wants the model.
+            return new FetchQueue.Prepared(model, null, $"its manifest and .torrent cannot be saved: {e.Message}");
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {

@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// Bytes from where a model was published, while too few nodes have them: a source like a peer, whose every piece is
-/// verified, and never a copy.
+/// Fetches from a model's origin (where it was published) while too few nodes have it. Pieces are verified as from any
+/// peer, and the origin never counts as a replica.
 /// </summary>
 internal sealed class OriginFeeds(
     SwarmInbox inbox, OriginBook origins, WebSeedShim shim, EngineHost host, SliceFetcher fetcher)
@@ -22,7 +22,7 @@ internal sealed class OriginFeeds(
     /// <summary>Forgets what was reported to a core that has been replaced.</summary>
     public void Reset() => _usable = [];
 
-    /// <summary>Tells the planner which origins there are, so that it does not wait for a holder.</summary>
+    /// <summary>Reports the usable origins to the planner, so that it does not wait for a holder.</summary>
     public async Task PublishUsableAsync(CancellationToken stopping)
     {
         var (entries, pace) = await inbox.AskAsync(core => (
@@ -35,7 +35,7 @@ internal sealed class OriginFeeds(
         inbox.Post(new CoreInput.OriginsUsable(usable));
     }
 
-    /// <summary>Takes up the origin of a model that is being fetched, or lets go of it.</summary>
+    /// <summary>Attaches or detaches the origin of a model that is being fetched.</summary>
     public async Task UpdateAsync(ModelCustody custody, CancellationToken stopping)
     {
         if (custody.Entry.Origin.Length == 0 || custody.InPlace) return;
@@ -46,7 +46,7 @@ internal sealed class OriginFeeds(
         var wanted = !custody.Stopped && custody.Wanted.Any(thin.Contains);
         await custody.Origin.TendAsync(custody.Key, custody.Content, wanted, stopping);
         if (origins.IsUsable(custody.Entry)) return;
-        // Nobody is left to fetch from: the room is for what can be had.
+        // No source is left, so free the space for slices that can be fetched.
         foreach (var slice in custody.Wanted.Where(s => sourceless.Contains(s) && !custody.Mending.Contains(s)))
             await fetcher.GiveUpAsync(custody, slice, stopping);
     }

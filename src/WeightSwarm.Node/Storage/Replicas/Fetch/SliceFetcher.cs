@@ -6,13 +6,13 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
-/// <summary>From "take this slice" to its pieces being asked for, and back.</summary>
+/// <summary>Starts and cancels slice fetches for the planner.</summary>
 internal sealed class SliceFetcher(
     FetchQueue queue, DonationLedger ledger, CustodyTable table, HoldingBook holdings, ModelTorrents torrents,
     TrashBin trash, ModelOpener opener, LeftoverReader leftovers, SliceSecurer securer, IdenticalFiles identical,
     SharedDamage shared)
 {
-    /// <summary>The plan wants a slice.</summary>
+    /// <summary>Starts fetching a slice.</summary>
     public Task TakeAsync(Hash256 model, int slice, CancellationToken stopping)
     {
         if (table.Models.TryGetValue(model, out var custody)) return FetchAsync(custody, slice, stopping);
@@ -20,7 +20,9 @@ internal sealed class SliceFetcher(
         return Task.CompletedTask;
     }
 
-    /// <summary>The content of a model is here, or cannot be had.</summary>
+    /// <summary>
+    /// Starts or fails the waiting fetches once a model's metadata has arrived or proved unavailable.
+    /// </summary>
     public async Task PreparedAsync(FetchQueue.Prepared prepared, CancellationToken stopping)
     {
         var slices = opener.Take(prepared);
@@ -34,12 +36,13 @@ internal sealed class SliceFetcher(
             else await FetchAsync(custody, slice, stopping);
     }
 
-    /// <summary>The plan does not want a slice any more. One that is held stays: that is given up on another
-    /// way.</summary>
+    /// <summary>
+    /// Cancels a fetch that the planner no longer wants. A held slice is unaffected; it is released separately.
+    /// </summary>
     public async Task GiveUpAsync(Hash256 model, int slice, CancellationToken stopping)
     {
         opener.Forget(model, slice);
-        // What the plan does not need any more is mended all the same: almost all of it is here.
+        // Repairs continue even if the planner no longer needs the slice, because most of the data is present.
         if (!table.Models.TryGetValue(model, out var custody) || custody.Mending.Contains(slice)
             || slice >= custody.Entry.Slices
             || custody[slice] is not (SliceState.Reading or SliceState.Fetching)) return;
@@ -48,20 +51,20 @@ internal sealed class SliceFetcher(
         await torrents.PrioritiseAsync(custody, stopping);
     }
 
-    /// <summary>None of a model's fetches can go on: the core may plan them anew.</summary>
+    /// <summary>Fails all of a model's fetches, so that the core can plan them again.</summary>
     public async Task GiveUpAllAsync(ModelCustody custody, CancellationToken stopping)
     {
         foreach (var slice in custody.Wanted) await GiveUpAsync(custody, slice, stopping);
     }
 
-    /// <summary>A fetch cannot go on: the core may plan it anew.</summary>
+    /// <summary>Fails a fetch, so that the core can plan it again.</summary>
     public async Task GiveUpAsync(ModelCustody custody, int slice, CancellationToken stopping)
     {
         await GiveUpAsync(custody.Entry.ModelId, slice, stopping);
         holdings.PublishFailed(custody.Entry.ModelId, slice);
     }
 
-    /// <summary>What an earlier run left was read: only the rest is fetched.</summary>
+    /// <summary>Applies a scan of an earlier run's data, and fetches only the missing pieces.</summary>
     public async Task LookedAsync(FetchQueue.Looked looked, CancellationToken stopping)
     {
         var custody = looked.Custody;
@@ -69,7 +72,7 @@ internal sealed class SliceFetcher(
         var here = leftovers.Take(looked);
         foreach (var finding in looked.Findings) shared.Found(custody, finding);
         leftovers.ReadWhatWaits(custody, stopping);
-        // The engine has to be told what is here, and learns that only when a torrent is added.
+        // The engine learns which pieces are present only when a torrent is added.
         if (here > 0) await torrents.RenewAsync(custody, stopping);
         if (!table.Has(custody)) return;
         await torrents.PrioritiseAsync(custody, stopping);
@@ -84,7 +87,7 @@ internal sealed class SliceFetcher(
             holdings.PublishFailed(custody.Entry.ModelId, slice);
             return;
         }
-        // What is in doubt is being read, and then only what is bad of it is fetched.
+        // A suspect slice is already being re-verified; only its corrupt pieces will be fetched.
         if (custody[slice] is not (SliceState.Missing or SliceState.Trash) || trash.TakeBack(custody, slice)) return;
         await holdings.CountEndedAsync(stopping);
         var bytes = custody.Entry.SliceBytes(slice);
@@ -92,7 +95,7 @@ internal sealed class SliceFetcher(
             && await trash.MakeRoomAsync(wanted, bytes, stopping);
         if (hasRoom && !table.Has(custody))
         {
-            // All that was here of it lay in the trash, and has made room: it begins anew.
+            // The model had only trash, and freeing space removed it. Start again.
             queue.Start(custody.Entry.ModelId, slice);
             return;
         }

@@ -15,9 +15,9 @@ using WeightSwarm.Node.Storage.Replicas.Seeding;
 namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>
-/// What was given up rests where it lies, is served on request, and comes back without a fetch if it is wanted again.
-/// It is deleted when its time is over, and before that where the owner or the planner needs the space. Nothing else
-/// in the daemon deletes a verified byte, except <see cref="ModelDeletion"/> on the owner's order.
+/// Manages released slices. They stay in place, are served on request, and can be restored without a fetch. They are
+/// deleted on expiry, or earlier if the owner or planner needs the space. Nothing else in the daemon deletes verified
+/// data, except <see cref="ModelDeletion"/> at the owner's request.
 /// </summary>
 internal sealed partial class TrashBin(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, CustodyTable table,
@@ -26,7 +26,7 @@ internal sealed partial class TrashBin(
 {
     private const long EraseAgainMs = 60_000;
 
-    /// <summary>The core gave a slice up, and has told the network so.</summary>
+    /// <summary>Trashes a slice whose release the core has already announced.</summary>
     public void Put(CoreOutput.MoveToTrash release)
     {
         if (!table.Models.TryGetValue(release.Model, out var custody) || custody.InPlace ||
@@ -40,7 +40,9 @@ internal sealed partial class TrashBin(
             LogReleased(custody.Entry.Model, release.Slice, release.Reason, release.CopiesLeft);
     }
 
-    /// <summary>Takes a slice up again; false when it is not in the trash, or its donation takes nothing.</summary>
+    /// <summary>
+    /// Restores a slice from the trash. Returns false if it is not there, or its donation accepts nothing.
+    /// </summary>
     public bool TakeBack(ModelCustody custody, int slice)
     {
         if (custody[slice] != SliceState.Trash || custody.Donation is not { } donation) return false;
@@ -53,8 +55,7 @@ internal sealed partial class TrashBin(
     }
 
     /// <summary>
-    /// Takes up everything again that a drain gave up, but for models that the owner shares no more. Answers how many
-    /// slices.
+    /// Restores all slices released by a drain, except those of unshared models. Returns their number.
     /// </summary>
     public int TakeBackDrained()
     {
@@ -68,8 +69,9 @@ internal sealed partial class TrashBin(
         return back;
     }
 
-    /// <summary>Empties what is due: its time over, its donation too full, or a deletion that a crash cut
-    /// short.</summary>
+    /// <summary>
+    /// Deletes trash that has expired, is in an overfull donation, or whose deletion a crash interrupted.
+    /// </summary>
     public async Task UpdateAsync(IEnumerable<DonationStatus> donations, Pace pace, CancellationToken stopping)
     {
         var now = store.Deadlines.Read();
@@ -89,13 +91,15 @@ internal sealed partial class TrashBin(
                 wanted -= custody.Entry.SliceBytes(item.Slice);
             }
             shortage[donation] = wanted;
-            // A fetch into the same folder is let finish first, unless the space is needed now.
+            // Let a fetch into the same folder finish first, unless the space is needed now.
             if (due.Count > 0 && (wanted > 0 || !custody.IsBusy)) await EmptyAsync(custody, SliceSet.Of(due), stopping);
         }
     }
 
-    /// <summary>Frees so much of a donation: first parts of slices that are fetched no further, then the trash, the
-    /// oldest first. Answers whether there was that much.</summary>
+    /// <summary>
+    /// Frees space in a donation: first the partial data of cancelled fetches, then the trash, oldest first. Returns
+    /// whether <paramref name="bytes"/> is now available.
+    /// </summary>
     public async Task<bool> MakeRoomAsync(Guid donation, long bytes, CancellationToken stopping)
     {
         if (ledger.Look(donation)?.RoomBytes < bytes) await EmptyDroppedAsync(donation, stopping);
@@ -110,14 +114,14 @@ internal sealed partial class TrashBin(
         return ledger.Look(donation) is { State: DonationState.Present } last && last.RoomBytes >= bytes;
     }
 
-    /// <summary>Deletes what is here of slices that are fetched no further.</summary>
+    /// <summary>Deletes the partial data of cancelled fetches.</summary>
     private async Task EmptyDroppedAsync(Guid donation, CancellationToken stopping)
     {
         foreach (var custody in table.Models.Values.Where(c => c.Donation == donation && c.DroppedBytes > 0))
             await EmptyAsync(custody, SliceSet.Of(custody.Dropped), stopping);
     }
 
-    /// <summary>Deletes what models do not hold of files that have become theirs alone.</summary>
+    /// <summary>Deletes the unheld ranges of files that are no longer shared with another model.</summary>
     private async Task EmptyLeftByOthersAsync(CancellationToken stopping)
     {
         foreach (var custody in table.Models.Values.Where(c => c.LeftByOthers.Count > 0 && !c.IsBusy && !c.SeeksStrays))
@@ -128,12 +132,12 @@ internal sealed partial class TrashBin(
         }
     }
 
-    /// <summary>Whether nothing of a model is here or on its way, and nothing waits to be deleted.</summary>
+    /// <summary>Whether a model has no data, no running fetches and no pending deletions.</summary>
     public bool IsEmpty(ModelCustody custody) =>
         !custody.SeeksStrays && custody.NotMissing.IsEmpty && custody.Partial.IsEmpty
         && store.Trash.List().All(item => item.Key != custody.LocalKey);
 
-    /// <summary>Of a model that is empty, the folder goes, and the store forgets it.</summary>
+    /// <summary>Deletes an empty model's folder and removes it from the store.</summary>
     public async Task RemoveFolderAsync(ModelCustody custody, CancellationToken stopping)
     {
         await torrents.LeaveAsync(custody, stopping);
@@ -150,15 +154,15 @@ internal sealed partial class TrashBin(
         catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
         {
             warnings.Set(
-                about, $"{custody.Entry.Model}: {custody.SaveFolder} cannot be removed: {e.Message}",
+                about, $"{custody.Entry.Model}: cannot remove {custody.SaveFolder}: {e.Message}",
                 LookWhose(custody));
         }
         holdings.PublishRoom();
     }
 
     /// <summary>
-    /// Deletes slices, or what is here of them, for good. First the store says that their bytes are worth nothing, then
-    /// the network is told, then the engine lets go of the files, and only then they change.
+    /// Permanently deletes slices or their partial data. The order matters: mark them in the store, notify the network,
+    /// close the files in the engine, and only then modify the files.
     /// </summary>
     private async Task EmptyAsync(ModelCustody custody, SliceSet slices, CancellationToken stopping)
     {
@@ -166,8 +170,8 @@ internal sealed partial class TrashBin(
         foreach (var slice in slices.Slices.Where(custody.Trash.Contains)) custody.Move(slice, SliceState.Missing);
         holdings.PublishTrash(custody);
         await torrents.CloseAsync(custody, stopping);
-        // A slice in doubt is read before it is mended: what of it is right stays. And one that could not be deleted
-        // at once may have been fetched again since.
+        // Keep suspect slices, whose intact pieces a repair reuses, and slices that were fetched again after a failed
+        // deletion.
         var unscanned = custody.SeeksStrays ? Enumerable.Range(0, custody.Entry.Slices).Except(slices.Slices) : [];
         var kept = SliceSet.Of([.. custody.NotMissing.Slices, .. custody.Partial.Slices, .. unscanned]);
         custody.Dropped.ExceptWith(slices.Slices);
@@ -185,7 +189,7 @@ internal sealed partial class TrashBin(
     {
         try
         {
-            // A backup of the store from before this must not vouch for them again.
+            // An older backup of the store must not claim these slices again.
             if (custody.Donation is { } emptied) ledger.RaiseGeneration(emptied);
             var left = await Task.Run(
                 () => SliceEraser.Erase(custody.Content, custody.DiskFiles, custody.SaveFolder, slices, kept),
@@ -195,31 +199,31 @@ internal sealed partial class TrashBin(
         }
         catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
         {
-            // They stay marked, and are tried again.
+            // They stay marked, so the deletion is retried.
             custody.EraseNotBeforeMs = clock.Now.MonotonicMs + EraseAgainMs;
             warnings.Set(new CustodyWarnings.Files(custody.SaveFolder),
-                $"{custody.Entry.Model}: its trash cannot be emptied: {e.Message}", LookWhose(custody));
+                $"{custody.Entry.Model}: cannot empty its trash: {e.Message}", LookWhose(custody));
         }
     }
 
     private static string LookWhose(ModelCustody custody) =>
-        $"Look whose the files are: `ls -lR {ShellText.Word(custody.SaveFolder)}`";
+        $"Check who owns the files: `ls -lR {ShellText.Word(custody.SaveFolder)}`";
 
     [LoggerMessage(2060, LogLevel.Information,
-        "{Model}: slice {Slice} is given up ({Reason}): {Copies} copies elsewhere are proven")]
+        "{Model}: released slice {Slice} ({Reason}): {Copies} audited replicas exist elsewhere")]
     private partial void LogReleased(string model, int slice, ReleaseReason reason, int copies);
 
     [LoggerMessage(2061, LogLevel.Warning,
-        "{Model}: slice {Slice} is given up at the owner's deadline: {Copies} copies elsewhere are known, none proven")]
+        "{Model}: released slice {Slice} at the owner's deadline: {Copies} replicas are known elsewhere, none audited")]
     private partial void LogUnproven(string model, int slice, int copies);
 
-    [LoggerMessage(2062, LogLevel.Information, "{Model}: slice {Slice} is taken back from the trash")]
+    [LoggerMessage(2062, LogLevel.Information, "{Model}: restored slice {Slice} from the trash")]
     private partial void LogTakenBack(string model, int slice);
 
     [LoggerMessage(2063, LogLevel.Information,
-        "{Model}: {Slices} slices are deleted from the trash; {Left} bytes of shared files could not be given back")]
+        "{Model}: deleted {Slices} slices from the trash; {Left} bytes in shared files could not be freed")]
     private partial void LogEmptied(string model, int slices, long left);
 
-    [LoggerMessage(2064, LogLevel.Warning, "{Folder} has files that are not this program's; they stay")]
+    [LoggerMessage(2064, LogLevel.Warning, "{Folder} has files that do not belong to this program; they are kept")]
     private partial void LogNotEmpty(string folder);
 }

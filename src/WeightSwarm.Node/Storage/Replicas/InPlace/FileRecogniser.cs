@@ -9,18 +9,17 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Some file systems (exFAT, FAT, many of networks) invent new inode numbers at every mount, and some programs touch
-/// their files. One of which nothing but that differs is looked into: where a piece of it is right, it is the file that
-/// it was, and its new stamp is kept. Every byte of it is read again in its turn, as always.
+/// Recognises files whose inode number or timestamp changed but whose contents did not. Some file systems (exFAT, FAT,
+/// many network ones) assign new inode numbers on every mount, and some programs touch their files. If a sample piece
+/// verifies, the file's new stamp is stored. The regular scrub still reads every byte.
 /// </summary>
 internal sealed partial class FileRecogniser(
     NodeStore store, Func<IScrubReader> readers, Clock clock, ILogger<FileRecogniser> log)
 {
-    // So many files of a model are looked into, drawn by lot: a disk that was plugged in is served at once.
+    // Maximum number of randomly chosen files to sample per model, so that a newly attached disk is served quickly.
     private const int MaxRead = 16;
 
-    /// <summary>The model with the stamps that its files have now; those that are other files keep their
-    /// old ones.</summary>
+    /// <summary>Returns the model with updated stamps. Files whose contents differ keep their old stamps.</summary>
     public async Task<LocalModel> RecogniseAsync(
         ModelContent content, LocalModel local, CancellationToken stopping)
     {
@@ -59,6 +58,7 @@ internal sealed partial class FileRecogniser(
     }
 
     [LoggerMessage(2023, LogLevel.Information,
-        "{Model}: {Files} files in {Folder} have new numbers or times and are the same: served on")]
+        "{Model}: {Files} files in {Folder} have new inode numbers or timestamps but are unchanged; still serving " +
+        "them")]
     private partial void LogRecognised(string model, int files, string folder);
 }

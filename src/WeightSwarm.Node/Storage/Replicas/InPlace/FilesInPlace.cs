@@ -12,9 +12,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// An owner's files are the owner's: they may change or vanish at any time, and are never written to. The store keeps
-/// which slices were verified, and the stamps that the files had then; what is served and advertised of them is what
-/// still has its stamp.
+/// Serves the owner's own files, which may change or disappear at any time and are never written to. The store records
+/// the verified slices and the files' stamps at that time; only files whose stamps still match are served and
+/// advertised.
 /// </summary>
 internal sealed partial class FilesInPlace(
     NodeStore store, StateFolder state, FetchQueue queue, CustodyTable table, CustodyWarnings warnings,
@@ -23,11 +23,14 @@ internal sealed partial class FilesInPlace(
 {
     private const int MaxNamed = 5;
 
-    // In place, but nothing is served now because files have changed.
+    // In-place models of which nothing is currently served because their files changed.
     private readonly SortedDictionary<Hash256, ModelContent> _changed = [];
 
-    /// <summary>The owner has added a model, or a part of its files, and they have just been hashed.</summary>
-    /// <exception cref="IOException">It is a part, and a donation has some of the model already.</exception>
+    /// <summary>
+    /// Starts serving a model, or some of its files, that the owner added and that have just been hashed.
+    /// </summary>
+    /// <exception cref="IOException">Only some files were added, and a donation already holds some of the
+    /// model.</exception>
     public async Task AdoptAsync(FetchQueue.Adopt adopt, CancellationToken stopping)
     {
         var entry = adopt.Content.Entry;
@@ -37,7 +40,7 @@ internal sealed partial class FilesInPlace(
             if (known.LocalKey != key && known.Held.Count == entry.Slices
                 && InPlaceFolder.Changes(known.LocalKey.Folder, known.Files).IsEmpty) return;
             if (!known.InPlace && adopt.Slices.Count < entry.Slices)
-                throw new IOException($"{entry.Model} is kept in a donation of this node already");
+                throw new IOException($"{entry.Model} is already stored in one of this node's donations");
             await torrents.LeaveAsync(known, stopping);
         }
         _changed.Remove(entry.ModelId);
@@ -54,7 +57,7 @@ internal sealed partial class FilesInPlace(
         queue.SignalInPlace();
     }
 
-    /// <summary>Nothing of a model is served from the owner's files any more, now or after a new start.</summary>
+    /// <summary>Permanently stops serving a model from the owner's files.</summary>
     public async Task ForgetAsync(Hash256 model, CancellationToken stopping)
     {
         if (table.Models.TryGetValue(model, out var known) && known.InPlace)
@@ -63,7 +66,7 @@ internal sealed partial class FilesInPlace(
             await torrents.LeaveAsync(known, stopping);
         }
         _changed.Remove(model);
-        // The links go first: after a crash, the rebuilder would adopt the folder that they lead to.
+        // Remove the links first: after a crash, the rebuilder would adopt the folder that they point to.
         InPlaceFolder.Unlink(InPlaceFolder.Of(state, model));
         foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
         {
@@ -74,7 +77,7 @@ internal sealed partial class FilesInPlace(
         queue.SignalInPlace();
     }
 
-    /// <summary>Takes up what an earlier run served in place.</summary>
+    /// <summary>Resumes serving a model that an earlier run served in place.</summary>
     public async Task ResumeAsync(ModelContent content, LocalModel local, CancellationToken stopping)
     {
         if (table.Models.ContainsKey(local.Key.Model) || IsNothing(local.Verified, local.Key)) return;
@@ -83,18 +86,18 @@ internal sealed partial class FilesInPlace(
         var served = Unchanged(content, local.Verified, changes);
         Warn(content.Entry, local.Key, changes);
         await ServeUnchangedAsync(content, local, changes, served, stopping);
-        // The network still has this node's word of the last run.
+        // The network still has the holding that the last run advertised.
         holdings.PublishLost(local.Key.Model, local.Verified.Slices.Except(served.Slices));
     }
 
-    /// <summary>Compares an owner's files with their stamps, and withdraws slices or takes them up again.</summary>
+    /// <summary>Compares the owner's files with their stamps, and withdraws or restores slices accordingly.</summary>
     public async Task LookAsync(LocalModelKey key, CancellationToken stopping)
     {
         var known = table.Models.GetValueOrDefault(key.Model);
         var content = known is null ? _changed.GetValueOrDefault(key.Model) : known.Content;
         if (content is null || store.Models.Find(key) is not { InPlace: true } local) return;
         if (store.Entries.Get(key.Model) is { } entry && !LocalEntryStore.HaveSameSlices(entry, content.Entry)) return;
-        // While the files were away, a donation of this node may have begun another copy.
+        // While the files were unavailable, this node may have started another replica in a donation.
         var other = known?.LocalKey == key ? null : known;
         if (other is not null && !other.GivesWayTo(local.Verified)) return;
         local = await recogniser.RecogniseAsync(content, local, stopping);
@@ -109,8 +112,8 @@ internal sealed partial class FilesInPlace(
     }
 
     /// <summary>
-    /// Whether what the engine complains of is that the owner changed this file, or (null) any: then the slices are
-    /// withdrawn already, and may be served again when the file is back.
+    /// Whether an engine error was caused by the owner changing this file (null: any file). If so, the slices are
+    /// already withdrawn, and can be served again when the file is restored.
     /// </summary>
     public async Task<bool> IsOwnersDoingAsync(ModelCustody custody, string? file, CancellationToken stopping)
     {
@@ -130,7 +133,7 @@ internal sealed partial class FilesInPlace(
         var served = Unchanged(content, local.Verified, changes);
         Warn(content.Entry, key, changes);
         if (known is null ? IsNothing(served, key) : known.Held.Equals(served)) return;
-        // First of all the network is told; then the engine lets go of the files.
+        // Notify the network before the engine closes the files.
         if (known is not null)
         {
             holdings.PublishLost(key.Model, known.Held.Slices.Except(served.Slices));
@@ -145,8 +148,8 @@ internal sealed partial class FilesInPlace(
             holdings.PublishLost(key.Model, served.Slices);
             _changed[key.Model] = content;
             warnings.Set(new CustodyWarnings.Files(key.Folder),
-                $"{content.Entry.Model}: not served from {key.Folder} any more: {e.Message}",
-                $"When that is mended, `weightswarm add {ShellText.Word(key.Folder)}`", key.Model);
+                $"{content.Entry.Model}: no longer served from {key.Folder}: {e.Message}",
+                $"Fix the problem, then run `weightswarm add {ShellText.Word(key.Folder)}`", key.Model);
         }
     }
 
@@ -157,8 +160,9 @@ internal sealed partial class FilesInPlace(
         return changes;
     }
 
-    /// <summary>The model lies whole in a new place: where nothing of it is as it was, it was moved away from
-    /// there.</summary>
+    /// <summary>
+    /// Forgets a model's earlier locations in which every file has changed, since it was evidently moved from there.
+    /// </summary>
     private void ForgetOldPlaces(LocalModelKey key)
     {
         warnings.EndOf(key.Model);
@@ -189,7 +193,10 @@ internal sealed partial class FilesInPlace(
         await locals.ServeAsync(content, local with { Verified = served }, isWhole, stopping);
     }
 
-    /// <summary>What is in doubt is not served, but has to be with the engine to be read.</summary>
+    /// <summary>
+    /// Whether there is nothing to load. Suspect slices are not served, but the model must be in the engine to
+    /// re-verify them.
+    /// </summary>
     private bool IsNothing(SliceSet served, LocalModelKey key) =>
         served.IsEmpty && store.Scrubs.Doubted(key).Count == 0 && !store.Models.Marks.Has(key, FolderMark.Scan);
 
@@ -209,19 +216,20 @@ internal sealed partial class FilesInPlace(
         var more = changes.Length > MaxNamed ? $", and {changes.Length - MaxNamed} more" : "";
         var what = string.Join(", ", changes.Take(MaxNamed).Select(change => change.Reason)) + more;
         var isNew = warnings.Set(
-            about, $"{entry.Model}: no longer served whole from {folder}: {what}",
+            about, $"{entry.Model}: no longer fully served from {folder}: {what}",
             Directory.Exists(key.Folder) && folder == key.Folder
-                ? "Put the files back as they were; or serve what is there now, and end this, with " +
-                    $"`weightswarm add {ShellText.Word(folder)}`"
-                : "Put the files back as they were; or end this with "
-                    + $"`weightswarm unshare {ShellText.Word(entry.Model)}`",
+                ? $"Restore the original files, or run `weightswarm add {ShellText.Word(folder)}` to serve the " +
+                    $"current files and clear this problem"
+                : $"Restore the original files, or run `weightswarm unshare {ShellText.Word(entry.Model)}` to clear " +
+                    $"this problem",
             key.Model);
         if (isNew) LogChanged(entry.Model, folder, what);
     }
 
-    [LoggerMessage(2020, LogLevel.Warning, "{Model} is no longer served whole from {Folder}: {Change}")]
+    [LoggerMessage(2020, LogLevel.Warning, "{Model} is no longer fully served from {Folder}: {Change}")]
     private partial void LogChanged(string model, string folder, string change);
 
-    [LoggerMessage(2022, LogLevel.Information, "{Model}: the files in {Folder} are as they were, and served again")]
+    [LoggerMessage(2022, LogLevel.Information,
+        "{Model}: the files in {Folder} are back to their original state and are served again")]
     private partial void LogUnchanged(string model, string folder);
 }

@@ -5,18 +5,18 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// What custody acted on when it last compared an owner's files with their stamps. It compares when the watch tells it
-/// to, but also when the engine complains of a file: the watch asks here, for by its own memory it would miss files
-/// that went and came back between two of its looks.
+/// The file changes that the replica loop last acted on, per in-place folder. The loop compares stamps both when the
+/// monitor asks and after an engine file error. The monitor therefore checks here: on its own it would miss files that
+/// disappeared and returned between two of its checks.
 /// </summary>
 internal sealed class InPlaceFindings
 {
     private readonly ConcurrentDictionary<LocalModelKey, string> _found = [];
 
-    /// <summary>Keeps what was found changed in a folder.</summary>
+    /// <summary>Records the changes found in a folder.</summary>
     public void Set(LocalModelKey key, ImmutableArray<FileChange> changes) => _found[key] = Text(changes);
 
-    /// <summary>Whether this is what custody acted on last; false for a folder that it has not looked at.</summary>
+    /// <summary>Whether these are the changes last acted on; false for a folder that has not been checked.</summary>
     public bool Are(LocalModelKey key, ImmutableArray<FileChange> changes) =>
         _found.TryGetValue(key, out var found) && found == Text(changes);
 

@@ -8,19 +8,19 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Serving an owner's files where they are: a link under the state folder gives them the torrent's name, and stamps
-/// tell whether they are still what was hashed. Nothing here, or in the engine, ever writes to them.
+/// Helpers for serving the owner's files in place. A symbolic link under the state folder gives them the torrent's
+/// name, and stamps show whether they changed since hashing. Neither this code nor the engine ever writes to them.
 /// </summary>
 internal static class InPlaceFolder
 {
-    /// <summary>The save folder of a model that is served in place.</summary>
+    /// <summary>Returns the save folder of an in-place model.</summary>
     public static string Of(StateFolder state, Hash256 model) =>
         Path.Combine(state.FolderPath, "in-place", model.ToString());
 
-    /// <summary>The same while some of the files have changed.</summary>
+    /// <summary>Returns the save folder used while some of the model's files have changed.</summary>
     public static string OfUnchanged(StateFolder state, Hash256 model) => Path.Combine(Of(state, model), "unchanged");
 
-    /// <summary>Makes the link; one that leads elsewhere is replaced.</summary>
+    /// <summary>Creates the link, replacing one that points elsewhere.</summary>
     public static void Link(Metainfo metainfo, string ownersFolder, string saveFolder)
     {
         Directory.CreateDirectory(saveFolder);
@@ -33,15 +33,15 @@ internal static class InPlaceFolder
         Directory.CreateSymbolicLink(link, ownersFolder);
     }
 
-    /// <summary>Deletes the links to an owner's files, and never what they lead to.</summary>
+    /// <summary>Deletes the links to the owner's files, never their targets.</summary>
     public static void Unlink(string saveFolder)
     {
         if (Directory.Exists(saveFolder)) Directory.Delete(saveFolder, recursive: true);
     }
 
     /// <summary>
-    /// Makes a folder of links to those files that are there and have not changed: an engine that makes a missing file,
-    /// or cuts one that is too long, then does so in there, and never at the owner's.
+    /// Creates a folder of links to the unchanged files. If the engine then creates a missing file or truncates an
+    /// oversized one, it does so in this folder and never in the owner's.
     /// </summary>
     public static void LinkUnchanged(
         Metainfo metainfo, string ownersFolder, string saveFolder, IReadOnlySet<string> unchanged)
@@ -55,7 +55,7 @@ internal static class InPlaceFolder
         }
     }
 
-    /// <summary>The model's files that are there now, and what they are.</summary>
+    /// <summary>Returns the current stamps of those of the model's files that exist.</summary>
     public static ImmutableArray<FileInPlace> StampsNow(Manifest manifest, string folder) =>
     [
         .. manifest.Files.Select(f => (f.Path, Stamp: FileStamp.Of(Path.Combine(folder, f.Path))))
@@ -63,19 +63,18 @@ internal static class InPlaceFolder
             .Select(f => FileInPlace.Of(f.Path, f.Stamp!.Value)),
     ];
 
-    /// <summary>Where the link of a model leads; null when there is none.</summary>
+    /// <summary>Returns the target of a model's link; null if there is none.</summary>
     public static string? OwnersFolder(string saveFolder) =>
         Directory.EnumerateFileSystemEntries(saveFolder).Select(e => new DirectoryInfo(e).LinkTarget)
             .FirstOrDefault(target => target is not null);
 
-    /// <summary>Which files are no longer what they were; none while all are the same.</summary>
+    /// <summary>Returns the files that no longer match their stamps.</summary>
     public static ImmutableArray<FileChange> Changes(string folder, ImmutableArray<FileInPlace> files) =>
         [.. files.Select(file => Change(folder, file)).OfType<FileChange>()];
 
     /// <summary>
-    /// The stamp that a file has now, where it may be the same file all the same: nothing but its inode number is
-    /// another, or it is a blob that is named by its hash, which programs touch and fetch again, and never change. Else
-    /// null.
+    /// Returns a file's new stamp if it has changed but the contents may be the same: only the inode number differs, or
+    /// the file is a hash-named blob, which programs touch or download again but never modify. Otherwise returns null.
     /// </summary>
     public static FileInPlace? Renewed(string folder, FileInPlace file)
     {
@@ -98,15 +97,15 @@ internal static class InPlaceFolder
             return new FileChange(
                 file.Path, $"{(new FileInfo(path).LinkTarget is ['/', ..] target ? target : path)} is gone");
         if (now.Bytes != file.Bytes)
-            return new FileChange(file.Path, $"{path} has {now.Bytes} bytes, it had {file.Bytes}");
-        // An empty file that was made anew is as it was.
+            return new FileChange(file.Path, $"{path} is {now.Bytes} bytes, but was {file.Bytes}");
+        // A recreated empty file counts as unchanged.
         return now.Bytes > 0 && (now.ModifiedNs != file.ModifiedNs || now.Inode != file.Inode)
             ? new FileChange(file.Path, $"{path} was changed or replaced")
             : null;
     }
 }
 
-/// <summary>A file that is not what was hashed any more.</summary>
+/// <summary>A file that has changed since it was hashed.</summary>
 /// <param name="Path">Relative to the owner's folder.</param>
-/// <param name="Reason">What has become of it, with its whole path.</param>
+/// <param name="Reason">A description of the change, including the full path.</param>
 internal sealed record FileChange(string Path, string Reason);

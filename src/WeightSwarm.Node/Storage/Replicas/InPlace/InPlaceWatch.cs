@@ -7,10 +7,9 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Sees when an owner's files that are served in place change, shrink, vanish or come back: at once where the system
-/// tells (inotify(7)), else (a network volume, a folder far above that is renamed) within a minute, by their stamps.
-/// Who has just changed something often goes on, or puts it back: so after a change it looks again soon, then ever
-/// more rarely.
+/// Detects when in-place files change, shrink, disappear or return: immediately through inotify(7), or otherwise (a
+/// network volume, a renamed ancestor folder) within a minute by polling their stamps. One change is often followed by
+/// another, so the polling interval starts short after a change and then backs off.
 /// </summary>
 internal sealed partial class InPlaceWatch : BackgroundLoop
 {
@@ -18,7 +17,7 @@ internal sealed partial class InPlaceWatch : BackgroundLoop
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LeastGap = TimeSpan.FromMilliseconds(200);
 
-    private const int NoMoreWatches = 28, NoMoreInstances = 24; // ENOSPC and EMFILE of inotify(7)
+    private const int NoMoreWatches = 28, NoMoreInstances = 24; // ENOSPC and EMFILE from inotify(7)
 
     private readonly LocalModelStore _models;
     private readonly FetchQueue _custody;
@@ -27,11 +26,10 @@ internal sealed partial class InPlaceWatch : BackgroundLoop
     private readonly ILogger<InPlaceWatch> _log;
     private readonly Dictionary<WatchedFolder, FileSystemWatcher> _watchers = [];
 
-    // The system would not watch these, and is not asked again in this run: others need its watches, too.
+    // Folders that could not be watched. They are not retried in this run, because other programs need watches too.
     private readonly ConcurrentDictionary<WatchedFolder, bool> _refused = [];
     private int _moved, _isSaid;
 
-    /// <summary>With what it looks at, and whom it tells.</summary>
     public InPlaceWatch(
         NodeStore store, FetchQueue custody, InPlaceFindings findings, Clock clock, HostFailure failure,
         ILogger<InPlaceWatch> log)
@@ -46,7 +44,7 @@ internal sealed partial class InPlaceWatch : BackgroundLoop
         while (true)
         {
             var isChanged = Look();
-            // The system's watchers can fall silent after folders were renamed, and say nothing of it.
+            // Watchers can silently stop working after a folder is renamed.
             if (isChanged && !isTold) Interlocked.Exchange(ref _moved, 1);
             wait = isTold ? LookAgainAfter : TimeSpan.FromTicks(Math.Min(2 * wait.Ticks, LookEvery.Ticks));
             await Task.Delay(LeastGap, _clock.Time, stopping);
@@ -63,7 +61,7 @@ internal sealed partial class InPlaceWatch : BackgroundLoop
         base.Dispose(disposing);
     }
 
-    /// <summary>Waits for word of a change, at most so long; false: there was none.</summary>
+    /// <summary>Waits for a change notification; returns false on timeout.</summary>
     private async Task<bool> IsToldAsync(TimeSpan wait, CancellationToken stopping)
     {
         using var late = new CancellationTokenSource(wait, _clock.Time);
@@ -79,7 +77,9 @@ internal sealed partial class InPlaceWatch : BackgroundLoop
         }
     }
 
-    /// <summary>Tells custody of every folder in which something is otherwise than it knows; false: of none.</summary>
+    /// <summary>
+    /// Queues a check for every folder that differs from its last known state. Returns whether there was any.
+    /// </summary>
     private bool Look()
     {
         var isChanged = false;
@@ -137,18 +137,18 @@ internal sealed partial class InPlaceWatch : BackgroundLoop
     private void Failed(WatchedFolder folder, Exception problem)
     {
         if (problem is IOException { HResult: NoMoreWatches or NoMoreInstances }) Refused(folder, problem);
-        // Events were lost, or the folder went away.
+        // Events were lost, or the folder was removed.
         else Happened(folder);
     }
 
-    // Stamps are looked at all the same, only less often.
+    // The stamps are still polled.
     private void Refused(WatchedFolder folder, Exception problem)
     {
         _refused[folder] = true;
         if (Interlocked.Exchange(ref _isSaid, 1) == 0) LogNotWatched(folder.Path, problem.Message);
     }
 
-    // A watcher of a folder that went away sees nothing of the one that takes its place.
+    // A watcher on a removed folder does not see the folder that replaces it.
     private void Happened(WatchedFolder folder)
     {
         if (folder.Name.Length > 0) Interlocked.Exchange(ref _moved, 1);
@@ -156,6 +156,7 @@ internal sealed partial class InPlaceWatch : BackgroundLoop
     }
 
     [LoggerMessage(2045, LogLevel.Warning,
-        "{Folder} cannot be watched; what cannot is looked at every minute, and not named again: {Problem}")]
+        "Cannot watch {Folder}; this and any other unwatchable folders will be checked every minute instead: " +
+        "{Problem}")]
     private partial void LogNotWatched(string folder, string problem);
 }

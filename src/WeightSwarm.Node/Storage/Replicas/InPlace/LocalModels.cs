@@ -8,22 +8,21 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
-/// <summary>Takes up models that are on this machine already: what the store says of them is served and
-/// advertised.</summary>
+/// <summary>
+/// Loads models that are already on this machine, and serves and advertises what the store records for them.
+/// </summary>
 internal sealed class LocalModels(
     NodeStore store, DonationLedger ledger, StateFolder state, HoldingBook holdings,
     ModelTorrents torrents, StrayReader strays, IEnumerable<IModelFolderObserver> observers)
 {
-    /// <summary>Every model of which the store knows something in a donation.</summary>
+    /// <summary>Lists the models that the store records in a donation.</summary>
     public IReadOnlyList<LocalModel> In(Guid donation) => [.. store.Models.List().Where(m => m.Donation == donation)];
 
-    /// <summary>Serves what is verified of a model.</summary>
-    /// <param name="content">The model.</param>
-    /// <param name="local">Where it lies, and which of its slices are verified.</param>
-    /// <param name="isWhole">False for an owner's folder in which some files have changed: then the engine sees only
-    /// the others.</param>
-    /// <param name="stopping">Ends the call.</param>
-    /// <exception cref="TorrentEngineException">The engine refuses it.</exception>
+    /// <summary>
+    /// Serves a model's verified slices. <paramref name="isWhole"/> is false for an owner's folder in which some files
+    /// have changed; the engine then sees only the others.
+    /// </summary>
+    /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     public async Task ServeAsync(ModelContent content, LocalModel local, bool isWhole, CancellationToken stopping)
     {
         var (entry, folder) = (content.Entry, local.Key.Folder);
@@ -56,7 +55,9 @@ internal sealed class LocalModels(
         foreach (var observer in observers) await observer.OnDeletingAsync(donation, stopping);
     }
 
-    /// <summary>Removes a folder from the store, and with the last one the entry. No file is touched.</summary>
+    /// <summary>
+    /// Removes a folder from the store, along with the entry if it was the last one. No files are touched.
+    /// </summary>
     public void Forget(LocalModelKey key)
     {
         store.Models.Remove(key);

@@ -7,17 +7,17 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// Some programs keep a model's files under other names than the model has for them. A folder of links below the state
-/// folder gives them those names, and is served in place as if it were the owner's; nothing is copied or written.
+/// Maps files that another program stores under different names to their names in the model, using a folder of symbolic
+/// links under the state folder. That folder is served in place; no data is copied or written.
 /// </summary>
 internal static class PlacedFiles
 {
     private const int NameLetters = 16;
 
-    /// <summary>Makes the folder; the same files have the same one.</summary>
-    /// <param name="state">Under which it lies.</param>
-    /// <param name="files">Path in the model, and on the disk; that is empty for an empty file.</param>
-    /// <returns>Its absolute path.</returns>
+    /// <summary>
+    /// Creates the link folder and returns its absolute path. The same files always yield the same folder.
+    /// <paramref name="files"/> maps each path in the model to its path on disk, which is empty for an empty file.
+    /// </summary>
     public static string Make(StateFolder state, ImmutableSortedDictionary<string, string> files)
     {
         var list = string.Concat(files.Select(file => $"{file.Key}\0{file.Value}\0"));
@@ -34,13 +34,13 @@ internal static class PlacedFiles
         return folder;
     }
 
-    /// <summary>Deletes such a folder, and never what its links lead to; any other folder is left alone.</summary>
+    /// <summary>Deletes a link folder, never its targets. Any other folder is left alone.</summary>
     public static void Remove(StateFolder state, string folder)
     {
         if (IsOne(state, folder) && Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
     }
 
-    /// <summary>Where the owner sees the files: of such a folder that in which the first of them lies.</summary>
+    /// <summary>Returns the folder as the owner knows it: for a link folder, the parent of its first target.</summary>
     public static string OwnersFolder(StateFolder state, string folder)
     {
         if (!IsOne(state, folder) || !Directory.Exists(folder)) return folder;
@@ -59,6 +59,6 @@ internal static class PlacedFiles
 
     private static bool IsOne(StateFolder state, string folder) => Path.GetDirectoryName(folder) == FolderOf(state);
 
-    // As the scan of a folder gives it, whatever links lead to the state folder.
+    // Resolve symbolic links, to match the paths that a folder scan returns.
     private static string FolderOf(StateFolder state) => Path.Combine(Posix.RealPath(state.FolderPath), "adopted");
 }
