@@ -3,15 +3,15 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Planning;
 
-/// <summary>The decisions of one pass, most urgent first; a value that can be printed as well as carried out.</summary>
-/// <param name="ViewVersion">The view that it was made from.</param>
+/// <summary>The decisions of one planner pass, most urgent first. A plan can be printed or carried out.</summary>
+/// <param name="ViewVersion">Version of the view from which the plan was made.</param>
 /// <param name="Epoch">The epoch of the scores.</param>
-/// <param name="Steps">Every slice with a deficit or a part of this node in it.</param>
+/// <param name="Steps">One step for every slice that has a deficit or involves this node.</param>
 public sealed record Plan(long ViewVersion, ulong Epoch, ImmutableArray<PlanStep> Steps)
 {
-    /// <summary>Claims of others that are asked for proof.</summary>
+    /// <summary>Other nodes' claims that must prove their progress.</summary>
     public ImmutableArray<ClaimDoubt> Doubts { get; init; } = [];
 
-    /// <summary>No decision.</summary>
+    /// <summary>A plan without decisions.</summary>
     public static Plan Empty { get; } = new(0, 0, []);
 }

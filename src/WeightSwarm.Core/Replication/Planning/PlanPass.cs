@@ -9,8 +9,8 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
-/// The first half of a pass: look at every slice once, and sort out what is fetched, what is held and what is missing.
-/// The second half, <see cref="TakeLoop"/>, decides about what is missing.
+/// The first half of a planner pass: examines every slice once and classifies it as being fetched, held or missing.
+/// <see cref="TakeLoop"/>, the second half, decides about the missing ones.
 /// </summary>
 internal sealed class PlanPass
 {
@@ -23,7 +23,7 @@ internal sealed class PlanPass
     private readonly RoomDivision _division;
     private readonly List<PlanStep> _fetches = [], _keeps = [];
     private readonly List<Deficit> _deficits = [];
-    // Why this node takes nothing of the model that is surveyed; null when it may.
+    // Why this node declines the current model, or null if it does not.
     private string? _declined;
 
     public PlanPass(SwarmView view, OwnSituation own, Instant now)
@@ -37,7 +37,9 @@ internal sealed class PlanPass
         _division = new RoomDivision(_nodes, _takers);
     }
 
-    /// <summary>Runs the pass; the memory is read, and replaced by what is still waited for.</summary>
+    /// <summary>
+    /// Runs the pass, and replaces <paramref name="memory"/> with the deficits that are still awaited.
+    /// </summary>
     public Plan Run(ref SortedDictionary<(Hash256 Model, int Slice), FirstSeen> memory)
     {
         foreach (var model in _view.Watched) Survey(model);
@@ -45,7 +47,7 @@ internal sealed class PlanPass
         var loop = new TakeLoop(_nodes, _own, _budget, memory, _takers.OthersUsableRoom, _division);
         var decided = loop.Decide(_deficits);
         memory = loop.StillWaiting;
-        // OrderBy keeps the order within a class.
+        // OrderBy is stable, so the order within an urgency class is kept.
         var steps = _fetches.Concat(decided).Concat(_keeps).OrderBy(step => step.Urgency);
         return new Plan(_view.Version, _view.Epoch, [.. steps]) { Doubts = [.. _doubts.Found] };
     }
@@ -56,7 +58,7 @@ internal sealed class PlanPass
         var fetching = _own.Fetching.GetValueOrDefault(model.Entry.ModelId, SliceSet.Empty);
         var held = _own.Held.GetValueOrDefault(model.Entry.ModelId, SliceSet.Empty);
         _declined = _own.Declines.RuleAgainst(model.Entry) is { } rule
-            ? $"declined by its owner: {rule.WordsWithReason()}" : null;
+            ? $"declined by this node's owner: {rule.WordsWithReason()}" : null;
         for (var slice = 0; slice < model.Entry.Slices; slice++)
         {
             var count = tally.Count(slice, withOwnClaim: false);
@@ -68,7 +70,7 @@ internal sealed class PlanPass
         }
     }
 
-    /// <summary>A node that doubts its own view asks nobody for proof.</summary>
+    /// <summary>A node that distrusts its own view does not challenge claims.</summary>
     private bool JudgesOthers => !_own.InStartupQuiet && !_own.IsCloned && _own.Health < LocalHealth.Sick;
 
     private void LookForDoubts(ModelTally tally, int slice, SliceTally count, bool mine)
@@ -85,11 +87,11 @@ internal sealed class PlanPass
         var bytes = model.SliceBytes(slice);
         _budget.Add(bytes, count.UrgencyBeforeClaims);
         var claim = FetchReview.OwnClaim(_nodes, tally, slice, _takers.OwnScore);
-        // What it holds in part already (a repair) is not others' to take over.
+        // Never cancel the repair of a slice that is already held.
         var why = held ? null : _declined ?? FetchReview.WhyCancel(_nodes, tally, count, claim, _own);
         var action = why is null ? PlanAction.Fetch : PlanAction.Cancel;
         _fetches.Add(new PlanStep(action, model.ModelId, slice, count.UrgencyBeforeClaims, bytes, claim.Score, 0,
-            why ?? $"being fetched, {claim.ProgressPercent} % done"));
+            why ?? $"fetching, {claim.ProgressPercent} % done"));
         _division.Add(tally, slice, tally.Count(slice, withOwnClaim: true), IsAddition(tally.Model));
     }
 
@@ -98,7 +100,7 @@ internal sealed class PlanPass
         var model = tally.Model.Entry;
         var bytes = model.SliceBytes(slice);
         _takers.Enter(model, slice);
-        var obstacle = held ? "holds it already" : ObstacleOf(model, count);
+        var obstacle = held ? "already held by this node" : ObstacleOf(model, count);
         _deficits.Add(new Deficit
         {
             Model = model,
@@ -118,27 +120,29 @@ internal sealed class PlanPass
 
     private string? ObstacleOf(Entry model, SliceTally count)
     {
-        // An origin is no copy and no holder, but bytes that verify may come from anywhere.
+        // An origin is not a replica, but it is a valid source because all data is verified.
         if (count.Sources == 0 && !_own.Origins.Contains(model.ModelId))
             return count.Holders == 0 ? "lost: no known holder" : NoSource(count.ShortestAbsenceMs);
-        if (_own.Draining) return "draining: takes nothing new";
-        if (_own.IsPaused) return "paused: takes nothing new";
+        if (_own.Draining) return "draining: not accepting new parts";
+        if (_own.IsPaused) return "paused: not accepting new parts";
         if (_declined is not null) return _declined;
         if (_nodes.Self < 0) return null;
-        if (_nodes.Nodes[_nodes.Self].AcceptsNothingNew) return "takes nothing new, as its owner set it";
+        if (_nodes.Nodes[_nodes.Self].AcceptsNothingNew) return "not accepting new parts, as set by this node's owner";
         var clash = _nodes.OccupiedClash(_nodes.Self, out _);
         return clash < 0 ? null : $"another copy in the same {_nodes.DomainName(clash)}";
     }
 
     private static string NoSource(long absenceMs) => absenceMs == long.MaxValue
-        ? "no source: no holder was heard of lately"
-        : $"no source: no holder is present, the last was seen {DurationText.FormatCompact(absenceMs)} ago";
+        ? "no source: no holder has been seen recently"
+        : $"no source: no holder is online; one was last seen {DurationText.FormatCompact(absenceMs)} ago";
 
     private static PlanStep Keep(Entry model, int slice, SliceTally count) => new(
         PlanAction.Keep, model.ModelId, slice, Urgency.None, model.SliceBytes(slice), 0, 0,
         $"held; {Plural.Format(count.Counts.Durable, "copy", "copies")} of {count.Counts.Target}");
 
-    /// <summary>Stops what is fetched of models that the catalogue has dropped, but not before it is known.</summary>
+    /// <summary>
+    /// Cancels fetches of models that were removed from the catalogue, once the startup quiet period is over.
+    /// </summary>
     private void CancelUnknown()
     {
         if (_own.InStartupQuiet) return;

@@ -6,15 +6,15 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
-/// For how long a plan stands by itself. Planning is level-triggered: the same view, situation and memory give the same
-/// plan at any time, but for what the clock alone changes. That is the standing of absent nodes, the end of probations,
-/// the patience with claims, the age of volumes that are away, and every wait of the plan itself.
+/// Computes how long a plan stays valid. The same view, situation and saved state give the same plan, except for what
+/// time alone changes: the presence of absent nodes, the end of probations, claim lifetimes, the age of unavailable
+/// volumes, and the plan's own waits.
 /// </summary>
 internal static class PlanStanding
 {
     /// <summary>
-    /// Monotonic time before which another pass over the same view would give this plan again; now when that is not
-    /// known.
+    /// Returns the monotonic time until which a pass over the same view would give the same plan, or now if that is
+    /// unknown.
     /// </summary>
     public static long UntilMs(SwarmView view, Plan plan, Instant now)
     {
@@ -35,10 +35,9 @@ internal static class PlanStanding
     }
 
     /// <summary>
-    /// Monotonic time of the next pass: a minute later, as always; or when the first wait for something urgent is over,
-    /// as who stands first for a last copy waits for two seconds and not for a minute more; or when a copy ceases to be
-    /// recent, which is what makes another one the last. Passes are half a turn of the most urgent class apart at
-    /// least, so that a thousand such waits cost no thousand passes.
+    /// Returns the monotonic time of the next pass. That is normally a minute later, but sooner if an urgent wait ends
+    /// (the first candidate for a last replica waits only two seconds) or a replica stops being recent. Passes are at
+    /// least half a U0 step apart, so that many short waits do not cause as many passes.
     /// </summary>
     public static long NextPassMs(SwarmView view, Plan plan, Instant now)
     {
@@ -53,7 +52,9 @@ internal static class PlanStanding
         return now.MonotonicMs + next;
     }
 
-    /// <summary>A claim of one who holds the slice by now has nothing left to say.</summary>
+    /// <summary>
+    /// Whether a model has unavailable slices or open claims. A claim on a slice now held is finished.
+    /// </summary>
     private static bool IsMoving(ModelView model)
     {
         foreach (var holder in model.Holders)

@@ -5,21 +5,21 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Planning;
 
-/// <summary>Consecutive slices of one model that the plan says the same about.</summary>
-/// <param name="Action">What to do.</param>
-/// <param name="Model">Model id.</param>
+/// <summary>Consecutive slices of one model with the same action, urgency and reason.</summary>
+/// <param name="Action">The planned action.</param>
+/// <param name="Model">The model id.</param>
 /// <param name="First">The first slice.</param>
-/// <param name="Last">The last slice, included.</param>
-/// <param name="Urgency">How hurried.</param>
-/// <param name="Bytes">What a copy of all of them takes on disk.</param>
+/// <param name="Last">The last slice, inclusive.</param>
+/// <param name="Urgency">The urgency class.</param>
+/// <param name="Bytes">Total size of the slices on disk.</param>
 /// <param name="DueInMs">The shortest wait among them.</param>
-/// <param name="Reason">Why.</param>
+/// <param name="Reason">The explanation for users.</param>
 public sealed record PlanRange(
     PlanAction Action, Hash256 Model, int First, int Last, Urgency Urgency, long Bytes, long DueInMs, string Reason);
 
 /// <summary>
-/// Shortens a plan for people: a model of a thousand slices that all wait for the same reason is one line. Ranges keep
-/// the plan's order by their most urgent, then first-placed step.
+/// Condenses a plan for display, so that a thousand slices waiting for the same reason take one line. Ranges are
+/// ordered by their earliest step in the plan.
 /// </summary>
 public static class PlanText
 {

@@ -7,29 +7,21 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Core.Replication.Planning;
 
 /// <summary>
-/// Decides what this node does for the network, and for nobody else.
-/// <para>
-/// Level-triggered: each pass recomputes every deficit from the view as it is now, so that nothing depends on having
-/// seen a change happen. The only memory is since when a deficit has been waited for, which turns a place in the order
-/// into a time. A pass looks at every slice once (<see cref="SliceCounter"/>'s rules), finds this node's place for
-/// those that want copies (<see cref="Rendezvous"/>), and says for each what to do and why. The same view, situation,
-/// time and memory give the same plan.
-/// </para>
-/// <para>
-/// After a Take the caller publishes the claim and lists the slice in <see cref="OwnSituation.Fetching"/> from then on.
-/// One thread.
+/// Decides which slices this node fetches and keeps. It never decides for other nodes. <para> Level-triggered: each
+/// pass recomputes every deficit from the current view, so nothing depends on having observed a change. The only state
+/// is when each deficit was first seen, which turns a rank into a due time. A pass counts every slice once
+/// (<see cref="SliceCounter"/>), ranks this node for those that need replicas (<see cref="Rendezvous"/>), and gives an
+/// action and a reason for each. The same view, situation, time and state produce the same plan. </para> <para> After a
+/// Take, the caller publishes the claim and lists the slice in <see cref="OwnSituation.Fetching"/>. Not thread-safe.
 /// </para>
 /// </summary>
 internal sealed class Planner
 {
     private SortedDictionary<(Hash256 Model, int Slice), FirstSeen> _firstSeen = [];
 
-    /// <summary>Deficits that this node waits for, as of the last pass.</summary>
+    /// <summary>Number of deficits that this node was waiting on in the last pass.</summary>
     public int Waiting => _firstSeen.Count;
 
-    /// <summary>One pass.</summary>
-    /// <param name="view">What this node believes about the network.</param>
-    /// <param name="own">What it knows of itself.</param>
-    /// <param name="now">The moment, on the clock that the view's absences are on.</param>
+    /// <summary>Runs one pass. <paramref name="now"/> must be on the same clock as the view's absence times.</summary>
     public Plan Plan(SwarmView view, OwnSituation own, Instant now) => new PlanPass(view, own, now).Run(ref _firstSeen);
 }

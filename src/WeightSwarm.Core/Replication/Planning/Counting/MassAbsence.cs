@@ -1,30 +1,31 @@
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Which absences are a blow and not everyday life: machines that fall silent together fell to one cause.
-/// <para>
-/// A home machine that goes out at night comes back, and whoever counts on that copies little. But when a provider, a
-/// power grid or a release takes many nodes in one moment, nobody knows which of them come back, and slices of which
-/// one copy is left within reach have no day to wait until the others cease to be recent. So the absences that began
-/// within one online window of each other are told apart when they are at least <see cref="Fewest"/>, and at least one
-/// in <see cref="Share"/> of the nodes that were there then. Machines that are turned off in the evening are fewer: of
-/// 2,000 where six in ten go out within four hours, one in thirty in any quarter of an hour.
-/// </para>
-/// <para>Source: correlated failures are what costs copies (Haeberlen, Mislove, Druschel, "Glacier", NSDI 2005).</para>
+/// Detects correlated failures: groups of nodes that went offline together, presumably from one cause. <para> A home
+/// machine that is switched off at night comes back, so waiting for it saves traffic. When a provider, a power grid or
+/// a software release takes down many nodes at once, it is unknown which will return, and a slice with one reachable
+/// replica cannot wait a day for the others to stop being recent. Absences that started within one online window are
+/// correlated if there are at least <see cref="Fewest"/> of them, and at least one in <see cref="Share"/> of the nodes
+/// present at the time. Evening shutdowns stay below that: if six in ten of 2,000 nodes go offline within four hours,
+/// about one in thirty does so per quarter of an hour. </para> <para>Correlated failures are the main cause of loss:
+/// Haeberlen, Mislove, Druschel, "Glacier", NSDI 2005.</para>
 /// </summary>
 internal static class MassAbsence
 {
-    /// <summary>Nodes that make a blow; a household whose machines go out together is none.</summary>
+    /// <summary>
+    /// Minimum number of nodes in a correlated failure, high enough that one household does not trigger it.
+    /// </summary>
     public const int Fewest = 5;
 
-    /// <summary>One in so many of those who were there.</summary>
+    /// <summary>A correlated failure affects at least one in this many of the nodes that were present.</summary>
     public const int Share = 8;
 
-    /// <summary>Marks the absences that are part of a blow.</summary>
-    /// <param name="sinceMs">When each absence began, monotonic, ascending; all that are recent.</param>
-    /// <param name="present">Nodes that are there now.</param>
-    /// <param name="windowMs">Absences that began so close together are one blow.</param>
-    /// <param name="struck">Parallel to <paramref name="sinceMs"/>; set to true where it is, else left alone.</param>
+    /// <summary>Marks the absences that belong to a correlated failure.</summary>
+    /// <param name="sinceMs">Monotonic start times of all recent absences, ascending.</param>
+    /// <param name="present">Number of nodes that are present now.</param>
+    /// <param name="windowMs">Maximum spread of the start times within one correlated failure.</param>
+    /// <param name="struck">Parallel to <paramref name="sinceMs"/>. Correlated entries are set to true; others are left
+    /// unchanged.</param>
     public static void Mark(ReadOnlySpan<long> sinceMs, int present, long windowMs, Span<bool> struck)
     {
         var first = 0;
@@ -32,7 +33,7 @@ internal static class MassAbsence
         {
             while (sinceMs[last] - sinceMs[first] > windowMs) first++;
             var together = last - first + 1;
-            // Who left earlier was not there any more; who left later was.
+            // The population at that time excludes nodes that left earlier and includes those that left later.
             if (together >= Fewest && together * Share >= present + sinceMs.Length - first)
                 struck[first..(last + 1)].Fill(true);
         }

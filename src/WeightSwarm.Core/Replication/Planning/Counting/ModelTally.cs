@@ -4,36 +4,36 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>What became of one holder's copy in the count.</summary>
+/// <summary>Whether a holder's replica was counted, and if not, why.</summary>
 internal enum CopyFate : byte { NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
 
-/// <summary>What became of one claim in the count.</summary>
+/// <summary>Whether a claim was counted, and if not, why.</summary>
 internal enum ClaimFate : byte
 {
     Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken, Duplicate, Probation,
 }
 
-/// <summary>The count of one slice, without words.</summary>
-/// <param name="Counts">The numbers that need depends on.</param>
-/// <param name="Need">Copies still to be taken on.</param>
-/// <param name="NeedBeforeClaims">The same if nobody had claimed.</param>
-/// <param name="Urgency">Of the need.</param>
-/// <param name="UrgencyBeforeClaims">Of the need if nobody had claimed.</param>
-/// <param name="Holders">Nodes that say they hold it, however long ago they were seen.</param>
-/// <param name="Sources">Present others who hold it or have it in their trash, to fetch from.</param>
-/// <param name="ShortestAbsenceMs">How long ago the holder seen last was seen.</param>
+/// <summary>The numeric result of counting one slice.</summary>
+/// <param name="Counts">The counts that the need depends on.</param>
+/// <param name="Need">Number of additional replicas needed.</param>
+/// <param name="NeedBeforeClaims">The need if claims are ignored.</param>
+/// <param name="Urgency">The urgency of the need.</param>
+/// <param name="UrgencyBeforeClaims">The urgency if claims are ignored.</param>
+/// <param name="Holders">Number of nodes that advertise the slice, however long ago they were seen.</param>
+/// <param name="Sources">Number of present nodes that can supply the slice, from a replica or from their trash.</param>
+/// <param name="ShortestAbsenceMs">Time since the most recently seen holder was seen.</param>
 internal readonly record struct SliceTally(
     CopyCounts Counts, int Need, int NeedBeforeClaims, Urgency Urgency, Urgency UrgencyBeforeClaims,
     int Holders, int Sources, long ShortestAbsenceMs)
 {
-    /// <summary>Copies that exist or are under way.</summary>
+    /// <summary>Number of replicas that exist or are being fetched.</summary>
     public int Copies => Counts.Durable + Counts.Claims;
 }
 
 /// <summary>
-/// Counts the slices of one model, without allocating per slice. Holders are looked up and put in order of preference
-/// once; then each slice is one walk over them and over its claims. The walk leaves marks in the
-/// <see cref="NodeIndex"/> for whoever looks for takers, and fates for whoever explains.
+/// Counts the slices of one model without allocating per slice. Holders are resolved and sorted by preference once, and
+/// each slice then takes one pass over its holders and claims. The pass leaves marks in the <see cref="NodeIndex"/> for
+/// candidate selection, and a status per holder for explanations.
 /// </summary>
 internal sealed class ModelTally
 {
@@ -64,32 +64,32 @@ internal sealed class ModelTally
             _places[i] = nodes.Find(model.Holders[i].Node);
             _order[i] = i;
         }
-        // Holders come ordered by node id, so the index itself breaks ties.
+        // Holders are ordered by node id, so the index breaks ties.
         Array.Sort(_order, (a, b) => Preference(a).CompareTo(Preference(b)));
     }
 
     public ModelView Model { get; }
 
-    /// <summary>How many more copies of nodes on probation would count for the slice counted last.</summary>
+    /// <summary>Number of further replicas on probation that would count for the last counted slice.</summary>
     public int ProbationLeft => _probation.Left;
 
-    /// <summary>How many copies and claims of nodes on probation may count for the slice counted last.</summary>
+    /// <summary>Maximum number of replicas and claims on probation that count for the last counted slice.</summary>
     public int ProbationMax => _probation.Max();
 
-    /// <summary>
-    /// The fate of each holder's copy in the count made last, in the order of <see cref="ModelView.Holders"/>.
-    /// </summary>
+    /// <summary>The status of each holder in the last count, in the order of <see cref="ModelView.Holders"/>.</summary>
     public ReadOnlySpan<CopyFate> Fates => _fates;
 
-    /// <summary>The place in the node index of each holder, -1 for none.</summary>
+    /// <summary>Each holder's position in the node index, or -1.</summary>
     public ReadOnlySpan<int> Places => _places;
 
-    /// <summary>The claims that counted in the count made last, best first, each with its author's place.</summary>
+    /// <summary>
+    /// The valid claims of the last count, best first, each with its claimant's position in the node index.
+    /// </summary>
     public IReadOnlyList<(SliceClaim Claim, int Node)> ValidClaims => _valid;
 
-    /// <summary>Counts one slice.</summary>
-    /// <param name="slice">Which.</param>
-    /// <param name="withOwnClaim">Whether the viewer's claim counts; its planner asks what is left without it.</param>
+    /// <summary>
+    /// Counts one slice. The planner excludes this node's own claim to see whether it is still needed.
+    /// </summary>
     public SliceTally Count(int slice, bool withOwnClaim)
     {
         _nodes.ClearMarks(_target);
@@ -104,7 +104,7 @@ internal sealed class ModelTally
             NeedRule.UrgencyOf(counts, before, _physical), _holders, _sources, _shortestAbsence);
     }
 
-    /// <summary>The first claim on a slice at or after it, in the order of the view.</summary>
+    /// <summary>Returns the index of the first claim on the given slice or a later one.</summary>
     public int FirstClaim(int slice)
     {
         var low = 0;
@@ -118,7 +118,7 @@ internal sealed class ModelTally
         return low;
     }
 
-    /// <summary>Whether a claim is worth counting, its failure domain aside.</summary>
+    /// <summary>Determines whether a claim is valid, ignoring failure domains.</summary>
     public ClaimFate Judge(SliceClaim claim, int node, Urgency urgency) =>
         node < 0 ? ClaimFate.NoRecord
         : _nodes.IsHolding(node) ? ClaimFate.Holds
@@ -141,7 +141,7 @@ internal sealed class ModelTally
         int durable = 0, recent = 0, online = 0, struck = 0, stayingDurable = 0, stayingRecent = 0;
         _physical = _holders = _sources = 0;
         _shortestAbsence = long.MaxValue;
-        // Of equally present copies in one failure domain the one that stays, and is there, counts.
+        // Among equally present replicas in one failure domain, prefer one that is staying and available.
         for (int start = 0, end; start < _order.Length; start = end)
         {
             end = EndOfStanding(start);
@@ -181,7 +181,7 @@ internal sealed class ModelTally
     private Standing StandingOf(int holder) => _places[holder] < 0 ? Standing.Lost : _nodes.Standings[_places[holder]];
 
     /// <summary>
-    /// Of a holder's copy of a slice: that of the node or, if its volume has been away for longer, that of the volume.
+    /// Returns the presence of a replica: that of its node, or of its volume if that has been away longer.
     /// </summary>
     public Standing StandingOf(int holder, int slice)
     {
@@ -191,11 +191,11 @@ internal sealed class ModelTally
         return volume > node ? volume : node;
     }
 
-    /// <summary>Whether the holder says that the slice lies on a volume which it cannot reach.</summary>
+    /// <summary>Whether the holder reports that the slice's volume is unavailable.</summary>
     public bool IsAway(int holder, int slice) =>
         !Model.Holders[holder].Away.IsEmpty && Model.Holders[holder].Away.Contains(slice);
 
-    /// <summary>For how long the holder's volume has been away, at least 1 ms.</summary>
+    /// <summary>Returns how long the holder's volume has been unavailable, at least 1 ms.</summary>
     public long AwayMs(int holder)
     {
         var awayMs = _nodes.Now.UnixMs - Model.Holders[holder].AwaySinceMs;
@@ -203,7 +203,7 @@ internal sealed class ModelTally
         return awayMs < -_nodes.Pace.ClockSkewMs ? -awayMs : Math.Max(1, awayMs);
     }
 
-    /// <summary>Whether its owner wants the copy back: it counts, but a replacement is wanted.</summary>
+    /// <summary>Whether the owner wants the space back. Such a replica counts, but needs a replacement.</summary>
     private bool Leaves(int holder, int slice) =>
         _places[holder] >= 0 && _nodes.Nodes[_places[holder]].Draining ||
         Model.Holders[holder].Releasing.Contains(slice);
@@ -220,7 +220,7 @@ internal sealed class ModelTally
         _holders++;
         if (node < 0) return _fates[holder] = CopyFate.NoRecord;
         _nodes.MarkHolding(node);
-        // What it would send is not the model: it is no source either.
+        // A replica that failed an audit is not a source either.
         if (FailedAuditMs(holder, slice) > 0) return _fates[holder] = CopyFate.FailedAudit;
         var absent = IsAway(holder, slice) ? Math.Max(AwayMs(holder), _nodes.AbsentMs[node]) : _nodes.AbsentMs[node];
         _shortestAbsence = Math.Min(_shortestAbsence, absent);
@@ -228,7 +228,7 @@ internal sealed class ModelTally
         return _fates[holder] = CountedFate(node, StandingOf(holder, slice), Leaves(holder, slice));
     }
 
-    /// <summary>When a holder's copy failed an audit of the viewer's, Unix milliseconds; 0 for not.</summary>
+    /// <summary>Returns when a replica failed this node's audit, in Unix milliseconds, or 0.</summary>
     public long FailedAuditMs(int holder, int slice)
     {
         var failed = _nodes.View.FailedAudits;
@@ -241,7 +241,7 @@ internal sealed class ModelTally
         if (node < 0) return;
         _holders++;
         _shortestAbsence = Math.Min(_shortestAbsence, _nodes.AbsentMs[node]);
-        // The viewer itself too: what lies in its own trash need not be fetched.
+        // This includes the local node, which can restore a slice from its own trash.
         if (_nodes.AbsentMs[node] == 0) _sources++;
     }
 
@@ -254,7 +254,7 @@ internal sealed class ModelTally
         if (_nodes.CountedClash(node, out _) >= 0) return CopyFate.Duplicate;
         if (_nodes.OnProbation[node]) _probation.Add();
         _nodes.MarkCounted(node);
-        // A copy that leaves keeps its domain open to the one who replaces it.
+        // A departing replica leaves its failure domain open for the replacement.
         if (!leaves) _nodes.MarkOccupied(node);
         return CopyFate.Counted;
     }
@@ -269,17 +269,17 @@ internal sealed class ModelTally
             var node = _nodes.Find(claim.Node);
             var fate = Judge(claim, node, urgency);
             if (fate == ClaimFate.Counted) _valid.Add((claim, node));
-            // Who let its claim lie is not waited for as one who may yet make it.
+            // Do not wait for the turn of a node that has already let its claim lapse.
             else if (fate is ClaimFate.Stalled or ClaimFate.Overdue or ClaimFate.Disproved) _nodes.MarkIdle(node);
         }
         if (_valid.Count > 1) _valid.Sort(static (a, b) => a.Claim.IsBetterThan(b.Claim) ? -1 : a == b ? 0 : 1);
-        // What established nodes could do is asked before their claims take their places.
+        // Compute the limit before the claims of established nodes mark them as occupied.
         if (_valid.Exists(_isOnProbation)) _probation.Max();
         _valid.RemoveAll(_doesNotFit);
     }
 
     /// <summary>
-    /// Of claims in one failure domain only the best counts: the other copies would not count either.
+    /// Only the best claim per failure domain counts, because the other replicas would not count either.
     /// </summary>
     private bool DoesNotFit((SliceClaim Claim, int Node) claim)
     {

@@ -2,51 +2,41 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>The copies of one slice, counted in the ways that the need depends on.</summary>
-/// <param name="Target">Wanted copies (N).</param>
-/// <param name="Durable">Counted copies, present or within their grace (D).</param>
-/// <param name="Recent">Those seen within the recent window (R).</param>
-/// <param name="Online">Those seen within the online window (O).</param>
+/// <summary>The replica counts of one slice that its need depends on.</summary>
+/// <param name="Target">Target number of replicas (N).</param>
+/// <param name="Durable">Counted replicas whose holder is present or within the grace period (D).</param>
+/// <param name="Recent">Counted replicas seen within the recent window (R).</param>
+/// <param name="Online">Counted replicas seen within the online window (O).</param>
 /// <param name="Claims">Valid claims (P).</param>
-/// <param name="StayingDurable">Durable copies whose holder is not draining.</param>
-/// <param name="StayingRecent">Recent copies whose holder is not draining.</param>
+/// <param name="StayingDurable">Durable replicas whose holder is not draining.</param>
+/// <param name="StayingRecent">Recent replicas whose holder is not draining.</param>
 internal readonly record struct CopyCounts(
     int Target, int Durable, int Recent, int Online, int Claims, int StayingDurable, int StayingRecent)
 {
-    /// <summary>
-    /// Of the recent copies those that are not online and whose holders fell silent with many others in one moment.
-    /// </summary>
+    /// <summary>Number of recent replicas that are offline because of a correlated failure.</summary>
     public int Struck { get; init; }
 
-    /// <summary>Recent copies that are there, or whose holders went alone as they do every day.</summary>
+    /// <summary>Number of recent replicas not affected by a correlated failure.</summary>
     public int Relied => Recent - Struck;
 }
 
 /// <summary>
-/// How many copies are still to be taken on, and how hurried that is.
-/// <para>
-/// An absent copy is usually a sleeping one, so it counts for days (D). But the fewer copies there are, the less the
-/// others can be trusted to come back in time: when fewer than about half were seen today (R), or hardly any is
-/// reachable now (O), a replacement is made earlier. That is grace scaled by urgency: as little traffic as a long
-/// grace, as few losses as a short one:
-/// </para>
-/// <code>need = max(0, N - D - P, ceil((N+1)/2) - R - P, (O &lt;= 1 and R &lt;= 2 and P = 0) ? 1 : 0)</code>
-/// <para>Three cases go beyond that formula:</para>
-/// <list type="bullet">
-/// <item>With N = 1 a single copy that is online is all that is wanted: "O &lt;= 1" is read as "O &lt; min(2, N)". With
-/// everything online the need is then max(0, N - D - P) for every N, and it is never above max(0, N - O - P) where no
-/// holder is draining.</item>
-/// <item>The copy of a draining holder is left out of D and R in the formula (and only there): need is one higher until
-/// a replacement is verified.</item>
-/// <item>"R &lt;= 2" is "R &lt;= 2 or S &gt;= 2", and the class is that of R - S, where S are the copies that fell
-/// silent with many others at once (<see cref="MassAbsence"/>). They would count as recent for a day; when three nodes
-/// in ten die in one moment, that is a day in which whoever is the last holder left may die too. It is one copy more at
-/// most, and none where two are within reach.</item>
-/// </list>
+/// Computes how many additional replicas a slice needs, and how urgently. <para> An offline holder is usually only
+/// switched off, so its replica counts for days (D). The fewer replicas remain, the riskier it is to wait, so a repair
+/// starts earlier if fewer than about half were seen in the last day (R) or hardly any are reachable (O). This combines
+/// the low traffic of a long grace period with the low loss rate of a short one: </para> <code>need = max(0, N - D - P,
+/// ceil((N+1)/2) - R - P, (O &lt;= 1 and R &lt;= 2 and P = 0) ? 1 : 0)</code> <para>There are three refinements:</para>
+/// <list type="bullet"> <item>"O &lt;= 1" is evaluated as "O &lt; min(2, N)", so that one online replica satisfies N =
+/// 1. With all holders online, the need is then max(0, N - D - P) for every N. If no holder is draining, it never
+/// exceeds max(0, N - O - P).</item> <item>In this formula only, D and R exclude replicas on draining holders, so the
+/// need is one higher until a replacement is verified.</item> <item>"R &lt;= 2" and the urgency class use R - S, where
+/// S is the number of replicas affected by a correlated failure (<see cref="MassAbsence"/>). Otherwise they would count
+/// as recent for a day, during which the last holder could fail too. This adds at most one replica, and none if two are
+/// reachable.</item> </list>
 /// </summary>
 internal static class NeedRule
 {
-    /// <summary>Copies to take on, at least 0.</summary>
+    /// <summary>Returns the number of additional replicas needed, at least 0.</summary>
     public static int Need(CopyCounts c)
     {
         var durable = c.Target - c.StayingDurable - c.Claims;
@@ -58,12 +48,12 @@ internal static class NeedRule
     private static bool IsLastInReach(CopyCounts c) =>
         c.Online < Math.Min(2, c.Target) && c.Relied <= 2;
 
-    /// <summary>The class of a deficit by its counts.</summary>
+    /// <summary>Returns the urgency class of a deficit.</summary>
     public static Urgency ClassOf(CopyCounts counts) => ClassOf(counts.Target, counts.Relied);
 
     /// <summary>
-    /// The class of a deficit by the copies seen lately: U0, U1 or U2. It does not depend on claims, so that the time
-    /// for which a claim counts can depend on it.
+    /// Returns U0, U1 or U2 for a number of recent replicas. The class does not depend on claims, so that a claim's
+    /// lifetime can depend on it.
     /// </summary>
     public static Urgency ClassOf(int target, int recent) =>
         recent <= 1 ? Urgency.U0
@@ -71,12 +61,13 @@ internal static class NeedRule
         : Urgency.U2;
 
     /// <summary>
-    /// The urgency of the whole: none without need; U3 where it would be U2 and enough copies exist but some do not
-    /// count because they share a failure domain.
+    /// Returns the overall urgency: none without need, and U3 instead of U2 if enough replicas exist but some share a
+    /// failure domain.
     /// </summary>
-    /// <param name="counts">The counted copies.</param>
-    /// <param name="need">From <see cref="Need"/>.</param>
-    /// <param name="physical">Staying copies within their grace, duplicates of a domain included.</param>
+    /// <param name="counts">The replica counts.</param>
+    /// <param name="need">The result of <see cref="Need"/>.</param>
+    /// <param name="physical">Staying replicas within the grace period, including those that share a failure
+    /// domain.</param>
     public static Urgency UrgencyOf(CopyCounts counts, int need, int physical)
     {
         if (need == 0) return Urgency.None;

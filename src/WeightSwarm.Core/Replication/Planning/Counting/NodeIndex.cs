@@ -8,27 +8,27 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
-/// <summary>How long a node has been away, in the steps that counting knows; the order is the preference.</summary>
+/// <summary>How long a node has been absent, in the steps used for counting. Lower values are preferred.</summary>
 internal enum Standing : byte
 {
-    /// <summary>Seen now.</summary>
+    /// <summary>Currently reachable.</summary>
     Present,
     /// <summary>Absent, within the online window.</summary>
     Online,
     /// <summary>Absent, within the recent window.</summary>
     Recent,
-    /// <summary>Absent, within its grace.</summary>
+    /// <summary>Absent, within the grace period.</summary>
     Grace,
-    /// <summary>Absent for longer than its grace.</summary>
+    /// <summary>Absent for longer than the grace period.</summary>
     OverGrace,
-    /// <summary>Absent for so long that nothing of it counts any more.</summary>
+    /// <summary>Absent for so long that its replicas are considered lost.</summary>
     Lost,
 }
 
 /// <summary>
-/// The nodes of one view, laid out for counting: parallel arrays ordered by node id, with everything that does not
-/// depend on a slice worked out once. Good for one pass at one moment. Also carries the marks that counting leaves for
-/// one slice (who holds it, which failure domains are taken), which are cleared by raising a number. One thread.
+/// The nodes of one view, laid out for counting as parallel arrays ordered by node id, with all values that do not
+/// depend on the slice precomputed. Also stores per-slice marks (holders and occupied failure domains), which are
+/// cleared by incrementing a generation number. Valid for one pass at one time. Not thread-safe.
 /// </summary>
 internal sealed class NodeIndex
 {
@@ -73,52 +73,56 @@ internal sealed class NodeIndex
     public Instant Now { get; }
     public Pace Pace => View.Policy.Pace;
     public int Count => Ids.Length;
-    /// <summary>This node's place, or -1 when it has no record yet.</summary>
+    /// <summary>This node's index, or -1 if it has no record yet.</summary>
     public int Self { get; }
     public NodeId[] Ids { get; }
     public NodeView[] Nodes { get; }
     public long[] AbsentMs { get; }
     public Standing[] Standings { get; }
-    /// <summary>Numbers of the failure domains that a node is in; empty under the rule "node".</summary>
+    /// <summary>Numbers of each node's failure domains; empty under the "node" rule.</summary>
     public int[][] Domains { get; }
     public ulong[] Digests { get; }
     public ulong[] Weights { get; }
-    /// <summary>Bytes that a node offers to new slices now; -1 when it is absent, draining or takes nothing.</summary>
+    /// <summary>
+    /// Bytes that each node offers for new slices; -1 if it is absent, draining or accepts nothing new.
+    /// </summary>
     public long[] Room { get; }
 
-    /// <summary>Who declines what.</summary>
     public ConsentIndex Consent { get; }
 
-    /// <summary>The node has not been known for long.</summary>
+    /// <summary>Whether each node has been known for only a short time.</summary>
     public bool[] Young { get; }
 
-    /// <summary>The node is young, or discredited by its audits: only so many of such nodes' copies count.</summary>
+    /// <summary>
+    /// Whether each node is new or discredited by audits. Only a limited number of such replicas count.
+    /// </summary>
     public bool[] OnProbation { get; }
 
-    /// <summary>The node is absent, no longer online, still recent, and fell silent with many others.</summary>
+    /// <summary>Whether each node is part of a correlated failure and is recent but no longer online.</summary>
     public bool[] Struck { get; }
 
-    /// <summary>Whether some nodes hear only of the models of some buckets.</summary>
+    /// <summary>Whether some nodes follow only certain buckets of the catalogue.</summary>
     public bool IsParted { get; private set; }
 
-    /// <summary>The bucket of a model, where that matters.</summary>
+    /// <summary>Returns a model's bucket, or none if the catalogue is not sharded.</summary>
     public int BucketOf(Entry model) => IsParted ? Bucket.Of(model.ModelId, View.BucketBits) : Bucket.None;
 
-    /// <summary>Whether a node hears of the models of a bucket: who does not takes none of them.</summary>
+    /// <summary>Whether a node follows a bucket. A node takes no models from other buckets.</summary>
     public bool HearsOf(int node, int bucket) =>
         bucket == Bucket.None || Nodes[node].Buckets.IsEmpty || Nodes[node].Buckets.AsSpan().BinarySearch(bucket) >= 0;
 
-    /// <summary>The place of a node, or a negative number.</summary>
+    /// <summary>Returns a node's index, or -1.</summary>
     public int Find(NodeId id) => Math.Max(-1, Array.BinarySearch(Ids, id));
 
-    /// <summary>"subnet 203.0.113.0/24", "operator acme", "site attic".</summary>
+    /// <summary>Returns a label such as "subnet 203.0.113.0/24", "operator acme" or "site attic".</summary>
     public string DomainName(int domain) => _domainNames[domain];
 
-    /// <summary>Copies by autonomous system and country; null when nobody says where it is, or it does not matter.
+    /// <summary>
+    /// Replica counts by autonomous system and country; null if no node reports a location or it is unused.
     /// </summary>
     public Crowds? Crowds { get; }
 
-    /// <summary>Forgets the marks of the slice before; of the next one so many copies are wanted.</summary>
+    /// <summary>Clears the previous slice's marks and sets the target for the next slice.</summary>
     public void ClearMarks(int target)
     {
         _mark++;
@@ -127,32 +131,37 @@ internal sealed class NodeIndex
 
     public void MarkHolding(int node) => _holding[node] = _mark;
 
-    /// <summary>Whether the node holds the slice or fetches it under a valid claim.</summary>
+    /// <summary>Whether the node holds the slice or has a valid claim on it.</summary>
     public bool IsHolding(int node) => _holding[node] == _mark;
 
     public void MarkIdle(int node) => _idle[node] = _mark;
 
-    /// <summary>Whether the node claimed the slice and lets it lie.</summary>
+    /// <summary>Whether the node claimed the slice and let the claim lapse.</summary>
     public bool IsIdle(int node) => _idle[node] == _mark;
 
-    /// <summary>Takes the node's domains for a counted copy.</summary>
+    /// <summary>Marks the node's failure domains as containing a counted replica.</summary>
     public void MarkCounted(int node) => Mark(node, _counted, _countedBy);
 
-    /// <summary>Closes the node's domains to further takers, and counts it where it says it is.</summary>
+    /// <summary>
+    /// Closes the node's failure domains to further candidates, and counts it at its reported location.
+    /// </summary>
     public void MarkOccupied(int node)
     {
         Mark(node, _occupied, _occupiedBy);
         Crowds?.Add(node);
     }
 
-    /// <summary>A domain of this node that a counted copy is in, and by whom; -1 for none.</summary>
+    /// <summary>
+    /// Returns a failure domain of the node that contains a counted replica, and its holder; -1 if none.
+    /// </summary>
     public int CountedClash(int node, out int by) => Clash(node, _counted, _countedBy, out by);
 
-    /// <summary>A domain of this node that a staying copy or a valid claim is in, and by whom; -1 for none.</summary>
+    /// <summary>
+    /// Returns a failure domain of the node that has a staying replica or valid claim, and its node; or -1.
+    /// </summary>
     public int OccupiedClash(int node, out int by) => Clash(node, _occupied, _occupiedBy, out by);
 
-    /// <summary>Takes the node's domains for one that could take the slice; false when somebody has one of
-    /// them.</summary>
+    /// <summary>Reserves the node's failure domains for a possible replica. Returns false if any is taken.</summary>
     public bool TryReserve(int node)
     {
         if (OccupiedClash(node, out _) >= 0) return false;
@@ -163,7 +172,7 @@ internal sealed class NodeIndex
         return true;
     }
 
-    /// <summary>Who occupies a domain for the slice; -1 for nobody.</summary>
+    /// <summary>Returns the node that occupies a failure domain for the slice, or -1.</summary>
     public int OccupiedBy(int domain) => _occupied[domain] == _mark ? _occupiedBy[domain] : -1;
 
     private void Mark(int node, int[] marks, int[] by)
@@ -225,7 +234,7 @@ internal sealed class NodeIndex
             Struck[recent[i].Node] = struck[i] && Standings[recent[i].Node] == Standing.Recent;
     }
 
-    /// <summary>The step of an absence of so long, 0 being none.</summary>
+    /// <summary>Classifies an absence by its length; 0 means present.</summary>
     public static Standing StandingOf(long absentMs, Pace pace) =>
         absentMs == 0 ? Standing.Present
         : absentMs > pace.LostMs ? Standing.Lost

@@ -3,45 +3,43 @@ using WeightSwarm.Core.Cluster.Views;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// How many copies of one slice may count on nodes that are on probation. Keys are free: whoever wants to hold every
-/// copy of a slice only has to make enough nodes. So of N wanted copies at most floor(N/3) may be on nodes that this
-/// node has not known for long, and the others are wanted from nodes that it has. Nodes that their audits discredit
-/// (<see cref="Discredit"/>) count as being on probation.
-/// <para>
-/// The bound gives way where it could not be kept. Let E be the number of established nodes that hold a copy which
-/// stays or could take one now, no two in one failure domain, but at most N - floor(N/3): the bound is N - E. So a
-/// network that has few established nodes, or whose established nodes are full, still gets its N copies.
-/// </para>
-/// <para>
-/// What follows: let all nodes on probation be hostile and vanish at once. A slice without need and claims had C
-/// staying copies on established nodes and Y on others with C + Y >= N and Y &lt;= N - E, so that C >= E copies are
-/// left: as many as the established nodes could have, and N - floor(N/3) if they could have those. A copy on probation
-/// displaces no established one, since those are counted first. Claims of such nodes count within the same bound, so
-/// that they keep no established node from taking its part.
-/// </para>
+/// Limits how many replicas of one slice count on nodes that are on probation. Keys cost nothing, so an attacker could
+/// create enough nodes to hold every replica. At most floor(N/3) replicas therefore count on new nodes or on nodes
+/// discredited by audits (<see cref="Discredit"/>). <para> The limit is relaxed where it cannot be met. Let E be the
+/// number of established nodes in distinct failure domains that hold a staying replica or could take one now, capped at
+/// N - floor(N/3). The limit is N - E, so a network whose established nodes are few or full still gets N replicas.
+/// </para> <para> Suppose that all nodes on probation are hostile and vanish together. A slice without need or claims
+/// had C staying replicas on established nodes and Y on others, with C + Y >= N and Y &lt;= N - E. So C >= E replicas
+/// remain: as many as the established nodes could hold, up to N - floor(N/3). A replica on probation never displaces an
+/// established one, because those are counted first. The same limit covers claims, so they cannot keep an established
+/// node from fetching the slice. </para>
 /// </summary>
 internal sealed class ProbationBound(NodeIndex nodes, ModelView model, int target)
 {
     private int _slice, _counted, _established;
     private int? _max;
 
-    /// <summary>How many copies and claims of nodes on probation may count. It is asked for after all established
-    /// holders are counted.</summary>
+    /// <summary>
+    /// Returns the maximum number of replicas and claims on probation that count. Call it only after all established
+    /// holders have been counted.
+    /// </summary>
     public int Max() => _max ??= target - EstablishedUpTo(target - target / 3);
 
-    /// <summary>How many more of them would count.</summary>
+    /// <summary>Number of further replicas or claims on probation that would count.</summary>
     public int Left => Max() - _counted;
 
-    /// <summary>Begins the count of another slice.</summary>
+    /// <summary>Resets the count for another slice.</summary>
     public void Begin(int slice) => (_slice, _counted, _established, _max) = (slice, 0, 0, null);
 
-    /// <summary>An established node holds a copy that stays.</summary>
+    /// <summary>Records a staying replica on an established node.</summary>
     public void AddEstablished() => _established++;
 
-    /// <summary>A copy or a claim of a node on probation was counted, or would have been but for the bound.</summary>
+    /// <summary>
+    /// Records a replica or claim on probation that was counted, or would have been without the limit.
+    /// </summary>
     public void Add() => _counted++;
 
-    /// <summary>How many established nodes hold a copy that stays, or could take one; at most so many.</summary>
+    /// <summary>Counts the established nodes that hold a staying replica or could take one, up to a maximum.</summary>
     private int EstablishedUpTo(int max)
     {
         var found = Math.Min(max, _established);

@@ -5,28 +5,24 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Counts how many copies of a slice the network has, and says in words which ones it believes.
-/// <para>
-/// Not everybody who says "I hold it" is a copy to rely on: two computers behind one router burn together, one that has
-/// been gone for a week may never return, one that is leaving should not be leaned on. The counter applies those rules
-/// in one order for everybody. Within one failure domain the copy that counts is that of a present node, then of the
-/// node absent for the shorter window, then of one that is not draining, then of the lowest id. How many more copies
-/// are needed is up to <see cref="NeedRule"/>.
-/// </para>
-/// <para>A counter serves one view at one moment, and one thread.</para>
+/// Counts the replicas of a slice and explains which of them count. <para> Not every advertised replica is reliable:
+/// two machines behind one router fail together, a node that has been offline for a week may never return, and a
+/// draining node is about to leave. Within a failure domain, the counter prefers a present node, then one in a shorter
+/// absence window, then one that is not draining, then the lowest id. <see cref="NeedRule"/> decides how many more
+/// replicas are needed. </para> <para>An instance is valid for one view at one time, and is not thread-safe.</para>
 /// </summary>
 public sealed class SliceCounter
 {
     private readonly NodeIndex _nodes;
     private ModelTally? _tally;
 
-    /// <summary>A counter for many slices of one view.</summary>
+    /// <summary>Creates a counter for a view.</summary>
     public SliceCounter(SwarmView view, Instant now) => _nodes = new NodeIndex(view, now);
 
-    /// <summary>The count of one slice, without verdicts; <see cref="SliceCount.Copies"/> is empty.</summary>
+    /// <summary>Counts one slice, leaving <see cref="SliceCount.Copies"/> empty.</summary>
     public SliceCount Count(ModelView model, int slice) => ToCount(TallyOf(model).Count(slice, withOwnClaim: true), []);
 
-    /// <summary>The count of one slice with a verdict for every holder and claimer, ordered by node id.</summary>
+    /// <summary>Counts one slice with a verdict for every holder and claimant, ordered by node id.</summary>
     public SliceCount Explain(ModelView model, int slice)
     {
         var tally = TallyOf(model);
@@ -34,7 +30,7 @@ public sealed class SliceCounter
         return ToCount(count, new VerdictWriter(_nodes, tally, slice, count).Write());
     }
 
-    /// <summary>One slice alone; for many slices of a view make one counter.</summary>
+    /// <summary>Counts a single slice. To count many slices of a view, reuse one instance instead.</summary>
     public static SliceCount Count(ModelView model, int slice, SwarmView view, Instant now) =>
         new SliceCounter(view, now).Count(model, slice);
 

@@ -7,8 +7,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>
-/// Puts the fates of one count into words for people, in the form "counted: why" or "not counted: why". It must run
-/// before the next slice is counted, because it reads the marks that the count left.
+/// Formats the result of one count for users, as "counted: reason" or "not counted: reason". Must run before the next
+/// slice is counted, because it reads the marks left by the count.
 /// </summary>
 internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice, SliceTally count)
 {
@@ -31,11 +31,11 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
         return new CopyVerdict(holder.Node, counted, online, fate switch
         {
             CopyFate.Counted => "counted: " + Presence(at, node, holder.Releasing.Contains(slice)),
-            CopyFate.NoRecord => "not counted: not heard of lately",
-            CopyFate.Lost => $"not counted: {Absence(at, node)}, given up as lost after {Limit}",
+            CopyFate.NoRecord => "not counted: not seen recently",
+            CopyFate.Lost => $"not counted: {Absence(at, node)}, considered lost after {Limit}",
             CopyFate.OverGrace => $"not counted: {Absence(at, node)}, longer than {Grace}",
             CopyFate.Probation => "not counted: " + Probation(node),
-            CopyFate.FailedAudit => "not counted: failed a check " +
+            CopyFate.FailedAudit => $"not counted: failed an audit " +
                 $"{DurationText.FormatCompact(Math.Max(1, nodes.Now.UnixMs - tally.FailedAuditMs(at, slice)))} ago",
             _ => "not counted: " + Clash(nodes.CountedClash(node, out var by), by),
         });
@@ -47,8 +47,8 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
 
     private string Absence(int at, int node) =>
         tally.IsAway(at, slice) && tally.AwayMs(at) > nodes.AbsentMs[node]
-            ? $"on a volume that is away for {DurationText.FormatCompact(tally.AwayMs(at))}"
-            : $"absent {Absence(node)}";
+            ? $"volume unavailable for {DurationText.FormatCompact(tally.AwayMs(at))}"
+            : $"offline for {Absence(node)}";
 
     private string Absence(int node) => DurationText.FormatCompact(nodes.AbsentMs[node]);
 
@@ -56,19 +56,19 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
     {
         var isHere = nodes.AbsentMs[node] == 0 && !tally.IsAway(at, slice);
         var seen = isHere ? "present" : $"{Absence(at, node)}, less than {Grace}";
-        return nodes.Nodes[node].Draining ? seen + "; draining, so one more copy is wanted"
-            : releasing ? seen + "; its owner wants the space back, so one more copy is wanted"
-            : nodes.Struck[node] ? seen + "; it fell silent with many others"
+        return nodes.Nodes[node].Draining ? seen + "; draining, so one more copy is needed"
+            : releasing ? seen + "; its owner wants the space back, so one more copy is needed"
+            : nodes.Struck[node] ? seen + "; went offline together with many other nodes"
             : seen;
     }
 
     private string Probation(int node)
     {
         var why = nodes.Young[node]
-            ? $"new for {DurationText.FormatCompact(nodes.Nodes[node].YoungUntilMs!.Value - nodes.Now.MonotonicMs)} " +
-                $"more"
-            : "not relied on, since other parts on this node failed checks";
-        return $"{why}, and of copies on such nodes only {tally.ProbationMax} of {count.Counts.Target} may count";
+            ? $"new node, on probation for another " +
+                $"{DurationText.FormatCompact(nodes.Nodes[node].YoungUntilMs!.Value - nodes.Now.MonotonicMs)}"
+            : "on probation because other parts on this node failed audits";
+        return $"{why}; at most {tally.ProbationMax} of {count.Counts.Target} copies may be on such nodes";
     }
 
     private string Clash(int domain, int by) =>
@@ -83,7 +83,7 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
             var node = nodes.Find(claims[i].Node);
             var counts = IsValid(claims[i].Node);
             var fate = counts ? ClaimFate.Counted : tally.Judge(claims[i], node, urgency);
-            // A holder's stale claim adds nothing to the verdict on its copy.
+            // A holder's stale claim adds nothing to the verdict on its replica.
             if (node >= 0 && HasVerdict(verdicts, claims[i].Node)) continue;
             if (!counts && fate == ClaimFate.Counted)
                 fate = nodes.OccupiedClash(node, out _) >= 0 ? ClaimFate.Duplicate : ClaimFate.Probation;
@@ -112,23 +112,23 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
         var fetched = $"fetching, {claim.ProgressPercent} % done";
         switch (fate)
         {
-            case ClaimFate.Counted: return $"on its way: {fetched}";
-            case ClaimFate.NoRecord: return "not relied on: not heard of lately";
-            case ClaimFate.Absent: return $"not relied on: absent {Absence(node)}";
+            case ClaimFate.Counted: return $"in progress: {fetched}";
+            case ClaimFate.NoRecord: return "download ignored: not seen recently";
+            case ClaimFate.Absent: return $"download ignored: offline for {Absence(node)}";
             case ClaimFate.Stalled:
                 var limit = DurationText.FormatCompact(nodes.Pace.Take(urgency).ClaimTtlMs);
-                var none = claim.IsDoubted ? "no progress shown" : "no progress";
-                return $"not relied on: {fetched}, {none} for longer than {limit}";
+                var none = claim.IsDoubted ? "no proven progress" : "no progress";
+                return $"download ignored: {fetched}, {none} for more than {limit}";
             case ClaimFate.Overdue:
                 var most = DurationText.FormatCompact(nodes.Pace.Take(urgency).FetchMostMs);
-                return $"not relied on: {fetched}, not done within {most}";
+                return $"download ignored: {fetched}, not finished within {most}";
             case ClaimFate.Disproved:
-                return $"not relied on: {fetched} as it says, and it cannot show it";
+                return $"download ignored: {fetched}, but the node failed to prove it";
             case ClaimFate.Broken:
-                return "not relied on: it began parts that others had to fetch";
-            case ClaimFate.Probation: return "not relied on: " + Probation(node);
+                return "download ignored: the node left earlier downloads for others to finish";
+            case ClaimFate.Probation: return "download ignored: " + Probation(node);
             default:
-                return "not relied on: " + Clash(nodes.OccupiedClash(node, out var by), by);
+                return "download ignored: " + Clash(nodes.OccupiedClash(node, out var by), by);
         }
     }
 }

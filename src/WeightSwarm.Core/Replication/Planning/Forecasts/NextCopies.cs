@@ -6,29 +6,31 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
-/// <summary>The next copy of a model that has too few, as far as one node can tell.</summary>
-/// <param name="Bytes">Of the slices that have the fewest copies.</param>
-/// <param name="BytesDone">Of these, what others say they have fetched.</param>
-/// <param name="BeginsInMs">Until a node begins with it, as a rule; 0: one does, or is about to; below 0: one should
-/// have begun long ago.</param>
-/// <param name="EndsInMs">Until it is whole, if it goes on as it did; null: nobody can tell yet.</param>
-/// <param name="WaitsFor">Why nobody has begun, in words for people; empty where one has, or should have.</param>
+/// <summary>This node's estimate of the next replica of a model that is below its target.</summary>
+/// <param name="Bytes">Total size of the slices with the fewest replicas.</param>
+/// <param name="BytesDone">Bytes of those slices that other nodes report as fetched.</param>
+/// <param name="BeginsInMs">Expected time until a node starts fetching: 0 if one has started or is about to, negative
+/// if long overdue.</param>
+/// <param name="EndsInMs">Time until completion at the rate so far, or null if it cannot be estimated yet.</param>
+/// <param name="WaitsFor">Explains to users why no node has started; empty if one has, or should have.</param>
 public sealed record NextCopy(long Bytes, long BytesDone, long BeginsInMs, long? EndsInMs, string WaitsFor)
 {
-    /// <summary>Whether one is on its way, or will be in time.</summary>
+    /// <summary>Whether a replica is being fetched or is expected to start on time.</summary>
     public bool IsExpected => BeginsInMs >= 0;
 }
 
 /// <summary>
-/// Tells when models get their next copy: of a fetch that goes on by how it went, and before that by the waits that
-/// every node keeps to. Whether any node is there that may take it is up to <see cref="Selection.Unwanted"/>. Serves
-/// one view at one moment, and one thread.
+/// Estimates when models get their next replica, from the rate of a running fetch or else from the planner's delays.
+/// <see cref="Selection.Unwanted"/> determines whether any node can take it. An instance is valid for one view at one
+/// time, and is not thread-safe.
 /// </summary>
 public sealed class NextCopies(SwarmView view, Instant now)
 {
     private readonly SliceCounter _counter = new(view, now);
 
-    /// <summary>Of one model; null when it has the copies that are wanted, and when there is none to copy.</summary>
+    /// <summary>
+    /// Returns the estimate for a model, or null if it has reached its target or has no replica to copy.
+    /// </summary>
     public NextCopy? Of(ModelView model)
     {
         var counts = Enumerable.Range(0, model.Entry.Slices).Select(slice => _counter.Count(model, slice)).ToList();
@@ -49,7 +51,7 @@ public sealed class NextCopies(SwarmView view, Instant now)
         return new NextCopy(bytes, done, 0, done == 0 ? null : (long)((double)tookMs * (bytes - done) / done), "");
     }
 
-    /// <summary>A node that has just started judges nobody, and all make sure before they act.</summary>
+    /// <summary>Estimates the start from the nodes' startup quiet period and the confirmation time.</summary>
     private NextCopy Awaited(ModelView model, SliceCount count, long bytes)
     {
         var pace = view.Policy.Pace;
@@ -61,10 +63,10 @@ public sealed class NextCopies(SwarmView view, Instant now)
             .Select(node => node.StartedMs).DefaultIfEmpty(0).Min();
         var quietUntil = started + pace.StartupQuietMs;
         var due = Math.Max(model.AddedMs + waits.ConfirmMs, quietUntil) + waits.StepMs + 2 * pace.PlanMs;
-        // One that has started since is not known to have done so yet.
+        // Allow for a node that has started since then and is not known yet.
         if (now.UnixMs >= due + pace.StartupQuietMs) return new NextCopy(bytes, 0, -1, null, "");
         return new NextCopy(bytes, 0, Math.Max(0, due - now.UnixMs), null, now.UnixMs >= due ? ""
-            : now.UnixMs < quietUntil ? "the other nodes have just started, and first look who is there"
-            : "the other nodes first agree who takes it");
+            : now.UnixMs < quietUntil ? "the other nodes have just started and are still discovering peers"
+            : "the other nodes are deciding which of them will copy it");
     }
 }

@@ -8,21 +8,21 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
-/// <summary>What becomes of one model in a view when every node has done what its planner would.</summary>
+/// <summary>The forecast for one model once every node has carried out its plan.</summary>
 /// <param name="Entry">The model.</param>
-/// <param name="Target">Wanted copies.</param>
-/// <param name="Copies">Durable copies of the worst slice, before anything is copied.</param>
-/// <param name="Repaired">The same afterwards.</param>
-/// <param name="Risk">Before anything is copied.</param>
-/// <param name="BytesToCopy">That will be copied.</param>
-/// <param name="BytesUnplaced">Of wanted copies that nobody takes.</param>
+/// <param name="Target">Target number of replicas.</param>
+/// <param name="Copies">Durable replicas of the worst slice before repair.</param>
+/// <param name="Repaired">Durable replicas of the worst slice after repair.</param>
+/// <param name="Risk">The risk level before repair.</param>
+/// <param name="BytesToCopy">Bytes that will be copied.</param>
+/// <param name="BytesUnplaced">Bytes of needed replicas that no node can take.</param>
 public sealed record ModelOutlook(
     Entry Entry, int Target, int Copies, int Repaired, Risk Risk, long BytesToCopy, long BytesUnplaced);
 
 /// <summary>
-/// Plays the take path of all nodes of a view to its end: counting, need, order of work, candidates and rendezvous
-/// order are the planner's own; only time is left out. The copies are placed one layer at a time, those of the slices
-/// with the fewest first, and each takes the room that it needs. Same view, same outlook. One thread.
+/// Simulates the repairs of all nodes in a view to completion, using the planner's counting, need, work order,
+/// candidates and rendezvous order, but ignoring time. Replicas are placed one layer at a time, slices with the fewest
+/// first, and each uses up free space. Deterministic and not thread-safe.
 /// </summary>
 internal sealed class Outlook
 {
@@ -37,12 +37,12 @@ internal sealed class Outlook
         _placement = new Placement(_nodes);
     }
 
-    /// <summary>The outlook of every model, in the order of the view.</summary>
+    /// <summary>Returns the forecast for every model, in view order.</summary>
     public static ImmutableArray<ModelOutlook> Of(SwarmView view, Instant now) =>
-        // Whoever looks is one of many here: it may be away, and others may fetch from it.
+        // Treat the local node like any other: it may be absent, and it may be a source.
         new Outlook(view with { Self = default }, now).Run();
 
-    /// <summary>A slice that wants copies.</summary>
+    /// <summary>A slice that needs more replicas.</summary>
     private sealed class Want(ModelTally tally, int slice, SliceTally count, bool isAddition)
     {
         public ModelTally Tally => tally;
@@ -56,7 +56,7 @@ internal sealed class Outlook
         public List<int> Takers { get; } = [];
     }
 
-    /// <summary>What is known of a model while it is played.</summary>
+    /// <summary>Running totals for one model.</summary>
     private sealed class Sum(ModelView model, int slices)
     {
         public ModelView Model => model;
@@ -131,7 +131,7 @@ internal sealed class Outlook
             sum.Unplaced);
     }
 
-    /// <summary>As <see cref="Deficit.Compare"/> has it, without what differs between nodes.</summary>
+    /// <summary>The order of <see cref="Deficit.Compare"/>, without its node-specific keys.</summary>
     private static int Compare(Want a, Want b)
     {
         var order = (a.IsAddition, a.Urgency, a.Copies, a.Online)

@@ -7,27 +7,27 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
-/// <summary>A question about a network that is otherwise as it is.</summary>
+/// <summary>A hypothetical change to the network.</summary>
 public abstract record WhatIf
 {
-    /// <summary>The forms that <see cref="Parse"/> reads, for people.</summary>
+    /// <summary>The syntax that <see cref="Parse"/> accepts, for messages.</summary>
     public const string Forms = "\"lose 30%\", \"copies=4\" or \"leave NODE\"";
 
     private WhatIf()
     {
     }
 
-    /// <summary>So many of a hundred nodes go for good at once, drawn by lot.</summary>
+    /// <summary>A percentage of the nodes, chosen at random, fail permanently at the same time.</summary>
     public sealed record Lose(int Percent) : WhatIf;
 
-    /// <summary>The network wants so many copies; entries that say how many keep to that.</summary>
+    /// <summary>The network's default target changes. Entries with their own target keep it.</summary>
     public sealed record Copies(int Wanted) : WhatIf;
 
-    /// <summary>A node goes for good, and hands nothing over.</summary>
-    /// <param name="Node">Its id, or the beginning of it.</param>
+    /// <summary>A node leaves permanently without handing over its replicas.</summary>
+    /// <param name="Node">The node id, or a prefix of it.</param>
     public sealed record Leave(string Node) : WhatIf;
 
-    /// <summary>Reads a question; null for anything else than <see cref="Forms"/>.</summary>
+    /// <summary>Parses a scenario. Returns null unless it matches one of <see cref="Forms"/>.</summary>
     public static WhatIf? Parse(string text)
     {
         var words = text.Trim();
@@ -41,11 +41,11 @@ public abstract record WhatIf
         return null;
     }
 
-    /// <summary>The view with the answer to "what if the network wanted so many copies".</summary>
+    /// <summary>Returns the view with a different default target.</summary>
     public static SwarmView WithCopies(SwarmView view, int wanted) =>
         view with { Policy = view.Policy with { Copies = wanted } };
 
-    /// <summary>The view without some nodes: they are away for longer than any patience lasts.</summary>
+    /// <summary>Returns the view with the given nodes absent for long enough to be considered lost.</summary>
     public static SwarmView Without(SwarmView view, IReadOnlyCollection<NodeId> gone, Instant now)
     {
         var nodes = view.Nodes.ToBuilder();
@@ -57,8 +57,8 @@ public abstract record WhatIf
     }
 
     /// <summary>
-    /// The nodes that are lost in one draw: of those that count, the first in a rendezvous order of the draw, and as
-    /// many as the percentage gives, rounded up.
+    /// Selects the nodes lost in one trial: the given percentage, rounded up, of the nodes that count, in a rendezvous
+    /// order derived from the seed and the trial number.
     /// </summary>
     public static ImmutableArray<NodeId> Draw(SwarmView view, int percent, ulong seed, int draw, Instant now)
     {

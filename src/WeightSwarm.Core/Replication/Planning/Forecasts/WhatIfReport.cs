@@ -6,23 +6,23 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 
-/// <summary>What a question does to one model: as it is now, in the median draw of it, and in its worst.</summary>
-/// <param name="Now">Durable copies of its worst slice now.</param>
-/// <param name="Median">The outlook that half of the draws are not better than.</param>
-/// <param name="Worst">The worst of all draws.</param>
+/// <summary>The effect of a scenario on one model: its current state, the median trial and the worst trial.</summary>
+/// <param name="Now">Current number of durable replicas of its worst slice.</param>
+/// <param name="Median">The median forecast over all trials.</param>
+/// <param name="Worst">The worst forecast over all trials.</param>
 public sealed record ModelWhatIf(int Now, ModelOutlook Median, ModelOutlook Worst);
 
-/// <summary>One draw as a whole.</summary>
-/// <param name="Thin">Models that are thin, before anything is copied; the others alike.</param>
-/// <param name="Endangered">Endangered.</param>
-/// <param name="Critical">Critical.</param>
-/// <param name="Lost">Lost.</param>
-/// <param name="BytesToCopy">That will be copied.</param>
-/// <param name="BytesUnplaced">Of wanted copies that nobody takes.</param>
+/// <summary>Totals of one trial. Risk levels are those before repair.</summary>
+/// <param name="Thin">Number of thin models.</param>
+/// <param name="Endangered">Number of endangered models.</param>
+/// <param name="Critical">Number of critical models.</param>
+/// <param name="Lost">Number of lost models.</param>
+/// <param name="BytesToCopy">Bytes that will be copied.</param>
+/// <param name="BytesUnplaced">Bytes of needed replicas that no node can take.</param>
 public sealed record WhatIfTotal(
     int Thin, int Endangered, int Critical, int Lost, long BytesToCopy, long BytesUnplaced) : IComparable<WhatIfTotal>
 {
-    /// <summary>The worse draw is the larger: lost models first, then the next risks, then bytes.</summary>
+    /// <summary>Orders worse trials last: by lost models, then by the lower risk levels, then by bytes.</summary>
     public int CompareTo(WhatIfTotal? other) => other is null ? 1
         : (Lost, Critical, Endangered, Thin, BytesUnplaced, BytesToCopy).CompareTo(
             (other.Lost, other.Critical, other.Endangered, other.Thin, other.BytesUnplaced, other.BytesToCopy));
@@ -33,23 +33,23 @@ public sealed record WhatIfTotal(
         models.Sum(m => m.BytesToCopy), models.Sum(m => m.BytesUnplaced));
 }
 
-/// <summary>The answer to a <see cref="WhatIf"/>.</summary>
-/// <param name="Models">In the order of the view.</param>
-/// <param name="Draws">How many draws were made; 1 where nothing is left to chance.</param>
-/// <param name="NodesGone">Nodes that each of them takes away.</param>
-/// <param name="Median">The draw that half of them are not worse than.</param>
-/// <param name="Worst">The worst draw.</param>
+/// <summary>The result of evaluating a <see cref="WhatIf"/>.</summary>
+/// <param name="Models">The models, in view order.</param>
+/// <param name="Draws">Number of trials; 1 if the scenario involves no randomness.</param>
+/// <param name="NodesGone">Number of nodes removed in each trial.</param>
+/// <param name="Median">The median trial.</param>
+/// <param name="Worst">The worst trial.</param>
 public sealed record WhatIfReport(
     ImmutableArray<ModelWhatIf> Models, int Draws, int NodesGone, WhatIfTotal Median, WhatIfTotal Worst)
 {
-    /// <summary>Draws of a network that is not too large for so many.</summary>
+    /// <summary>Maximum number of trials. Large networks get fewer.</summary>
     public const int MaxDraws = 100;
 
-    // Looks at a candidate for a slice, in all draws together: about ten seconds.
+    // Budget of candidate evaluations over all trials: about ten seconds.
     private const long MaxLooks = 400_000_000;
     private const int FewestDraws = 10;
 
-    /// <summary>"lose X %": draws by lot, the same for the same view and seed.</summary>
+    /// <summary>Evaluates "lose X %" with random trials that are reproducible for the same view and seed.</summary>
     public static WhatIfReport OfLoss(SwarmView view, int percent, ulong seed, Instant now)
     {
         var looks = Math.Max(1, view.Models.Sum(m => (long)m.Entry.Slices) * Math.Max(1, view.Nodes.Count));
@@ -58,11 +58,11 @@ public sealed record WhatIfReport(
         return Of(view, [.. gone.Select(g => WhatIf.Without(view, g, now))], gone[0].Length, now);
     }
 
-    /// <summary>"leave NODE".</summary>
+    /// <summary>Evaluates "leave NODE".</summary>
     public static WhatIfReport OfLeaving(SwarmView view, NodeId node, Instant now) =>
         Of(view, [WhatIf.Without(view, [node], now)], 1, now);
 
-    /// <summary>"copies=N".</summary>
+    /// <summary>Evaluates "copies=N".</summary>
     public static WhatIfReport OfCopies(SwarmView view, int copies, Instant now) =>
         Of(view, [WhatIf.WithCopies(view, copies)], 0, now);
 

@@ -1,32 +1,31 @@
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
-/// The order of candidates where some say in which autonomous system and country they are: each next one is, of those
-/// that are left, the one that is least crowded, and of those the one with the smallest score. Whoever comes before
-/// uses up a place, as it will once it has claimed. So the order of those behind stays what it is when the first act,
-/// and where nobody is crowded it is the rendezvous order.
+/// Ranks candidates when some report their autonomous system and country: least crowded first, then by lowest score.
+/// Each ranked candidate is counted at its location, as it will be once it has claimed, so the remaining order does not
+/// change when the first ones act. Without crowding, this is the rendezvous order.
 /// </summary>
-/// <param name="crowds">With the copies and claims of the slice.</param>
-/// <param name="candidates">Places in the node index, ascending.</param>
-/// <param name="scores">The candidates' scores, parallel to them.</param>
-/// <param name="eligible">Which of them count, parallel to them.</param>
-/// <param name="self">This node's place in the node index; -1 for none.</param>
+/// <param name="crowds">Location counts of the slice's replicas and claims.</param>
+/// <param name="candidates">Positions in the node index, ascending.</param>
+/// <param name="scores">The score of each candidate.</param>
+/// <param name="eligible">Whether each candidate is eligible.</param>
+/// <param name="self">This node's position in the node index, or -1.</param>
 internal sealed class CrowdedOrder(Crowds crowds, int[] candidates, ulong[] scores, bool[] eligible, int self)
 {
     private readonly ulong[] _keys = new ulong[scores.Length + 1];
-    // Numbers of candidates by score; the one after the last candidate is this node.
+    // Candidate indexes ordered by score. The index after the last candidate denotes this node.
     private readonly int[] _byScore = new int[scores.Length + 1];
     private readonly int[] _waiting = new int[scores.Length + 1];
     private readonly int[] _ahead = new int[scores.Length];
 
-    /// <summary>Sorts the candidates, and this node among them; must come whenever scores have changed.</summary>
+    /// <summary>Sorts the candidates together with this node. Must be called whenever the scores change.</summary>
     public void Sort(ulong ownScore)
     {
         scores.CopyTo(_keys, 0);
         _keys[^1] = ownScore;
         for (var i = 0; i < _byScore.Length; i++) _byScore[i] = i;
         Array.Sort(_keys, _byScore);
-        // The sort is not stable; between equal scores the node id decides.
+        // The sort is not stable, so break ties by node id.
         for (int start = 0, end; start < _keys.Length; start = end)
         {
             end = start + 1;
@@ -35,7 +34,7 @@ internal sealed class CrowdedOrder(Crowds crowds, int[] candidates, ulong[] scor
         }
     }
 
-    /// <summary>The count with this node's rank, and with what moves it back.</summary>
+    /// <summary>Adds this node's rank to the count, with the location limit that lowers it, if any.</summary>
     public TakerCount Stand(TakerCount count)
     {
         var waiting = Gather();
@@ -57,7 +56,7 @@ internal sealed class CrowdedOrder(Crowds crowds, int[] candidates, ulong[] scor
 
     private int NodeOf(int candidate) => candidate == candidates.Length ? self : candidates[candidate];
 
-    /// <summary>All who could take the slice, this node among them, by score; how many.</summary>
+    /// <summary>Collects the eligible candidates and this node in score order, and returns their number.</summary>
     private int Gather()
     {
         var count = 0;
@@ -67,7 +66,7 @@ internal sealed class CrowdedOrder(Crowds crowds, int[] candidates, ulong[] scor
         return count;
     }
 
-    /// <summary>Those go ahead who are no more crowded than that; true once it is this node's turn.</summary>
+    /// <summary>Ranks the waiting candidates up to a crowding level. Returns true on reaching this node.</summary>
     private bool LetPass(Crowding most, ref int waiting, ref int ahead)
     {
         var left = 0;

@@ -3,10 +3,10 @@ using WeightSwarm.Core.Cluster.Views;
 
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
-/// <summary>Where a candidate would be one copy too many; the order is the preference.</summary>
+/// <summary>Where a candidate would exceed a location limit. Lower values are preferred.</summary>
 internal enum Crowding : byte
 {
-    /// <summary>Nowhere, or it does not say where it is.</summary>
+    /// <summary>Nowhere, or its location is unknown.</summary>
     None,
     /// <summary>In its country.</summary>
     Country,
@@ -16,35 +16,29 @@ internal enum Crowding : byte
     Both,
 }
 
-/// <summary>A place that has its share of a slice's copies, or will have when those in turn before act.</summary>
-/// <param name="Where">"AS3320", or "DE".</param>
-/// <param name="Kind">"AS", or "country".</param>
-/// <param name="Copies">Counted copies and claims in it.</param>
-/// <param name="Most">Its share.</param>
-/// <param name="Target">Of so many wanted copies.</param>
+/// <summary>A location that has reached its share of a slice's replicas, or will once earlier candidates act.</summary>
+/// <param name="Where">The name, such as "AS3320" or "DE".</param>
+/// <param name="Kind">"AS" or "country".</param>
+/// <param name="Copies">Counted replicas and claims at the location.</param>
+/// <param name="Most">The location's limit.</param>
+/// <param name="Target">Target number of replicas.</param>
 internal sealed record PlaceShare(string Where, string Kind, int Copies, int Most, int Target)
 {
-    /// <summary>"AS3320 has or fetches 3 of 3 copies that one AS may have of 5".</summary>
-    public string Words() => $"{Where} has or fetches {Copies} of {Most} copies that one {Kind} may have of {Target}"
-        + (Copies < Most ? ", and others in it come first" : "");
+    /// <summary>Describes the location's count and limit for users.</summary>
+    public string Words() => $"{Where} holds or is fetching {Copies} of {Target} copies (limit per {Kind}: {Most})"
+        + (Copies < Most ? ", and other nodes there rank higher" : "");
 }
 
 /// <summary>
-/// How many copies of one slice lie in each autonomous system and country. One network or one law can take many copies
-/// at once, so of N wanted copies an autonomous system should have at most ceil(N/2), and a country at most ceil(2N/3).
-/// <para>
-/// A copy above these caps counts like any other: they only order the candidates. A count feeds needs and releases;
-/// there, a cap that nobody can meet would make copies without end, or keep owners from having their space back, and
-/// nodes that have heard different things would undo each other's work. In an order a cap relaxes itself: when only
-/// crowded candidates are left, they take the slice, those that are crowded in their country alone before those in a
-/// crowded autonomous system, which is the cap that holds longer.
-/// </para>
-/// <para>
-/// Both are the owner's own word, and that is enough. Who says nothing is never crowded, so a lie gives a node no place
-/// that silence would not give it. Liars who hold, claim or stand before others in a foreign autonomous system use up
-/// its share, so that its own nodes come later for that slice; they still come, and a place in a public order can be
-/// had by other means too (<see cref="Rendezvous"/>). What counts as a copy does not depend on it.
-/// </para>
+/// Counts a slice's replicas per autonomous system and country. One network or one law can remove many replicas at
+/// once, so an autonomous system should have at most ceil(N/2) of them, and a country at most ceil(2N/3). <para> These
+/// limits affect only the ranking; a replica above them still counts. If they affected the count, an unattainable limit
+/// would cause endless replication or block releases, and nodes with different views would undo each other's work. In a
+/// ranking, a limit relaxes by itself: if only crowded candidates remain, they take the slice, those crowded only in
+/// their country before those in a crowded autonomous system. </para> <para> Locations are self-reported, which is
+/// sufficient. A node without a location is never crowded, so lying gains nothing over silence. Liars can use up the
+/// share of another autonomous system and delay its nodes for a slice, but cannot exclude them, and a rank in a public
+/// order can be obtained by other means too (<see cref="Rendezvous"/>). </para>
 /// </summary>
 internal sealed class Crowds
 {
@@ -64,33 +58,35 @@ internal sealed class Crowds
         _marks = new int[_names.Count];
     }
 
-    /// <summary>Null when nobody says where it is: then there is nothing to order by.</summary>
+    /// <summary>Creates the counts, or returns null if no node reports a location.</summary>
     public static Crowds? Of(NodeView[] nodes) =>
         Array.Exists(nodes, n => n.Asn > 0 || n.Country.Length > 0) ? new Crowds(nodes) : null;
 
-    /// <summary>"AS3320".</summary>
+    /// <summary>Formats an autonomous system number as "AS3320".</summary>
     public static string NameOf(uint asn) => string.Create(CultureInfo.InvariantCulture, $"AS{asn}");
 
-    /// <summary>Copies that one autonomous system may have of so many.</summary>
+    /// <summary>Returns the limit per autonomous system for a target.</summary>
     public static int MaxInSystem(int target) => (target + 1) / 2;
 
-    /// <summary>Copies that one country may have of so many.</summary>
+    /// <summary>Returns the limit per country for a target.</summary>
     public static int MaxInCountry(int target) => ((2 * target) + 2) / 3;
 
-    /// <summary>Forgets the slice before, and turns to one of which so many copies are wanted.</summary>
+    /// <summary>Clears the counts and sets the target for the next slice.</summary>
     public void Turn(int target)
     {
         _mark++;
         (_target, _mostInSystem, _mostInCountry) = (target, MaxInSystem(target), MaxInCountry(target));
     }
 
-    /// <summary>Counts a copy or a claim of a node.</summary>
+    /// <summary>Counts a node's replica or claim.</summary>
     public void Add(int node) => Change(node, 1);
 
-    /// <summary>Takes back what was counted for a node.</summary>
+    /// <summary>Reverts <see cref="Add"/>.</summary>
     public void Remove(int node) => Change(node, -1);
 
-    /// <summary>Where one more copy on the node would be too many; -1 stands for a node without a record.</summary>
+    /// <summary>
+    /// Returns the limits that one more replica on a node would exceed. -1 denotes a node without a record.
+    /// </summary>
     public Crowding Of(int node)
     {
         if (node < 0) return Crowding.None;
@@ -99,7 +95,7 @@ internal sealed class Crowds
         return system ? country ? Crowding.Both : Crowding.System : country ? Crowding.Country : Crowding.None;
     }
 
-    /// <summary>The place in which a node is crowded, as it stands now; null where it is not.</summary>
+    /// <summary>Returns the current state of the location in which a node is crowded, or null if it is not.</summary>
     public PlaceShare? Explain(int node, Crowding crowding) => crowding switch
     {
         Crowding.None => null,

@@ -3,29 +3,21 @@ using System.Numerics;
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
 /// <summary>
-/// Minus the binary logarithm of a uniform random number, in integers.
-/// <para>
-/// Throw a dart at the numbers between 0 and 1 and take -log2 of where it lands: the result is exponentially
-/// distributed, and of several such results divided by weights the smallest is each one's with a chance in proportion
-/// to its weight. Weighted rendezvous hashing needs just that, and needs every machine to agree on the last bit, which
-/// a library's floating-point logarithm does not promise. So the logarithm is looked up in a table of 4,096 steps and
-/// interpolated on a straight line between them.
-/// </para>
-/// <para>
-/// Values are Q24.40: 24 bits before the binary point and 40 behind. The straight line lies below the curve by at
-/// most (1/4096)^2 / 8 / ln 2 = 1.075e-8 bits, so that the result is at most that much too large, plus 2^-39 of
-/// rounding. The result never grows where the input grows. Source: the same idea as CRUSH's straw2 (Weil, 2014),
-/// whose 16 bits tie too often among 100,000 candidates.
-/// </para>
+/// Computes the negative binary logarithm of a uniform random number in integer arithmetic. <para> For u uniform in (0,
+/// 1), -log2(u) is exponentially distributed. If several such values are divided by weights, each is the smallest with
+/// a probability proportional to its weight. Weighted rendezvous hashing relies on this, and needs bit-identical
+/// results on every machine, which floating-point logarithms do not guarantee. The logarithm is therefore interpolated
+/// linearly in a table of 4,096 steps. </para> <para> Values are Q24.40 fixed point. The interpolation is below the
+/// curve by at most (1/4096)^2 / 8 / ln 2 = 1.075e-8 bits, so the result is too large by at most that plus 2^-39 of
+/// rounding. The function is non-increasing. The idea is that of CRUSH's straw2 (Weil, 2014), whose 16 bits tie too
+/// often among 100,000 candidates. </para>
 /// </summary>
 internal static class NegLog2
 {
-    /// <summary>Bits behind the binary point.</summary>
+    /// <summary>Number of bits after the binary point.</summary>
     public const int FractionBits = 40;
 
-    /// <summary>
-    /// The largest result: 64, which stands for the input 1 of 2^64 (and for 0, whose logarithm is not a number).
-    /// </summary>
+    /// <summary>The maximum result, 64. Returned for the input 1, and for 0, whose logarithm is undefined.</summary>
     public const ulong Largest = 64UL << FractionBits;
 
     private const int IndexBits = 12;
@@ -35,7 +27,7 @@ internal static class NegLog2
     private static readonly ulong[] Table = BuildTable();
 
     /// <summary>
-    /// -log2(<paramref name="uniform"/> / 2^64) in Q24.40; above 0 for every input, at most <see cref="Largest"/>.
+    /// Returns -log2(<paramref name="uniform"/> / 2^64) in Q24.40: always above 0 and at most <see cref="Largest"/>.
     /// </summary>
     public static ulong Of(ulong uniform)
     {
@@ -50,9 +42,7 @@ internal static class NegLog2
         return Math.Max(1, ((ulong)(zeros + 1) << FractionBits) - log);
     }
 
-    /// <summary>
-    /// log2(1 + i/4096) for i = 0..4096 in Q20.44: four bits more than the result, to round once only.
-    /// </summary>
+    /// <summary>Builds log2(1 + i/4096) for i = 0..4096 in Q20.44. The four guard bits avoid double rounding.</summary>
     private static ulong[] BuildTable()
     {
         var table = new ulong[(1 << IndexBits) + 1];
@@ -62,8 +52,8 @@ internal static class NegLog2
     }
 
     /// <summary>
-    /// The fraction of log2 of a mantissa in [2^63, 2^64), one binary digit for each squaring (Knuth, The Art of
-    /// Computer Programming 1, exercise 1.2.2-25). Rounding errors add up to less than 2^-60.
+    /// Returns the fractional part of log2 of a mantissa in [2^63, 2^64), one bit per squaring (Knuth, The Art of
+    /// Computer Programming 1, exercise 1.2.2-25). The total rounding error is below 2^-60.
     /// </summary>
     private static ulong Log2(ulong mantissa)
     {
