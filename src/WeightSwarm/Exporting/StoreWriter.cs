@@ -4,25 +4,25 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Exporting;
 
-/// <summary>Writes a model's layout into another program's folder. Nothing that is there is replaced.</summary>
-/// <param name="root">That program's folder, absolute.</param>
+/// <summary>Writes a model's layout into another program's folder without replacing existing files.</summary>
+/// <param name="root">Absolute path of that program's folder.</param>
 /// <param name="tree">Opens the folders below it.</param>
 /// <param name="exporter">Exports single files.</param>
 internal sealed class StoreWriter(string root, TargetTree tree, FileExporter exporter)
 {
     private const int MaxTextBytes = 1 << 20;
 
-    /// <summary>The numbers of files that were linked, were copied, and were there before.</summary>
+    /// <summary>Numbers of files that were linked, copied or already present.</summary>
     public sealed record Outcome(int Linked, int Copied, int Kept)
     {
-        /// <summary>Optional texts that exist with other content.</summary>
+        /// <summary>Optional text files that exist with different content.</summary>
         public IReadOnlyList<StoredText> Others { get; init; } = [];
 
         /// <inheritdoc cref="FileExporter.OwnersFilesCopied"/>
         public int OwnersFilesCopied { get; init; }
     }
 
-    /// <summary>Writes what is missing, and verifies what is there.</summary>
+    /// <summary>Writes missing files and verifies existing ones.</summary>
     /// <exception cref="CliException">Another file is in the way, or a file cannot be exported.</exception>
     public Outcome Write(StoreLayout layout, CancellationToken cancellation)
     {
@@ -45,17 +45,17 @@ internal sealed class StoreWriter(string root, TargetTree tree, FileExporter exp
         };
     }
 
-    // A daemon of version 0.1 passes on whatever name a peer has sent.
+    // A version 0.1 daemon passes on names from peers without validating them.
     private string At(string path) => path.Split('/').Any(segment => segment is "" or "." or "..")
         ? throw new CliException(ExitCode.Refused, "bad-name", $"'{path}' would be outside '{root}'")
         : Path.Combine(root, path);
 
-    /// <exception cref="CliException">Another file has the name.</exception>
+    /// <exception cref="CliException">A different file already has this name.</exception>
     private bool IsThere(StoredFile file)
     {
         var path = At(file.Path);
         var link = file.Link.Length > 0 && Exists(At(file.Link)) ? At(file.Link) : null;
-        // The program may have the file already, under another hash.
+        // The program may already have the file under another hash.
         if (link is not null && TargetOf(link) != path) return Accept(file, link);
         return Exists(path) && Accept(file, path) && (link is not null || file.Link.Length == 0);
     }
@@ -72,7 +72,7 @@ internal sealed class StoreWriter(string root, TargetTree tree, FileExporter exp
         FileStamp.Of(at) is { Kind: FileKind.File, Bytes: <= MaxTextBytes }
             && File.ReadAllText(at).Contains(text.Mark, StringComparison.Ordinal));
 
-    /// <summary>True for a dangling link, too.</summary>
+    /// <summary>Also true for a dangling link.</summary>
     private bool Exists(string path) => Inspect(path, at => FileFacts.Of(at) is not null);
 
     private string TargetOf(string link) => Inspect(link, at => new FileInfo(at).LinkTarget) is { } target
@@ -109,5 +109,6 @@ internal sealed class StoreWriter(string root, TargetTree tree, FileExporter exp
     }
 
     private static CliException InTheWay(string path) => new(
-        ExitCode.Refused, "exists", $"'{path}' is there and is another file; move it away, or name another folder");
+        ExitCode.Refused, "exists",
+        $"'{path}' already exists with different content; move it away, or specify another folder");
 }

@@ -2,8 +2,9 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Exporting;
 
-/// <summary>The folders that an export opens and creates. Disposing of it removes those that stayed empty.</summary>
-/// <param name="caller">The user who gets what root creates in folders of root's own; 0: it stays root's.</param>
+/// <summary>The folders that an export opens and creates. Disposing removes created folders that are empty.</summary>
+/// <param name="caller">The user who gets entries that root creates in root-owned folders; 0 leaves them with
+/// root.</param>
 internal sealed class TargetTree(uint caller) : IDisposable
 {
     private readonly Dictionary<string, UserFolder> _open = new(StringComparer.Ordinal)
@@ -20,10 +21,10 @@ internal sealed class TargetTree(uint caller) : IDisposable
     public UserFolder CreateParent(string path) => Open(Path.GetDirectoryName(path)!, create: true)
         ?? throw new IOException($"the folder of '{path}' was removed during the export");
 
-    /// <summary>The user who owns what is created in a folder.</summary>
+    /// <summary>Returns the user who will own entries created in a folder.</summary>
     public uint GetRecipient(UserFolder folder) => folder.User == 0 ? caller : folder.User;
 
-    /// <summary>Gives a new entry to the caller if root has created it as itself.</summary>
+    /// <summary>Transfers a new entry to the invoking user if it was created as root.</summary>
     public void HandOver(UserFolder folder, string name)
     {
         if (folder.User == 0 && caller != 0) FileOwner.Change(folder.At(name), 0, caller);

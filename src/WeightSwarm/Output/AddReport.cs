@@ -5,12 +5,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What <c>add</c> came to.</summary>
+/// <summary>Prints the results of <c>add</c>.</summary>
 internal static class AddReport
 {
-    /// <summary>
-    /// Prints one result as the object itself; several, from the cache of a hub, as a list "models" of such objects.
-    /// </summary>
+    /// <summary>In JSON, a single result is the object itself; several results are a "models" list.</summary>
     public static ExitCode Print(Session session, IReadOnlyList<AddResult> results)
     {
         session.Print("add",
@@ -45,7 +43,7 @@ internal static class AddReport
         foreach (var needed in results.SelectMany(result => result.Needed).Where(NeededText.IsMissing)
             .Where(needed => !results.Any(result => IsSame(result.Model.Name, needed.Model)))
             .DistinctBy(needed => needed.Model))
-            text.Line($"To run, it also needs {NeededText.Name(needed)}: {NeededText.Remedy(needed)}");
+            text.Line($"It also needs {NeededText.Name(needed)}: {NeededText.Remedy(needed)}");
     }
 
     private static void Write(Utf8JsonWriter json, AddResult result)
@@ -69,19 +67,18 @@ internal static class AddReport
         text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, "
             + Plural.Format(model.Slices, "part"));
         text.Facts(result.Facts);
-        text.Fact("Holders", $"{Plural.Format(result.Holders, "node")} online with all of it"
-            + (result.Preserved && !result.Held ? "" : ", this one included"));
+        text.Fact("Holders", $"{Plural.Format(result.Holders, "node")} online with a complete copy"
+            + (result.Preserved && !result.Held ? "" : ", including this one"));
         text.Fact("Copies", result.Proposed
-            ? $"{model.TargetCopies} wanted once a curator accepts it; 'weightswarm proposals' shows what became of it"
-            : $"{model.TargetCopies} wanted; "
-                + $"'weightswarm health {ShellText.Word(model.Name)}' shows how many there are");
+            ? $"{model.TargetCopies} wanted once a curator accepts it; 'weightswarm proposals' shows the status"
+            : $"{model.TargetCopies} wanted; 'weightswarm health {ShellText.Word(model.Name)}' shows how many exist");
         text.Notes(result.Notes);
     }
 
     private static bool IsSame(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
 
     private static string Headline(AddResult result) =>
-        result.Preserved ? "Preserved already, so nothing was fetched:"
-        : result.Held ? "Already served, and unchanged:"
+        result.Preserved ? "Already preserved, so nothing was fetched:"
+        : result.Held ? "Already shared and unchanged:"
         : result.Existing ? "Joined" : result.Proposed ? "Proposed" : "Added";
 }

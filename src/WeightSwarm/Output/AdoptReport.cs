@@ -6,17 +6,16 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What <c>adopt</c> found.</summary>
+/// <summary>Prints the models that <c>adopt</c> found.</summary>
 internal static class AdoptReport
 {
-    /// <summary>Prints all of it.</summary>
     public static ExitCode Print(Session session, SearchResult search, ImmutableArray<AdoptRow> rows)
     {
         session.Print("adopt-scan", json => Write(json, search, rows), text => Write(text, search, rows));
         return ExitCode.Ok;
     }
 
-    /// <summary>The models with a number before each, from 1.</summary>
+    /// <summary>Writes a table of models numbered from 1.</summary>
     public static void WriteNumbered(TextOutput text, ImmutableArray<AdoptRow> rows) =>
         text.Table(TableOf(rows, (row, title) => FormattableString.Invariant($"{rows.IndexOf(row) + 1,2}  {title}")));
 
@@ -29,24 +28,24 @@ internal static class AdoptReport
             text.Line();
         }
         var others = rows.Except(weights).Select(row => row.Title).Distinct().ToList();
-        if (others.Count > 0) text.Line($"Without weights, and so left out: {string.Join(", ", others)}");
+        if (others.Count > 0) text.Line($"Skipped (no weights): {string.Join(", ", others)}");
         var places = string.Join(", ", search.Stores.Select(searched => searched.Store.Path));
-        if (rows.IsEmpty) text.Line($"No models found; looked in {places}");
+        if (rows.IsEmpty) text.Line($"No models found; searched {places}");
         foreach (var (store, problem) in search.Stores.Where(searched => searched.Problem.Length > 0))
             text.Line($"{store.Path} cannot be read ({problem}): try again with sudo");
         foreach (var row in weights.Where(row => row.Reason.Length > 0 && !row.IsShared))
             text.Line($"{row.Title} {row.Reason}");
         foreach (var row in weights.Where(row => row.CanBeShared && (row.HasNoName || row.HasNoLicence)))
             text.Line(row.HasNoName
-                ? $"Nothing says which model {row.Title} is: 'weightswarm add PATH --name ORG/MODEL' adds it"
-                : $"Nothing says the licence of {row.Title}: "
-                    + $"`weightswarm adopt {ShellText.Word(row.Title)} --licence SPDX` shares it");
+                ? $"Cannot identify {row.Title}: add it with 'weightswarm add PATH --name ORG/MODEL'"
+                : $"The licence of {row.Title} is unknown: share it with `weightswarm adopt " +
+                    $"{ShellText.Word(row.Title)} --licence SPDX`");
         foreach (var row in weights.Where(row => row.CanBeShared && row.PrivateReason.Length > 0))
             text.Line(row.SkipNotice);
         foreach (var unreadable in rows.Select(row => row.Standing.Unreadable).Where(why => why.Length > 0).Distinct())
             text.Line(unreadable);
         if (rows.Any(row => row.CanBeShared && row.IsLacking && !row.HasNoName))
-            text.Line("'weightswarm adopt MODEL' shares one where it lies; nothing is copied or changed");
+            text.Line("'weightswarm adopt MODEL' shares a model in place; nothing is copied or changed");
     }
 
     private static Table TableOf(ImmutableArray<AdoptRow> rows, Func<AdoptRow, string, string> titleOf)

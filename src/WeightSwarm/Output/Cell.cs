@@ -4,15 +4,15 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>A piece of text with its style.</summary>
+/// <summary>A table cell's text and style.</summary>
 internal readonly record struct Cell(string Text, Style? Style = null)
 {
     public static implicit operator Cell(string text) => new(text);
 
-    /// <summary>A number, as it is written everywhere.</summary>
+    /// <summary>Formats a number in the invariant culture.</summary>
     public static Cell Of(ulong number) => new(number.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>A risk in its colour; what lacks files is never green.</summary>
+    /// <summary>Formats a risk level in its colour. A model with missing files is never green.</summary>
     public static Cell Risk(string risk, MissingFiles? missing = null) => new(
         MissingText.Beside(risk, missing), risk switch
         {

@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What this node declines, as <c>decline</c>, <c>declined</c> and <c>accept</c> show it.</summary>
+/// <summary>Prints decline rules for <c>decline</c>, <c>declined</c> and <c>accept</c>.</summary>
 internal static class DeclineReport
 {
     public static void Print(string schema, Session session, DeclinedReply reply, Action<TextOutput> text) =>
@@ -18,29 +18,29 @@ internal static class DeclineReport
             },
             text);
 
-    /// <summary>The rule that was just made: what it covers, and what is to be done about what is held of it.</summary>
+    /// <summary>Writes the new rule, the models it matches, and what to do about those already stored.</summary>
     public static void WriteOne(TextOutput text, DeclinedReply reply)
     {
         if (reply.Rules.FirstOrDefault(rule => rule.Number == reply.Number) is not { } made) return;
-        text.Line($"Rule {made.Number}: this node takes nothing of this kind: {made.Words}{Because(made)}.");
+        text.Line($"Rule {made.Number}: this node declines models that match: {made.Words}{Because(made)}.");
         text.Line(made.Models.Count == 0
-            ? "Nothing that is catalogued now falls under it."
-            : $"It covers {Plural.Format(made.Models.Count, "catalogued model")}: {Some(made.Models)}");
+            ? "It matches no catalogued models."
+            : $"It matches {Plural.Format(made.Models.Count, "catalogued model")}: {Some(made.Models)}");
         if (made.Held.Count == 0) return;
         text.Line();
-        text.Line("This node holds some of that already, which stays, counts and is served:");
+        text.Line("This node already stores matching data, which is kept, still counts and is still shared:");
         foreach (var held in made.Held)
             text.Line($"  {held.Model}@{Words.Brief(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
-                + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files in their place" : ""));
+                + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files" : ""));
         if (made.Held.Any(held => !held.InPlace))
-            text.Line("To hand a donated folder over, when others have proved their copies: weightswarm donate 0 PATH");
+            text.Line("To empty a donated folder once other nodes' copies are audited: weightswarm donate 0 PATH");
     }
 
     public static void WriteList(TextOutput text, DeclinedReply reply)
     {
         if (reply.Rules.Count == 0)
         {
-            text.Line("Nothing is declined.");
+            text.Line("No decline rules.");
             return;
         }
         var table = new Table(">RULE", "DECLINES", ">?MODELS", ">?HELD", "REASON");

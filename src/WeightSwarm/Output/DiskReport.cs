@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints what donated disks hold and lack.</summary>
+/// <summary>Prints the models and missing ranges on donated disks.</summary>
 internal static class DiskReport
 {
     public static void Print(
@@ -25,7 +25,7 @@ internal static class DiskReport
             session.Hint("FOUND is estimated from allocated blocks; --verify reads and checks the data.");
     }
 
-    /// <summary>The error of an incomplete restore, with one line for each missing range.</summary>
+    /// <summary>Creates the error for an incomplete restore, with one line per missing range.</summary>
     public static CliException ExplainMissing(
         RestoreResult result, IReadOnlyList<MissingRange> missing, IEnumerable<string> warnings) => new(
         ExitCode.Incomplete, "incomplete",

@@ -4,10 +4,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Donations, as <c>donate</c>, <c>donations</c> and <c>status</c> show them.</summary>
+/// <summary>Prints donations for <c>donate</c>, <c>donations</c> and <c>status</c>.</summary>
 internal static class DonationReport
 {
-    /// <summary>The donations, what is being given up of them, and what lies in their trash.</summary>
+    /// <summary>Prints the donations, the data being released, and the trash.</summary>
     public static void Print(string verb, Session session, DonationsReply reply) => session.Print(
         verb,
         json =>
@@ -45,7 +45,7 @@ internal static class DonationReport
     {
         if (donations.Count == 0)
         {
-            text.Line("No disk space is given yet: `weightswarm donate SIZE`");
+            text.Line("No disk space donated yet. To donate some: `weightswarm donate SIZE`");
             return;
         }
         var table = new Table(

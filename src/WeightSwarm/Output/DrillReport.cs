@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>A trial restore, as <c>restore --drill</c> and <c>health</c> show it.</summary>
+/// <summary>Formats a test restore for <c>restore --drill</c> and <c>health</c>.</summary>
 internal static class DrillReport
 {
     public static void WriteObject(Utf8JsonWriter json, string name, DrillInfo drill)
@@ -18,7 +18,7 @@ internal static class DrillReport
         json.WriteEndObject();
     }
 
-    /// <summary>"ok in 12.3 s", or why not.</summary>
+    /// <summary>Returns "ok in 12.3 s", or the reason for the failure.</summary>
     public static string Text(DrillInfo drill)
     {
         var seconds = string.Create(CultureInfo.InvariantCulture, $"{drill.Milliseconds / 1000m:0.0} s");

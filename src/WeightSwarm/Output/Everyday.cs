@@ -2,13 +2,12 @@ using System.Globalization;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Times as people say them, for sentences.</summary>
+/// <summary>Formats times for use in sentences.</summary>
 internal static class Everyday
 {
-    /// <summary>A moment in the time zone of this machine: "14:05", "tomorrow 14:05", "Tuesday 14:05", "3 May
-    /// 2027".</summary>
-    /// <param name="unixMs">Milliseconds since 1970 UTC.</param>
-    /// <param name="clock">Says what day it is, and where.</param>
+    /// <summary>
+    /// Formats Unix milliseconds in local time: "14:05", "tomorrow 14:05", "Tuesday 14:05", "3 May 2027".
+    /// </summary>
     public static string Time(ulong unixMs, TimeProvider clock)
     {
         var at = TimeZoneInfo.ConvertTime(

@@ -5,12 +5,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What is known of a model's weights.</summary>
+/// <summary>Prints the metadata of a model's weights.</summary>
 internal static class FactsOutput
 {
     /// <summary>
-    /// The object "facts", or null where nobody looked. "parameters" is 0 and "architecture" null where no file says
-    /// them; "bytes" of a dtype is 0 where its size is not known.
+    /// Writes "facts", or null if the files were not inspected. Unknown values are 0 for "parameters" and a dtype's
+    /// "bytes", and null for "architecture".
     /// </summary>
     public static void WriteFacts(this Utf8JsonWriter writer, ModelFactsInfo? facts)
     {
@@ -39,12 +39,12 @@ internal static class FactsOutput
         writer.WriteEndObject();
     }
 
-    /// <summary>The same for people; nothing where nobody looked.</summary>
+    /// <summary>Writes the metadata as text, or nothing if the files were not inspected.</summary>
     public static void Facts(this TextOutput text, ModelFactsInfo? facts)
     {
         if (facts is null) return;
         text.Fact("Weights", $"{Words.OrDash(facts.Architecture)}, "
-            + (facts.Parameters == 0 ? "parameters not known" : $"{Grouped(facts.Parameters)} parameters"));
+            + (facts.Parameters == 0 ? "parameter count unknown" : $"{Grouped(facts.Parameters)} parameters"));
         if (facts.Dtypes.Count > 0) text.Fact("Dtypes", string.Join(", ", facts.Dtypes.Select(Dtype)));
         text.Fact("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{Missing(facts)}");
         text.Fact("Hazards", string.Join(", ", facts.Hazards));

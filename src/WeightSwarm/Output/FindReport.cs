@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>The text of <c>find</c>: of each model how well it is kept, and the command that gets it back.</summary>
+/// <summary>Text output of <c>find</c>: each model's copies and the command that restores it.</summary>
 internal static class FindReport
 {
     public static void Write(TextOutput text, FindReply reply)
@@ -15,26 +15,28 @@ internal static class FindReport
             var model = found.Model;
             text.Line(
                 $"{model.Name}@{Words.Brief(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: {State(found)}");
-            foreach (var file in found.Files) text.Line($"  has {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
+            foreach (var file in found.Files)
+                text.Line($"  contains {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
             if (!found.Watched || found.Copies > 0) text.Line($"  {Command(found)}");
         }
         if (reply.Unread > 0)
-            text.Line($"Not looked into: {Plural.Format(reply.Unread, "model")} whose list of files no node gave now");
+            text.Line(
+                $"Not searched: {Plural.Format(reply.Unread, "model")} with no file list available from any node");
     }
 
     private static string Reason(string by) => by switch
     {
-        "other-revision" => "This revision is not kept, but another is:",
-        "source" => "Kept under another name:",
-        "relative" => "It is not kept itself, but models that were made from it or need it are:",
+        "other-revision" => "This revision is not in the network, but another one is:",
+        "source" => "Found under another name:",
+        "relative" => "This model is not in the network, but these derive from it or need it:",
         _ => "",
     };
 
     private static string State(FoundInfo found) =>
-        !found.Watched ? "other nodes count its copies"
-        : found.Copies == 0 ? "no whole copy is left"
+        !found.Watched ? "other nodes track its copies"
+        : found.Copies == 0 ? "no complete copy is left"
         : $"{(found.Copies == 1 ? "1 copy" : $"{found.Copies} copies")}, {found.Online} online now"
-            + (found.Model.State == "withdrawn" ? "; withdrawn: get it while it is there" : "");
+            + (found.Model.State == "withdrawn" ? "; withdrawn, so restore it while copies remain" : "");
 
     private static string Command(FoundInfo found)
     {

@@ -6,21 +6,20 @@ using Spectre.Console;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Folds text so that it fits a terminal.</summary>
+/// <summary>Wraps text to the terminal width.</summary>
 internal static partial class Folding
 {
-    // Behind these a long name, path or address may go on in the next line.
+    // A long name, path or URL may be broken after these characters.
     private static readonly SearchValues<char> Joints = SearchValues.Create("/-_.,;:&?=@");
 
     /// <summary>
-    /// Columns that a text takes on a terminal: letters of Chinese, Japanese and Korean and emoji take two, accents
-    /// that are put on a letter none.
+    /// Returns the width in terminal columns. CJK characters and emoji take two, combining marks none.
     /// </summary>
     public static int WidthOf(string text) => Ascii.IsValid(text) ? text.Length : text.GetCellWidth();
 
     /// <summary>
-    /// The lines of a text, at most so many columns each. A command stays together where it can, and a number with its
-    /// unit; a word that is too long is parted, behind a slash or dash where it has one.
+    /// Wraps text into lines of at most the given width. Keeps commands together where possible, and numbers with their
+    /// units. Breaks overlong words, preferably after a slash or dash.
     /// </summary>
     public static IReadOnlyList<string> Lines(string text, int columns)
     {
@@ -56,7 +55,7 @@ internal static partial class Folding
         yield return word;
     }
 
-    /// <summary>Where the last letter ends that fits into so many columns; the first letter always does.</summary>
+    /// <summary>Returns the end index of the last character that fits. Always includes the first character.</summary>
     private static int Fitting(string word, int columns)
     {
         var end = StringInfo.GetNextTextElementLength(word);
@@ -69,7 +68,7 @@ internal static partial class Folding
         return end;
     }
 
-    // A command also ends a sentence without quotes, behind a colon.
+    // An unquoted command after a colon at the end of a sentence is also kept together.
     [GeneratedRegex(@"(?<!\S)'[^']+'\S*|(?<!\S)`[^`]+`\S*|(?<=: )weightswarm [^,;]+$|"
         + @"(?<!\S)[\d.]+ [kMGTPE]?i?B\b\S*|\S+")]
     private static partial Regex Quoted();

@@ -4,12 +4,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What <c>health</c> tells people: which models are safe, and what the others lack.</summary>
+/// <summary>Text output of <c>health</c>: which models are safe, and why the others are not.</summary>
 internal sealed class HealthText
 {
     private const int ShortList = 10;
 
-    // With more than that nobody would call a model safe, however many copies are wanted.
+    // A model with a higher annual probability of loss is never shown as safe, whatever its target.
     private const double MaxLossOfSafe = 0.05;
     private const int MaxOriginsTold = 5;
 
@@ -17,22 +17,19 @@ internal sealed class HealthText
     private readonly TimeProvider _clock;
     private readonly ModelNames _names;
 
-    /// <param name="reply">Of the daemon.</param>
-    /// <param name="clock">Says what day it is, and where.</param>
     public HealthText(HealthReply reply, TimeProvider clock)
     {
         (_reply, _clock) = (reply, clock);
         _names = new ModelNames(reply.Models.Select(model => (model.Name, model.Revision)));
     }
 
-    /// <summary>The answer, a row for each model, and what those that are not safe lack.</summary>
+    /// <summary>Writes the summary, one row per model, and remarks on the models that are not safe.</summary>
     public void Write(TextOutput text)
     {
         var now = _clock.GetUtcNow();
         if (_reply.CutOff)
             text.Sentence(
-                "This node reaches no other, and cannot tell what is safe now: `weightswarm doctor`. "
-                + "What follows is what it heard last.");
+                "This node cannot reach any peers, so the following may be out of date. Run `weightswarm doctor`.");
         text.Line(Answer());
         if (_reply.ModelsUnlisted > 0) text.Sentence(UnlistedText.Summarise(_reply.ModelsUnlisted));
         WriteOrigins(text, now);
@@ -47,14 +44,14 @@ internal sealed class HealthText
         foreach (var remark in remarks) text.Sentence($"{Some([.. remark])}: {remark.Key}");
         foreach (var model in _reply.Models) MissingText.Line(text, model.Name, model.Revision, model.Missing);
         foreach (var model in _reply.Models.Where(model => model.LastDrill is not null))
-            text.Sentence($"{NameOf(model)}: last trial restore {Words.Ago(model.LastDrill.AtMs, now)}: "
+            text.Sentence($"{NameOf(model)}: last test restore {Words.Ago(model.LastDrill.AtMs, now)}: "
                 + DrillReport.Text(model.LastDrill));
         if (_reply.WatchedByOthers > 0)
-            text.Sentence($"Other nodes watch {Plural.Format(_reply.WatchedByOthers, "more model")}.");
+            text.Sentence($"Other nodes track {Plural.Format(_reply.WatchedByOthers, "more model")}.");
         if (text.IsWide) WriteBasis(text);
     }
 
-    /// <summary>Models whose origin has changed, the latest news first.</summary>
+    /// <summary>Lists the models whose origin has changed, most recent first.</summary>
     private void WriteOrigins(TextOutput text, DateTimeOffset now)
     {
         var changed = _reply.Models.Where(OriginText.HasChanged).OrderByDescending(m => m.Origin.SinceMs).ToList();
@@ -62,18 +59,19 @@ internal sealed class HealthText
         if (changed.Count > 0) text.Line();
         foreach (var model in changed.Take(told)) text.Sentence($"{NameOf(model)} {OriginText.Change(model, now)}");
         if (changed.Count > told)
-            text.Sentence($"The origin of {changed.Count - told} more has changed: `weightswarm health --wide`");
+            text.Sentence($"The origin of {changed.Count - told} more has changed; see `weightswarm health --wide`");
     }
 
     private string Answer()
     {
         var (all, unsafeOnes) = (_reply.Models.Count, _reply.Models.Count(model => RiskOf(model) != "safe"));
         var cut = _reply.Models.Count(model => model.Missing is not null);
-        var lacks = cut == 0 ? "" : all == 1 ? " It lacks files." : $" {cut} {(cut == 1 ? "lacks" : "lack")} files.";
+        var lacks = cut == 0 ? "" : all == 1
+            ? " It is missing files." : $" {cut} {(cut == 1 ? "is" : "are")} missing files.";
         var answer = (all, unsafeOnes) switch
         {
-            (0, _) when _reply.ModelsUnlisted > 0 => "No catalogued model is here.",
-            (0, _) => "No model is here yet: `weightswarm add ORG/MODEL`",
+            (0, _) when _reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
+            (0, _) => "No models yet. To add one: `weightswarm add ORG/MODEL`",
             (1, 0) => $"The model {(_reply.CutOff ? "was" : "is")} safe.",
             (_, 0) => $"All {all} models {(_reply.CutOff ? "were" : "are")} safe.",
             (1, _) => "The model is not safe.",
@@ -82,7 +80,7 @@ internal sealed class HealthText
         return answer + lacks;
     }
 
-    /// <summary>The risk in one word; but nothing is called safe that will be lost before long.</summary>
+    /// <summary>Returns the risk level, or "not safe" for a safe model with a high probability of loss.</summary>
     private static string RiskOf(ModelHealth model) =>
         model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxLossOfSafe }
             ? "not safe" : model.Risk;
@@ -116,7 +114,7 @@ internal sealed class HealthText
         return table;
     }
 
-    /// <summary>What a model lacks, and what is to be done; nothing for one that is safe and runs.</summary>
+    /// <summary>Returns a model's problems with their remedies; none if it is safe and can run.</summary>
     private IEnumerable<string> RemarksOn(ModelHealth model)
     {
         if (RiskOf(model) != "safe") yield return Lacks(model);
@@ -135,25 +133,25 @@ internal sealed class HealthText
     {
         const string Invite = "invite one with `weightswarm invite`";
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
-        if (model.Counted == 0) return "some part of it is lost. Whoever has it can `weightswarm add` it again";
+        if (model.Counted == 0)
+            return "at least one part is lost. Anyone who has the model can `weightswarm add` it again";
         if (model.NextCopy is { } next) return $"{copies}, {Next(next, isBegun: model.Fetching > 0)}";
         if (model.WantedByNobody.Length > 0)
-            return $"{copies}, and nobody takes another: {model.WantedByNobody}. "
-                + $"More nodes help: {Invite}";
+            return $"{copies}, and no other node can take one: {model.WantedByNobody}. To add a node, {Invite}";
         if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
         return model.Counted < model.TargetCopies
-            ? $"{copies}; `weightswarm why {ShellText.Word(model.Name)}` says what is next"
-            : $"{copies}, which is few for a year; more can be wanted with `weightswarm add --copies`";
+            ? $"{copies}; `weightswarm why {ShellText.Word(model.Name)}` shows what happens next"
+            : $"{copies}, which may not last a year; request more with `weightswarm add --copies`";
     }
 
     private string Next(NextCopyInfo next, bool isBegun)
     {
         if (next.BeginsMs > 0)
-            return $"the next one begins by {Everyday.Time(next.BeginsMs, _clock)}, as {next.WaitsFor}";
-        if (next.BytesDone == 0) return isBegun ? "the next is on its way" : "the next is about to be made";
-        return $"the next is on its way, {ByteSize.FormatCompact(next.BytesDone)} of " +
+            return $"the next one starts by {Everyday.Time(next.BeginsMs, _clock)}, because {next.WaitsFor}";
+        if (next.BytesDone == 0) return isBegun ? "the next one is in progress" : "the next one is about to start";
+        return $"the next one is in progress, {ByteSize.FormatCompact(next.BytesDone)} of " +
             $"{ByteSize.FormatCompact(next.Bytes)}"
-            + (next.ExpectedMs == 0 ? "" : $", and there at about {Everyday.Time(next.ExpectedMs, _clock)}");
+            + (next.ExpectedMs == 0 ? "" : $", expected around {Everyday.Time(next.ExpectedMs, _clock)}");
     }
 
     private string NameOf(ModelHealth model) => _names.Of(model.Name, model.Revision);
@@ -165,10 +163,10 @@ internal sealed class HealthText
     {
         text.Line();
         text.Sentence(
-            "A copy counts while its holder says that it holds it, and has proved so when it was asked; copies in one "
-            + "home or with one provider count as one. A model has as many copies as that part of it which has the "
-            + "fewest. Checked copies are this node's own, and those that were proved lately. The place that a "
-            + "model came from is never a copy: these are the copies that there would be if it vanished today.");
+            "A copy counts while its holder reports it and passes audits; by default, copies that share a subnet, " +
+            "operator or site count as one. A model has as many copies as its least replicated part. CHECKED counts " +
+            "this node's own copies and recently audited ones. The origin never counts as a copy, so these figures " +
+            "would hold if it vanished today.");
         if (_reply.Lifetime is { } lifetime) text.Sentence(LossText.Basis(lifetime));
     }
 }

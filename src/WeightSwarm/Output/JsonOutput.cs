@@ -4,14 +4,14 @@ using System.Text.Json;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Prints one JSON object: snake_case keys, sizes in bytes, times in ISO 8601, UTC; unknown is null.</summary>
+/// <summary>Writes JSON output: snake_case keys, sizes in bytes, times in ISO 8601 UTC, null for unknown.</summary>
 internal static class JsonOutput
 {
-    // Relaxed: people read it too, and it is never put into HTML.
+    // Relaxed escaping keeps the output readable; it is never embedded in HTML.
     private static readonly JsonWriterOptions _options =
         new() { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>An object that starts with its schema, such as <c>weightswarm.ls/1</c>.</summary>
+    /// <summary>Writes an object that starts with its schema, such as <c>weightswarm.ls/1</c>.</summary>
     public static void Write(TextWriter destination, string schema, Action<Utf8JsonWriter> fields) =>
         WriteObject(destination, writer =>
         {
@@ -19,7 +19,6 @@ internal static class JsonOutput
             fields(writer);
         });
 
-    /// <summary>The form of an error.</summary>
     public static void WriteError(
         TextWriter destination, string code, string message, IReadOnlyList<string> details) =>
         WriteObject(destination, writer =>
@@ -31,7 +30,6 @@ internal static class JsonOutput
             writer.WriteEndObject();
         });
 
-    /// <summary>An array of objects.</summary>
     public static void WriteObjects<T>(
         this Utf8JsonWriter writer, string name, IEnumerable<T> items, Action<Utf8JsonWriter, T> fields)
     {
@@ -45,7 +43,6 @@ internal static class JsonOutput
         writer.WriteEndArray();
     }
 
-    /// <summary>An array of strings.</summary>
     public static void WriteStrings(this Utf8JsonWriter writer, string name, IEnumerable<string> items)
     {
         writer.WriteStartArray(name);
@@ -53,18 +50,18 @@ internal static class JsonOutput
         writer.WriteEndArray();
     }
 
-    /// <summary>A string, or null when it is empty, which is how the protocol says "none".</summary>
+    /// <summary>Writes a string, or null if it is empty (the protocol's "none").</summary>
     public static void WriteOptional(this Utf8JsonWriter writer, string name, string value) =>
         writer.WriteString(name, value.Length == 0 ? null : value);
 
-    /// <summary>A number, or null for 0 where that is how the protocol says "none".</summary>
+    /// <summary>Writes a number, or null for 0 (the protocol's "none").</summary>
     public static void WriteOptional(this Utf8JsonWriter writer, string name, uint value)
     {
         if (value > 0) writer.WriteNumber(name, value);
         else writer.WriteNull(name);
     }
 
-    /// <summary>A time from Unix milliseconds, or null for 0, which is how the protocol says "not known".</summary>
+    /// <summary>Writes Unix milliseconds as a time, or null for 0 (the protocol's "unknown").</summary>
     public static void WriteTime(this Utf8JsonWriter writer, string name, ulong unixMs) =>
         writer.WriteString(name, unixMs == 0 ? null : Words.IsoTime(unixMs));
 

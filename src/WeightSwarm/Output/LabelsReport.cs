@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>The labels of a node, and who shares them.</summary>
+/// <summary>Prints a node's labels and how many other nodes share them.</summary>
 internal static class LabelsReport
 {
     public static void Print(Session session, LabelsReply reply) => session.Print(
@@ -30,14 +30,15 @@ internal static class LabelsReport
         text.Fact("Country", With(reply.Country, reply.OthersInCountry));
         text.Line(reply.Domains switch
         {
-            "subnet" => "Copies on nodes with the same operator, at one site or in one home network count as one.",
-            "node" => "In this network every node counts by itself; labels are only told.",
-            _ => "Labels are told once this node is in a network.",
+            "subnet" => "Copies on nodes with the same operator, site or subnet count as one.",
+            "node" => "In this network every node counts as independent; labels are informational only.",
+            _ => "Labels are published once this node joins a network.",
         });
         if (reply.Domains == "subnet")
-            text.Line("At most half of the copies are to be with one internet provider, two thirds in one country.");
+            text.Line("The network aims for at most half of the copies with one internet provider, and two thirds in " +
+                "one country.");
     }
 
     private static string With(string label, uint others) => label.Length == 0 ? "-"
-        : others == 0 ? label : $"{label} (as {Plural.Format(others, "other node")})";
+        : others == 0 ? label : $"{label} (shared with {Plural.Format(others, "other node")})";
 }

@@ -4,14 +4,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Bandwidth limits, as <c>limits</c> and <c>status</c> show them.</summary>
+/// <summary>Prints bandwidth limits for <c>limits</c> and <c>status</c>.</summary>
 internal static class LimitsReport
 {
     public static void Print(Session session, LimitsReply reply) => session.Print(
         "limits", json => WriteFields(json, reply),
         text => WriteText(text, reply, session.Terminal.Clock));
 
-    /// <summary>What holds now, as an object, 0 for unlimited; nothing when a daemon did not say.</summary>
+    /// <summary>Writes the current limits (0 for unlimited), or nothing if the daemon did not report them.</summary>
     public static void WriteInForce(Utf8JsonWriter json, string name, LimitsInForce? limits)
     {
         if (limits is null) return;
@@ -24,7 +24,7 @@ internal static class LimitsReport
         json.WriteEndObject();
     }
 
-    /// <summary>"2 MB/s up, unlimited down", and for how long.</summary>
+    /// <summary>Formats the current limits, such as "2 MB/s up, unlimited down", and when they change.</summary>
     public static string Text(LimitsInForce limits, TimeProvider clock)
     {
         if (limits.Up == 0 && limits.Down == 0 && limits.NextChangeMs == 0) return "none";
@@ -62,15 +62,15 @@ internal static class LimitsReport
         }
         text.Line($"In force: {Text(reply.InForce ?? new LimitsInForce(), clock)}");
         if (reply.Rules.Any(rule => rule.When.Count > 0))
-            text.Line($"Times are those of this machine ({reply.InForce?.TimeZone}).");
+            text.Line($"Times are in this machine's time zone ({reply.InForce?.TimeZone}).");
     }
 
-    /// <summary>Who set a rule: `limits clear` lifts those of commands alone.</summary>
+    /// <summary>Returns a rule's source. <c>limits clear</c> removes only rules set by a command.</summary>
     private static string From(LimitRuleInfo rule) => rule.IsConfigured ? "configuration" : "command";
 
     private static string Rate(ulong rate) => rate == 0 ? "unlimited" : $"{ByteSize.FormatCompact(rate)}/s";
 
-    /// <summary>0 is unlimited, null leaves it to the next rule.</summary>
+    /// <summary>0 means unlimited; null defers to the next rule.</summary>
     private static void WriteRate(Utf8JsonWriter json, string name, bool said, ulong rate)
     {
         if (said) json.WriteNumber(name, rate);

@@ -4,28 +4,28 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>The chance of loss within a year, as <c>health</c> shows it.</summary>
+/// <summary>Formats the probability of loss within a year for <c>health</c>.</summary>
 internal static class LossText
 {
     private const double Least = 1e-9;
 
-    /// <summary>"1 in 40,000"; a dash where it is not estimated.</summary>
+    /// <summary>Returns text such as "1 in 40,000", or a dash if there is no estimate.</summary>
     public static string Of(ModelHealth model) =>
         !model.HasLossWithinAYear ? "-" : model.Risk == "lost" ? "lost now" : Of(model.LossWithinAYear);
 
-    /// <summary>Two figures at most, for a chance from 0 to 1: the estimate is no better.</summary>
+    /// <summary>Formats a probability (0 to 1) with at most two significant digits, the estimate's precision.</summary>
     public static string Of(double chance) =>
         chance < Least ? "less than 1 in 1,000,000,000"
         : chance < 0.095 ? $"1 in {Number(Rounded(1 / chance))}"
         : chance < 0.995 ? $"{Number(Math.Round(100 * chance))} in 100"
         : "almost certain";
 
-    /// <summary>What the chances rest on.</summary>
+    /// <summary>Describes the assumptions behind the estimate.</summary>
     public static string Basis(LifetimeInfo lifetime) => lifetime.Days == 0
         ? $"Chance of loss: {lifetime.Words}"
         : $"Chance of loss: {lifetime.Words}, independently of others; see docs/internals/durability.md";
 
-    /// <summary>The same for programs; nothing when a daemon did not say.</summary>
+    /// <summary>Writes the assumptions as JSON, or nothing if the daemon did not report them.</summary>
     public static void WriteLifetime(Utf8JsonWriter json, LifetimeInfo? lifetime)
     {
         if (lifetime is null) return;

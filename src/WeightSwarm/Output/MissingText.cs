@@ -4,10 +4,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>That a model lacks weight files, in the same words wherever models are listed.</summary>
+/// <summary>Describes missing weight files consistently wherever models are listed.</summary>
 internal static class MissingText
 {
-    /// <summary>A remark on a model that is, or may be, only part of its commit; empty for any other.</summary>
+    /// <summary>
+    /// Returns a remark if a model has, or may have, only some of its commit's files; otherwise empty.
+    /// </summary>
     public static string DescribeExtent(string extent, string name, string revision)
     {
         // A selection's revision is its commit, a plus sign and a suffix.
@@ -15,29 +17,29 @@ internal static class MissingText
         return extent switch
         {
             "selection" => $"only some files of the commit are kept; {add} adds the whole repository",
-            "unconfirmed" => $"may lack files of the commit; {add} checks that, and adds them",
+            "unconfirmed" => $"may be missing files from the commit; {add} checks and adds them",
             _ => "",
         };
     }
 
-    /// <summary>What stands beside a state or a risk.</summary>
+    /// <summary>The label appended to a state or risk level.</summary>
     public const string Word = "incomplete";
 
     private const int MaxNamed = 3;
 
-    /// <summary>The fields "incomplete" and "missing"; the latter has the names that are known.</summary>
+    /// <summary>Writes "incomplete" and "missing", which lists the known file names.</summary>
     public static void Write(Utf8JsonWriter writer, MissingFiles? missing)
     {
         writer.WriteBoolean("incomplete", missing is not null);
         writer.WriteStrings("missing", missing?.Paths ?? []);
     }
 
-    /// <summary>A state or risk, followed by the word where files lack.</summary>
+    /// <summary>Appends the label to a state or risk level if files are missing.</summary>
     public static string Beside(string state, MissingFiles? missing) => missing is null ? state : $"{state}, {Word}";
 
-    /// <summary>"missing: a.safetensors and 2 more".</summary>
-    /// <param name="count">How many lack; at least 1.</param>
-    /// <param name="names">Of those whose names are known.</param>
+    /// <summary>Returns text such as "missing: a.safetensors and 2 more".</summary>
+    /// <param name="count">Number of missing files; at least 1.</param>
+    /// <param name="names">The names that are known.</param>
     public static string Files(uint count, IEnumerable<string> names)
     {
         var named = names.Take(MaxNamed).ToList();
@@ -45,7 +47,7 @@ internal static class MissingText
         return $"missing: {string.Join(", ", named)}{(count > named.Count ? $" and {count - named.Count} more" : "")}";
     }
 
-    /// <summary>A line about one model; none where no file lacks.</summary>
+    /// <summary>Writes a line about a model's missing files, if it has any.</summary>
     public static void Line(TextOutput text, string name, string revision, MissingFiles? missing)
     {
         if (missing is null) return;

@@ -3,10 +3,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>The JSON fields of what several verbs print.</summary>
+/// <summary>Writes the JSON fields of a model, shared by several commands.</summary>
 internal static class ModelFields
 {
-    /// <summary>The fields of one catalogued model.</summary>
     public static void Write(Utf8JsonWriter writer, ModelInfo model)
     {
         writer.WriteString("name", model.Name);
@@ -31,7 +30,6 @@ internal static class ModelFields
         writer.WriteOptional("extent", model.Extent);
     }
 
-    /// <summary>The fields of one of its files.</summary>
     public static void WriteFile(Utf8JsonWriter writer, V1.FileInfo file)
     {
         writer.WriteString("path", file.Path);
@@ -39,7 +37,7 @@ internal static class ModelFields
         writer.WriteOptional("sha256", file.Sha256);
     }
 
-    /// <summary>The model in an object of its own.</summary>
+    /// <summary>Writes the fields in a nested "model" object.</summary>
     public static void WriteObject(Utf8JsonWriter writer, ModelInfo model)
     {
         writer.WriteStartObject("model");
