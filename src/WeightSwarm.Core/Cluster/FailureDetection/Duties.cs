@@ -5,14 +5,14 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Cluster.FailureDetection;
 
 /// <summary>
-/// Whom this node monitors, kept up as nodes come: each that comes is weighed against the few duties there are, and
-/// once as a subject of its own. Only when one has gone are all counted again.
+/// The nodes that this node monitors. Updated incrementally: a new node is compared against the few current subjects,
+/// and considered once as a subject itself. Only a departure requires a full rebuild.
 /// </summary>
 internal sealed class Duties(NodeId self)
 {
     private readonly Monitors.Member _self = new(self);
     private readonly List<Monitors.Member> _members = [];
-    // By subject: how many of its monitors come before this node; fewer than Monitors.PerNode.
+    // For each subject, the number of monitors ranked ahead of this node; less than Monitors.PerNode.
     private readonly SortedDictionary<NodeId, int> _ahead = [];
     private bool _isMember;
 
@@ -25,7 +25,7 @@ internal sealed class Duties(NodeId self)
     public IReadOnlyList<NodeId> MonitorsOf(NodeId subject) =>
         Monitors.Of(subject, CollectionsMarshal.AsSpan(_members));
 
-    /// <summary>Begins anew.</summary>
+    /// <summary>Recomputes all subjects.</summary>
     public void Count(IEnumerable<NodeId> nodes, IReadOnlyCollection<NodeId> reachable)
     {
         _members.Clear();
@@ -35,7 +35,7 @@ internal sealed class Duties(NodeId self)
         foreach (var node in nodes) Consider(node);
     }
 
-    /// <summary>Takes in one that came, or gained an address; false when all must be counted anew.</summary>
+    /// <summary>Applies a node that joined or gained an address; returns false if a rebuild is needed.</summary>
     public bool TryTake(Arrival arrival)
     {
         if (arrival.Node == self && arrival.GainedAddress) return false;

@@ -5,15 +5,15 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.FailureDetection;
 
 /// <summary>
-/// Who watches whom: the eight nodes with the best rendezvous score for ("mon", subject). Every node computes the same
-/// answer from the same membership, and the loss of a node moves only the duties that it had.
+/// Selects a node's monitors: the eight nodes with the best rendezvous score for ("mon", subject). Nodes with the same
+/// membership compute the same result, and losing a node reassigns only its own subjects.
 /// </summary>
 internal static class Monitors
 {
-    /// <summary>Monitors of each node.</summary>
+    /// <summary>Number of monitors per node.</summary>
     public const int PerNode = 8;
 
-    /// <summary>A node that may be a monitor, with the half of its score that does not depend on the subject.</summary>
+    /// <summary>A candidate monitor, with the subject-independent part of its score.</summary>
     internal readonly record struct Member(NodeId Node, ulong Mixed)
     {
         public Member(NodeId node)
@@ -21,7 +21,7 @@ internal static class Monitors
         {
         }
 
-        /// <summary>Whether this one comes before another in the order of a subject.</summary>
+        /// <summary>Whether this member ranks ahead of another for a subject.</summary>
         public bool IsAhead(NodeId subject, Member other)
         {
             var (mine, its) = (Score(subject, this), Score(subject, other));
@@ -53,7 +53,7 @@ internal static class Monitors
         return monitors;
     }
 
-    /// <summary>How many members come before one in the order of a subject; counting stops at eight.</summary>
+    /// <summary>Counts the members that rank ahead of the given one for a subject, up to eight.</summary>
     internal static int Ahead(NodeId subject, Member one, ReadOnlySpan<Member> members)
     {
         var (mine, ahead) = (Score(subject, one), 0);

@@ -7,13 +7,13 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.FailureDetection;
 
 /// <summary>
-/// This node as a monitor: for each node that it watches, it notices silence and tells the network, once per change. A
-/// node that has just started, is not well, or hears nobody at all says nothing: the fault is more likely its own. A
-/// new duty begins with the same patience, since the subject has yet to connect.
+/// Monitors this node's subjects and publishes an observation whenever one falls silent or returns. A node that has
+/// just started, is degraded or hears from no peer reports nobody as down, because the fault is probably its own. A new
+/// subject gets a full timeout, since it has yet to connect.
 /// </summary>
 internal sealed class Watch(NodeId self, LivenessState liveness, Patience patience, Members members)
 {
-    // What was last published of a node, and when.
+    // The last observation published about each node, and when.
     private readonly SortedDictionary<NodeId, (bool Down, long AtMs)> _last = [];
     private readonly SortedDictionary<NodeId, IReadOnlyList<NodeId>> _monitors = [];
     private IReadOnlyList<NodeId>? _ownMonitors;
@@ -25,22 +25,19 @@ internal sealed class Watch(NodeId self, LivenessState liveness, Patience patien
     private long _membership = -1, _departures = -1, _stillUntilMs = long.MinValue, _dueMs = long.MinValue;
     private const long LongestTtlMs = 86_400_000;
 
-    /// <summary>What is to be published of a node.</summary>
-    /// <param name="Subject">Of whom.</param>
-    /// <param name="Body">Whether it is silent, and since when.</param>
-    /// <param name="TtlMs">How long that is to stand.</param>
+    /// <summary>An observation to publish, with its lease.</summary>
     public sealed record Change(NodeId Subject, V1.Observation Body, long TtlMs);
 
-    /// <summary>A node that this one watches, since when, and when it was last heard.</summary>
+    /// <summary>A monitored node and the time at which monitoring started.</summary>
     private sealed record Watched(Pulse Pulse, long SinceMs)
     {
         public long HeardMs => Math.Max(Pulse.SeenMs, SinceMs);
     }
 
-    /// <summary>Whom this node watches, in order; made anew only when that changes.</summary>
+    /// <summary>The monitored nodes, ordered by id. Cached until the set changes.</summary>
     private Watched[] All => _all ??= [.. _watched.Values];
 
-    /// <summary>The monitors of a node; computed anew only when the membership changes.</summary>
+    /// <summary>Returns the monitors of a node. Cached until the membership changes.</summary>
     public IReadOnlyList<NodeId> MonitorsOf(NodeId subject)
     {
         NoteMembership();
@@ -50,26 +47,24 @@ internal sealed class Watch(NodeId self, LivenessState liveness, Patience patien
         return monitors;
     }
 
-    /// <summary>Whether this node and another are monitor and subject, whichever way round.</summary>
+    /// <summary>Whether either of this node and the other monitors the other.</summary>
     public bool IsTied(NodeId other) => _watched.ContainsKey(other) || MonitorsOf(self).Contains(other);
 
-    /// <summary>What this node said before it restarted, to be renewed or taken back.</summary>
+    /// <summary>Restores an observation from before a restart, so that it is renewed or withdrawn.</summary>
     public void Recall(NodeId subject, bool down) =>
         (_last[subject], _stillUntilMs) = ((down, long.MinValue), long.MinValue);
 
-    /// <summary>What is said of those who are down is said once more.</summary>
+    /// <summary>Schedules all down observations for republishing.</summary>
     public void PublishAgain()
     {
         foreach (var subject in _last.Keys.ToList()) _last[subject] = (_last[subject].Down, long.MinValue);
         _stillUntilMs = long.MinValue;
     }
 
-    /// <summary>Notices who has fallen silent, and who is back.</summary>
-    /// <param name="pace">That of the network.</param>
-    /// <param name="now">The time.</param>
-    /// <param name="mayJudge">False: it takes nobody for silent now.</param>
-    /// <param name="hearsSomebody">Whether any peer has an open stream.</param>
-    /// <returns>The observations to publish.</returns>
+    /// <summary>
+    /// Returns the observations to publish for subjects that fell silent or returned. No subject is reported as down
+    /// unless <paramref name="mayJudge"/> is set and some peer has an open stream.
+    /// </summary>
     public IReadOnlyList<Change> Update(Pace pace, Instant now, bool mayJudge, bool hearsSomebody)
     {
         NoteMembership();
@@ -91,8 +86,8 @@ internal sealed class Watch(NodeId self, LivenessState liveness, Patience patien
     }
 
     /// <summary>
-    /// How many of the nodes that this node watches it hears, and how many it watches. Those on probation are left out:
-    /// a crowd of them that keeps silent would make this node believe itself deaf.
+    /// Counts the monitored nodes and those that are responding. Nodes on probation are excluded, or a large number of
+    /// silent ones could convince this node that it is cut off.
     /// </summary>
     public (int Reached, int Watched) Reach(Instant now, Pace pace)
     {
@@ -106,20 +101,22 @@ internal sealed class Watch(NodeId self, LivenessState liveness, Patience patien
         return (reached, all);
     }
 
-    /// <summary>This node's local health.</summary>
+    /// <summary>This node's local health score.</summary>
     public int Health
     {
         get => patience.Health;
         set
         {
             if (value == patience.Health) return;
-            // Another patience has other ends.
+            // The timeout depends on the score, so the cached deadline is invalid.
             (patience.Health, _stillUntilMs) = (value, long.MinValue);
         }
     }
 
-    /// <summary>The same as it was left by the last tick, or later: whoever was heard since has moved it. Now when
-    /// somebody has fallen silent.</summary>
+    /// <summary>
+    /// Returns the deadline from the last tick, postponed by any frames received since, or the current time if a
+    /// subject has fallen silent.
+    /// </summary>
     public long MovedDueMs(Pace pace, Instant now)
     {
         if (now.MonotonicMs < _dueMs || _stillUntilMs == long.MinValue) return _dueMs;
@@ -127,8 +124,9 @@ internal sealed class Watch(NodeId self, LivenessState liveness, Patience patien
         return _stillUntilMs == long.MinValue ? now.MonotonicMs : due;
     }
 
-    /// <summary>When (monotonic) there will be something to say, if nothing is heard until then; asked after a
-    /// tick.</summary>
+    /// <summary>
+    /// Returns the monotonic time of the next observation, assuming that no frames arrive. Call after a tick.
+    /// </summary>
     public long NextDueMs(Pace pace, Instant now) => _dueMs = FindDueMs(pace, now);
 
     private long FindDueMs(Pace pace, Instant now)
@@ -143,11 +141,11 @@ internal sealed class Watch(NodeId self, LivenessState liveness, Patience patien
             var last = _last.GetValueOrDefault(watched.Pulse.Node);
             isStill &= !last.Down && !IsSilent(watched, pace, now);
             if (last.Down) due = Math.Min(due, last.AtMs == long.MinValue ? now.MonotonicMs : last.AtMs + renewMs);
-            // Silence that cannot be told now is told when the quiet ends, or when somebody is heard. What was told
-            // already counts for this node's own health again when its patience ends.
+            // Silence that cannot be reported now is reported when the quiet period ends or a peer is heard. A subject
+            // already reported counts against local health again when its timeout ends.
             if (!IsSilent(watched, pace, now)) due = Math.Min(due, watched.HeardMs + patience.SilenceMs(pace));
         }
-        // Who is heard until then only moves it; who is silent, or was, may be heard at any time.
+        // Frames from responsive subjects only postpone the deadline, but a silent one may return at any time.
         _stillUntilMs = isStill ? due : long.MinValue;
         return due;
     }
@@ -155,8 +153,9 @@ internal sealed class Watch(NodeId self, LivenessState liveness, Patience patien
     private bool IsSilent(Watched watched, Pace pace, Instant now) =>
         now.MonotonicMs - watched.HeardMs >= patience.SilenceMs(pace);
 
-    /// <summary>More patience than before, when this node doubts itself, brings nobody back: only a sign of life
-    /// does.</summary>
+    /// <summary>
+    /// A longer timeout due to poor local health does not mark a subject as up again; only a frame does.
+    /// </summary>
     private bool IsSilentStill(NodeId subject, Watched watched) =>
         _last.GetValueOrDefault(subject) is { Down: true } last && watched.HeardMs <= last.AtMs;
 
@@ -164,7 +163,7 @@ internal sealed class Watch(NodeId self, LivenessState liveness, Patience patien
     {
         var ttlMs = Math.Min(pace.LeaseTtlMs, LongestTtlMs);
         var last = _last.GetValueOrDefault(subject);
-        // Transitions only, but for a node that stays down the word is renewed before its lease ends.
+        // Publish only transitions, but renew a down observation before its lease ends.
         var fresh = last.AtMs != long.MinValue && now.MonotonicMs - last.AtMs < ttlMs / 2;
         if (last.Down == down && (!down || fresh)) return null;
         _last[subject] = (down, now.MonotonicMs);
@@ -174,7 +173,7 @@ internal sealed class Watch(NodeId self, LivenessState liveness, Patience patien
         return new Change(subject, body, ttlMs);
     }
 
-    /// <summary>Takes over who has come and gone.</summary>
+    /// <summary>Applies membership changes.</summary>
     public void NoteMembership()
     {
         if (members.Version == _membership) return;

@@ -2,8 +2,5 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Cluster.Membership;
 
-/// <summary>A node that has come into the view, or has gained an address.</summary>
-/// <param name="Node">Which.</param>
-/// <param name="IsNew">No record of it was known before.</param>
-/// <param name="GainedAddress">It gives an address, and did not before.</param>
+/// <summary>A node that joined the view (<paramref name="IsNew"/>) or published an address after having none.</summary>
 internal readonly record struct Arrival(NodeId Node, bool IsNew, bool GainedAddress);

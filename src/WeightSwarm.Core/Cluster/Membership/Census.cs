@@ -6,11 +6,11 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
-/// Since when this node knows each member, and which members are admitted. Keys cost nothing, time and addresses do: a
-/// member is on probation until this node has known it for three weeks, and of one network only so many are admitted
-/// (<see cref="GroupCaps"/>). Who was a member already when this node came, or soon after, is not judged: a node that
-/// has just joined knows nobody's age, and in a new network everybody is new. A network whose policy has the rule
-/// "node" is private, and has neither probation nor caps.
+/// Tracks how long each member has been known and which members are admitted. Keys are free, but time and addresses are
+/// not: a member is on probation for its first three weeks, and each address range has a member limit
+/// (<see cref="GroupCaps"/>). Members seen when this node joined, or soon after, skip probation, because a new node
+/// knows nobody's age and in a new network every node is new. With the domain rule "node", neither probation nor the
+/// limits apply.
 /// </summary>
 internal sealed class Census(NodeId self)
 {
@@ -24,21 +24,20 @@ internal sealed class Census(NodeId self)
 
     private bool IsOpen => _policy is { Domains: DomainRule.Subnet };
 
-    /// <summary>Members that are one too many of their network.</summary>
+    /// <summary>Number of members that exceed the limit of their address range.</summary>
     public int Over => _caps.Over;
 
-    /// <summary>A node was known in an earlier run; this node itself since when it is in the network.</summary>
-    /// <param name="node">Whom.</param>
-    /// <param name="firstMs">Monotonic, perhaps long before the start.</param>
+    /// <summary>
+    /// Restores when a node was first seen or, for this node, when it joined. The time is monotonic and may be long
+    /// before startup.
+    /// </summary>
     public void Knew(NodeId node, long firstMs)
     {
         if (node == self) _beganMs = firstMs;
         else if (_known.Count < MaxKnown) _known[node] = (firstMs, firstMs);
     }
 
-    /// <summary>
-    /// The charter is there, or another one: who is admitted is decided anew, the longest known first.
-    /// </summary>
+    /// <summary>Applies a new charter's policy and recomputes admission, longest-known members first.</summary>
     public void Rule(Policy policy)
     {
         _policy = policy;
@@ -68,11 +67,11 @@ internal sealed class Census(NodeId self)
         }
     }
 
-    /// <summary>A member's record came, the first or another.</summary>
+    /// <summary>Handles a member's first or updated node record.</summary>
     public void Came(NodeId node, IReadOnlyList<IPAddress> addresses, Instant now)
     {
         _beganMs ??= now.MonotonicMs;
-        // A private network, of ten thousand nodes perhaps, asks nothing of this.
+        // The rule "node" needs no tracking, and such a network may have ten thousand nodes.
         if (node == self || _policy is not null && !IsOpen) return;
         if (_known.TryGetValue(node, out var known)) _known[node] = known with { LastMs = now.MonotonicMs };
         else Meet(node, now);
@@ -80,18 +79,19 @@ internal sealed class Census(NodeId self)
         if (IsOpen) _caps.Join(node, addresses);
     }
 
-    /// <summary>A member's lease is over; who is admitted in its place.</summary>
+    /// <summary>Removes a member whose lease ended, and returns the members admitted in its place.</summary>
     public IReadOnlyList<NodeId> Left(NodeId node)
     {
         _members.Remove(node);
         return IsOpen ? _caps.Leave(node) : [];
     }
 
-    /// <summary>Whether a member counts, is passed on and is dialled.</summary>
+    /// <summary>Whether a member is counted and dialled, and has its records broadcast.</summary>
     public bool IsAdmitted(NodeId node) => !_caps.IsOver(node);
 
-    /// <summary>Until when (monotonic) a member is on probation; null for one that never was, or is this
-    /// node.</summary>
+    /// <summary>
+    /// Returns the monotonic end of a member's probation; null for this node or a member that never had one.
+    /// </summary>
     public long? YoungUntilMs(NodeId node)
     {
         if (!IsOpen || node == self || _beganMs is not { } began) return null;
@@ -100,14 +100,15 @@ internal sealed class Census(NodeId self)
             : first == long.MaxValue ? first : first + _policy.Pace.ProbationMs;
     }
 
-    /// <summary>Since when (monotonic) this node knows a member; the end of time for one that it cannot
-    /// remember.</summary>
+    /// <summary>
+    /// Returns the monotonic time at which a member was first seen; the maximum value if it is not tracked.
+    /// </summary>
     public long FirstMs(NodeId node) => _known.TryGetValue(node, out var known) ? known.FirstMs : long.MaxValue;
 
     private void Meet(NodeId node, Instant now)
     {
         if (_known.Count >= MaxKnown) ForgetLost(now);
-        // Whoever comes in such a crowd stays on probation; those known before are not forgotten for it.
+        // If the table is still full, the new node stays on probation rather than evicting a known one.
         if (_known.Count < MaxKnown) _known.Add(node, (now.MonotonicMs, now.MonotonicMs));
     }
 

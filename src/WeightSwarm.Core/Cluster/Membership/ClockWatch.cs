@@ -6,23 +6,24 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
-/// Whether this node may trust its wall clock. Tickets and deadlines are times of day; a node whose clock was set, or
-/// is far from its peers', releases nothing until that is over. Peers say their time with every pong; a majority
-/// decides, so that a single liar cannot.
+/// Decides whether this node can trust its wall clock. Tickets and deadlines are wall-clock times, so a node releases
+/// nothing while its clock has recently jumped or differs from its peers'. Peers report their time in every pong, and
+/// the majority decides, so one lying peer has no effect.
 /// </summary>
 internal sealed class ClockWatch
 {
-    // Of each peer its wall clock less this machine's monotonic one.
+    // Each peer's wall clock minus the local monotonic clock.
     private readonly FlatMap<NodeId, long> _peers = new(salt: 0);
     private long? _offsetMs;
 
-    // Half of the peers are not below the first, and half not above the second.
+    // The lower and upper median of the peers' offsets.
     private (long Low, long High)? _middle;
 
-    /// <summary>When (monotonic) the wall clock last jumped; null for never.</summary>
+    /// <summary>Monotonic time of the last wall-clock jump; null if there was none.</summary>
     public long? JumpedMs { get; private set; }
 
-    /// <summary>One reading of the own clocks, at every input; true when the wall clock was set since the last.
+    /// <summary>
+    /// Samples the local clocks on every input; returns true if the wall clock jumped since the last sample.
     /// </summary>
     public bool Read(Instant now, Pace pace)
     {
@@ -30,7 +31,7 @@ internal sealed class ClockWatch
         var jumped = _offsetMs is { } before && Math.Abs(offset - before) > pace.ClockSkewMs / 2;
         if (jumped)
         {
-            // Set, or gone on while the machine slept, and the other clock with it: what peers said then is old.
+            // The clock was set, or the machine was suspended. Either way, the peers' earlier readings are stale.
             JumpedMs = now.MonotonicMs;
             _peers.RemoveWhere((_, _) => true);
             _middle = null;
@@ -39,22 +40,26 @@ internal sealed class ClockWatch
         return jumped;
     }
 
-    /// <summary>A peer's clock, as its pong said it.</summary>
+    /// <summary>Records a peer's clock from its pong.</summary>
     public void Heard(NodeId peer, long unixMs, Instant now)
     {
         _peers.At(peer) = unixMs - now.MonotonicMs;
         FindMiddle();
     }
 
-    /// <summary>The stream to a peer ended. What the last ones said stands until somebody else is heard: a wrong clock
-    /// costs the streams.</summary>
+    /// <summary>
+    /// Removes a disconnected peer. The last median is kept until another peer is heard, because a wrong clock can
+    /// itself cause all streams to close.
+    /// </summary>
     public void Forget(NodeId peer)
     {
         if (_peers.Remove(peer) && _peers.Count > 0) FindMiddle();
     }
 
-    /// <summary>How far (ms) the clocks of most peers are ahead of the own one, below 0 behind it; 0 while they differ
-    /// by no more than clocks may, and until all peers can have been heard after the own one was set.</summary>
+    /// <summary>
+    /// Returns how far most peers' clocks are ahead of the local one, in milliseconds; negative if they are behind.
+    /// Returns 0 within the allowed skew, and after a jump until all peers have had time to report.
+    /// </summary>
     public long PeersAheadMs(Instant now, Pace pace)
     {
         if (_middle is not var (low, high) || now.MonotonicMs - JumpedMs < 2 * pace.ProbeMs) return 0;
@@ -72,14 +77,14 @@ internal sealed class ClockWatch
         return Math.Min(Math.Abs(low - own), Math.Abs(high - own)) <= pace.ClockSkewMs;
     }
 
-    /// <summary>Why the clock is suspect, in words; null while it is not.</summary>
+    /// <summary>Returns why the clock is suspect, or null if it is not.</summary>
     public string? WhySuspect(Instant now, Pace pace)
     {
         var own = now.UnixMs - now.MonotonicMs;
         var off = _peers.CountWhere(peer => Math.Abs(peer - own) > pace.ClockSkewMs);
         if (2 * off > _peers.Count) return $"the clocks of {off} of {_peers.Count} peers differ from its own";
         var restMs = 2 * pace.ReleaseWaitMs;
-        return JumpedMs is { } at && now.MonotonicMs - at < restMs ? "its clock was set just now" : null;
+        return JumpedMs is { } at && now.MonotonicMs - at < restMs ? "its clock was changed recently" : null;
     }
 
     private void FindMiddle()

@@ -4,16 +4,15 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
-/// How many members of one network of addresses are admitted: 8 of an IPv4 /24, 8 of an IPv6 /56, 64 of an IPv4 /16.
-/// Addresses are scarcer than keys, so who makes thousands of nodes needs thousands of networks. Who was there first
-/// stays: a member gives its addresses itself, and whoever names an address that is another's must not drive that one
-/// out. Private addresses have no network and no limit.
+/// Limits the members admitted per address range: 8 per IPv4 /24 or IPv6 /56, and 64 per IPv4 /16. Addresses are
+/// scarcer than keys, so creating thousands of nodes requires many ranges. Earlier members keep their places, because
+/// addresses are self-declared and claiming another node's address must not evict it. Private addresses have no limit.
 /// </summary>
 internal sealed class GroupCaps
 {
-    /// <summary>Of an IPv4 /24, and of an IPv6 /56.</summary>
+    /// <summary>Maximum members per IPv4 /24 or IPv6 /56.</summary>
     public const int MaxOfNetwork = 8;
-    /// <summary>Of an IPv4 /16.</summary>
+    /// <summary>Maximum members per IPv4 /16.</summary>
     public const int MaxOfWide = 64;
 
     private readonly SortedDictionary<NodeId, List<(AddressGroup Group, bool IsWide)>> _members = [];
@@ -21,13 +20,13 @@ internal sealed class GroupCaps
     private readonly SortedDictionary<NodeId, List<(AddressGroup Group, bool IsWide)>> _waiting = [];
     private readonly List<NodeId> _order = [];
 
-    /// <summary>Whether the member is one too many where it is.</summary>
+    /// <summary>Whether the member exceeds the limit of one of its ranges.</summary>
     public bool IsOver(NodeId node) => _waiting.ContainsKey(node);
 
-    /// <summary>Members that are one too many.</summary>
+    /// <summary>Number of members that exceed a limit.</summary>
     public int Over => _waiting.Count;
 
-    /// <summary>A member comes, or has other addresses than before.</summary>
+    /// <summary>Adds a member or updates its addresses.</summary>
     public void Join(NodeId node, IEnumerable<IPAddress> addresses)
     {
         var groups = GroupsOf(addresses);
@@ -43,7 +42,7 @@ internal sealed class GroupCaps
         _order.Add(node);
     }
 
-    /// <summary>A member goes; who is admitted in its place.</summary>
+    /// <summary>Removes a member and returns those admitted in its place.</summary>
     public IReadOnlyList<NodeId> Leave(NodeId node)
     {
         if (!Remove(node) || _waiting.Count == 0) return [];
@@ -85,7 +84,7 @@ internal sealed class GroupCaps
         foreach (var group in groups) _admitted[group] = _admitted.GetValueOrDefault(group) + 1;
     }
 
-    /// <summary>True when a place became free.</summary>
+    /// <summary>Returns true if a place was freed.</summary>
     private bool Remove(NodeId node)
     {
         if (_waiting.Remove(node)) _order.Remove(node);

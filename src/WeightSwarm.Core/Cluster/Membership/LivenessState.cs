@@ -4,16 +4,16 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
-/// Who is present. Nobody's word alone makes a node absent: a node is absent once enough of its monitors say so, this
-/// node's own silence counting as one vote; anything that the node itself signed or sent later proves it alive again,
-/// since liveness is cheap to prove and absence is not.
+/// Decides which nodes are offline. That takes a quorum of the node's monitors, with this node's own failure to hear it
+/// counting as one vote. Anything that the node signs or sends later overrides the votes, because liveness is easy to
+/// prove and absence is not.
 /// </summary>
 /// <param name="self">This node.</param>
-/// <param name="startedMs">Monotonic, when it started.</param>
-/// <param name="salt">Of its table; those who make keys must not know it.</param>
+/// <param name="startedMs">This node's start time, on the monotonic clock.</param>
+/// <param name="salt">Salt for the hash table. Must be unknown to anyone generating node keys.</param>
 internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
 {
-    /// <summary>So many monitors must agree, or all that nobody doubts when they are fewer.</summary>
+    /// <summary>Number of votes needed, or the number of unsuspected monitors if that is smaller.</summary>
     public const int VotesWanted = 3;
 
     private readonly FlatMap<NodeId, Pulse?> _pulses = new(salt);
@@ -23,19 +23,20 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
     private readonly record struct Vote(long SinceMs, long CastMs);
 
     /// <summary>
-    /// Grows whenever an answer of <see cref="AbsentSinceMs"/> may have changed for equal monitors; time alone changes
-    /// none.
+    /// Increases whenever <see cref="AbsentSinceMs"/> may give a different result for the same monitors. The passing of
+    /// time alone never changes a result.
     /// </summary>
     public long Version { get; private set; }
 
-    /// <summary>Whom this node or a monitor fails to hear; all others are present.</summary>
+    /// <summary>Nodes that this node or a monitor fails to hear from. All others are online.</summary>
     public IReadOnlyCollection<NodeId> Doubted => _doubted;
 
-    /// <summary>Something that proves a node alive at that monotonic time: a frame of its own, or a record it signed
-    /// then.</summary>
+    /// <summary>
+    /// Records evidence that a node was alive at a monotonic time: a frame from it, or a record that it signed then.
+    /// </summary>
     public void Heard(NodeId node, long atMs) => Heard(PulseOf(node), atMs);
 
-    /// <summary>A frame of a node came in.</summary>
+    /// <summary>Records a frame from a node.</summary>
     internal void Seen(Pulse pulse, long atMs)
     {
         pulse.SeenMs = atMs;
@@ -51,23 +52,25 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
 
     internal Pulse PulseOf(NodeId node) => _pulses.At(node) ??= new Pulse(node);
 
-    /// <summary>Monotonic time of the last proof of life; null for none since this node started.</summary>
+    /// <summary>
+    /// Returns the monotonic time of the last evidence that a node is alive; null if there was none since startup.
+    /// </summary>
     public long? LastHeardMs(NodeId node) =>
         _pulses.Find(node) is { HeardMs: > long.MinValue } pulse ? pulse.HeardMs : null;
 
-    /// <summary>The same, or this node's start where there was none.</summary>
+    /// <summary>Returns when a node was last known to be alive, or this node's start time if never.</summary>
     public long UnheardSinceMs(NodeId node) => LastHeardMs(node) ?? startedMs;
 
-    /// <summary>Whether this node itself fails to hear a node that it ought to hear.</summary>
+    /// <summary>Sets whether this node fails to hear from a node that it monitors.</summary>
     public void Silent(NodeId node, bool silent)
     {
         if (silent ? _silent.Add(node) : _silent.Remove(node)) Doubt(node);
     }
 
-    /// <summary>A monitor's observation; both times monotonic, of this node.</summary>
+    /// <summary>Records a monitor's observation. Both times are on this node's monotonic clock.</summary>
     public void Observed(NodeId monitor, NodeId subject, bool down, long sinceMs, long castMs)
     {
-        // Taking its own vote back is all that a monitor can do: the word of one must not outvote the others.
+        // A monitor can only withdraw its own vote; it must not be able to overrule the others.
         if (!down)
         {
             Unobserved(monitor, subject);
@@ -78,7 +81,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
         Doubt(subject);
     }
 
-    /// <summary>A monitor's observation is over (its lease ended).</summary>
+    /// <summary>Removes a monitor's observation, for example when its lease ends.</summary>
     public void Unobserved(NodeId monitor, NodeId subject)
     {
         if (!_votes.TryGetValue(subject, out var votes) || !votes.Remove(monitor)) return;
@@ -86,9 +89,10 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
         Doubt(subject);
     }
 
-    /// <summary>Since when a node is absent (monotonic), or null while it is present.</summary>
-    /// <param name="node">Whom.</param>
-    /// <param name="monitors">Its monitors, this node perhaps among them.</param>
+    /// <summary>
+    /// Returns the monotonic time since which a node is offline, or null if it is online. Its monitors may include this
+    /// node.
+    /// </summary>
     public long? AbsentSinceMs(NodeId node, IEnumerable<NodeId> monitors)
     {
         if (node == self || !IsDoubted(node)) return null;
@@ -97,8 +101,8 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
         var alive = 0;
         foreach (var monitor in monitors)
         {
-            // Two that died together and monitor each other must not wait for each other's votes; who is doubted
-            // wrongly says so at once.
+            // Two nodes that monitor each other and fail together must not wait for each other's votes. A wrongly
+            // suspected node refutes the suspicion immediately.
             if (monitor == self || !IsDoubted(monitor)) alive++;
             if (DownSince(monitor, node, heard) is { } at) since.Add(at);
         }
@@ -111,7 +115,7 @@ internal sealed class LivenessState(NodeId self, long startedMs, ulong salt = 0)
 
     private void Doubt(NodeId node)
     {
-        // What was cast before the last proof of life counts for nothing any more.
+        // Votes cast before the last evidence of liveness are invalid.
         var pulse = PulseOf(node);
         pulse.IsDoubted = _silent.Contains(node) ||
             _votes.TryGetValue(node, out var votes) && votes.Values.Any(v => v.CastMs > pulse.HeardMs);

@@ -4,43 +4,43 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Cluster.Membership;
 
 /// <summary>
-/// How far this node may trust its own senses, 0 (well) to 8, after Lifeguard (Dadgar, Phillips and Currey, 2017): a
-/// node that is slow finds everybody else silent. Being late, or hearing less than half of those that it watches, adds;
-/// a probe period without either takes one away. Every patience is multiplied by one more than the score, and from
-/// <see cref="Sick"/> on the node accuses nobody, takes nothing and gives nothing up.
+/// This node's local health score, from 0 (healthy) to 8, as in Lifeguard (Dadgar, Phillips and Currey, 2017): to a
+/// slow node, all others appear silent. The score rises when the node runs late or hears from fewer than half of its
+/// subjects, and falls by one for each probe period otherwise. Silence timeouts are multiplied by the score plus one.
+/// At <see cref="Sick"/> or above, the node reports no peer as down, and neither takes nor releases slices.
 /// </summary>
 internal sealed class LocalHealth
 {
-    /// <summary>From this score on the node doubts itself.</summary>
+    /// <summary>Score at which the node considers itself degraded.</summary>
     public const int Sick = 3;
 
     private const int Worst = 8;
 
-    /// <summary>Of fewer than so many, the silence of most is more likely their own.</summary>
+    /// <summary>With fewer subjects than this, their silence says little about this node's own health.</summary>
     private const int FewestWatched = 4;
 
     private int _score;
     private long _scoredMs = long.MinValue;
     private long? _deafSinceMs;
 
-    /// <summary>Why it is not 0, in words, as of the last evidence.</summary>
+    /// <summary>The most recent reason for a non-zero score.</summary>
     public string Reason { get; private set; } = "";
 
-    /// <summary>It hears too few: whatever it hears next may change that.</summary>
+    /// <summary>Whether too few subjects are responding. Any incoming frame may change this.</summary>
     public bool IsDeaf => _deafSinceMs is not null;
 
-    /// <summary>The score at a time, 0 to 8.</summary>
+    /// <summary>Returns the score, 0 to 8.</summary>
     public int At(Instant now, Pace pace) => Math.Min(Worst, Faded(now, pace) + Deafness(now, pace));
 
-    /// <summary>The loop that drives this node was so late.</summary>
+    /// <summary>Records that the driver loop ran late.</summary>
     public void Lagged(long byMs, Instant now, Pace pace)
     {
         if (byMs < pace.LagMs) return;
-        Reason = $"it was {byMs} ms late to its own work";
+        Reason = $"its event loop ran {byMs} ms late";
         Raise((int)Math.Min(Worst, 1 + byMs / (5 * pace.LagMs)), now, pace);
     }
 
-    /// <summary>How many of those that it watches this node hears. To be told whenever that may have changed.</summary>
+    /// <summary>Records how many subjects are responding. Call whenever that may have changed.</summary>
     public void Heard(int reached, int watched, Instant now, Pace pace)
     {
         var deaf = watched >= FewestWatched && 2 * reached < watched;
@@ -48,7 +48,7 @@ internal sealed class LocalHealth
         if (deaf)
         {
             _deafSinceMs = now.MonotonicMs;
-            Reason = $"it hears {reached} of the {watched} nodes that it watches";
+            Reason = $"it hears from only {reached} of the {watched} nodes that it monitors";
             return;
         }
         var deafness = Deafness(now, pace);
@@ -56,7 +56,7 @@ internal sealed class LocalHealth
         Raise(deafness, now, pace);
     }
 
-    /// <summary>When (monotonic) the score changes next by itself.</summary>
+    /// <summary>Returns the monotonic time at which the score next changes without further input.</summary>
     public long NextDueMs(Instant now, Pace pace)
     {
         var due = long.MaxValue;

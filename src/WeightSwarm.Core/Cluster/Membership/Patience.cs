@@ -2,12 +2,12 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Core.Cluster.Membership;
 
-/// <summary>How long a peer may be silent before it is missed: the longer, the less this node trusts itself.</summary>
+/// <summary>The timeout after which a peer counts as silent. It grows as this node's local health worsens.</summary>
 internal sealed class Patience
 {
-    /// <summary>This node's local health, 0 (well) to 8.</summary>
+    /// <summary>This node's local health score, from 0 (healthy) to 8.</summary>
     public int Health { get; set; }
 
-    /// <summary>From this silence on, in ms, a peer is missed.</summary>
+    /// <summary>Returns the timeout in milliseconds.</summary>
     public long SilenceMs(Pace pace) => pace.ProbeMs * pace.ProbeMisses * (1 + Health);
 }

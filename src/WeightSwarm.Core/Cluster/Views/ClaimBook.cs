@@ -8,8 +8,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// The claims of all nodes: which stand, for how long each deserves patience, and which nodes make good what they
-/// claim. The claims of one model lie with its other parts; who makes them good is remembered here.
+/// Tracks all nodes' claims: which are active, when each times out, and which nodes fulfil theirs. The claims are
+/// stored with their model's state; only the per-node history is stored here.
 /// </summary>
 internal sealed class ClaimBook(NodeId self)
 {
@@ -17,11 +17,11 @@ internal sealed class ClaimBook(NodeId self)
 
     private readonly ClaimHistory _history = new();
 
-    /// <summary>Whether the claims of a node count for nothing.</summary>
+    /// <summary>Whether a node's claims are ignored.</summary>
     public bool IsUnreliable(NodeId node) => _history.IsUnreliable(node);
 
-    /// <summary>Takes in a claim, be it a new one or one that got on.</summary>
-    /// <returns>Whether its author is reliable again, and was not before.</returns>
+    /// <summary>Applies a new or updated claim.</summary>
+    /// <returns>Whether its author has just become reliable again.</returns>
     public bool Take(ModelParts parts, Record record, Pace pace, Instant now)
     {
         var body = RecordBodies.Claim(record);
@@ -39,7 +39,7 @@ internal sealed class ClaimBook(NodeId self)
         return _history.Forgives(record.Author, pace, now.MonotonicMs);
     }
 
-    /// <summary>A claim was taken back, or its lease is over.</summary>
+    /// <summary>Ends a claim that was cancelled or expired.</summary>
     public static void End(ModelParts parts, Record record, Instant now)
     {
         var key = (RecordBodies.SliceOf(record), record.Author);
@@ -47,9 +47,11 @@ internal sealed class ClaimBook(NodeId self)
         if (parts.Tries.TryGetValue(key, out var once)) parts.Tries[key] = once.Dropped(now.MonotonicMs);
     }
 
-    /// <summary>A node holds more than before. What it had claimed is made good by that; whoever else had claimed the
-    /// same and let it lie has broken its claim.</summary>
-    /// <returns>The nodes that are reliable now and were not before, or the other way round.</returns>
+    /// <summary>
+    /// Settles the claims on slices that a node has newly acquired. Its own claims are fulfilled, and other nodes'
+    /// stalled claims on those slices are broken.
+    /// </summary>
+    /// <returns>The nodes whose reliability changed.</returns>
     public IReadOnlyList<NodeId> Settle(
         ModelParts parts, NodeId holder, V1.Holding? before, V1.Holding after, Pace pace, Instant now)
     {
@@ -60,7 +62,7 @@ internal sealed class ClaimBook(NodeId self)
             if (!Has(after, slice) || Has(before, slice)) continue;
             if (node != holder && !IsLeftLying(once, node, pace, now)) continue;
             parts.Tries.Remove((slice, node));
-            // Nobody judges itself.
+            // A node does not rate itself.
             if (node == self) continue;
             if (node == holder ? _history.Kept(node, now.MonotonicMs) : _history.Broke(node, now.MonotonicMs))
                 changed.Add(node);
@@ -68,12 +70,14 @@ internal sealed class ClaimBook(NodeId self)
         return changed;
     }
 
-    /// <summary>From now on a claim is believed only as far as it is proven.</summary>
-    /// <returns>Whether the claim, as this node believes it, has changed.</returns>
+    /// <summary>Marks a claim as suspect, so that only proven progress counts.</summary>
+    /// <returns>Whether this node's view of the claim changed.</returns>
     public static bool Doubt(ModelParts parts, CopyKey claim, long ttlMs, Instant now) =>
         Change(parts, claim, once => once.Doubted(ttlMs, now.MonotonicMs));
 
-    /// <summary>A claimant has shown a leaf of some parts, and so proved what it had said by a moment.</summary>
+    /// <summary>
+    /// Records that a claimant proved a leaf of some parts, confirming the progress it had reported by that time.
+    /// </summary>
     /// <inheritdoc cref="Doubt" path="/returns"/>
     public bool Shown(ModelParts? parts, CopyKey claim, PartMap shown, long saidAtMs, Instant now)
     {
@@ -81,10 +85,10 @@ internal sealed class ClaimBook(NodeId self)
         return parts is not null && Change(parts, claim, once => once.Shows(shown, saidAtMs));
     }
 
-    /// <summary>A claimant was asked for proof and gave no clear answer.</summary>
+    /// <summary>Records that a claimant gave no conclusive answer to a challenge.</summary>
     public void NotShown(CopyKey claim) => _history.Owes(claim.Holder);
 
-    /// <summary>A claim was found to be false.</summary>
+    /// <summary>Records that a claim was disproved.</summary>
     /// <inheritdoc cref="Doubt" path="/returns"/>
     public bool Disproved(ModelParts? parts, CopyKey claim)
     {
@@ -114,12 +118,12 @@ internal sealed class ClaimBook(NodeId self)
     private ClaimTry Continue(ClaimTry known, NodeId author, int percent, PartMap said, Instant now)
     {
         var next = known.Claimed(percent, said, now.MonotonicMs);
-        // What this node asks proof for is not believed before it is shown.
+        // Once this node requires proof, progress counts only after it is proven.
         if (next.Best > known.Best && next.Proof is null) _history.Moved(author, now.MonotonicMs);
         return next;
     }
 
-    /// <summary>Whether an attempt came to nothing, or takes longer than any may.</summary>
+    /// <summary>Whether an attempt has failed, stalled or exceeded the maximum fetch time.</summary>
     private bool IsLeftLying(ClaimTry once, NodeId author, Pace pace, Instant now)
     {
         var (atMs, waits) = (now.MonotonicMs, pace.U0);
@@ -140,7 +144,7 @@ internal sealed class ClaimBook(NodeId self)
     private static bool Has(V1.Holding? holding, int slice) => holding is not null &&
         slice / 8 < holding.Verified.Length && (holding.Verified[slice / 8] >> (slice % 8) & 1) != 0;
 
-    /// <summary>A claim as this node believes it.</summary>
+    /// <summary>Returns the claim with only the progress that this node accepts.</summary>
     private static SliceClaim Believed(SliceClaim claim, ClaimTry once) => claim with
     {
         ProgressAtMs = once.BelievedAtMs,

@@ -10,50 +10,50 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// The members of the network: every node of which a node record is live, what it says of itself, and its part of the
-/// view. The view of a node is made anew only when something about it has changed.
+/// The network's members, meaning the nodes with a live node record, and their views. A node's view is rebuilt only
+/// when something about it changes.
 /// </summary>
 /// <param name="self">This node.</param>
-/// <param name="salt">Of its table; those who make keys must not know it.</param>
+/// <param name="salt">Salt for the hash table. Must be unknown to anyone generating node keys.</param>
 internal sealed class Members(NodeId self, ulong salt)
 {
     private readonly SortedDictionary<NodeId, V1.Node> _nodes = [];
     private readonly List<Arrival> _arrivals = [];
-    // The same nodes, for those who ask for one, with the view that each has while it is present.
+    // The same nodes indexed for lookup, each with the view that it has while online.
     private readonly FlatMap<NodeId, (V1.Node Body, NodeView View)> _known = new(salt);
     private SortedSet<NodeId> _reachable = [];
     private ImmutableSortedDictionary<NodeId, NodeView> _views = ImmutableSortedDictionary<NodeId, NodeView>.Empty;
-    // Whose view is to be made anew, and who is absent in the newest one.
+    // Nodes whose view must be rebuilt, and nodes that are offline in the latest view.
     private readonly SortedSet<NodeId> _changed = [], _absent = [];
 
-    /// <summary>Since when each member is known, and who is admitted.</summary>
+    /// <summary>The age and admission status of each member.</summary>
     public Census Census { get; } = new(self);
 
     /// <summary>The node records by author, as last accepted.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _nodes;
 
-    /// <summary>The admitted members that give an address: those who can be monitors.</summary>
+    /// <summary>The admitted members that can be dialled, and can therefore be monitors.</summary>
     public IReadOnlyCollection<NodeId> Reachable => _reachable;
 
-    /// <summary>Grows whenever a member comes, goes, or gains or loses its address.</summary>
+    /// <summary>Increases whenever a member joins, leaves, or gains or loses its address.</summary>
     public long Version { get; private set; }
 
-    /// <summary>Grows whenever a member goes or loses its address.</summary>
+    /// <summary>Increases whenever a member leaves or loses its address.</summary>
     public long Departures { get; private set; }
 
-    /// <summary>Those who came or gained an address, in order, since one last went or lost its own.</summary>
+    /// <summary>The members that joined or gained an address since the last departure, in order.</summary>
     public IReadOnlyList<Arrival> Arrivals => _arrivals;
 
-    /// <summary>How many members subscribe to some buckets only.</summary>
+    /// <summary>Number of members in sharded mode.</summary>
     internal int OfSomeBuckets { get; private set; }
 
     /// <summary>Whether a node is a member.</summary>
     public bool Knows(NodeId node) => _known.TryGetValue(node, out _);
 
-    /// <summary>What a member says of itself, or null.</summary>
+    /// <summary>Finds the body of a member's node record; null for a non-member.</summary>
     internal V1.Node? BodyOf(NodeId node) => _known.Find(node).Body;
 
-    /// <summary>A charter has come: who is admitted is decided anew.</summary>
+    /// <summary>Applies a new charter's policy and recomputes admission.</summary>
     internal void Rule(Policy policy)
     {
         Census.Rule(policy);
@@ -63,8 +63,8 @@ internal sealed class Members(NodeId self, ulong salt)
         Depart();
     }
 
-    /// <summary>Takes in a node record.</summary>
-    /// <returns>Whether it says anything that the one before it did not.</returns>
+    /// <summary>Applies a node record.</summary>
+    /// <returns>Whether it differs from the previous one.</returns>
     internal bool Take(Record record, Instant now)
     {
         var (author, node) = (record.Author, RecordBodies.Node(record));
@@ -87,7 +87,7 @@ internal sealed class Members(NodeId self, ulong salt)
         return true;
     }
 
-    /// <summary>The lease of a node record is over.</summary>
+    /// <summary>Removes a member whose node record expired.</summary>
     internal void End(NodeId node)
     {
         CountBuckets(BodyOf(node), null);
@@ -105,13 +105,13 @@ internal sealed class Members(NodeId self, ulong salt)
         Depart();
     }
 
-    /// <summary>Something else about a member has changed, such as whether it keeps its claims.</summary>
+    /// <summary>Marks a member's view as stale, for example because its claim reliability changed.</summary>
     internal void Changed(NodeId node) => _changed.Add(node);
 
-    /// <summary>The views of all admitted members now.</summary>
-    /// <param name="absentSinceMs">Since when (monotonic) a node is absent, or null.</param>
-    /// <param name="doubted">All others are present.</param>
-    /// <param name="claims">Who makes good what it claims.</param>
+    /// <summary>Returns the current views of all admitted members.</summary>
+    /// <param name="absentSinceMs">Returns the monotonic time since which a node is offline, or null.</param>
+    /// <param name="doubted">The nodes that may be offline. All others are online.</param>
+    /// <param name="claims">Provides each node's claim reliability.</param>
     internal ImmutableSortedDictionary<NodeId, NodeView> Views(
         Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> doubted, ClaimBook claims)
     {

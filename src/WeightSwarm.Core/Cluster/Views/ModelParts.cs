@@ -3,20 +3,20 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>What the records say of one model, from which its view is made.</summary>
+/// <summary>The records about one model, from which its view is built.</summary>
 internal sealed class ModelParts
 {
     public SortedDictionary<NodeId, CuratedEntry> Entries { get; } = [];
     public SortedDictionary<NodeId, V1.Holding> Holdings { get; } = [];
-    /// <summary>The claims that stand.</summary>
+    /// <summary>The active claims.</summary>
     public SortedDictionary<(int Slice, NodeId Node), SliceClaim> Claims { get; } = [];
-    /// <summary>What this node has seen of each claim, also of those that were taken back.</summary>
+    /// <summary>This node's history of each claim, including cancelled ones.</summary>
     public SortedDictionary<(int Slice, NodeId Node), ClaimTry> Tries { get; } = [];
     public SortedDictionary<(int Slice, NodeId Node), SliceIntent> Intents { get; } = [];
-    /// <summary>What nodes report of its origin, holders or not.</summary>
+    /// <summary>Origin reports from all nodes, whether or not they hold the model.</summary>
     public SortedDictionary<NodeId, OriginFinding> OriginReports { get; } = [];
-    /// <summary>The view made last; null when something has changed since.</summary>
+    /// <summary>The cached view; null after a change.</summary>
     public ModelView? View { get; set; }
-    /// <summary>The bucket of the model, once it was asked for.</summary>
+    /// <summary>The model's bucket, computed on first use.</summary>
     public int? Bucket { get; set; }
 }

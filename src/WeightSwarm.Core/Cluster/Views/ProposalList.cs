@@ -4,11 +4,12 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>Reads from the records what is proposed now.</summary>
+/// <summary>Extracts the current proposals from the records.</summary>
 internal static class ProposalList
 {
-    /// <summary>Every proposal whose model is not in the view, with its refusal if there is one; the oldest
-    /// first.</summary>
+    /// <summary>
+    /// Lists the proposals for models that are not in the view, oldest first, each with its refusal if any.
+    /// </summary>
     public static IReadOnlyList<Proposal> Of(IEnumerable<Record> records, SwarmView? view)
     {
         var all = records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
@@ -24,7 +25,9 @@ internal static class ProposalList
         ];
     }
 
-    /// <summary>The newest reason that is younger than the proposal: who proposes again asks again.</summary>
+    /// <summary>
+    /// Returns the reason of the newest refusal issued after the proposal, so proposing again clears a refusal.
+    /// </summary>
     private static string? ReasonOf(IEnumerable<Record> refusals, Proposal proposal) => refusals
         .Where(r => r.IssuedMs > proposal.ProposedMs).OrderByDescending(r => r.IssuedMs)
         .Select(r => RecordBodies.Refusal(r).Reason).FirstOrDefault();

@@ -2,13 +2,11 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Cluster.Views;
 
-/// <summary>Another node's statement that it is about to give a slice up.</summary>
-/// <param name="Slice">Which slice.</param>
-/// <param name="Ticket">Its place in the order of intents.</param>
+/// <summary>Another node's announcement that it intends to release a slice.</summary>
 public sealed record SliceIntent(int Slice, ReleaseTicket Ticket);
 
-/// <summary>The place of an intent in the order of all intents on a slice: the same in every view.</summary>
-/// <param name="IssuedMs">The author's wall clock when it announced, Unix milliseconds.</param>
+/// <summary>The position of an intent among all intents for a slice. The order is the same on every node.</summary>
+/// <param name="IssuedMs">The author's wall clock at the announcement, in Unix milliseconds.</param>
 /// <param name="Node">The author.</param>
 public readonly record struct ReleaseTicket(long IssuedMs, NodeId Node) : IComparable<ReleaseTicket>
 {

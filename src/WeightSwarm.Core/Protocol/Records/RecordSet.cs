@@ -7,18 +7,17 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// The records that this node knows, and that all nodes exchange until everybody has the same. Each record is the value
-/// of one register, named by author, kind and subject; of two values the one with the higher number stays. Whatever
-/// else the node knows follows from this set. A record leaves it when its lease is over. An old copy that comes back is
-/// refused for its number before then, and for its time after, so the set need not remember what it has dropped.
-/// Charters and entries are permanent: they stay until they are replaced or their author loses the right to them.
+/// This node's replica of the record set, from which all shared state is derived. Each register (author, kind and
+/// subject) holds the record with the highest sequence number, until its lease ends. No tombstones are needed: an old
+/// copy that reappears is rejected as stale before then, and as expired afterwards. Charters and entries are permanent,
+/// and stay until they are replaced or their author is no longer authorised.
 /// </summary>
 public sealed class RecordSet
 {
-    /// <summary>The longest lease of a charter or entry. Daemons of version 0.1 drop the record after it.</summary>
+    /// <summary>Maximum lease of a charter or entry. Daemons of version 0.1 drop the record when it ends.</summary>
     public const long CatalogueTtlMs = 400L * 86_400_000;
     private const long LeaseTtlMs = 72L * 3_600_000;
-    /// <summary>Proposals, and what curators say to them, live so long at most.</summary>
+    /// <summary>Maximum lease of a proposal or refusal.</summary>
     public const long ProposalTtlMs = 90L * 86_400_000;
     /// <summary>The lease of a node record or proposal whose only purpose is to end the previous one.</summary>
     public const long RetractionTtlMs = 1_000;
@@ -32,11 +31,11 @@ public sealed class RecordSet
     private readonly SortedDictionary<NodeId, SortedDictionary<RecordKey, Record>> _proposals = [];
     private KeptBuckets? _kept;
 
-    /// <summary>An empty set.</summary>
+    /// <summary>Creates an empty set.</summary>
     /// <param name="network">The network whose records these are.</param>
     /// <param name="verifier">Checks signatures.</param>
-    /// <param name="known">What other sets in this process have read and checked; null where there are none.</param>
-    /// <param name="salt">Of the tables; those who make records must not know it.</param>
+    /// <param name="known">Verified records shared with other sets in this process, if any.</param>
+    /// <param name="salt">Salt for the hash tables. Must be unknown to record authors.</param>
     public RecordSet(NetworkId network, ISignatureVerifier verifier, IKnownRecords? known = null, ulong salt = 0)
     {
         (Network, _verifier, _known) = (network, verifier, known);
@@ -47,47 +46,48 @@ public sealed class RecordSet
 
     /// <summary>The network whose records these are.</summary>
     public NetworkId Network { get; }
-    /// <summary>The founder's newest charter, or null while it is not known.</summary>
+    /// <summary>The founder's newest charter, or null if none has arrived.</summary>
     public Charter? Charter { get; private set; }
-    /// <summary>The charter's pace once it is known; before, the real one.</summary>
+    /// <summary>The charter's timing profile, or the real profile until there is a charter.</summary>
     public Pace Pace { get; private set; } = Pace.Real;
-    /// <summary>How far clocks may differ.</summary>
+    /// <summary>The allowed clock skew.</summary>
     public long ClockSkewMs => Pace.ClockSkewMs;
-    /// <summary>How far (ms) the own clock is ahead of those of most peers; 0 while they agree. A lease is over only
-    /// where both say so: else a node whose clock was set ahead forgets all others.</summary>
+    /// <summary>
+    /// Milliseconds by which the local clock is ahead of most peers; 0 while they agree. A lease ends only when both
+    /// clocks say so, or a node whose clock jumped forward would drop all other nodes.
+    /// </summary>
     public long AheadMs { get; set; }
     /// <summary>Whether peers confirm the local clock. A stored record numbered in the future was then signed under a
     /// wrong clock, and any valid record may replace it.</summary>
     public bool IsClockConfirmed { get; set; }
-    /// <summary>The records that are compared with everybody's: all of them or, while the node keeps some buckets only,
-    /// those of no bucket.</summary>
+    /// <summary>The main reconciliation index: all records, or only the global ones in sharded mode.</summary>
     public RecordIndex Index => _indexes.Main;
-    /// <summary>The same records by bucket, for nodes that keep some only.</summary>
+    /// <summary>The reconciliation indexes for each scope.</summary>
     internal RecordIndexes Indexes => _indexes;
-    /// <summary>Whether the node keeps the records of some buckets only.</summary>
+    /// <summary>Whether the node is in sharded mode.</summary>
     internal bool IsParted => _kept is not null;
-    /// <summary>Authors that signed two bodies for one seq.</summary>
+    /// <summary>Authors that signed two different records with the same seq.</summary>
     public IReadOnlyCollection<NodeId> Equivocators => _equivocators;
     /// <summary>Number of live records.</summary>
     public int Count => _table.Count;
-    /// <summary>Before then (monotonic) no lease ends.</summary>
+    /// <summary>Lower bound on the next expiry, on the monotonic clock.</summary>
     public long NextExpiryMs => _table.NextEndMs;
-    /// <summary>Every live record, ordered by register. They are sorted for it.</summary>
+    /// <summary>All live records, ordered by register. Sorts on every call.</summary>
     public IEnumerable<Record> Records => Sorted(_table.All.ToArray());
 
-    /// <summary>The record of that id, or null.</summary>
+    /// <summary>Finds a record by id; null if there is none.</summary>
     public Record? Find(Hash256 id) => _table.Find(id);
 
     /// <summary>The record whose id starts with these eight bytes (big-endian), or null.</summary>
     public Record? FindShort(ulong shortId) => _table.FindShort(shortId);
 
-    /// <summary>The value of a register, or null.</summary>
+    /// <summary>Finds the record in a register; null if there is none.</summary>
     public Record? Find(RecordKey key) => _table.Find(key);
 
     /// <summary>The renewals in this set that list a record.</summary>
     public IEnumerable<Record> RenewalsOf(Record record) => _leases.RenewalsOf(record);
 
-    /// <summary>Some record of an author, or null.</summary>
+    /// <summary>Finds any one record by an author; null if there is none.</summary>
     public Record? OfAuthor(NodeId author)
     {
         foreach (var record in _table.All)
@@ -96,15 +96,14 @@ public sealed class RecordSet
         return null;
     }
 
-    /// <summary>Offers the bytes of an envelope; <paramref name="record"/> is set whenever they could be
-    /// read.</summary>
+    /// <summary>Offers a serialised envelope. <paramref name="record"/> is set whenever it can be decoded.</summary>
     public Acceptance Offer(ReadOnlyMemory<byte> bytes, Instant now, out Record? record)
     {
         record = Read(bytes);
         return record is null ? Acceptance.Malformed : Offer(record, now);
     }
 
-    /// <summary>The record of an envelope, not judged yet; null when it is none within the limits.</summary>
+    /// <summary>Decodes an envelope without the acceptance checks; null if it is malformed.</summary>
     public Record? Read(ReadOnlyMemory<byte> bytes) => _known?.Find(bytes) ?? EnvelopeCodec.Read(bytes, Network);
 
     /// <summary>All records of an author, ordered by register.</summary>
@@ -128,7 +127,7 @@ public sealed class RecordSet
         return future;
     }
 
-    /// <summary>Offers a record.</summary>
+    /// <summary>Applies the acceptance checks to a record, and stores it if it passes.</summary>
     public Acceptance Offer(Record record, Instant now) => Offer(record, mayBeFuture: false, now);
 
     /// <summary>
@@ -145,7 +144,7 @@ public sealed class RecordSet
         if (verdict == Acceptance.Equivocation)
         {
             _equivocators.Add(record.Author);
-            // The smaller id is not kept, so it must not be taken for news either.
+            // The record with the smaller id is not stored, so it must not be reported as new.
             if (Find(record.Key)!.Id.CompareTo(record.Id) > 0) return Acceptance.Stale;
         }
         if (!isGood) _known?.Add(record);
@@ -153,7 +152,7 @@ public sealed class RecordSet
         return verdict;
     }
 
-    /// <summary>Drops every record whose lease is over, and answers them.</summary>
+    /// <summary>Removes and returns the expired records.</summary>
     public IReadOnlyList<Record> Expire(Instant now)
     {
         if (now.MonotonicMs < _table.NextEndMs) return [];
@@ -163,8 +162,8 @@ public sealed class RecordSet
     }
 
     /// <summary>
-    /// Drops, and answers, the records of those who may not say them any more: after a new charter. What one node would
-    /// not accept another must not keep, or their sets never become equal.
+    /// Removes and returns the records whose authors a new charter no longer authorises. A node must not keep a record
+    /// that others reject, or their sets would never converge.
     /// </summary>
     public IReadOnlyList<Record> DropUnauthorised()
     {
@@ -174,8 +173,8 @@ public sealed class RecordSet
     }
 
     /// <summary>
-    /// Drops, and answers, the proposals that are too many now that this one is here: of each author the newest count,
-    /// which is the same in every node's set whatever the order in which they came.
+    /// Removes and returns the proposals that exceed the author's limit now that this one is stored. Keeping the newest
+    /// gives every node the same result, whatever the order of arrival.
     /// </summary>
     public IReadOnlyList<Record> DropOldProposals(Record newest)
     {
@@ -186,8 +185,8 @@ public sealed class RecordSet
         return gone;
     }
 
-    /// <summary>From now on the set has the records of some buckets only.</summary>
-    /// <returns>Those that leave it, in the order of their registers.</returns>
+    /// <summary>Restricts the set to the given buckets.</summary>
+    /// <returns>The removed records, ordered by register.</returns>
     internal IReadOnlyList<Record> Keep(KeptBuckets kept)
     {
         List<Record> gone = [];
@@ -202,14 +201,16 @@ public sealed class RecordSet
         return gone;
     }
 
-    /// <summary>From now on the set has all records.</summary>
+    /// <summary>Leaves sharded mode and accepts records of all buckets.</summary>
     internal void KeepAll()
     {
         _kept = null;
         _indexes.Join();
     }
 
-    /// <summary>Leases that ended at or before this time (Unix milliseconds) are over.</summary>
+    /// <summary>
+    /// Returns the time, in Unix milliseconds, at or before which a lease must have ended to be expired.
+    /// </summary>
     internal long GetLeaseCutoffMs(Instant now) => Earlier(now).UnixMs - ClockSkewMs;
 
     private bool IsOneProposalTooMany(Record record) =>
@@ -240,7 +241,7 @@ public sealed class RecordSet
         return stored is not null && stored.Seq == record.Seq ? Acceptance.Equivocation : Acceptance.Accepted;
     }
 
-    /// <summary>Now by the own clock or by that of most peers, whichever is behind.</summary>
+    /// <summary>Returns the earlier of the local time and the time according to most peers.</summary>
     private Instant Earlier(Instant now) => now with { UnixMs = now.UnixMs - AheadMs };
 
     private static long LongestTtlMs(RecordKind kind) => kind switch

@@ -6,8 +6,8 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// The records of a set with the ends of their leases, found by register and by id: some 40 bytes each beside the
-/// records themselves, which many sets in one process share.
+/// Stores records and their expiry times, indexed by register and by id. Uses about 40 bytes per record, in addition to
+/// the records themselves, which sets in one process share.
 /// </summary>
 internal sealed class RecordTable(ulong salt)
 {
@@ -17,15 +17,15 @@ internal sealed class RecordTable(ulong salt)
 
     public int Count { get; private set; }
 
-    /// <summary>Before then (monotonic) no lease ends.</summary>
+    /// <summary>Lower bound on the next expiry, on the monotonic clock.</summary>
     public long NextEndMs { get; private set; } = long.MaxValue;
 
-    /// <summary>Every record, in no order.</summary>
+    /// <summary>All records, unordered.</summary>
     public ReadOnlySpan<Record> All => _records.AsSpan(0, Count);
 
     public Record? Find(in RecordKey key) => SlotOf(key) is >= 0 and var slot ? _records[slot] : null;
 
-    /// <summary>The value of a register and the end of its lease, or null.</summary>
+    /// <summary>Finds the record in a register and its expiry time; null if there is none.</summary>
     public Record? Find(in RecordKey key, out long endsMs)
     {
         var slot = SlotOf(key);
@@ -42,7 +42,7 @@ internal sealed class RecordTable(ulong salt)
         return null;
     }
 
-    /// <summary>A record whose id begins with these eight bytes, or null.</summary>
+    /// <summary>Finds a record whose id starts with these eight bytes; null if there is none.</summary>
     public Record? FindShort(ulong prefix)
     {
         SlotIndex.Place place = default;
@@ -52,8 +52,9 @@ internal sealed class RecordTable(ulong salt)
         return null;
     }
 
-    /// <summary>Gives the records of an author that can be renewed, and whose ids begin with these eight bytes, other
-    /// ends.</summary>
+    /// <summary>
+    /// Recomputes the expiry of an author's renewable records whose ids start with these eight bytes.
+    /// </summary>
     public void MoveEnds(ulong prefix, NodeId author, Func<Record, long, long> endOf)
     {
         SlotIndex.Place place = default;
@@ -66,7 +67,7 @@ internal sealed class RecordTable(ulong salt)
         }
     }
 
-    /// <summary>Puts a record into its register; answers the one that it takes the place of.</summary>
+    /// <summary>Stores a record and returns the one that it replaces, if any.</summary>
     public Record? Put(Record record, long endsMs)
     {
         NextEndMs = Math.Min(NextEndMs, endsMs);
@@ -79,7 +80,7 @@ internal sealed class RecordTable(ulong salt)
         return old;
     }
 
-    /// <summary>Empties a register; answers what was there.</summary>
+    /// <summary>Removes and returns the record in a register, if any.</summary>
     public Record? Remove(in RecordKey key)
     {
         var slot = SlotOf(key);
@@ -92,7 +93,7 @@ internal sealed class RecordTable(ulong salt)
         return old;
     }
 
-    /// <summary>The records whose leases are over, in the order in which they ended.</summary>
+    /// <summary>Returns the expired records in order of expiry.</summary>
     public List<Record> Ended(long nowMs)
     {
         List<(long EndsMs, Record Record)> ended = [];

@@ -5,39 +5,37 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Records;
 
 /// <summary>
-/// Renewals: one record that keeps many of its author's. They name them by their short ids, so that a node that holds
-/// a hundred models renews all of its leases by one signature and some 1,100 bytes.
+/// Reads and writes renewals, which extend the leases of many records by listing their short ids. A node that holds a
+/// hundred models renews all of its leases with one signature and about 1,100 bytes.
 /// </summary>
 internal static class Renewals
 {
-    /// <summary>Short ids in one renewal, at most.</summary>
+    /// <summary>Maximum number of short ids in a renewal.</summary>
     public const int MaxListed = 1024;
 
-    /// <summary>Renewals of one author, at most; each has a page number, from 0.</summary>
+    /// <summary>Maximum number of renewals per author. Each has a page number, starting at 0.</summary>
     public const int MaxPages = 16;
 
     private static readonly byte[][] _subjects = [.. Enumerable.Range(0, MaxPages).Select(SubjectOf)];
     private static readonly Hash256[] _hashes = [.. _subjects.Select(s => Hash256.Of(s))];
 
-    /// <summary>The subject of a page: empty for the first, else its number.</summary>
+    /// <summary>Returns the subject of a page: empty for page 0, otherwise the page number.</summary>
     public static ReadOnlySpan<byte> Subject(int page) => _subjects[page];
 
-    /// <summary>The register of a page.</summary>
     public static RecordKey Key(NodeId author, int page) => new(author, RecordKind.Renewal, _hashes[page]);
 
-    /// <summary>The page of a well-formed renewal.</summary>
     internal static int PageOf(Record renewal) =>
         renewal.Subject.IsEmpty ? 0 : (int)BinaryPrimitives.ReadUInt32BigEndian(renewal.Subject);
 
-    /// <summary>Whether records of a kind can be renewed; of others a renewal has no effect.</summary>
+    /// <summary>Whether records of a kind can be renewed. Listing any other kind has no effect.</summary>
     public static bool MayRenew(RecordKind kind) => kind is RecordKind.Node or RecordKind.Holding;
 
-    /// <summary>Whether a record's own lease is over, so that nodes accept it only if they have a renewal that lists
-    /// it.</summary>
+    /// <summary>
+    /// Whether a record's own lease has ended, so that nodes accept it only with a renewal that lists it.
+    /// </summary>
     public static bool IsNeededBy(Record record, Instant now) =>
         MayRenew(record.Kind) && record.IssuedMs + record.TtlMs <= now.UnixMs;
 
-    /// <summary>The body that lists these.</summary>
     public static V1.Renewal Write(IEnumerable<ulong> shortIds)
     {
         var body = new V1.Renewal();
@@ -54,7 +52,7 @@ internal static class Renewals
 
     internal static bool Lists(Record renewal, ulong shortId) => Listed(renewal).BinarySearch(shortId) >= 0;
 
-    /// <exception cref="Google.Protobuf.InvalidProtocolBufferException">The body is no renewal.</exception>
+    /// <exception cref="Google.Protobuf.InvalidProtocolBufferException">The body is malformed.</exception>
     internal static bool IsSound(Record record) => IsPage(record.Subject) && Listed(record).Length <= MaxListed;
 
     private static bool IsPage(ReadOnlySpan<byte> subject) => subject.IsEmpty ||

@@ -2,13 +2,11 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Protocol.Records;
 
-/// <summary>The records of a set by scope of reconciliation: those that go to everybody, and those of each
-/// bucket.</summary>
+/// <summary>One reconciliation index for the global records and one for each bucket.</summary>
 internal sealed class ScopedIndexes(int bits)
 {
     private readonly SortedDictionary<int, RecordIndex> _buckets = [];
 
-    /// <summary>Of the records that go to everybody.</summary>
     public RecordIndex Global { get; } = new();
 
     public void Add(Record record) => IndexOf(record).Add(new IndexItem(record.IssuedDay, record.Id));
@@ -21,7 +19,7 @@ internal sealed class ScopedIndexes(int bits)
         return index;
     }
 
-    /// <summary>Lets go of buckets that are empty and not kept.</summary>
+    /// <summary>Drops the indexes of buckets that are empty and unsubscribed.</summary>
     public void Trim(KeptBuckets kept)
     {
         foreach (var bucket in _buckets.Where(b => b.Value.Count == 0 && !kept.Has(b.Key)).Select(b => b.Key).ToList())
