@@ -5,9 +5,9 @@ using System.Runtime.InteropServices;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// Follows a pickle's stack as far as it holds texts, for STACK_GLOBAL takes its names from there, and the storages of
-/// torch, which say how many bytes follow. Nothing is ever imported, called or made. What cannot be followed is said to
-/// be dangerous.
+/// Simulates a pickle's stack, tracking only strings (STACK_GLOBAL takes its names from them) and torch storages (which
+/// give the size of the trailing data). Nothing is ever imported, called or constructed. A pickle that cannot be
+/// analysed is reported as dangerous.
 /// </summary>
 internal sealed class PickleMachine
 {
@@ -16,35 +16,35 @@ internal sealed class PickleMachine
     private const int MaxNames = 64;
     private const long MaxKeptCharacters = 16 << 20;
 
-    // A text that was not kept.
+    // Placeholder for a string that was not stored.
     private static readonly object _someText = new();
 
-    // A text, a number, a TorchStorage.Type, a TorchStorage; null for all else.
+    // Items are strings, numbers, TorchStorage.Type or TorchStorage values; null for anything else.
     private readonly List<object?> _stack = [];
-    // How high the stack was at each mark.
+    // The stack height at each mark.
     private readonly Stack<int> _marks = new();
     private readonly SortedDictionary<uint, object> _memo = [];
     private readonly SortedSet<string> _suspicious = new(StringComparer.Ordinal);
     private readonly TorchStorages _storages = new();
-    // How high the stack is once the array that joblib is describing has been described; -1 for none.
+    // Stack height at which joblib's current array description is complete; -1 if there is none.
     private int _arrayHeight = -1;
     private uint _memoized;
     private bool _hasPut;
     private long _kept;
 
-    /// <summary>"os.system": what it names and tensors do not need; the first 64 of them.</summary>
+    /// <summary>The first 64 imports that tensors do not need, such as "os.system".</summary>
     public ImmutableArray<string> Suspicious => [.. _suspicious];
-    /// <summary>Why it cannot be followed, or null.</summary>
+    /// <summary>The reason the pickle cannot be analysed, or null.</summary>
     public string? Lost { get; private set; }
-    /// <summary>It names something to import, by texts that a program would write or that were not kept.</summary>
+    /// <summary>Whether the pickle has an import whose names are printable ASCII or were not stored.</summary>
     public bool HasName { get; private set; }
-    /// <summary>Bytes that all storages take behind the pickles of torch's old format; 0 for none.</summary>
+    /// <summary>Total bytes of the storages that follow the pickles in torch's legacy format; 0 if none.</summary>
     public long StorageBytes => _storages.Bytes;
 
-    /// <summary>joblib has described an array, whose bytes now stand within the pickle.</summary>
+    /// <summary>Whether joblib has described an array whose raw bytes come next, inside the pickle.</summary>
     public bool IsAtArray { get; private set; }
 
-    /// <summary>Forgets all but what was found: another pickle begins.</summary>
+    /// <summary>Clears the stack and memo for the next pickle, keeping the findings.</summary>
     public void Reset()
     {
         _stack.Clear();
@@ -54,20 +54,19 @@ internal sealed class PickleMachine
         _hasPut = false;
     }
 
-    /// <summary>A text, or null for one that is too long for a name or has escapes.</summary>
+    /// <summary>Pushes a string. Pass null for one that has escapes or is too long to be a name.</summary>
     public void PushText(string? text)
     {
         if (text is not null && (_kept += text.Length) > MaxKeptCharacters) text = null;
         Push(text ?? _someText);
     }
 
-    /// <summary>Anything that is neither a text nor a number that matters.</summary>
+    /// <summary>Pushes a value that is not tracked.</summary>
     public void PushOther() => Push(null);
 
-    /// <summary>A whole number.</summary>
     public void PushNumber(long number) => Push(number);
 
-    /// <summary>An opcode that names a global itself.</summary>
+    /// <summary>Handles an opcode that has a global's name as its argument.</summary>
     public void Named(byte opcode, string module, string name)
     {
         Check(module, name);
@@ -75,18 +74,18 @@ internal sealed class PickleMachine
         PushGlobal(module, name);
     }
 
-    /// <summary>PUT in its forms.</summary>
+    /// <summary>Handles all forms of PUT.</summary>
     public void Put(uint index)
     {
         _hasPut = true;
         Remember(index);
     }
 
-    /// <summary>GET in its forms.</summary>
+    /// <summary>Handles all forms of GET.</summary>
     public void Get(uint index) =>
         Push(_memo.GetValueOrDefault(index) ?? (_memo.Count >= MaxMemo ? _someText : null));
 
-    /// <summary>An opcode of which only the effect on the stack matters.</summary>
+    /// <summary>Applies an opcode for which only the stack effect matters.</summary>
     public void Step(byte opcode)
     {
         switch (opcode)
@@ -119,7 +118,7 @@ internal sealed class PickleMachine
             case PickleOpcode.StackGlobal: StackGlobal(); break;
             case PickleOpcode.Memoize: Memoize(); break;
             case PickleOpcode.Ext1 or PickleOpcode.Ext2 or PickleOpcode.Ext4:
-                Lose("it uses the registry of extensions");
+                Lose("it uses the pickle extension registry");
                 Push(null);
                 break;
             case PickleOpcode.Proto or PickleOpcode.Frame or PickleOpcode.ReadOnlyBuffer or PickleOpcode.Stop: break;
@@ -127,7 +126,7 @@ internal sealed class PickleMachine
         }
     }
 
-    /// <summary>From here on nothing is sure.</summary>
+    /// <summary>Records that the analysis is unreliable from this point on.</summary>
     public void Lose(string why) => Lost ??= why;
 
     private void StackGlobal()
@@ -142,7 +141,7 @@ internal sealed class PickleMachine
         }
         else
         {
-            Lose("it names something by texts that cannot be followed");
+            Lose("it imports something whose name cannot be determined");
             HasName |= IsText(module) && IsText(name);
             Replace(2);
         }
@@ -173,7 +172,7 @@ internal sealed class PickleMachine
 
     private static bool IsWritten(string name) => name.Length > 0 && name.All(c => c is > ' ' and <= '~');
 
-    // An index that MEMOIZE takes is the number of entries, which is not counted where PUT may replace some.
+    // MEMOIZE uses the entry count as its index, and that count is not tracked once PUT may overwrite entries.
     private void Memoize()
     {
         if (_hasPut) Lose("it mixes two ways of numbering its memo");
@@ -214,7 +213,7 @@ internal sealed class PickleMachine
     private void Drop(int count)
     {
         var there = _stack.Count - (_marks.TryPeek(out var height) ? height : 0);
-        if (there < count) Lose("it takes more from its stack than there is");
+        if (there < count) Lose("it pops more items than its stack holds");
         count = Math.Min(count, there);
         _stack.RemoveRange(_stack.Count - count, count);
     }
@@ -222,6 +221,6 @@ internal sealed class PickleMachine
     private void PopMark()
     {
         if (_marks.TryPop(out var height)) _stack.RemoveRange(height, _stack.Count - height);
-        else Lose("it takes a mark from its stack that is not there");
+        else Lose("it pops a mark that is not on its stack");
     }
 }

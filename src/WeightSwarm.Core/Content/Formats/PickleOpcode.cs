@@ -1,17 +1,17 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>What follows an opcode in a pickle.</summary>
+/// <summary>The kind of argument that follows a pickle opcode.</summary>
 internal enum PickleArgument
 {
-    /// <summary>It is no opcode.</summary>
+    /// <summary>Not a valid opcode.</summary>
     Unknown,
-    /// <summary>Nothing.</summary>
+    /// <summary>No argument.</summary>
     None,
-    /// <summary>So many bytes as <see cref="PickleOpcode.Size"/> says.</summary>
+    /// <summary>A fixed number of bytes, given by <see cref="PickleOpcode.Size"/>.</summary>
     Fixed,
-    /// <summary>A length of so many bytes, and as many bytes.</summary>
+    /// <summary>A length prefix followed by that many bytes.</summary>
     Counted,
-    /// <summary>So many lines.</summary>
+    /// <summary>One or two lines of text.</summary>
     Lines,
 }
 
@@ -29,7 +29,6 @@ internal static class PickleOpcode
         Tuple3 = 0x87, Long1 = 0x8A, Long4 = 0x8B, ShortBinUnicode = 0x8C, BinUnicode8 = 0x8D, AddItems = 0x90,
         FrozenSet = 0x91, NewObjEx = 0x92, StackGlobal = 0x93, Memoize = 0x94, Frame = 0x95, ReadOnlyBuffer = 0x98;
 
-    /// <summary>The form of an opcode's argument.</summary>
     public static PickleArgument Argument(byte opcode) => opcode switch
     {
         Mark or Stop or Pop or PopMark or Dup or Reduce or BinPersId or Append or Build or Dict or Appends or List
@@ -44,7 +43,7 @@ internal static class PickleOpcode
         _ => PickleArgument.Unknown,
     };
 
-    /// <summary>Bytes of a fixed argument or of a length; number of lines.</summary>
+    /// <summary>Returns the size in bytes of a fixed argument or length prefix, or the number of lines.</summary>
     public static int Size(byte opcode) => opcode switch
     {
         Global or Inst or (byte)'M' or Ext2 => 2,
@@ -53,7 +52,7 @@ internal static class PickleOpcode
         _ => 1,
     };
 
-    /// <summary>Whether it pushes text.</summary>
+    /// <summary>Whether the opcode pushes a string.</summary>
     public static bool IsText(byte opcode) => opcode is String or Unicode or BinString or ShortBinString or BinUnicode
         or ShortBinUnicode or BinUnicode8;
 }

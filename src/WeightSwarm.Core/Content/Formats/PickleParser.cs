@@ -7,13 +7,12 @@ using System.Text;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// Reads a pickle's opcodes without obeying them, and lists what it would import (Trail of Bits' fickling and
-/// picklescan work the same way). Follows pickles that stand one after another, as torch.save's old format has them,
-/// where the bytes of all tensors follow the last one.
+/// Lists a pickle's imports by reading its opcodes without executing them, as picklescan and Trail of Bits' fickling
+/// do. Handles the consecutive pickles of torch.save's legacy format, which are followed by the tensor data.
 /// </summary>
-/// <param name="file">Relative path, for faults.</param>
-/// <param name="fileBytes">The file's size; not given for a pickle in an archive.</param>
-/// <param name="start">Where the pickle starts in the file.</param>
+/// <param name="file">Relative path, for error messages.</param>
+/// <param name="fileBytes">The file's size; omit for a pickle inside an archive.</param>
+/// <param name="start">File offset at which the pickle starts.</param>
 public sealed class PickleParser(string file, long fileBytes = long.MaxValue, long start = 0)
     : ChunkParser(file, LongestItem, start)
 {
@@ -36,24 +35,22 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     private static readonly BigInteger _torchMagic =
         BigInteger.Parse("1950a86a20f9469cfc6c", NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 
-    /// <summary>"os.system": what it names and tensors do not need; the first 64 of them.</summary>
+    /// <summary>The first 64 imports that tensors do not need, such as "os.system".</summary>
     public ImmutableArray<string> Suspicious => _machine.Suspicious;
 
-    /// <summary>It names something to import.</summary>
+    /// <summary>Whether the pickle imports anything.</summary>
     public bool HasName => _machine.HasName;
 
     /// <summary>
-    /// There is something in it that every pickler writes and that raw numbers hardly ever have by chance: a whole
-    /// pickle, a first frame of a sensible size, a memo that starts with 0, or a name.
+    /// Whether the data has a feature that picklers write and raw numbers rarely match by chance: a complete pickle, a
+    /// first frame of plausible size, a memo that starts at 0, or an import.
     /// </summary>
     public bool IsMeant => _pickles > 0 || _isTorch || _hasFrame || _hasMemo || _machine.HasName;
 
-    /// <summary>
-    /// Where joblib put the first array within the pickle, nothing more was read: what follows it is not known.
-    /// </summary>
+    /// <summary>Whether parsing stopped at joblib's first inline array, leaving the rest unchecked.</summary>
     public bool EndsAtArray => _machine.IsAtArray;
 
-    /// <summary>Why nobody should load it, or null while nothing speaks against it but that it is a pickle.</summary>
+    /// <summary>The reason the pickle is dangerous to load, or null if none was found.</summary>
     public string? Danger => Suspicious.Length > 0
         ? $"it imports {string.Join(", ", Suspicious.Take(5))}{(Suspicious.Length > 5 ? " and more" : "")}"
         : _machine.Lost;
@@ -82,11 +79,11 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         else Fail(Offset, "the pickle ends before its STOP");
     }
 
-    /// <summary>Takes one opcode and answers its length, argument included but for what is to be skipped.</summary>
+    /// <summary>Parses one opcode and returns its length, including the argument except for bytes to skip.</summary>
     private int Opcode(ReadOnlySpan<byte> bytes, out long skip)
     {
         skip = 0;
-        // After its magic number torch loads four more, whatever they start with.
+        // After its magic number, torch loads four more pickles regardless of how they start.
         if (_betweenPickles && !_isTorch && bytes[0] != PickleOpcode.Proto)
         {
             Done();
@@ -102,7 +99,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
             case PickleArgument.Counted: return Counted(opcode, bytes[1..], size, out skip);
             case PickleArgument.Lines: return Lines(opcode, bytes[1..], size);
             default:
-                Fail(_opcodeAt, $"a pickle has no opcode 0x{opcode:X2}");
+                Fail(_opcodeAt, $"0x{opcode:X2} is not a pickle opcode");
                 return 0;
         }
     }
@@ -123,7 +120,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     {
         var end = _opcodeAt + 1 + _machine.StorageBytes;
         if (end > fileBytes)
-            Fail(fileBytes, $"the file is truncated: it ends here, and its tensors reach to {end}");
+            Fail(fileBytes, $"the file is truncated: it ends here, but its tensors extend to {end}");
         else Done();
     }
 
@@ -165,7 +162,7 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
             4 => BinaryPrimitives.ReadUInt32LittleEndian(rest),
             _ => BinaryPrimitives.ReadUInt64LittleEndian(rest),
         };
-        // A length that no file has: what would follow it never comes.
+        // Clamp to a length that no file reaches, so nothing after it is ever parsed.
         count = Math.Min(count, 1UL << 60);
         if (count > LongestText)
         {
@@ -215,12 +212,12 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
     private void Memo(byte opcode, ReadOnlySpan<byte> line)
     {
         if (!uint.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out var index))
-            _machine.Lose("its memo has an index that is no number");
+            _machine.Lose("its memo has a non-numeric index");
         if (opcode == PickleOpcode.Put) _machine.Put(index);
         else _machine.Get(index);
     }
 
-    /// <summary>A text of protocol 0; null for one with escapes, which names of modules do not have.</summary>
+    /// <summary>Decodes a protocol 0 string. Returns null if it has escapes, which module names never do.</summary>
     private static string? Literal(byte opcode, ReadOnlySpan<byte> line)
     {
         if (line.Length > LongestText || line.Contains((byte)'\\')) return null;

@@ -3,12 +3,12 @@ using System.Text.Unicode;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>Tells text from numbers by the first bytes of a file.</summary>
+/// <summary>Distinguishes text from binary data by a file's leading bytes.</summary>
 internal static class PlainText
 {
     /// <summary>
-    /// Whether it is UTF-8 without control characters but those that lay out text. What was cut within a character
-    /// passes.
+    /// Whether the bytes are UTF-8 with no control characters except whitespace. A truncated final character is
+    /// allowed.
     /// </summary>
     public static bool Is(ReadOnlySpan<byte> text)
     {
@@ -22,21 +22,21 @@ internal static class PlainText
         return false;
     }
 
-    /// <summary>Whether it may be text, of an older encoding, too: it has no control characters.</summary>
+    /// <summary>
+    /// Whether the bytes could be text in any encoding, judging by the absence of control characters.
+    /// </summary>
     public static bool IsOfAnyEncoding(ReadOnlySpan<byte> text) =>
         text.IndexOfAnyInRange((byte)0, (byte)8) < 0 && text.IndexOfAnyInRange((byte)0x0E, (byte)0x1A) < 0
         && text.IndexOfAnyInRange((byte)0x1C, (byte)0x1F) < 0;
 
-    /// <summary>Without a byte order mark, and without white space at both ends.</summary>
+    /// <summary>Removes a byte order mark and surrounding whitespace.</summary>
     public static ReadOnlySpan<byte> Trim(ReadOnlySpan<byte> text)
     {
         if (text.StartsWith("\uFEFF"u8)) text = text[3..];
         return text.Trim(" \t\r\n"u8);
     }
 
-    /// <summary>Letters of either case match.</summary>
-    /// <param name="text">Any bytes.</param>
-    /// <param name="start">ASCII.</param>
+    /// <summary>Matches ASCII text against arbitrary bytes, ignoring case.</summary>
     public static bool StartsWith(ReadOnlySpan<byte> text, string start) =>
         text.Length >= start.Length && Ascii.EqualsIgnoreCase(text[..start.Length], start);
 

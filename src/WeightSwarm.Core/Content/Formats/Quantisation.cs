@@ -1,9 +1,8 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// How a model's weights are packed, as "quantization_config" of its config.json says. Parameters are counted by it as
-/// the hub counts them (huggingface.js, parse-safetensors-metadata.ts): several in one element where they are packed,
-/// and none in the scales and tables beside them. Immutable.
+/// The immutable "quantization_config" of a model's config.json. Used to count parameters as Hugging Face does
+/// (huggingface.js, parse-safetensors-metadata.ts): several per packed element, and none for scales and lookup tables.
 /// </summary>
 public sealed record Quantisation
 {
@@ -13,21 +12,18 @@ public sealed record Quantisation
         "input_global_scale", "input_zero_point", "zero_point", "weight_shape", "weight_g_idx",
     };
 
-    /// <summary>"quant_method", such as gptq; empty: the weights are not packed.</summary>
+    /// <summary>The "quant_method", such as gptq; empty if the weights are not quantised.</summary>
     public string Method { get; init; } = "";
-    /// <summary>"bits" or "num_bits"; 0 where it does not say.</summary>
+    /// <summary>The "bits" or "num_bits" value; 0 if absent.</summary>
     public int Bits { get; init; }
-    /// <summary>"load_in_4bit" of bitsandbytes.</summary>
+    /// <summary>The "load_in_4bit" flag of bitsandbytes.</summary>
     public bool IsIn4Bit { get; init; }
-    /// <summary>"format" of compressed-tensors, such as pack-quantized.</summary>
+    /// <summary>The "format" of compressed-tensors, such as pack-quantized.</summary>
     public string Format { get; init; } = "";
-    /// <summary>"expert_dtype": experts are packed more tightly than the rest.</summary>
+    /// <summary>The "expert_dtype", set when experts are packed more tightly than other weights.</summary>
     public string ExpertDtype { get; init; } = "";
 
-    /// <summary>The parameters that a tensor holds.</summary>
-    /// <param name="name">Of the tensor.</param>
-    /// <param name="dtype">As safetensors spells it.</param>
-    /// <param name="elements">Of the tensor as stored.</param>
+    /// <summary>Counts a tensor's parameters from its name, safetensors dtype and stored element count.</summary>
     public long Parameters(ReadOnlySpan<char> name, string dtype, long elements)
     {
         if (dtype == "F8_E8M0") return 0;
@@ -49,7 +45,7 @@ public sealed record Quantisation
             _ => false,
         };
 
-    /// <summary>Bits of an element, and of a parameter in it; 0 for one parameter in each element.</summary>
+    /// <summary>Returns the bits per element and per parameter. The latter is 0 if elements are not packed.</summary>
     private (int Container, int Bits) Packing(ReadOnlySpan<char> name, ReadOnlySpan<char> ending, string dtype)
     {
         var container = dtype switch
@@ -63,7 +59,7 @@ public sealed record Quantisation
         return Method switch
         {
             "mxfp4" => (container, dtype == "U8" && ending.EndsWith("_blocks", StringComparison.Ordinal) ? 4 : 0),
-            // Whole parameters fit into 32 bits: ten of three bits.
+            // Parameters do not span 32-bit words, so a word holds ten 3-bit parameters.
             "gptq" or "awq" when ending is "qweight" => (32 / BitsOr4 * BitsOr4, BitsOr4),
             "compressed-tensors" => (container, Format.EndsWith("pack-quantized", StringComparison.Ordinal)
                 ? Bits > 0 ? Bits : BitsIn(Format, 4) : 0),

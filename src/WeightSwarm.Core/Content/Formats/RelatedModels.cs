@@ -3,38 +3,36 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>Another model without which a model does not run, such as the one that an adapter changes.</summary>
+/// <summary>Another model that is required to run this one, such as an adapter's base model.</summary>
 /// <param name="Model">ORG/MODEL.</param>
-/// <param name="Parts">
-/// What is taken from it, such as "base-model" or "tokenizer": at least one label of a-z and '-', at most
-/// <see cref="LongestPart"/> characters each.
-/// </param>
+/// <param name="Parts">The components used, such as "base-model" or "tokenizer": one or more labels of a-z and '-',
+/// each at most <see cref="LongestPart"/> characters.</param>
 public sealed record NeededModel(string Model, ImmutableArray<string> Parts)
 {
-    /// <summary>Longest label of a part, characters.</summary>
+    /// <summary>Maximum length of a component label, in characters.</summary>
     public const int LongestPart = 32;
-    /// <summary>The most parts of one model.</summary>
+    /// <summary>Maximum number of components per model.</summary>
     public const int MaxParts = 8;
 
-    /// <summary>Whether a text can be the label of a part.</summary>
+    /// <summary>Whether the text is a valid component label.</summary>
     internal static bool IsPart(string text) =>
         text.Length is > 0 and <= LongestPart && text.All(c => char.IsAsciiLetterLower(c) || c == '-');
 }
 
-/// <summary>Which other models a model names, small enough to travel in its entry. Immutable.</summary>
-/// <param name="Needed">Without these it does not run.</param>
-/// <param name="MadeFrom">ORG/MODEL of those that it was made from; it runs without them.</param>
+/// <summary>An immutable list of the models that a model refers to, small enough for its catalogue entry.</summary>
+/// <param name="Needed">Models required to run it.</param>
+/// <param name="MadeFrom">ORG/MODEL names of the models it was derived from but does not require.</param>
 public sealed record RelatedModels(ImmutableArray<NeededModel> Needed, ImmutableArray<string> MadeFrom)
 {
-    /// <summary>It names none.</summary>
+    /// <summary>No related models.</summary>
     public static readonly RelatedModels None = new([], []);
 
-    /// <summary>The most models of either kind.</summary>
+    /// <summary>Maximum number of models of each kind.</summary>
     public const int MaxModels = 8;
-    /// <summary>Characters that all names and labels may take together.</summary>
+    /// <summary>Maximum combined length of all names and labels, in characters.</summary>
     public const int MaxCharacters = 1024;
 
-    /// <summary>As much of it as there is room for; what is no name or no label is passed over.</summary>
+    /// <summary>Creates an instance from as many items as fit, skipping invalid names and labels.</summary>
     public static RelatedModels Of(IEnumerable<NeededModel> needed, IEnumerable<string> madeFrom)
     {
         var left = MaxCharacters;

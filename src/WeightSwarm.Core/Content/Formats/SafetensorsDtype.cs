@@ -3,7 +3,7 @@ namespace WeightSwarm.Core.Content.Formats;
 /// <summary>The dtypes of safetensors and their sizes.</summary>
 internal static class SafetensorsDtype
 {
-    /// <summary>Bits of an element; 0 for a dtype that is newer than this program.</summary>
+    /// <summary>Returns the bits per element, or 0 for a dtype newer than this program.</summary>
     public static int Bits(string dtype) => dtype switch
     {
         "F4" => 4,
@@ -15,7 +15,7 @@ internal static class SafetensorsDtype
         _ => 0,
     };
 
-    /// <summary>Whether it may be the name of a dtype, known or not.</summary>
+    /// <summary>Whether the text is a well-formed dtype name, known or not.</summary>
     public static bool IsName(ReadOnlySpan<byte> text)
     {
         if (text.Length is 0 or > 16) return false;

@@ -5,16 +5,16 @@ using System.Text.Json;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// The header of a safetensors file: u64 length, JSON, data (https://huggingface.co/docs/safetensors). Checked as the
-/// reference implementation does: no name twice, dtype × shape = bytes, the tensors cover the data without hole or
-/// overlap, and the file ends where the last one does. A dtype that is not known here passes without its size check.
+/// Parses a safetensors header: u64 length, JSON, then data (https://huggingface.co/docs/safetensors). Validates it as
+/// the reference implementation does: names are unique, dtype × shape = bytes, the tensors cover the data without gaps
+/// or overlaps, and the file ends with the last one. Unknown dtypes skip the size check.
 /// </summary>
-/// <param name="file">Relative path, for faults.</param>
+/// <param name="file">Relative path, for error messages.</param>
 /// <param name="fileBytes">The file's size.</param>
-/// <param name="packing">How parameters are packed into elements; null: they are not.</param>
+/// <param name="packing">How parameters are packed into elements; null if they are not.</param>
 public sealed class SafetensorsParser(string file, long fileBytes, Quantisation? packing = null) : JsonChunkParser(file)
 {
-    /// <summary>The largest header, bytes: the reference implementation's limit.</summary>
+    /// <summary>Maximum header size in bytes, as in the reference implementation.</summary>
     public const long LargestHeader = 100_000_000;
 
     private readonly Quantisation _packing = packing ?? new Quantisation();
@@ -29,7 +29,7 @@ public sealed class SafetensorsParser(string file, long fileBytes, Quantisation?
 
     private enum Part { None, Dtype, Shape, Offsets, Other }
 
-    /// <summary>What the tensors add up to; also where the file is truncated behind its header.</summary>
+    /// <summary>The tensor totals. Also set if the file is truncated after its header.</summary>
     public TensorTotals Totals { get; private set; } = TensorTotals.None;
 
     /// <inheritdoc/>
@@ -40,23 +40,23 @@ public sealed class SafetensorsParser(string file, long fileBytes, Quantisation?
         var whole = window.Length >= left;
         var consumed = ConsumeJson(whole ? window[..(int)left] : window, whole);
         if (whole && _complete) Finish();
-        else if (whole && !IsDone) Fail(_jsonEnd, "the header is not a whole JSON object");
+        else if (whole && !IsDone) Fail(_jsonEnd, "the header is not a complete JSON object");
         return consumed;
     }
 
     /// <inheritdoc/>
     protected override void Ended() => Fail(Offset, _jsonEnd == 0
-        ? $"the file ends after {Offset} bytes; a safetensors file starts with the 8 bytes of its header's length"
-        : $"the file ends within its header, which is to reach to {_jsonEnd}");
+        ? $"the file ends after {Offset} bytes; a safetensors file starts with an 8-byte header length"
+        : $"the file ends within its header, which should extend to {_jsonEnd}");
 
     private int Length(ReadOnlySpan<byte> window)
     {
         if (window.Length < 9) return 0;
         var length = BinaryPrimitives.ReadUInt64LittleEndian(window);
         if (length is < 2 or > LargestHeader)
-            Fail(0, $"the header claims {length} bytes; 2 to {LargestHeader} are possible");
+            Fail(0, $"the header claims {length} bytes; it must have 2 to {LargestHeader}");
         else if (length > (ulong)(fileBytes - 8))
-            Fail(0, $"the header claims {length} bytes, and the file has {fileBytes - 8} behind its length");
+            Fail(0, $"the header claims {length} bytes, but only {fileBytes - 8} remain in the file");
         else if (window[8] != '{')
             Fail(8, "the header does not start with '{'");
         _jsonEnd = 8 + (long)length;
@@ -95,7 +95,7 @@ public sealed class SafetensorsParser(string file, long fileBytes, Quantisation?
             FullName = Encoding.UTF8.GetString(name),
             Hash = NameHash.Of(name),
         };
-        if (_inMetadata && _metadataSeen) Fail(at, "'__metadata__' stands there twice");
+        if (_inMetadata && _metadataSeen) Fail(at, "'__metadata__' appears twice");
         _metadataSeen |= _inMetadata;
     }
 
@@ -121,7 +121,7 @@ public sealed class SafetensorsParser(string file, long fileBytes, Quantisation?
             : reader.ValueTextEquals("shape"u8) ? Part.Shape
             : reader.ValueTextEquals("data_offsets"u8) ? Part.Offsets : Part.Other;
         if (_part == Part.Other) return;
-        if ((_tensor.Seen & (1 << (int)_part)) != 0) Fail(at, $"'{_tensor.Name}' has a field twice");
+        if ((_tensor.Seen & (1 << (int)_part)) != 0) Fail(at, $"'{_tensor.Name}' has a duplicate field");
         _tensor.Seen |= 1 << (int)_part;
     }
 
@@ -130,14 +130,14 @@ public sealed class SafetensorsParser(string file, long fileBytes, Quantisation?
         if (reader.TokenType == JsonTokenType.String && SafetensorsDtype.IsName(reader.ValueSpan))
             _tensor.Dtype = Encoding.ASCII.GetString(reader.ValueSpan);
         else
-            Fail(at, $"the dtype of '{_tensor.Name}' is not the name of one");
+            Fail(at, $"the dtype of '{_tensor.Name}' is not a valid dtype name");
     }
 
     private void Element(ref Utf8JsonReader reader, long at)
     {
         if (_part is not (Part.Shape or Part.Offsets)) return;
         if (reader.TokenType != JsonTokenType.Number || !reader.TryGetUInt64(out var number) || number > long.MaxValue)
-            Fail(at, $"a number of '{_tensor.Name}' is not one of 0 to 2^63-1");
+            Fail(at, $"a value in '{_tensor.Name}' is not an integer from 0 to 2^63-1");
         else if (_part == Part.Offsets && !_tensor.TakeOffset((long)number))
             Fail(at, $"'{_tensor.Name}' has more than two offsets");
         else if (_part == Part.Shape && !_tensor.TakeDimension((long)number))
@@ -167,7 +167,7 @@ public sealed class SafetensorsParser(string file, long fileBytes, Quantisation?
         }
         var end = (UInt128)_jsonEnd + (ulong)_layout.End;
         if (end > (ulong)fileBytes)
-            Fail(fileBytes, $"the file is truncated: it ends here, and its tensors reach to {end}");
+            Fail(fileBytes, $"the file is truncated: it ends here, but its tensors extend to {end}");
         else if (end < (ulong)fileBytes)
             Fail((long)end, $"{(ulong)fileBytes - end} bytes follow the last tensor");
         Totals = _tally.Totals();

@@ -5,20 +5,20 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>A file that an index names.</summary>
-/// <param name="File">Relative to the index's folder.</param>
-/// <param name="Tensors">How many tensors the index puts there.</param>
+/// <summary>A shard listed in an index.</summary>
+/// <param name="File">Path relative to the index's folder.</param>
+/// <param name="Tensors">Number of tensors that the index assigns to it.</param>
 public sealed record IndexedShard(string File, long Tensors);
 
 /// <summary>
-/// The index of a sharded model, such as model.safetensors.index.json: {"metadata": {"total_size": bytes},
-/// "weight_map": {tensor: file}}. Kept are the files and a count for each, never the tensors' names.
+/// Parses the index of a sharded model, such as model.safetensors.index.json: {"metadata": {"total_size": bytes},
+/// "weight_map": {tensor: file}}. Keeps only the files and their tensor counts, not the tensor names.
 /// </summary>
 public sealed class ShardIndexParser(string file) : JsonChunkParser(file)
 {
-    /// <summary>The largest index, bytes.</summary>
+    /// <summary>Maximum size of an index, in bytes.</summary>
     public const long LargestFile = 250_000_000;
-    /// <summary>The most files that one index may name.</summary>
+    /// <summary>Maximum number of files in one index.</summary>
     public const int MaxShards = 10_000;
 
     private readonly SortedDictionary<ulong, int> _indexOf = [];
@@ -27,7 +27,7 @@ public sealed class ShardIndexParser(string file) : JsonChunkParser(file)
     private bool _hasWeightMap;
     private bool _complete;
 
-    /// <summary>The files, by name; once done without a fault.</summary>
+    /// <summary>The shards, sorted by name. Set once parsing has succeeded.</summary>
     public ImmutableArray<IndexedShard> Shards { get; private set; } = [];
 
     private protected override void Token(ref Utf8JsonReader reader, long at)
@@ -59,7 +59,7 @@ public sealed class ShardIndexParser(string file) : JsonChunkParser(file)
         if (reader.TokenType == JsonTokenType.PropertyName)
         {
             _inWeightMap = reader.ValueTextEquals("weight_map"u8);
-            if (_inWeightMap && _hasWeightMap) Fail(at, "'weight_map' stands there twice");
+            if (_inWeightMap && _hasWeightMap) Fail(at, "'weight_map' appears twice");
             _hasWeightMap |= _inWeightMap;
         }
         else if (_inWeightMap && reader.TokenType is not (JsonTokenType.StartObject or JsonTokenType.EndObject))
@@ -70,7 +70,7 @@ public sealed class ShardIndexParser(string file) : JsonChunkParser(file)
     {
         if (reader.TokenType != JsonTokenType.String)
         {
-            Fail(at, "a value of 'weight_map' is not the name of a file");
+            Fail(at, "a value of 'weight_map' is not a file name");
             return;
         }
         var name = Text(ref reader, at);
@@ -88,8 +88,8 @@ public sealed class ShardIndexParser(string file) : JsonChunkParser(file)
     private bool Open(ReadOnlySpan<byte> name, long at)
     {
         var text = name.Length <= ModelPath.LongestPath ? Encoding.UTF8.GetString(name) : Brief(name);
-        if (_shards.Count == MaxShards) Fail(at, $"it names more than {MaxShards} files");
-        else if (ModelPath.Fault(text) is { } fault) Fail(at, $"the file '{Brief(name)}' that it names {fault}");
+        if (_shards.Count == MaxShards) Fail(at, $"it lists more than {MaxShards} files");
+        else if (ModelPath.Fault(text) is { } fault) Fail(at, $"the listed file '{Brief(name)}' {fault}");
         else _shards.Add((text, 0));
         return !IsDone;
     }

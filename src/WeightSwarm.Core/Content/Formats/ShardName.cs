@@ -3,22 +3,22 @@ using System.Globalization;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// The name of one of several files that hold a model: PREFIX-00001-of-00003.EXT. The numbers have five or six digits,
-/// not always the same (model-00001-of-000163.safetensors); before them stands '-' or '_'. The extension may have a
-/// variant before it (.fp16.safetensors), and lacks where TensorFlow saves variables (x.data-00000-of-00001).
+/// A shard's file name: PREFIX-00001-of-00003.EXT. Each number has five or six digits, and their widths may differ
+/// (model-00001-of-000163.safetensors). The first follows '-' or '_'. The extension may include a variant
+/// (.fp16.safetensors) and is absent for TensorFlow variables (x.data-00000-of-00001).
 /// </summary>
-/// <param name="Stem">Folder and prefix, separator included.</param>
-/// <param name="Number">The first number.</param>
-/// <param name="Total">The second number.</param>
-/// <param name="Extension">With its dot, and with the variant.</param>
-/// <param name="Width">Digits of the first number.</param>
-/// <param name="TotalText">The second number as written.</param>
+/// <param name="Stem">Folder and prefix, including the separator.</param>
+/// <param name="Number">The shard number.</param>
+/// <param name="Total">The number after "-of-".</param>
+/// <param name="Extension">The extension, including its dot and any variant.</param>
+/// <param name="Width">Number of digits in the shard number.</param>
+/// <param name="TotalText">The total as written.</param>
 public sealed record ShardName(string Stem, int Number, int Total, string Extension, int Width, string TotalText)
 {
     private const string Of = "-of-";
     private const string TensorFlow = ".data-";
 
-    /// <summary>Reads the name of a shard; null for any other path.</summary>
+    /// <summary>Parses a shard's path. Returns null for any other path.</summary>
     public static ShardName? Parse(string path)
     {
         var of = path.LastIndexOf(Of, StringComparison.Ordinal);
@@ -36,17 +36,17 @@ public sealed record ShardName(string Stem, int Number, int Total, string Extens
             path[end..], number, path[(end - total)..end]);
     }
 
-    /// <summary>What all shards of one set have in common.</summary>
+    /// <summary>A key shared by all shards of one set.</summary>
     public string Set => $"{Stem}*-of-{Total.ToString(CultureInfo.InvariantCulture)}{Extension}";
 
-    /// <summary>Numbers start with 0 whichever shards there are.</summary>
+    /// <summary>Whether numbering always starts at 0, regardless of which shards are present.</summary>
     public bool StartsWithZero => Stem.EndsWith(TensorFlow, StringComparison.Ordinal);
 
-    /// <summary>The path of another shard of the same set.</summary>
+    /// <summary>Returns the path of another shard in the same set.</summary>
     public string Sibling(int number) =>
         $"{Stem}{number.ToString(CultureInfo.InvariantCulture).PadLeft(Width, '0')}-of-{TotalText}{Extension}";
 
-    /// <summary>Five or six digits before that position, or 0.</summary>
+    /// <summary>Counts the digits before a position. Returns 0 unless there are five or six.</summary>
     private static int DigitsBefore(string path, int end)
     {
         var count = 0;

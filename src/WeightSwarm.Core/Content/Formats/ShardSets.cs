@@ -3,20 +3,19 @@ using System.Collections.Immutable;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// Which shards there are and which lack, by their names; pieces of a file that was cut by size count as well.
-/// Immutable.
+/// The present and missing shards of a model, judging by file names. Parts of split files count as shards. Immutable.
 /// </summary>
-/// <param name="Present">Files whose names are those of shards.</param>
-/// <param name="Missing">The first <see cref="MaxNamed"/> paths that lack.</param>
-/// <param name="MissingCount">How many lack in all.</param>
-/// <param name="Duplicates">Paths that say of themselves to be a shard that another file is, too.</param>
+/// <param name="Present">Files with shard names.</param>
+/// <param name="Missing">The first <see cref="MaxNamed"/> missing paths.</param>
+/// <param name="MissingCount">Total number of missing shards.</param>
+/// <param name="Duplicates">Paths with the same shard number as another file in their set.</param>
 public sealed record ShardSets(
     ImmutableArray<string> Present, ImmutableArray<string> Missing, int MissingCount, ImmutableArray<string> Duplicates)
 {
-    /// <summary>The most missing shards that are named.</summary>
+    /// <summary>Maximum number of missing shards listed by name.</summary>
     public const int MaxNamed = 64;
 
-    /// <summary>Sorts out the paths of a model.</summary>
+    /// <summary>Groups a model's paths into shard sets.</summary>
     public static ShardSets Of(IEnumerable<string> paths)
     {
         var sets = new SortedDictionary<string, SortedDictionary<int, ShardName>>(StringComparer.Ordinal);
@@ -41,7 +40,8 @@ public sealed record ShardSets(
     }
 
     /// <summary>
-    /// Numbers start with 1. Where there is a 0, they start with it, and the total is their count or the last of them.
+    /// Lists and counts missing shards. Numbering starts at 1, or at 0 if that shard exists, in which case the total
+    /// may be either the count or the last number.
     /// </summary>
     private static int Lacking(SortedDictionary<int, ShardName> set, List<string> missing)
     {

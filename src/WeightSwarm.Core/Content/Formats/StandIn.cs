@@ -3,14 +3,13 @@ using System.Buffers;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// Small texts that stand where a file should be: a pointer or a link that some tool wrote in place of the bytes, or
-/// what a web server answered instead of sending them.
+/// Detects small text files saved in place of real content: pointers, links and web servers' error responses.
 /// </summary>
 public static class StandIn
 {
     private static readonly SearchValues<byte> _hexDigits = SearchValues.Create("0123456789abcdef"u8);
 
-    /// <summary>The largest pointer, bytes: git-annex writes up to so many.</summary>
+    /// <summary>Maximum size of a pointer in bytes, which is git-annex's limit.</summary>
     public const int LargestPointer = 32 << 10;
 
     private const int LongestLink = 4096;
@@ -25,25 +24,25 @@ public static class StandIn
         "please log in", "please login", "request has expired", "the specified key does not exist",
     ];
 
-    /// <summary>What the bytes are a pointer of, and how to get the file; null for what is no pointer.</summary>
-    /// <param name="head">The first <see cref="FileSignature.HeadBytes"/> of the file, or all.</param>
+    /// <summary>Describes a pointer file and how to fetch the real one. Returns null for other content.</summary>
+    /// <param name="head">The file's first <see cref="FileSignature.HeadBytes"/> bytes, or all if shorter.</param>
     /// <param name="fileBytes">The file's size.</param>
     public static string? PointerText(ReadOnlySpan<byte> head, long fileBytes)
     {
         if (fileBytes > LargestPointer) return null;
-        if (IsLfs(head)) return "a Git LFS pointer stands in its place; fetch the file with `git lfs pull`";
-        if (IsAnnex(head)) return "a git-annex pointer stands in its place; fetch the file with `git annex get`";
+        if (IsLfs(head)) return "it is only a Git LFS pointer; fetch the file with `git lfs pull`";
+        if (IsAnnex(head)) return "it is only a git-annex pointer; fetch the file with `git annex get`";
         if (head.StartsWith("# xet version "u8))
-            return "a Xet pointer stands in its place; fetch the file with `git xet checkout` or download it again";
+            return "it is only a Xet pointer; fetch the file with `git xet checkout` or download it again";
         return fileBytes <= LongestLink && IsLink(head)
-            ? "the text of a symbolic link stands in its place; copy the file that it leads to"
+            ? "it is only a symbolic link saved as text; copy the file that it points to"
             : null;
     }
 
-    /// <summary>"a web page" and such, for a text that a server sent in place of a file; else null.</summary>
-    /// <param name="head">The first <see cref="FileSignature.HeadBytes"/> of the file, or all.</param>
+    /// <summary>Describes a server response saved in place of a file, such as "a web page", or returns null.</summary>
+    /// <param name="head">The file's first <see cref="FileSignature.HeadBytes"/> bytes, or all if shorter.</param>
     /// <param name="fileBytes">The file's size.</param>
-    /// <param name="isBinary">JSON, too, is out of place there.</param>
+    /// <param name="isBinary">Whether the file should be binary, so that JSON is also unexpected.</param>
     public static string? Answer(ReadOnlySpan<byte> head, long fileBytes, bool isBinary)
     {
         var text = PlainText.Trim(head);
@@ -52,17 +51,17 @@ public static class StandIn
             || PlainText.StartsWith(text, "<head")) return "a web page";
         if (fileBytes > LongestAnswer) return null;
         if (PlainText.StartsWith(text, "<?xml") && PlainText.Contains(text, "<error")
-            || PlainText.StartsWith(text, "<error")) return "a server's error in XML";
-        if (isBinary && text[0] == '{' && IsErrorInJson(text)) return "a server's error in JSON";
+            || PlainText.StartsWith(text, "<error")) return "an XML error response";
+        if (isBinary && text[0] == '{' && IsErrorInJson(text)) return "a JSON error response";
         if (fileBytes > 1024 || text.Contains((byte)'\n')) return null;
         foreach (var answer in _answers)
             if (PlainText.StartsWith(text, answer))
-                return "a server's error";
+                return "a server error message";
         return null;
     }
 
-    /// <summary>Whether a small JSON file is nothing but a server's error: {"error": "..."}.</summary>
-    /// <param name="head">The first <see cref="FileSignature.HeadBytes"/> of the file, or all.</param>
+    /// <summary>Whether a small JSON file contains only a server error: {"error": "..."}.</summary>
+    /// <param name="head">The file's first <see cref="FileSignature.HeadBytes"/> bytes, or all if shorter.</param>
     /// <param name="fileBytes">The file's size.</param>
     public static bool IsErrorAlone(ReadOnlySpan<byte> head, long fileBytes)
     {
@@ -81,13 +80,13 @@ public static class StandIn
             || PlainText.StartsWith(text, "\"code\"") || PlainText.StartsWith(text, "\"success\"");
     }
 
-    // Older clients of LFS wrote other addresses into the first line.
+    // Older LFS clients wrote different URLs on the first line.
     private static bool IsLfs(ReadOnlySpan<byte> head) =>
         head.StartsWith("version https://git-lfs.github.com/spec/"u8)
         || head.StartsWith("version https://hawser.github.com/spec/"u8)
         || head.StartsWith("version http://git-media.io/v/"u8);
 
-    // An unlocked file has the first form, a link that was checked out as text the second.
+    // The first form is an unlocked file; the second is a link checked out as text.
     private static bool IsAnnex(ReadOnlySpan<byte> head)
     {
         var line = FirstLine(head);
@@ -95,8 +94,8 @@ public static class StandIn
     }
 
     /// <summary>
-    /// How systems without links write them (Samba's XSym, Cygwin, Windows' services for Unix), and the plain path into
-    /// a hub cache that zip archives and some copies leave.
+    /// Matches emulated symbolic links (Samba's XSym, Cygwin, Windows Services for Unix) and the plain path into a
+    /// Hugging Face cache that zip archives and some copy tools leave.
     /// </summary>
     private static bool IsLink(ReadOnlySpan<byte> head)
     {

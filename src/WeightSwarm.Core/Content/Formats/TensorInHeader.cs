@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>One tensor of a safetensors header in the making.</summary>
+/// <summary>One tensor entry of a safetensors header, while it is being parsed.</summary>
 internal struct TensorInHeader
 {
     private int _offsets;
@@ -9,25 +9,24 @@ internal struct TensorInHeader
     {
     }
 
-    /// <summary>For messages.</summary>
+    /// <summary>The abbreviated name, for error messages.</summary>
     public string Name { get; init; } = "";
-    /// <summary>The whole name.</summary>
     public string FullName { get; init; } = "";
-    /// <summary>Of the whole name.</summary>
+    /// <summary>Hash of the full name.</summary>
     public ulong Hash { get; init; }
-    /// <summary>Where its name stands in the file.</summary>
+    /// <summary>File offset of the name.</summary>
     public long At { get; init; }
     public string Dtype { get; set; } = "";
-    /// <summary>One bit per field that was there.</summary>
+    /// <summary>One bit per field seen.</summary>
     public int Seen { get; set; }
-    /// <summary>Product of the shape.</summary>
+    /// <summary>Product of the dimensions.</summary>
     public long Elements { get; private set; } = 1;
-    /// <summary>First byte in the data.</summary>
+    /// <summary>Start offset in the data section.</summary>
     public long Begin { get; private set; }
-    /// <summary>Behind the last byte in the data.</summary>
+    /// <summary>Exclusive end offset in the data section.</summary>
     public long End { get; private set; }
 
-    /// <summary>False when the product leaves 63 bits.</summary>
+    /// <summary>Returns false if the element count would overflow 63 bits.</summary>
     public bool TakeDimension(long length)
     {
         var product = (UInt128)(ulong)Elements * (ulong)length;
@@ -36,7 +35,7 @@ internal struct TensorInHeader
         return true;
     }
 
-    /// <summary>False for a third offset.</summary>
+    /// <summary>Returns false for a third offset.</summary>
     public bool TakeOffset(long offset)
     {
         if (_offsets == 0) Begin = offset;
@@ -44,28 +43,28 @@ internal struct TensorInHeader
         return ++_offsets <= 2;
     }
 
-    /// <summary>Null when it agrees with itself; else what is wrong.</summary>
+    /// <summary>Returns an error if the entry is incomplete or inconsistent, otherwise null.</summary>
     public readonly string? Fault()
     {
         if (Dtype.Length == 0 || _offsets != 2 || System.Numerics.BitOperations.PopCount((uint)Seen) != 3)
-            return $"'{Name}' lacks its dtype, its shape or one of its two data_offsets";
-        if (End < Begin) return $"'{Name}' ends at {End} of the data, before its start at {Begin}";
+            return $"'{Name}' is missing its dtype, its shape or one of its two data_offsets";
+        if (End < Begin) return $"'{Name}' ends at data offset {End}, before its start at {Begin}";
         var bits = SafetensorsDtype.Bits(Dtype);
         var wanted = (UInt128)(ulong)Elements * (uint)bits;
         return bits == 0 || wanted == (UInt128)(ulong)(End - Begin) * 8
             ? null
-            : $"'{Name}' has {Elements} elements of {Dtype} and {End - Begin} bytes, which do not agree";
+            : $"'{Name}' has {Elements} elements of {Dtype}, which does not match its {End - Begin} bytes";
     }
 }
 
-/// <summary>Where the tensors of one file lie: 32 bytes for each.</summary>
+/// <summary>The byte ranges of a file's tensors. Uses 32 bytes of memory per tensor.</summary>
 internal sealed class TensorLayout
 {
     private readonly List<Place> _places = [];
 
     private readonly record struct Place(long Begin, long End, ulong Name, long At);
 
-    /// <summary>Behind the last byte of all tensors, in the data.</summary>
+    /// <summary>Exclusive end of the last tensor in the data section.</summary>
     public long End { get; private set; }
 
     public void Add(in TensorInHeader tensor)
@@ -74,7 +73,7 @@ internal sealed class TensorLayout
         End = Math.Max(End, tensor.End);
     }
 
-    /// <summary>Null when names are unique and the data is covered once; else what is wrong, and where.</summary>
+    /// <summary>Checks that names are unique and the data is covered exactly once. Returns an error or null.</summary>
     public string? Fault(out long at)
     {
         at = 0;
@@ -83,7 +82,7 @@ internal sealed class TensorLayout
         {
             if (_places[i].Name != _places[i - 1].Name) continue;
             at = _places[i].At;
-            return $"the tensor named here has the name of another one, at {_places[i - 1].At}";
+            return $"the tensor named here has the same name as the one at {_places[i - 1].At}";
         }
         _places.Sort((a, b) => a.Begin != b.Begin ? a.Begin.CompareTo(b.Begin)
             : a.End != b.End ? a.End.CompareTo(b.End) : a.At.CompareTo(b.At));
@@ -91,10 +90,10 @@ internal sealed class TensorLayout
         foreach (var place in _places)
         {
             at = place.At;
-            if (place.Begin > covered) return $"no tensor covers the bytes {covered} to {place.Begin} of the data; "
-                + "the one named here follows them";
-            if (place.Begin < covered) return $"the tensor named here starts at {place.Begin} of the data, "
-                + $"within another one that ends at {covered}";
+            if (place.Begin > covered)
+                return $"no tensor covers data bytes {covered} to {place.Begin}; the one named here follows the gap";
+            if (place.Begin < covered)
+                return $"the tensor named here starts at data offset {place.Begin}, inside one that ends at {covered}";
             covered = place.End;
         }
         return null;

@@ -1,23 +1,23 @@
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// What a pickle of torch says of a block of numbers that lies outside it: ('storage', type, key, place, elements).
+/// A torch pickle's reference to tensor data stored outside it: ('storage', type, key, location, elements).
 /// </summary>
 /// <param name="Key">Unique within the file.</param>
-/// <param name="Bytes">0 where the size of its type is not known.</param>
+/// <param name="Bytes">Size of the data; 0 if the element size is unknown.</param>
 internal sealed record TorchStorage(string Key, long Bytes)
 {
-    /// <summary>Such as torch.FloatStorage.</summary>
-    /// <param name="Bytes">Of one element; 0 where that is not known.</param>
+    /// <summary>A storage class, such as torch.FloatStorage.</summary>
+    /// <param name="Bytes">Size of one element; 0 if unknown.</param>
     internal sealed record Type(int Bytes);
 
-    /// <summary>The type that a global is; null for all other globals.</summary>
+    /// <summary>Returns the storage class that a global names, or null for other globals.</summary>
     public static Type? TypeOf(string module, string name) =>
         module is "torch" or "torch.cuda" or "torch.storage" && name.EndsWith("Storage", StringComparison.Ordinal)
             ? new Type(ElementBytes(name[..^"Storage".Length]))
             : null;
 
-    /// <summary>Reads the items of a tuple; null for any other tuple.</summary>
+    /// <summary>Parses a storage tuple. Returns null for any other tuple.</summary>
     public static TorchStorage? Of(ReadOnlySpan<object?> items) =>
         items is ["storage", Type type, string key, _, long elements, ..] && elements >= 0
             ? new TorchStorage(key, (long)UInt128.Min((UInt128)(ulong)elements * (uint)type.Bytes, 1UL << 60))
@@ -34,14 +34,14 @@ internal sealed record TorchStorage(string Key, long Bytes)
     };
 }
 
-/// <summary>The storages of one file, each counted once however many tensors share it.</summary>
+/// <summary>The storages of one file, each counted once even if several tensors share it.</summary>
 internal sealed class TorchStorages
 {
     private const int CountBytes = 8;
 
     private readonly SortedSet<string> _keys = new(StringComparer.Ordinal);
 
-    /// <summary>Behind the old format's pickles each storage takes the number of its elements, and its bytes.</summary>
+    /// <summary>Total size after the legacy format's pickles: an element count and the data for each storage.</summary>
     public long Bytes { get; private set; }
 
     public void Add(TorchStorage storage)

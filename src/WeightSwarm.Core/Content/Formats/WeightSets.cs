@@ -3,15 +3,15 @@ using System.Globalization;
 namespace WeightSwarm.Core.Content.Formats;
 
 /// <summary>
-/// Which files' tensors make up a model, when some hold the same weights in another form: twins of another precision,
-/// other quantisations, a copy for another program.
+/// Selects the files whose tensors make up a model when the same weights are present more than once: in another
+/// precision, quantisation or program's format.
 /// </summary>
 internal static class WeightSets
 {
     /// <summary>
-    /// Safetensors go before GGUF. Of the sets of one folder (model*, consolidated*, *.fp16.*) the largest counts;
-    /// folders are parts of one model, but for those that hubs use for other forms. Of GGUF files one set counts, for
-    /// each is a quantisation of the whole.
+    /// Returns the files to count, preferring safetensors to GGUF. The largest set in each folder (model*,
+    /// consolidated*, *.fp16.*) counts. Folders are components of one model, except those conventionally used for
+    /// alternative formats. Only one GGUF set counts, since each is a quantisation of the entire model.
     /// </summary>
     public static IEnumerable<FileFinding> Counted(IReadOnlyList<FileFinding> files)
     {
@@ -22,7 +22,7 @@ internal static class WeightSets
                 indexOf[shard.File] = index.Path;
         var main = safetensors.Where(f => !IsOtherForm(f.Folder)).ToList();
         if (main.Count > 0) safetensors = main;
-        // A pipeline's parts lie in folders; beside them stands the same in one file.
+        // A pipeline's components are in folders; a top-level file is a single-file version of the same model.
         if (files.Any(f => f.Path == "model_index.json") && safetensors.Exists(f => f.Folder.Length > 0))
             safetensors.RemoveAll(f => f.Folder.Length == 0);
         if (safetensors.Count > 0) return safetensors.GroupBy(f => f.Folder)
@@ -30,8 +30,8 @@ internal static class WeightSets
         return Largest(files.Where(f => f.Form == FileForm.Gguf), f => ShardName.Parse(f.Path)?.Set ?? f.Path);
     }
 
-    /// <summary>Whether hubs keep other forms of a model's weights in a folder.</summary>
-    /// <param name="folder">Relative, with a '/' at its end.</param>
+    /// <summary>Whether the folder is conventionally used for alternative formats of the weights.</summary>
+    /// <param name="folder">Relative path with a trailing '/'.</param>
     public static bool IsOtherForm(string folder) =>
         folder.Split('/')[0] is "original" or "metal" or "onnx" or "openvino";
 
@@ -41,7 +41,7 @@ internal static class WeightSets
             .ThenBy(set => set.Key, StringComparer.Ordinal)
             .FirstOrDefault() ?? Enumerable.Empty<FileFinding>();
 
-    // consolidated.00 and consolidated.01 are parts of one set; model and model.fp16 are two, and so are fp16 and fp32.
+    // consolidated.00 and consolidated.01 form one set; model and model.fp16 are two, as are fp16 and fp32.
     private static string SetOf(string path) =>
         ShardName.Parse(path)?.Set ?? string.Join('.', path.Split('.').Select(part =>
             int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out _) ? "*" : part));

@@ -4,21 +4,21 @@ using System.Text;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>A member of an archive that is to be looked into.</summary>
-/// <param name="Name">As the archive spells it; for messages only.</param>
-/// <param name="Offset">Its local header in the file.</param>
+/// <summary>An archive member to inspect.</summary>
+/// <param name="Name">The name stored in the archive; for messages only.</param>
+/// <param name="Offset">File offset of its local header.</param>
 /// <param name="Bytes">Its stored size.</param>
 /// <param name="Method">0 stored, 8 deflated.</param>
-/// <param name="IsEncrypted">It cannot be read.</param>
+/// <param name="IsEncrypted">Whether it is encrypted and therefore unreadable.</param>
 public sealed record ZipMember(string Name, long Offset, long Bytes, int Method, bool IsEncrypted);
 
 /// <summary>
-/// The directory of a zip archive. Members are checked to lie within the file; only those that may hold pickles or
-/// settings are kept.
+/// Parses a zip archive's central directory. Checks that members are within the file, and keeps only those that may
+/// contain pickles or settings.
 /// </summary>
 public sealed class ZipDirectoryParser(string file, ZipEnd end) : ChunkParser(file, LongestItem, end.Offset)
 {
-    /// <summary>The most members that are looked into.</summary>
+    /// <summary>Maximum number of members inspected.</summary>
     public const int MaxMembers = 10_000;
 
     private const int LongestItem = 1 << 18;
@@ -29,9 +29,9 @@ public sealed class ZipDirectoryParser(string file, ZipEnd end) : ChunkParser(fi
 
     /// <summary>Pickles (*.pkl), arrays (*.npy) and Keras' config.json.</summary>
     public ImmutableArray<ZipMember> Members => [.. _members];
-    /// <summary>There are more pickles than <see cref="MaxMembers"/>.</summary>
+    /// <summary>Whether there are more than <see cref="MaxMembers"/> members to inspect.</summary>
     public bool HasMore { get; private set; }
-    /// <summary>TorchScript: it has Python code of its own.</summary>
+    /// <summary>Whether the archive contains TorchScript Python code.</summary>
     public bool HasCode { get; private set; }
 
     /// <inheritdoc/>
@@ -64,7 +64,7 @@ public sealed class ZipDirectoryParser(string file, ZipEnd end) : ChunkParser(fi
     private void Finish()
     {
         if (_seen != end.Members)
-            Fail(Position, $"the archive's directory lists {_seen} members, and its end says {end.Members}");
+            Fail(Position, $"the archive's directory lists {_seen} members, but its end record declares {end.Members}");
         Done();
     }
 
@@ -77,8 +77,8 @@ public sealed class ZipDirectoryParser(string file, ZipEnd end) : ChunkParser(fi
         var room = (ulong)(end.Offset - end.Shift);
         if (offset > room || stored > room - offset)
         {
-            Fail(Position, $"the member '{JsonChunkParser.Brief(name)}' has {stored} bytes at {offset}, "
-                + $"and the archive's directory starts at {room}: a part of the archive is gone");
+            Fail(Position, $"the member '{JsonChunkParser.Brief(name)}' has {stored} bytes at {offset}, but the " +
+                $"archive's directory starts at {room}: part of the archive is missing");
             return;
         }
         HasCode |= name.EndsWith(".py"u8) && name.IndexOf("/code/"u8) >= 0;
@@ -92,7 +92,7 @@ public sealed class ZipDirectoryParser(string file, ZipEnd end) : ChunkParser(fi
             Encoding.UTF8.GetString(name), (long)offset + end.Shift, (long)stored, method, encrypted));
     }
 
-    /// <summary>The zip64 field has, in this order, those of the numbers that are all ones in the header.</summary>
+    /// <summary>The zip64 extra field holds, in this order, the values that are 0xFFFFFFFF in the header.</summary>
     private static void Widen(ReadOnlySpan<byte> extra, ref ulong plain, ref ulong stored, ref ulong offset)
     {
         while (extra.Length >= 4)

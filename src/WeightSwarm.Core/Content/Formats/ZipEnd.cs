@@ -2,20 +2,22 @@ using System.Buffers.Binary;
 
 namespace WeightSwarm.Core.Content.Formats;
 
-/// <summary>Where the directory of a zip archive lies (PKWARE's APPNOTE.TXT, sections 4.3.14 to 4.3.16).</summary>
-/// <param name="Offset">First byte of the directory in the file.</param>
-/// <param name="Bytes">Its size.</param>
-/// <param name="Members">How many members it lists.</param>
-/// <param name="Shift">Bytes that stand before the archive, by which all its offsets are too small.</param>
+/// <summary>
+/// The location of a zip archive's central directory (PKWARE's APPNOTE.TXT, sections 4.3.14 to 4.3.16).
+/// </summary>
+/// <param name="Offset">File offset of the directory.</param>
+/// <param name="Bytes">Size of the directory.</param>
+/// <param name="Members">Number of members listed.</param>
+/// <param name="Shift">Number of bytes before the archive, which must be added to all its offsets.</param>
 public sealed record ZipEnd(long Offset, long Bytes, long Members, long Shift)
 {
-    /// <summary>So many bytes from the back of a file hold all that there can be: records and a comment.</summary>
+    /// <summary>Number of trailing bytes sufficient to hold the end records and a comment.</summary>
     public const int TailBytes = EndBytes + 65_535 + LocatorBytes + 4096;
 
     private const int EndBytes = 22, LocatorBytes = 20, WideBytes = 56;
 
-    /// <summary>Finds it in the last bytes of a file; null where there is none that agrees with itself.</summary>
-    /// <param name="tail">The last <see cref="TailBytes"/> of the file, or all.</param>
+    /// <summary>Finds the end record in a file's tail. Returns null if there is no consistent one.</summary>
+    /// <param name="tail">The file's last <see cref="TailBytes"/> bytes, or all if shorter.</param>
     /// <param name="fileBytes">The file's size.</param>
     public static ZipEnd? Find(ReadOnlySpan<byte> tail, long fileBytes)
     {
@@ -38,7 +40,7 @@ public sealed record ZipEnd(long Offset, long Bytes, long Members, long Shift)
     {
         var locator = at - LocatorBytes;
         if (locator < WideBytes || !tail[locator..].StartsWith("PK\u0006\u0007"u8)) return null;
-        // The record stands right before its locator; what the locator says is wrong behind a prefix.
+        // The record directly precedes its locator. The locator's own offset is wrong if the archive has a prefix.
         var from = tail[..locator].LastIndexOf("PK\u0006\u0006"u8);
         if (from < 0 || locator - from < WideBytes) return null;
         var record = tail[from..];

@@ -4,25 +4,25 @@ using WeightSwarm.Core.Common.Names;
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// Which files of a folder are a model's: all but litter, secrets and what the owner excludes; and what the owner
-/// includes. A pattern without '/' names files and folders at every depth, one with '/' a path from the top (see
-/// <see cref="FileGlob"/>); of a folder that is named, everything below is. Exclusion goes before inclusion. Since what
-/// is included is published, a wide pattern includes little: as in a shell, only one that begins with a dot names a
-/// dotfile, and a folder that is a part of the model anyway brings nothing with it that is not. Immutable.
+/// Immutable filter that selects a model's files in a folder: everything except junk, secrets and excluded paths, plus
+/// included ones. A pattern without '/' matches at any depth; one with '/' matches from the root (see
+/// <see cref="FileGlob"/>). Matching a folder covers its contents. Exclusion overrides inclusion. Included files are
+/// published, so inclusion is conservative: as in a shell, only a pattern starting with a dot matches a dotfile, and
+/// including an ordinary folder does not include the junk or secrets in it.
 /// </summary>
 public sealed class FileChoice
 {
-    /// <summary>Most patterns of a kind.</summary>
+    /// <summary>Maximum number of include patterns, and of exclude patterns.</summary>
     public const int MaxPatterns = 64;
 
-    /// <summary>Without a wish of the owner's.</summary>
+    /// <summary>The filter with no patterns.</summary>
     public static readonly FileChoice Default = new([], []);
 
     private readonly ImmutableArray<FileGlob> _included;
     private readonly ImmutableArray<FileGlob> _excluded;
 
-    /// <param name="include">Patterns of what is taken though it would be left out.</param>
-    /// <param name="exclude">Patterns of what is left out though it would be taken.</param>
+    /// <param name="include">Patterns for files to include that are skipped by default.</param>
+    /// <param name="exclude">Patterns for files to skip that are included by default.</param>
     /// <exception cref="ArgumentException">A pattern is empty or too long, or there are too many.</exception>
     public FileChoice(IReadOnlyCollection<string> include, IReadOnlyCollection<string> exclude)
     {
@@ -32,11 +32,12 @@ public sealed class FileChoice
         _excluded = Globs(exclude);
     }
 
-    /// <summary>Whether the owner wants anything that is left out by itself.</summary>
+    /// <summary>Whether there are any include patterns.</summary>
     public bool HasInclusions => !_included.IsEmpty;
 
-    /// <summary>Why a file or folder is left out, by its own name; null when it is taken.</summary>
-    /// <param name="path">Relative, '/' between segments. That its folders are taken was found out before.</param>
+    /// <summary>Returns why a file or folder is skipped, judging by its own name, or null if it is included.</summary>
+    /// <param name="path">Relative path with '/' separators. Its parent folders must already have passed the
+    /// filter.</param>
     public LeftOutKind? Of(string path)
     {
         if (IsExcluded(path)) return LeftOutKind.Excluded;
@@ -44,24 +45,24 @@ public sealed class FileChoice
         return kind is not null && IsIncluded(path) ? null : kind;
     }
 
-    /// <summary>Whether its name, or that of a folder that it lies in, is a secret's.</summary>
+    /// <summary>Whether the name of the file or of a parent folder suggests a secret.</summary>
     public static bool IsSecret(string path) =>
         path.Split('/').Any(name => ForeignNames.Of(name) == LeftOutKind.Secret);
 
-    /// <summary>Whether it would be left out for its name, or that of a folder that it lies in.</summary>
+    /// <summary>Whether the name of the file or of a parent folder causes it to be skipped by default.</summary>
     public static bool IsForeign(string path) => path.Split('/').Any(name => ForeignNames.Of(name) is not null);
 
-    /// <summary>Whether the owner excludes it, or a folder that it lies in.</summary>
+    /// <summary>Whether an exclude pattern matches the path or a parent folder.</summary>
     public bool IsExcluded(string path) => Names(_excluded, path);
 
-    /// <summary>Whether the owner includes it, or a folder that it lies in and that would be left out.</summary>
+    /// <summary>Whether an include pattern matches the path, or a parent folder that is skipped by default.</summary>
     public bool IsIncluded(string path) => !_included.IsEmpty && WithFolders(path).Any(part =>
         (part == path || IsForeign(part)) && _included.Any(glob => glob.Matches(part) && NamesDot(glob, part)));
 
     private static bool Names(ImmutableArray<FileGlob> globs, string path) =>
         !globs.IsEmpty && WithFolders(path).Any(part => globs.Any(glob => glob.Matches(part)));
 
-    /// <summary>A path, and each folder that it lies in.</summary>
+    /// <summary>Yields the path and each of its parent folders.</summary>
     private static IEnumerable<string> WithFolders(string path)
     {
         for (var end = path.Length; end > 0; end = path.LastIndexOf('/', end - 1)) yield return path[..end];

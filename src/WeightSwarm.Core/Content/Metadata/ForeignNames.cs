@@ -3,13 +3,13 @@ using System.Collections.Frozen;
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// Names that tell by themselves that a file or folder is no part of a model. Upper and lower case do not matter, since
-/// Windows and macOS write some of them either way. <c>.gitattributes</c> is the one dotfile that belongs to a model:
-/// every repository of a hub has it, and so do the models that are catalogued.
+/// Recognises names of files and folders that do not belong to a model. Ignores case, which varies on Windows and
+/// macOS. <c>.gitattributes</c> is the only dotfile that belongs to a model: every Hugging Face repository has it, and
+/// so do catalogued models.
 /// </summary>
 internal static class ForeignNames
 {
-    // ".pad" stays in sight: torrents keep padding there, so a model with such a folder is refused by name.
+    // ".pad" is not skipped: torrents keep padding there, so a model with such a folder must be rejected explicitly.
     private static readonly FrozenSet<string> _models = Set(".gitattributes", ".pad");
 
     private static readonly FrozenSet<string> _litter = Set(
@@ -30,7 +30,7 @@ internal static class ForeignNames
     private static readonly string[] _secretEndings =
         [".pem", ".key", ".ppk", ".p12", ".pfx", ".jks", ".keystore", ".kdbx"];
 
-    /// <summary>Why a file or folder of that name is left out; null for what may be a part of a model.</summary>
+    /// <summary>Returns why a file or folder with this name is skipped, or null if it may belong to a model.</summary>
     public static LeftOutKind? Of(string name) =>
         IsSecret(name) ? LeftOutKind.Secret : IsLitter(name) ? LeftOutKind.Litter : null;
 
@@ -44,8 +44,8 @@ internal static class ForeignNames
             (name.Length > 2 && name[0] == '#' && name[^1] == '#');
 
     /// <summary>
-    /// What ssh-keygen writes: id_rsa, id_ed25519.pub, id_ecdsa_sk, id_work. Other files that begin so, such as
-    /// id_to_label.json, have an ending of their own.
+    /// Matches ssh-keygen's names: id_rsa, id_ed25519.pub, id_ecdsa_sk, id_work. Other files with that prefix, such as
+    /// id_to_label.json, have a different extension.
     /// </summary>
     private static bool IsSshKey(string name)
     {

@@ -1,12 +1,12 @@
 namespace WeightSwarm.Core.Content.Metadata;
 
-/// <summary>Why a file or folder that lies among a model's files is no part of the model.</summary>
+/// <summary>The reason a file or folder is not treated as part of a model.</summary>
 public enum LeftOutKind
 {
-    /// <summary>A system, an editor or a downloader put it there.</summary>
+    /// <summary>Junk created by an operating system, editor or downloader.</summary>
     Litter,
     /// <summary>It looks like a key, a password or an access token.</summary>
     Secret,
-    /// <summary>The owner said so.</summary>
+    /// <summary>The user excluded it.</summary>
     Excluded,
 }

@@ -3,29 +3,29 @@ using WeightSwarm.Core.Content.Formats;
 
 namespace WeightSwarm.Core.Content.Metadata;
 
-/// <summary>Collects what the files of one model say of others. The model itself is no other one.</summary>
-/// <param name="self">ORG/MODEL.</param>
+/// <summary>Collects the references that a model's files make to other models, ignoring self-references.</summary>
+/// <param name="self">The model's own ORG/MODEL name.</param>
 internal sealed class Mentions(string self)
 {
     private readonly List<(string Model, string Part)> _needed = [];
     private readonly List<string> _madeFrom = [];
 
-    /// <summary>Whether some model supplies that part.</summary>
+    /// <summary>Whether some required model supplies this component.</summary>
     public bool Has(string part) => _needed.Exists(item => item.Part == part);
 
-    /// <summary>A part is taken from what the text names, if it names a model at all.</summary>
+    /// <summary>Records a required component, if the text names a model.</summary>
     public void Need(string text, string part)
     {
         if (RepositoryName.Of(text) is { } model) _needed.Add((model, part));
     }
 
-    /// <summary>It was made from what the text names, if that is a model.</summary>
+    /// <summary>Records a model that this one was derived from, if the text names one.</summary>
     public void Make(string text)
     {
         if (RepositoryName.Of(text) is { } model) _madeFrom.Add(model);
     }
 
-    /// <summary>Each model once, in the order in which they were mentioned.</summary>
+    /// <summary>Returns the distinct models in order of first mention.</summary>
     public RelatedModels Result()
     {
         var needed = _needed.Where(item => !IsSame(item.Model, self))

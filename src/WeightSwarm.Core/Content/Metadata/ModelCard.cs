@@ -4,28 +4,28 @@ using System.Text;
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// What the front matter of a model card (README.md) says of the licence and of other models. Only top-level keys are
-/// read, line by line, so that a card whose other lines are no sound YAML still tells it.
+/// The licence and related models declared in the front matter of a model card (README.md). Only top-level keys are
+/// read, line by line, so invalid YAML elsewhere in the card does not matter.
 /// </summary>
-/// <param name="Licences">The key "license", one value or a list; empty where there is none.</param>
-/// <param name="LicenceName">The key "license_name"; empty where there is none.</param>
+/// <param name="Licences">The "license" value or list; empty if absent.</param>
+/// <param name="LicenceName">The "license_name" value; empty if absent.</param>
 public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceName)
 {
-    /// <summary>The key "base_model": models that this one was made from, or changes.</summary>
+    /// <summary>The "base_model" values: models that this one is derived from or adapts.</summary>
     public ImmutableArray<string> BaseModels { get; init; } = [];
-    /// <summary>The key "base_model_relation": adapter, finetune, quantized or merge; mostly empty.</summary>
+    /// <summary>The "base_model_relation" value: adapter, finetune, quantized or merge; usually empty.</summary>
     public string BaseRelation { get; init; } = "";
-    /// <summary>The key "library_name"; may be empty.</summary>
+    /// <summary>The "library_name" value; empty if absent.</summary>
     public string Library { get; init; } = "";
-    /// <summary>The key "tags".</summary>
+    /// <summary>The "tags" values.</summary>
     public ImmutableArray<string> Tags { get; init; } = [];
 
-    /// <summary>Bytes at the start of a card in which its front matter is looked for.</summary>
+    /// <summary>Number of leading bytes searched for front matter.</summary>
     public const int MaxBytes = 256 << 10;
 
     private const string Fence = "---";
 
-    /// <summary>Reads the start of a file in UTF-8, UTF-16 or a legacy code page; null without front matter.</summary>
+    /// <summary>Parses a card in UTF-8, UTF-16 or a legacy code page. Returns null without front matter.</summary>
     public static ModelCard? Read(ReadOnlySpan<byte> start)
     {
         var lines = Decode(start).ReplaceLineEndings("\n").Split('\n');
@@ -51,7 +51,7 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
         if (value.StartsWith('['))
             return [.. value.Trim('[', ']').Split(',').Select(Plain).Where(item => item.Length > 0)];
         if (value.Length > 0 && value[0] is not ('>' or '|')) return [value];
-        // A list or a folded text: the lines below that are indented or begin with a dash.
+        // A list or block scalar: the following lines that are indented or start with a dash.
         return
         [
             .. lines.Skip(at + 1).TakeWhile(line => line.Length == 0 || char.IsWhiteSpace(line[0]) || line[0] == '-')
@@ -65,7 +65,7 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
         return colon > 0 && line[..colon].TrimEnd().Trim('"', '\'').Equals(key, StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>A scalar without its quotes and without a comment behind it.</summary>
+    /// <summary>Strips quotes and any trailing comment from a scalar.</summary>
     private static string Plain(string text)
     {
         text = text.Trim();
@@ -84,7 +84,7 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
             return Encoding.BigEndianUnicode.GetString(bytes[2..]);
         if (bytes.Length > 1 && bytes[1] == 0) return Encoding.Unicode.GetString(bytes);
         if (bytes.Length > 1 && bytes[0] == 0) return Encoding.BigEndianUnicode.GetString(bytes);
-        // Of a legacy code page the keys and identifiers are plain ASCII; other letters do not matter here.
+        // In a legacy code page the keys and identifiers are still ASCII; other characters do not matter here.
         return Encoding.UTF8.GetString(bytes);
     }
 }

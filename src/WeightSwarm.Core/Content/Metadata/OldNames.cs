@@ -1,8 +1,8 @@
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// The first models of the public hub had no organisation in front of their names. They have one now, and thousands of
-/// adapters still name them as before.
+/// Maps the names of early Hugging Face models, which had no organisation, to their current ones. Thousands of adapters
+/// still use the old names.
 /// </summary>
 internal static class OldNames
 {
@@ -29,7 +29,7 @@ internal static class OldNames
         ("xlnet", ["xlnet-base-cased", "xlnet-large-cased"]),
     ];
 
-    /// <summary>ORG/MODEL of such a model; any other text as it is.</summary>
+    /// <summary>Returns the current ORG/MODEL for a legacy name, or the text unchanged.</summary>
     public static string Today(string text) =>
         _moved.FirstOrDefault(moved => moved.Models.Contains(text)).Organisation is { } organisation
             ? $"{organisation}/{text}" : text;

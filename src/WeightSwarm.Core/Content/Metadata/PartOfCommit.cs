@@ -3,14 +3,14 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Metadata;
 
-/// <summary>Names what is only a part of a commit's files: a revision of its own.</summary>
+/// <summary>Names a subset of a commit's files as a revision of its own.</summary>
 public static class PartOfCommit
 {
     private const int MarkLetters = 8;
 
-    /// <summary>The commit, '+' and a mark that is the same for everybody who has the same files of it.</summary>
+    /// <summary>Returns the commit, '+' and a tag that depends only on the set of paths.</summary>
     /// <param name="commit">40 hexadecimal digits.</param>
-    /// <param name="paths">Of the files, in any order.</param>
+    /// <param name="paths">The files' paths, in any order.</param>
     public static string Revision(string commit, IEnumerable<string> paths)
     {
         var all = string.Join('\n', paths.Order(StringComparer.Ordinal));
