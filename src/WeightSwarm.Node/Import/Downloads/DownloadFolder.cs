@@ -8,36 +8,36 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Where a model lies in a donation while it is downloaded: the files, the list of what they will be, and which parts
-/// of them are here. Its name tells the model, so that a later download of the same goes on with it, whoever began it.
+/// The folder in a donation that holds a model during its download: the files, the expected file list and the ranges
+/// received. It is named after the model, so any later download of that model resumes it.
 /// </summary>
-/// <param name="Path">Absolute.</param>
+/// <param name="Path">Absolute path.</param>
 internal sealed record DownloadFolder(string Path)
 {
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
-    /// <summary>The model's files, and nothing else.</summary>
+    /// <summary>Folder that contains only the model's files.</summary>
     public string Files => System.IO.Path.Combine(Path, "files");
 
-    /// <summary>See <see cref="RangeLog"/>.</summary>
+    /// <summary>Path of the <see cref="RangeLog"/>.</summary>
     public string Ranges => System.IO.Path.Combine(Path, "ranges");
 
-    /// <summary>Where git works for a while.</summary>
+    /// <summary>Scratch folder for git.</summary>
     public string Git => System.IO.Path.Combine(Path, "git");
 
     private string List => System.IO.Path.Combine(Path, "list.json");
 
-    /// <summary>That of one revision of a model, or of a torrent.</summary>
+    /// <summary>Returns the download folder for a model revision or a torrent.</summary>
     public static DownloadFolder In(string donation, ModelName name, string revision) => new(System.IO.Path.Combine(
         DonationFolder.Models(donation), $"{name.Organisation}--{name.Model}@{revision}"));
 
-    /// <summary>Bytes that the files take on their disk.</summary>
+    /// <summary>Returns the disk space allocated to the files, in bytes.</summary>
     public long BlockBytes() => !Directory.Exists(Files) ? 0
         : Directory.EnumerateFiles(Files, "*", SearchOption.AllDirectories)
             .Sum(file => FileFacts.Of(file)?.BlockBytes ?? 0);
 
-    /// <summary>Makes it, or takes it up; one that was made for other files is emptied.</summary>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <summary>Creates or reuses the folder. Empties it if it was created for a different file list.</summary>
+    /// <exception cref="IOException">A disk error occurred.</exception>
     public void Prepare(HubModel model)
     {
         var list = JsonSerializer.SerializeToUtf8Bytes(model, JobJson.Default.HubModel);
@@ -48,8 +48,10 @@ internal sealed record DownloadFolder(string Path)
         AtomicFile.Write(List, list, Mode0640, replace: true);
     }
 
-    /// <summary>The same where its name tells the files for certain: whatever is there is kept.</summary>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <summary>
+    /// Creates or reuses the folder for a torrent. The name identifies the files, so existing data is kept.
+    /// </summary>
+    /// <exception cref="IOException">A disk error occurred.</exception>
     public void Keep(TorrentList torrent)
     {
         Directory.CreateDirectory(Files);
@@ -57,10 +59,10 @@ internal sealed record DownloadFolder(string Path)
         AtomicFile.Write(List, list, Mode0640, replace: true);
     }
 
-    /// <summary>What is being downloaded from a hub; null where nothing is, or it cannot be read.</summary>
+    /// <summary>Reads the file list of a hub download; null if it is missing or unreadable.</summary>
     public HubModel? ReadModel() => Read(JobJson.Default.HubModel);
 
-    /// <summary>The same of a torrent.</summary>
+    /// <summary>Reads the file list of a torrent download; null if it is missing or unreadable.</summary>
     public TorrentList? ReadTorrent() => Read(JobJson.Default.TorrentList);
 
     private T? Read<T>(JsonTypeInfo<T> form) where T : class
@@ -75,7 +77,7 @@ internal sealed record DownloadFolder(string Path)
         }
     }
 
-    /// <summary>Everything in it goes.</summary>
+    /// <summary>Deletes the folder and its contents.</summary>
     public void Delete()
     {
         if (Directory.Exists(Path)) Directory.Delete(Path, recursive: true);

@@ -10,42 +10,42 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Compares a downloaded file with what its hub says of it. It is hashed for the torrent at the same time, while the
-/// system still has it in memory.
+/// Verifies a downloaded file against its hub's hashes. Also hashes it for the torrent, while it is still in the page
+/// cache.
 /// </summary>
 internal sealed class FileCheck(IngestStore ingest, IngestKey key) : IDisposable
 {
-    // A large file has its SHA-256 in the list; others are small, and have git's hash alone.
+    // The hub lists a SHA-256 for large files; small ones have only a git hash.
     private const long MaxWithoutSha256 = 256 << 20;
 
     private readonly ModelHasher _hasher = new();
     private readonly IngestJournal _journal = new(ingest, key);
 
-    /// <summary>Null when the file is the hub's; else what is wrong.</summary>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <summary>Returns null if the file matches the hub's hash, otherwise a description of the mismatch.</summary>
+    /// <exception cref="IOException">The file cannot be read.</exception>
     public async Task<string?> FaultAsync(HubFile file, string path, CancellationToken cancellation)
     {
         var sha256 = await HashAsync(file, path, cancellation);
         if (file.Sha256.Length > 0)
-            return sha256.ToString() == file.Sha256 ? null : $"its SHA-256 is {sha256}, and not {file.Sha256}";
+            return sha256.ToString() == file.Sha256 ? null : $"its SHA-256 is {sha256}, not {file.Sha256}";
         if (file.GitId.Length == 0 || file.Bytes > MaxWithoutSha256) return null;
         var id = await Task.Run(() => GitIdOf(path, file.Bytes), cancellation);
-        return id == file.GitId ? null : $"its git hash is {id}, and not {file.GitId}";
+        return id == file.GitId ? null : $"its git hash is {id}, not {file.GitId}";
     }
 
-    /// <summary>Writes down what was hashed.</summary>
+    /// <summary>Flushes the hash journal.</summary>
     public void Dispose() => _journal.Flush();
 
     private async Task<Hash256> HashAsync(HubFile file, string path, CancellationToken cancellation)
     {
-        var stamp = FileStamp.Of(path) ?? throw new IOException($"'{path}' is gone");
+        var stamp = FileStamp.Of(path) ?? throw new IOException($"'{path}' no longer exists");
         try
         {
             return await _hasher.HashFileAsync(new ScannedFile(file.Path, path, stamp), key, _journal, cancellation);
         }
         catch (IOException) when (FileStamp.Of(path) is { } now && now != stamp && now.HasBytesOf(stamp))
         {
-            // Another model has taken the same file meanwhile, or given it up.
+            // Another model linked or unlinked the same file in the meantime.
             return await HashAsync(file, path, cancellation);
         }
     }

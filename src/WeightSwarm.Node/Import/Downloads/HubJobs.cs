@@ -19,15 +19,15 @@ using WeightSwarm.Node.Storage.Replicas.Dedup;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Fetches models from hubs and by BitTorrent, and adds them. A job belongs to the daemon and not to the command that
-/// began it: it goes on when the command ends, and when the daemon starts again.
+/// Runs the jobs that download models from hubs or by BitTorrent and add them. A job belongs to the daemon: it outlives
+/// the command that started it and resumes after a restart.
 /// </summary>
 internal sealed partial class HubJobs : BackgroundLoop
 {
-    // So many at a time: more would only share the same line.
+    // More concurrent downloads would only share the same bandwidth.
     private const int MaxRunning = 2;
 
-    // Whoever closed the terminal still finds out for that long what became of it.
+    // How long finished jobs stay listed, so that a user who closed the terminal can see the result.
     private static readonly TimeSpan _kept = TimeSpan.FromDays(7);
 
     private readonly Lock _lock = new();
@@ -51,7 +51,6 @@ internal sealed partial class HubJobs : BackgroundLoop
     private readonly ILogger _log;
     private ImmutableSortedDictionary<int, Job> _jobs = ImmutableSortedDictionary<int, Job>.Empty;
 
-    /// <summary>With what earlier runs left.</summary>
     public HubJobs(
         DaemonOptions options, StateFolder state, NodeStore store, DonationLedger ledger, OriginBook origins,
         ModelAdder adder, SwarmInbox inbox, TorrentDownload torrents, IdenticalFiles identical, WorkGate gate,
@@ -64,20 +63,20 @@ internal sealed partial class HubJobs : BackgroundLoop
         _run = new JobRun(options, store, ledger, origins, adder, torrents, identical, clock);
     }
 
-    /// <summary>ORG/MODEL of what is being fetched.</summary>
+    /// <summary>Names (ORG/MODEL) of the models being downloaded.</summary>
     internal IEnumerable<string> Fetching => _jobs.Values.Where(job => !job.IsOver).Select(job => job.Stored.Model);
 
-    /// <summary>Every job, the oldest first.</summary>
+    /// <summary>Lists all jobs, oldest first.</summary>
     internal IReadOnlyCollection<Job> List() => [.. _jobs.Values];
 
-    /// <summary>What the owner ought to know who is not watching: what failed, and what waits for a token.</summary>
+    /// <summary>Warnings about jobs that failed or are waiting for a token.</summary>
     public IEnumerable<JobWarning> Warnings => _jobs.Values.Select(WarningOf).OfType<JobWarning>();
 
-    /// <summary>Asks the hub what a model is, and what adding it would come to; nothing is fetched or begun.</summary>
-    /// <param name="order">What is wanted.</param>
-    /// <param name="ownPort">Of this daemon's own web.</param>
-    /// <param name="cancellation">Ends the call.</param>
-    /// <exception cref="ControlException">It cannot be had, or may not be added.</exception>
+    /// <summary>Queries the hub and plans the add, without downloading anything or starting a job.</summary>
+    /// <param name="order">The model to add.</param>
+    /// <param name="ownPort">Port of this daemon's local HTTP server.</param>
+    /// <param name="cancellation">Cancels the queries.</param>
+    /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
     internal async Task<HubPlan> LookAsync(HubOrder order, int ownPort, CancellationToken cancellation)
     {
         var asked = HubChoice.Of(order.Model, order.Hub, order.Endpoint, _options, ownPort).At(order.Revision);
@@ -91,7 +90,7 @@ internal sealed partial class HubJobs : BackgroundLoop
         return plan;
     }
 
-    /// <summary>Asks the hub for which other models the model needs.</summary>
+    /// <summary>Queries the hub for the other models that this one needs.</summary>
     internal async Task<RelatedModels> RelatedAsync(HubPlan plan, string token, CancellationToken cancellation)
     {
         using var client = new HubClient(
@@ -99,8 +98,10 @@ internal sealed partial class HubJobs : BackgroundLoop
         return await new HubRelated(client, plan.Asked.Hub, _clock).ReadAsync(plan.Model, cancellation);
     }
 
-    /// <summary>Asks peers what a torrent is; nothing of its files is fetched, and nothing begun.</summary>
-    /// <exception cref="ControlException">It cannot be had, or may not be added.</exception>
+    /// <summary>
+    /// Gets a torrent's metadata from peers and plans the add, without downloading files or starting a job.
+    /// </summary>
+    /// <exception cref="ControlException">The torrent is unavailable or may not be added.</exception>
     internal async Task<TorrentPlan> LookAsync(TorrentOrder order, CancellationToken cancellation)
     {
         var plan = await _torrents.LookAsync(order, cancellation);
@@ -114,25 +115,26 @@ internal sealed partial class HubJobs : BackgroundLoop
                     cancellation),
             };
         if (plan.Preserved is not null) return plan;
-        // Else the model card says it, which is among the files.
+        // Otherwise the licence comes from the model card, once it has been downloaded.
         if (plan.Licence.Length > 0) await _adder.CheckNewAsync(plan.Name, plan.Licence, "", cancellation);
         RoomFor(wanted, files: [], earlier: null);
         return plan;
     }
 
-    /// <summary>Begins to fetch a model; where that is under way already, answers with the job that does it.</summary>
-    /// <exception cref="ControlException">No donation has room for it.</exception>
+    /// <summary>Starts downloading a model, or returns the job that is already doing so.</summary>
+    /// <exception cref="ControlException">No donation has enough free space.</exception>
     internal Task<Job> StartAsync(HubPlan plan, HubOrder order, CancellationToken cancellation) => StartAsync(
         Wanted(plan, order), plan.Model.Files, folder => folder.Prepare(plan.Model), plan.Asked.Guard(order.Token),
         cancellation);
 
-    /// <summary>The same of a torrent.</summary>
-    /// <exception cref="ControlException">No donation has room for it.</exception>
+    /// <summary>Starts downloading a torrent, or returns the job that is already doing so.</summary>
+    /// <exception cref="ControlException">No donation has enough free space.</exception>
     internal Task<Job> StartAsync(TorrentPlan plan, TorrentOrder order, CancellationToken cancellation) =>
         StartAsync(Wanted(plan, order), files: [], folder => folder.Keep(plan.List), token: "", cancellation);
 
-    /// <summary>Ends a job, and deletes what it has fetched; of one that is over, forgets it.</summary>
-    /// <param name="name">Its number, or the model's name.</param>
+    /// <summary>
+    /// Cancels a job, identified by number or model name, and deletes its download. Forgets a finished job.
+    /// </summary>
     /// <exception cref="ControlException">There is no such job.</exception>
     internal async Task CancelAsync(string name)
     {
@@ -176,7 +178,7 @@ internal sealed partial class HubJobs : BackgroundLoop
         }
         finally
         {
-            // What they write into has to outlive them.
+            // Wait for the jobs, because the services they write to must outlive them.
             Task ends = Task.WhenAll(_jobs.Values.Where(job => !job.IsOver).Select(job => job.Done));
             await ends.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -235,7 +237,7 @@ internal sealed partial class HubJobs : BackgroundLoop
         job.Stored.Exit != 0
             ? new(job.Number, job.Stored.Model, $"{job.Stored.Model} was not added: {job.Stored.Problem}")
         : !job.IsOver && job.NeedsToken
-            ? new(job.Number, job.Stored.Model, $"{job.Stored.Model} is not fetched: {job.Progress.Now.Trouble}")
+            ? new(job.Number, job.Stored.Model, $"{job.Stored.Model} cannot be downloaded: {job.Progress.Now.Trouble}")
             : null;
 
     private static Job Ended(StoredJob stored)
@@ -249,7 +251,7 @@ internal sealed partial class HubJobs : BackgroundLoop
     private Donation RoomFor(StoredJob wanted, IReadOnlyList<HubFile> files, Guid? earlier)
     {
         var present = _ledger.Look().Where(d => d.State == DonationState.Present).ToList();
-        // What is here already has its room.
+        // A download that has already started stays in its donation.
         if (present.Find(d => d.Donation.Id == earlier
             || Directory.Exists(wanted.FolderIn(d.Donation.Path).Path)) is { } begun)
             return begun.Donation;
@@ -260,14 +262,14 @@ internal sealed partial class HubJobs : BackgroundLoop
         var most = present.Select(d => d.RoomBytes).DefaultIfEmpty(0).Max();
         throw new ControlException(
             ControlExit.NoSpace, "no-room",
-            $"{wanted.Model} has {ByteSize.Format(wanted.Bytes)}, and " + (present.Count == 0
-                ? "this node has no donation to put it in"
-                : $"no donation of this node has room for more than {ByteSize.Format((ulong)most)}")
-                + ": give more with `weightswarm donate SIZE`"
-                + (wanted.IsTorrent ? "" : ", or fetch a part of it with --files"));
+            $"{wanted.Model} needs {ByteSize.Format(wanted.Bytes)}, but " + (present.Count == 0
+                ? "this node has no donation to store it in"
+                : $"no donation on this node has more than {ByteSize.Format((ulong)most)} free")
+                + ": donate more with `weightswarm donate SIZE`"
+                + (wanted.IsTorrent ? "" : ", or download only some files with --files"));
     }
 
-    /// <summary>So much of some files lies in a donation already, as files of other models.</summary>
+    /// <summary>Returns the total size of those files that a donation already holds for other models.</summary>
     private long BytesHeld(IReadOnlyList<HubFile> files, Donation donation)
     {
         var held = _identical.HeldIn(donation.Id);
@@ -303,10 +305,10 @@ internal sealed partial class HubJobs : BackgroundLoop
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            // It goes on with the next start.
+            // The job resumes at the next start.
             job.Fail(new ControlException(
                 ControlExit.Incomplete, "stopped",
-                $"the daemon stops; {job.Stored.Model} goes on with its next start"));
+                $"the daemon is stopping; the download of {job.Stored.Model} resumes when it starts again"));
         }
         catch (OperationCanceledException)
         {
@@ -319,7 +321,7 @@ internal sealed partial class HubJobs : BackgroundLoop
         }
         catch (Exception e)
         {
-            // A job works on what strangers send. If it stopped the daemon, it would do so again after every restart.
+            // A job processes untrusted input. If it crashed the daemon, it would do so again after every restart.
             LogUnexpected(job.Stored.Model, e);
             Fail(job, new ControlException(
                 ControlExit.Failure, "failure",
@@ -346,7 +348,9 @@ internal sealed partial class HubJobs : BackgroundLoop
         }
     }
 
-    /// <summary>A pause stops it as the daemon's end does: it goes on where it was.</summary>
+    /// <summary>
+    /// Runs a job while the node is not paused. A pause interrupts it like a shutdown, and it resumes afterwards.
+    /// </summary>
     private async Task<AddOutcome> WhileMovingAsync(Job job, CancellationToken cancellation)
     {
         while (true)
@@ -361,7 +365,7 @@ internal sealed partial class HubJobs : BackgroundLoop
             catch (OperationCanceledException)
                 when (moving.IsCancellationRequested && !cancellation.IsCancellationRequested)
             {
-                // The next turn waits for the end of the pause.
+                // The next iteration waits for the pause to end.
             }
         }
     }
@@ -369,7 +373,7 @@ internal sealed partial class HubJobs : BackgroundLoop
     private async Task<AddOutcome> InTurnAsync(Job job, CancellationToken cancellation)
     {
         await _run.WaitAsync(job, cancellation);
-        // Its peers may be away for days, and it uses no hub.
+        // A torrent takes no slot: it uses no hub, and its peers may be offline for days.
         if (job.Stored.IsTorrent) return await _run.RunAsync(job, cancellation);
         await _slots.WaitAsync(cancellation);
         try
@@ -397,10 +401,10 @@ internal sealed partial class HubJobs : BackgroundLoop
         }
     }
 
-    [LoggerMessage(2301, LogLevel.Information, "{Model} was fetched from {Hub}, and added")]
+    [LoggerMessage(2301, LogLevel.Information, "Downloaded {Model} from {Hub} and added it")]
     private partial void LogAdded(string model, string hub);
 
-    [LoggerMessage(2302, LogLevel.Warning, "{Model} is not added: {Problem}")]
+    [LoggerMessage(2302, LogLevel.Warning, "{Model} was not added: {Problem}")]
     private partial void LogFailed(string model, string problem);
 
     [LoggerMessage(2309, LogLevel.Error, "The download of {Model} failed unexpectedly")]

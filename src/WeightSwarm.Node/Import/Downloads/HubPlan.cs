@@ -8,27 +8,28 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>What adding a model of a hub comes to: what is fetched, and under which name it is catalogued.</summary>
-/// <param name="Asked">The hub, and what was asked of it.</param>
-/// <param name="Model">The commit with those of its files that are wanted.</param>
-/// <param name="Revision">The commit; of a choice of its files, the commit and a mark of the choice.</param>
-/// <param name="Licence">SPDX; empty where neither the owner nor the hub says it.</param>
-/// <param name="Notes">For the owner.</param>
+/// <summary>
+/// The plan for adding a model from a hub: the files to download and the name to catalogue them under.
+/// </summary>
+/// <param name="Asked">The hub and the requested model.</param>
+/// <param name="Model">The commit, with only the wanted files.</param>
+/// <param name="Revision">The commit, with a suffix identifying the selection if only some files are wanted.</param>
+/// <param name="Licence">SPDX identifier; empty if neither the owner nor the hub gives one.</param>
+/// <param name="Notes">Messages for the owner.</param>
 internal sealed record HubPlan(
     HubChoice Asked, HubModel Model, string Revision, string Licence, ImmutableArray<string> Notes)
 {
     private const int MaxNamed = 5;
 
-    /// <summary>Its name.</summary>
     public ModelName Name { get; } = ModelName.Parse(Model.Name, out _)!;
 
-    /// <summary>Why the hub's licence was not taken; empty where it was, or there is none.</summary>
+    /// <summary>Why the hub's licence was not used; empty if it was used or there is none.</summary>
     public string LicenceProblem { get; init; } = "";
 
-    /// <summary>The entry of the catalogue that it is; null: it is new.</summary>
+    /// <summary>The matching catalogue entry; null if the model is new.</summary>
     public Entry? Known { get; init; }
 
-    /// <summary>Somebody has all of the known entry, so that nothing needs to be fetched from the hub.</summary>
+    /// <summary>Whether the network has all of the known entry, so that nothing needs to be downloaded.</summary>
     public bool IsPreserved { get; init; }
 
     /// <summary>Entries that have the commit as their revision, but not all of its files.</summary>
@@ -37,30 +38,31 @@ internal sealed record HubPlan(
     /// <summary>Whether every file of the commit is wanted.</summary>
     public bool IsWholeCommit => Revision == Model.Commit;
 
-    /// <summary>Chooses the files, and decides on name and licence.</summary>
-    /// <exception cref="ControlException">No file is left, or the licence is none.</exception>
+    /// <summary>Selects the files and determines the name and licence.</summary>
+    /// <exception cref="ControlException">No files are selected, or the licence is invalid.</exception>
     public static HubPlan Of(HubOrder order, HubChoice asked, HubModel model)
     {
         var notes = new List<string>();
-        // What `add` leaves out of a folder it leaves out here: the same commit is the same model by either way.
+        // Leave out the same files as `add` does for a folder, so that a commit gives the same model either way.
         var own = model.Files.Where(file => !FileChoice.IsForeign(file.Path)).ToImmutableArray();
         if (own.Length < model.Files.Length)
-            notes.Add("left out, as of any folder: " + Named(model.Files.Except(own)));
+            notes.Add("left out, as for any folder: " + Named(model.Files.Except(own)));
         var wanted = order.Files.Count > 0 ? Chosen(order, own) : Selected(asked, own);
         var paths = new PathSet();
         foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
             if (paths.Add(file.Path) is { } collision)
                 throw ControlException.Usage("unsuitable", $"in {model.Name} {collision}; choose one with --files");
         if (wanted.Sum(file => file.Bytes) == 0)
-            throw ControlException.Usage("empty", $"{model.Name} has not one byte to preserve");
+            throw ControlException.Usage("empty", $"{model.Name} has no data to preserve");
         var card = model.Licences.IsEmpty ? null : LicenceSpellings.OfCard(model.Licences, model.LicenceName);
         var given = AddPlan.GivenLicence(order.Licence);
         if (given.Length > 0 && card?.Licence is { } other && !AddPlan.IsSame(given, other))
-            notes.Add($"warning: the hub says {other}, and --licence says {given}, which is what is catalogued");
+            notes.Add($"warning: Hugging Face says {other}, but --licence says {given}; the catalogue uses --licence");
         if (!asked.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase))
-            notes.Add($"{asked.Model} is called {model.Name} now, and is added as that");
+            notes.Add($"{asked.Model} has been renamed to {model.Name}, and is added under that name");
         if (model.IsGated)
-            notes.Add("the hub gives it only to those who accept its terms; once added, everybody can have it");
+            notes.Add(
+                "Hugging Face serves it only to those who accept its terms; once it is added, anyone can download it");
         if (order.Files.Count == 0 && wanted.Length < own.Length)
             notes.Add($"the URL selects {wanted.Length} of {own.Length} files; for all of them, add {model.Name}");
         var revision = wanted.Length == own.Length ? model.Commit
@@ -82,7 +84,7 @@ internal sealed record HubPlan(
         var globs = order.Files.Select(GlobOf).ToList();
         if (globs.Find(glob => !files.Any(file => glob.Matches(file.Path))) is { } idle)
             throw ControlException.Usage(
-                "no-such-file", $"--files '{idle.Pattern}' names no file of {order.Model}, which has {Named(files)}");
+                "no-such-file", $"--files '{idle.Pattern}' matches no file of {order.Model}, which has {Named(files)}");
         return [.. files.Where(file => globs.Exists(glob => glob.Matches(file.Path)))];
     }
 

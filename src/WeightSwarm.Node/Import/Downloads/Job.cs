@@ -3,7 +3,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>A model that is being fetched from a hub, or was. May be asked from any thread.</summary>
+/// <summary>A running or finished download. Can be read from any thread.</summary>
 internal sealed class Job(StoredJob stored) : IDisposable
 {
     private readonly TaskCompletionSource<AddOutcome> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -12,7 +12,7 @@ internal sealed class Job(StoredJob stored) : IDisposable
 
     private readonly CancellationTokenSource _cancelled = new();
 
-    /// <summary>What is kept of it.</summary>
+    /// <summary>The persisted state.</summary>
     public StoredJob Stored { get; set; } = stored;
 
     public int Number => Stored.Number;
@@ -21,16 +21,16 @@ internal sealed class Job(StoredJob stored) : IDisposable
 
     public JobProgress Progress { get; } = new();
 
-    /// <summary>Its end: what was added, or why nothing was.</summary>
+    /// <summary>Completes with the added model, or fails with the reason.</summary>
     public Task<AddOutcome> Done => _done.Task;
 
-    /// <summary>Somebody has ended it.</summary>
+    /// <summary>Signalled when the job is cancelled.</summary>
     public CancellationToken Cancelled => _cancelled.Token;
 
-    /// <summary>The hub wants to know who asks; comes with the next <c>add</c> where there is none yet.</summary>
+    /// <summary>The hub's access token. If there is none yet, a later <c>add</c> can supply it.</summary>
     public Task<string> Token => _token.Task;
 
-    /// <summary>It waits for a token, and has none.</summary>
+    /// <summary>Whether the job is waiting for a token.</summary>
     public bool NeedsToken { get; set; }
 
     public bool HasToken => _token.Task.IsCompleted;
@@ -45,7 +45,7 @@ internal sealed class Job(StoredJob stored) : IDisposable
     public void Fail(Exception why)
     {
         _done.TrySetException(why);
-        // Nobody may be waiting for it.
+        // Mark the exception as observed, because nobody may be awaiting the task.
         _ = _done.Task.Exception;
     }
 

@@ -3,7 +3,7 @@ using WeightSwarm.Node.Networking.HuggingFace;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>The JSON of the files that let a job go on after a restart.</summary>
+/// <summary>JSON serialisation for the files that let a job resume after a restart.</summary>
 [JsonSerializable(typeof(StoredJob))]
 [JsonSerializable(typeof(HubModel))]
 [JsonSerializable(typeof(TorrentList))]

@@ -1,12 +1,11 @@
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>How far a job is. May be called from any thread.</summary>
+/// <summary>Tracks a job's progress. Thread-safe.</summary>
 internal sealed class JobProgress
 {
     private readonly Lock _lock = new();
     private JobState _now = new("waiting", "", 0, 0);
 
-    /// <summary>As it is now.</summary>
     public JobState Now
     {
         get
@@ -15,36 +14,36 @@ internal sealed class JobProgress
         }
     }
 
-    /// <summary>Another phase begins, of so many bytes.</summary>
+    /// <summary>Starts a new phase.</summary>
     public void Begin(string phase, long totalBytes)
     {
         lock (_lock) _now = new JobState(phase, "", 0, totalBytes);
     }
 
-    /// <summary>So many bytes more are done; fewer, where something has to be done again.</summary>
-    /// <param name="bytes">How many.</param>
-    /// <param name="isFetched">They have just come: whatever it waited for is over.</param>
+    /// <summary>Adds to the bytes done; negative if work has to be repeated.</summary>
+    /// <param name="bytes">The change in bytes done.</param>
+    /// <param name="isFetched">Whether the bytes were just received, which clears the wait reason.</param>
     public void Add(long bytes, bool isFetched)
     {
         lock (_lock) _now = _now with { Done = _now.Done + bytes, Trouble = isFetched ? "" : _now.Trouble };
     }
 
-    /// <summary>So many are done.</summary>
+    /// <summary>Sets the phase and its progress.</summary>
     public void Set(string phase, long bytes, long totalBytes)
     {
         lock (_lock) _now = new JobState(phase, "", bytes, totalBytes);
     }
 
-    /// <summary>Nothing comes for now, and why.</summary>
+    /// <summary>Records why the job is waiting.</summary>
     public void Wait(string trouble)
     {
         lock (_lock) _now = _now with { Trouble = trouble };
     }
 }
 
-/// <summary>Where a job stands.</summary>
-/// <param name="Phase">What it does.</param>
-/// <param name="Trouble">What it waits for; empty while it does not.</param>
-/// <param name="Done">Bytes of the phase that are done.</param>
-/// <param name="Total">Bytes of the phase; 0 where it has none.</param>
+/// <summary>A snapshot of a job's progress.</summary>
+/// <param name="Phase">The current phase.</param>
+/// <param name="Trouble">Why the job is waiting; empty if it is not.</param>
+/// <param name="Done">Bytes done in this phase.</param>
+/// <param name="Total">Total bytes of this phase; 0 if not applicable.</param>
 internal sealed record JobState(string Phase, string Trouble, long Done, long Total);

@@ -14,7 +14,7 @@ using WeightSwarm.Node.Storage.Replicas.Dedup;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>One job from its begin, or from where an earlier run left it, to a model that the network has.</summary>
+/// <summary>Runs or resumes a job: downloads the model and adds it to the network.</summary>
 internal sealed class JobRun(
     DaemonOptions options, NodeStore store, DonationLedger ledger, OriginBook origins, ModelAdder adder,
     TorrentDownload torrents, IdenticalFiles identical, Clock clock)
@@ -24,8 +24,8 @@ internal sealed class JobRun(
 
     private readonly CommitFetch _commits = new(options, origins, clock);
 
-    /// <summary>Returns once nothing keeps the job from its begin that may take days: a disk, or a token.</summary>
-    /// <exception cref="ControlException">Its donation is gone.</exception>
+    /// <summary>Waits for the preconditions that can take days: the donation's disk and the access token.</summary>
+    /// <exception cref="ControlException">The job's donation no longer exists.</exception>
     public async Task WaitAsync(Job job, CancellationToken cancellation)
     {
         var donation = await PresentAsync(job, cancellation);
@@ -34,9 +34,9 @@ internal sealed class JobRun(
         await TokenAsync(job, folder.ReadModel() is { IsGated: true }, cancellation);
     }
 
-    /// <summary>Downloads, and adds. A disk that is away or full is waited for.</summary>
-    /// <exception cref="ControlException">It cannot be had, or may not be added.</exception>
-    /// <exception cref="IOException">A disk refuses.</exception>
+    /// <summary>Downloads and adds the model, waiting while the disk is offline or full.</summary>
+    /// <exception cref="ControlException">The model is unavailable or may not be added.</exception>
+    /// <exception cref="IOException">A disk error occurred.</exception>
     public async Task<AddOutcome> RunAsync(Job job, CancellationToken cancellation)
     {
         while (true)
@@ -82,8 +82,8 @@ internal sealed class JobRun(
         return outcome;
     }
 
-    /// <summary>Deletes what a job has fetched, if it was not added.</summary>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <summary>Deletes a job's download, if it was not added.</summary>
+    /// <exception cref="IOException">A disk error occurred.</exception>
     public async Task DiscardAsync(StoredJob stored)
     {
         if (ledger.Look(stored.Donation) is not { State: not DonationState.Away } status) return;
@@ -92,19 +92,20 @@ internal sealed class JobRun(
         await ledger.RecountAsync(stored.Donation, CancellationToken.None);
     }
 
-    /// <summary>A folder that is being given back is emptied, and filled no further.</summary>
-    /// <exception cref="ControlException">It is.</exception>
+    /// <summary>Stops the job if its donation is being returned, because that folder is being emptied.</summary>
+    /// <exception cref="ControlException">The donation is being returned.</exception>
     private void CheckDonation(Job job)
     {
         if (ledger.Look(job.Stored.Donation) is { State: not DonationState.Returning }) return;
         throw new ControlException(
             ControlExit.Refused, Returned,
-            $"the donation that {job.Stored.Model} was fetched into is given back: add it again to fetch it elsewhere");
+            $"the donation that {job.Stored.Model} was being downloaded to has been taken back: add the model again " +
+            $"to download it elsewhere");
     }
 
     private static ControlException Gone(StoredJob stored, DownloadFolder folder) => new(
         ControlExit.Failure, "download-gone",
-        $"what was here of {stored.Model} is gone from '{folder.Path}': add it again");
+        $"the partial download of {stored.Model} has disappeared from '{folder.Path}': add it again");
 
     private async Task<AddOutcome> TorrentAsync(Job job, DownloadFolder folder, CancellationToken cancellation)
     {
@@ -140,14 +141,14 @@ internal sealed class JobRun(
         return outcome;
     }
 
-    /// <summary>A run that ended while the model was being added may have moved its files already.</summary>
+    /// <summary>Finds the files if an earlier run moved them and then stopped during the add.</summary>
     private string? Moved(Donation donation, string torrent) =>
         ModelName.IsCommit(torrent) && !ledger.CutsFiles(donation.Id)
             ? store.Models.List().Where(local => local.Donation == donation.Id)
                 .Select(local => Path.Combine(local.Key.Folder, torrent)).FirstOrDefault(Directory.Exists)
             : null;
 
-    /// <summary>Whether other nodes may fetch from there, too.</summary>
+    /// <summary>Whether other nodes are also allowed to download from this URL.</summary>
     private bool IsForAll(string place) => Origin.Parse(place, out _) is { } origin && origins.Refusal(origin) is null;
 
     private async Task<Donation> PresentAsync(Job job, CancellationToken cancellation)
@@ -156,7 +157,8 @@ internal sealed class JobRun(
         {
             var status = ledger.Look(job.Stored.Donation) ?? throw new ControlException(
                 ControlExit.Failure, "donation-gone",
-                $"the donation with {job.Stored.Model} was given back: add it again to fetch it into another one");
+                $"the donation that held {job.Stored.Model} has been taken back: add the model again to download it " +
+                $"to another one");
             if (status.State != DonationState.Away) return status.Donation;
             job.Progress.Wait(status.Reason);
             await PauseAsync(cancellation);
@@ -194,12 +196,15 @@ internal sealed class JobRun(
         }
     }
 
-    /// <summary>A token is never written down: after a new start the owner has to give it again.</summary>
+    /// <summary>
+    /// Gets the token, waiting for it if the model is gated. Tokens are never stored, so the owner must supply it again
+    /// after a restart.
+    /// </summary>
     private static async Task<string> TokenAsync(Job job, bool isGated, CancellationToken cancellation)
     {
         if (!job.HasToken && !isGated) return "";
         job.NeedsToken = !job.HasToken;
-        if (job.NeedsToken) job.Progress.Wait("the hub wants your token: set HF_TOKEN, and add it again");
+        if (job.NeedsToken) job.Progress.Wait("Hugging Face requires your token: set HF_TOKEN and add the model again");
         var token = await job.Token.WaitAsync(cancellation);
         job.NeedsToken = false;
         return token;
@@ -210,7 +215,7 @@ internal sealed class JobRun(
         while (true)
         {
             if (ledger.TryReserve(job.Stored.Donation, bytes) is { } room) return room;
-            job.Progress.Wait($"its donation has no room for {ByteSize.Format((ulong)bytes)} now");
+            job.Progress.Wait($"its donation does not currently have {ByteSize.Format((ulong)bytes)} of free space");
             await PauseAsync(cancellation);
         }
     }
@@ -234,12 +239,12 @@ internal sealed class JobRun(
             }
             catch (ControlException e) when (e.Code == "changed" && ++changes <= MaxChanges)
             {
-                // A file that another model has, too, seems changed when it gets or loses a name.
+                // A file shared with another model looks changed when it gains or loses a hard link.
                 await PauseAsync(cancellation);
             }
             catch (ControlException e) when (e.Code == "no-charter")
             {
-                // After a start it takes a while until another node has told the network's rules.
+                // After a start, it takes a while to receive the charter from another node.
                 job.Progress.Wait(e.Message);
                 await PauseAsync(cancellation);
             }

@@ -6,14 +6,14 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>Keeps jobs between runs of the daemon, a file for each.</summary>
+/// <summary>Persists jobs across daemon restarts, one file per job.</summary>
 internal sealed partial class JobStore(StateFolder state, ILogger<JobStore> log)
 {
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
     private readonly string _folder = Path.Combine(state.FolderPath, "jobs");
 
-    /// <summary>Every job, the oldest first.</summary>
+    /// <summary>Lists all jobs, oldest first.</summary>
     public IReadOnlyList<StoredJob> List()
     {
         if (!Directory.Exists(_folder)) return [];
@@ -33,7 +33,7 @@ internal sealed partial class JobStore(StateFolder state, ILogger<JobStore> log)
         return [.. jobs.OrderBy(job => job.Number)];
     }
 
-    /// <summary>Durable when it returns.</summary>
+    /// <summary>Saves a job durably.</summary>
     public void Save(StoredJob job)
     {
         Directory.CreateDirectory(_folder);
@@ -41,12 +41,11 @@ internal sealed partial class JobStore(StateFolder state, ILogger<JobStore> log)
         AtomicFile.Write(PathOf(job.Number), json, Mode0640, replace: true);
     }
 
-    /// <summary>Forgets a job.</summary>
     public void Remove(int number) => File.Delete(PathOf(number));
 
     private string PathOf(int number) =>
         Path.Combine(_folder, number.ToString(CultureInfo.InvariantCulture) + ".json");
 
-    [LoggerMessage(2300, LogLevel.Warning, "The job in {Path} is left alone, since it cannot be read: {Problem}")]
+    [LoggerMessage(2300, LogLevel.Warning, "Ignoring the unreadable job in {Path}: {Problem}")]
     private partial void LogUnreadable(string path, string problem);
 }

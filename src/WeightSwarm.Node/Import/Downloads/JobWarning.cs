@@ -1,7 +1,7 @@
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>What the owner ought to know of a job.</summary>
-/// <param name="Number">Of the job.</param>
-/// <param name="Model">What was to be added.</param>
-/// <param name="Text">A sentence without its full stop.</param>
+/// <summary>A warning for the owner about a job.</summary>
+/// <param name="Number">The job's number.</param>
+/// <param name="Model">The model being added.</param>
+/// <param name="Text">A sentence without a final full stop.</param>
 internal sealed record JobWarning(int Number, string Model, string Text);

@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Gives a proof to a model that was catalogued without one: before there were proofs, or while its commit could not be
-/// had. Only whoever wrote its entry can.
+/// Adds a commit proof to a model that was catalogued without one, by an older version or while its commit was
+/// unavailable. Only the entry's author can do this.
 /// </summary>
 internal sealed class LateProof(
     DaemonOptions options, OriginBook origins, CatalogueKeys keys, CatalogueService catalogue, ModelContents contents,
@@ -20,11 +20,10 @@ internal sealed class LateProof(
 {
     private readonly CommitFetch _commits = new(options, origins, clock);
 
-    /// <summary>Makes it from the hub that the model was just looked up on; answers a note for the owner, or
-    /// nothing.</summary>
-    /// <param name="plan">With the entry that it is.</param>
-    /// <param name="token">As the hub may have it; empty: none.</param>
-    /// <param name="cancellation">Ends the call.</param>
+    /// <summary>
+    /// Builds the proof for the plan's known entry from the plan's hub. The token may be empty. Returns a note for the
+    /// owner, or an empty string.
+    /// </summary>
     public async Task<string> AddAsync(HubPlan plan, string token, CancellationToken cancellation)
     {
         if (plan.Known is not { ProofHash: null } entry ||

@@ -12,8 +12,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Brings the files of a commit to the disk, a few ranges side by side, whatever the hub does meanwhile, and has each
-/// file hashed as soon as it is here. What an earlier run brought is kept.
+/// Downloads the files of a commit, several ranges in parallel, retrying on hub failures. Verifies each file as soon as
+/// it is complete, and resumes from an earlier run.
 /// </summary>
 internal sealed class ModelDownload(
     HubModel model, DownloadFolder folder, OriginFiles files, OriginServer server, RangeSource source, RangeLog log,
@@ -22,7 +22,7 @@ internal sealed class ModelDownload(
     private const long RangeBytes = 16 << 20;
     private const int BufferBytes = 256 << 10;
 
-    // A refusal may be a hub's hiccup; that many in a row are its last word.
+    // A rejection may be transient; this many in a row are treated as final.
     private const int MaxRefusals = 4, MaxWrong = 2;
 
     private readonly Channel<(int File, int Range)> _missing = Channel.CreateUnbounded<(int, int)>();
@@ -31,9 +31,12 @@ internal sealed class ModelDownload(
     private readonly ConcurrentDictionary<int, int> _wrong = new();
     private long _written;
 
-    /// <summary>Looks what is here, and makes the rest of the files; answers how many bytes are to come.</summary>
-    /// <param name="held">Files of other models in the donation, by their SHA-256: these need not come again.</param>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <summary>
+    /// Checks what is already downloaded and creates the other files. Returns the number of bytes left to download.
+    /// </summary>
+    /// <param name="held">Paths of other models' files in the donation, by SHA-256; these are linked instead of
+    /// downloaded.</param>
+    /// <exception cref="IOException">A disk error occurred.</exception>
     public long Prepare(ILookup<string, string> held)
     {
         progress.Begin("downloading", model.Bytes);
@@ -46,11 +49,10 @@ internal sealed class ModelDownload(
         return model.Bytes - progress.Now.Done;
     }
 
-    /// <summary>Returns once every file is here and right.</summary>
-    /// <param name="room">For what is to come.</param>
-    /// <param name="cancellation">Ends the call.</param>
-    /// <exception cref="ControlException">The hub refuses a file for good, or gives wrong bytes again.</exception>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <summary>Runs until every file is downloaded and verified, writing into the reserved space.</summary>
+    /// <exception cref="ControlException">The hub permanently rejects a file, or repeatedly sends corrupt
+    /// data.</exception>
+    /// <exception cref="IOException">A disk error occurred.</exception>
     public async Task RunAsync(SpaceReservation room, CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -61,7 +63,7 @@ internal sealed class ModelDownload(
             var done = await Task.WhenAny(work);
             work.Remove(done);
             if (done.IsCompletedSuccessfully) continue;
-            // The first failure is the one that counts; the others stop before it is told.
+            // Stop the other tasks, then rethrow the first failure.
             await ended.CancelAsync();
             await Task.WhenAll(work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await done;
@@ -73,7 +75,7 @@ internal sealed class ModelDownload(
     private static ByteRange RangeAt(int range, long bytes) =>
         new(range * RangeBytes, Math.Min((range + 1) * RangeBytes, bytes) - 1);
 
-    /// <summary>Makes the file with its whole length, and asks for what is missing of it.</summary>
+    /// <summary>Creates the file at its full length and queues its missing ranges.</summary>
     private void Begin(int file)
     {
         var (path, bytes) = (PathOf(file), model.Files[file].Bytes);
@@ -85,7 +87,7 @@ internal sealed class ModelDownload(
             using var made = File.Create(path);
             made.SetLength(bytes);
         }
-        // A file of another model is hashed like all others, and never written to.
+        // A file shared with another model is verified like any other, but never written to.
         var missing = FileFacts.Of(path) is { Links: > 1 } ? []
             : Enumerable.Range(0, RangesOf(bytes)).Where(range => !log.Contains(file, range)).ToList();
         _left[file] = missing.Count;
@@ -134,7 +136,7 @@ internal sealed class ModelDownload(
         await Task.Run(() => RandomAccess.FlushToDisk(target), cancellation);
     }
 
-    /// <summary>A hub that is busy or fails is left alone for as long as it wants.</summary>
+    /// <summary>Waits until the backoff for a busy or failing hub has elapsed.</summary>
     private async Task WaitAsync(CancellationToken cancellation)
     {
         while (server.Health.WaitMs(clock.Now.MonotonicMs) is var wait and > 0)
@@ -177,7 +179,7 @@ internal sealed class ModelDownload(
         }
     }
 
-    /// <summary>Hashes each file that is whole; one that is not the hub's begins anew.</summary>
+    /// <summary>Verifies each complete file, and restarts the download of one that fails.</summary>
     private async Task CheckAsync(CancellationToken cancellation)
     {
         for (var right = 0; right < model.Files.Length;)
@@ -193,7 +195,8 @@ internal sealed class ModelDownload(
             if (_wrong.AddOrUpdate(file, 1, (_, times) => times + 1) == MaxWrong)
                 throw new ControlException(
                     ControlExit.VerificationFailed, "wrong-bytes",
-                    $"what the hub gives for '{model.Files[file].Path}' is not the file that it lists: {fault}");
+                    $"the data that Hugging Face sends for '{model.Files[file].Path}' does not match its listed " +
+                    $"hash: {fault}");
             progress.Add(-model.Files[file].Bytes, isFetched: false);
             Begin(file);
         }
@@ -205,5 +208,6 @@ internal sealed class ModelDownload(
     private static ControlException Refused(string path, OriginTrouble trouble) => new(
         trouble.Fault == OriginFault.Gone ? ControlExit.NotFound : ControlExit.Refused,
         trouble.Fault == OriginFault.Gone ? "gone" : "refused",
-        $"the hub does not give '{path}': {trouble.Detail}; what is here is kept, and the same 'add' goes on with it");
+        $"Hugging Face does not serve '{path}': {trouble.Detail}; the partial download is kept; run the same 'add' " +
+        $"to resume");
 }

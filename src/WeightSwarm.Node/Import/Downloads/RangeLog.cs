@@ -4,9 +4,8 @@ using System.Text;
 namespace WeightSwarm.Node.Import.Downloads;
 
 /// <summary>
-/// Which ranges of a download are on the disk for good: a line for each, "FILE RANGE", and "FILE -" where a file turned
-/// out to be wrong and begins anew. A line is written after the bytes were flushed, so a power cut costs at most what
-/// was under way. May be called from any thread.
+/// Logs which ranges of a download are durable: a line "FILE RANGE" for each, and "FILE -" when a file is discarded and
+/// restarted. A line is written after its data is flushed, so a power cut loses only the ranges in flight. Thread-safe.
 /// </summary>
 internal sealed class RangeLog : IDisposable
 {
@@ -16,14 +15,14 @@ internal sealed class RangeLog : IDisposable
     private readonly HashSet<(int File, int Range)> _done = [];
     private readonly FileStream _stream;
 
-    /// <summary>Takes up the log at a path, or begins it.</summary>
+    /// <summary>Opens or creates the log.</summary>
     public RangeLog(string path)
     {
         var whole = 0L;
         if (File.Exists(path))
         {
             var text = File.ReadAllText(path, Encoding.ASCII);
-            // What a crash cut off has no end of line.
+            // Drop a last line that was truncated by a crash.
             whole = text.LastIndexOf('\n') + 1;
             foreach (var line in text[..(int)whole].Split('\n', StringSplitOptions.RemoveEmptyEntries)) Read(line);
         }
@@ -37,7 +36,7 @@ internal sealed class RangeLog : IDisposable
         lock (_lock) return _done.Contains((file, range));
     }
 
-    /// <summary>The range is on the disk.</summary>
+    /// <summary>Records that a range is on disk.</summary>
     public void Add(int file, int range)
     {
         lock (_lock)
@@ -45,7 +44,7 @@ internal sealed class RangeLog : IDisposable
                 Write(string.Create(CultureInfo.InvariantCulture, $"{file} {range}\n"));
     }
 
-    /// <summary>Nothing of the file is worth anything.</summary>
+    /// <summary>Discards all ranges of a file.</summary>
     public void Forget(int file)
     {
         lock (_lock)

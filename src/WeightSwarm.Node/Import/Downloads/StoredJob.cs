@@ -5,49 +5,48 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>What of a job outlives the daemon. The token is never part of it.</summary>
-/// <param name="Number">By which people name it; from 1.</param>
+/// <summary>The persisted state of a job. Never includes the token.</summary>
+/// <param name="Number">The number that users refer to it by, starting at 1.</param>
 /// <param name="Model">ORG/MODEL.</param>
-/// <param name="Revision">Under which it is catalogued; of a torrent it may be empty: by the content.</param>
-/// <param name="Hub">The address of the hub; of a torrent its magnet link, with one hash alone.</param>
-/// <param name="Licence">SPDX.</param>
-/// <param name="Copies">0: the network's.</param>
-/// <param name="Force">Preserve structurally broken weight files, too.</param>
-/// <param name="Donation">Which it is fetched into.</param>
-/// <param name="Bytes">Of all its files.</param>
-/// <param name="StartedMs">Unix milliseconds.</param>
+/// <param name="Revision">The revision to catalogue; for a torrent, may be empty to derive it from the content.</param>
+/// <param name="Hub">The hub's URL, or for a torrent a magnet link containing only one hash.</param>
+/// <param name="Licence">SPDX identifier.</param>
+/// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
+/// <param name="Force">Whether to accept structurally broken weight files.</param>
+/// <param name="Donation">The donation to download to.</param>
+/// <param name="Bytes">Total size of the files.</param>
+/// <param name="StartedMs">Start time in Unix milliseconds.</param>
 internal sealed record StoredJob(
     int Number, string Model, string Revision, string Hub, string Licence, int Copies, bool Force, Guid Donation,
     long Bytes, long StartedMs)
 {
-    /// <summary>When it ended, Unix milliseconds; 0 while it goes on.</summary>
+    /// <summary>End time in Unix milliseconds; 0 while the job is running.</summary>
     public long EndedMs { get; init; }
 
-    /// <summary>Why it failed, and the exit code and word that go with it; empty where it did not.</summary>
+    /// <summary>The error message; empty unless the job failed.</summary>
     public string Problem { get; init; } = "";
 
-    /// <summary>A stable word for scripts.</summary>
+    /// <summary>The stable error code, for scripts.</summary>
     public string Code { get; init; } = "";
 
-    /// <summary>The exit code; 0 where it did not fail.</summary>
+    /// <summary>The exit code; 0 unless the job failed.</summary>
     public int Exit { get; init; }
 
-    /// <summary>Fetched by BitTorrent, and not from a hub.</summary>
+    /// <summary>Whether the download uses BitTorrent rather than a hub.</summary>
     [JsonIgnore]
     public bool IsTorrent => MagnetLink.IsOne(Hub);
 
-    // What is fetched: of a torrent its hash, which is the last part of the link.
+    // Identifies the download: the revision, or for a torrent the hash at the end of its link.
     private string Key => IsTorrent ? Hub[(Hub.LastIndexOf(':') + 1)..] : Revision;
 
-    /// <summary>The model's name.</summary>
-    /// <exception cref="ControlException">What is kept is none.</exception>
+    /// <summary>Parses the model's name.</summary>
+    /// <exception cref="ControlException">The stored name is invalid.</exception>
     public ModelName Name() => ModelName.Parse(Model, out var fault)
         ?? throw new ControlException(ControlExit.Failure, "bad-job", fault);
 
-    /// <summary>Where it is fetched to.</summary>
-    /// <param name="donation">The donation's folder.</param>
+    /// <summary>Returns the job's download folder within a donation's folder.</summary>
     public DownloadFolder FolderIn(string donation) => DownloadFolder.In(donation, Name(), Key);
 
-    /// <summary>Whether both fetch the same.</summary>
+    /// <summary>Whether two jobs download the same thing.</summary>
     public bool IsSame(StoredJob other) => Model == other.Model && IsTorrent == other.IsTorrent && Key == other.Key;
 }
