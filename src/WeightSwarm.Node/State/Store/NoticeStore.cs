@@ -2,47 +2,47 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Something wrong that a receiver was told of.</summary>
-/// <param name="Name">The kind of the trouble.</param>
-/// <param name="About">The folder, model or node that has it; empty for this node.</param>
-/// <param name="Text">In words, for the day on which it is over.</param>
-/// <param name="ToldMs">Unix milliseconds of the last message that named it.</param>
-/// <param name="Times">How many times it came back, and was told of, the first one included.</param>
-/// <param name="OverMs">Unix milliseconds of the message that it was over; 0: it is not.</param>
+/// <summary>A problem that has been reported to a recipient.</summary>
+/// <param name="Name">The problem's name.</param>
+/// <param name="About">The affected folder, model or node; empty for this node.</param>
+/// <param name="Text">The description, reused in the message that reports it resolved.</param>
+/// <param name="ToldMs">The time of the last message that mentioned it, Unix milliseconds.</param>
+/// <param name="Times">Number of occurrences reported, including the first.</param>
+/// <param name="OverMs">The time it was reported resolved, Unix milliseconds; 0 if unresolved.</param>
 internal sealed record ToldTrouble(string Name, string About, string Text, long ToldMs, int Times, long OverMs);
 
-/// <summary>All that a receiver was told.</summary>
-/// <param name="SentMs">Unix milliseconds of the last message that was delivered; 0: none was.</param>
-/// <param name="GapMs">How long the next one waits after it.</param>
-/// <param name="Troubles">What it was told of, and is over for a few days at most.</param>
+/// <summary>The notification history of one recipient.</summary>
+/// <param name="SentMs">The time of the last delivered message, Unix milliseconds; 0 if there was none.</param>
+/// <param name="GapMs">Minimum delay before the next message.</param>
+/// <param name="Troubles">The reported problems that are open or were resolved in the last few days.</param>
 internal sealed record Told(long SentMs, long GapMs, ImmutableArray<ToldTrouble> Troubles)
 {
-    /// <summary>Nothing yet.</summary>
+    /// <summary>An empty history.</summary>
     public static Told Nothing { get; } = new(0, 0, []);
 }
 
-/// <summary>Keeps whom the owner wants to be told, and what they were told. May be called from any thread.</summary>
+/// <summary>Stores notification recipients and their histories. Thread-safe.</summary>
 internal sealed class NoticeStore
 {
-    // What is known of a receiver, by its address.
+    // The tables keyed by a recipient's address.
     private static readonly string[] _tables = ["receiver", "notice", "told_trouble"];
 
     private readonly Database _database;
 
     internal NoticeStore(Database database) => _database = database;
 
-    /// <summary>Those that a command added, in the order of their addresses.</summary>
+    /// <summary>Lists the recipients added by command, ordered by address.</summary>
     public IReadOnlyList<Receiver> Receivers() => _database.Read(session => session.Query(
         "SELECT address, is_for_life FROM receiver ORDER BY address",
         row => new Receiver(row.GetString(0), row.GetInt64(1) != 0)));
 
-    /// <summary>Adds one, or changes the one of that address.</summary>
+    /// <summary>Adds a recipient, or updates the one with the same address.</summary>
     public void Add(Receiver receiver) => _database.Write(
         "INSERT INTO receiver (address, is_for_life) VALUES ($address, $life) " +
         "ON CONFLICT DO UPDATE SET is_for_life = excluded.is_for_life",
         ("$address", receiver.Address), ("$life", receiver.IsForLife ? 1 : 0));
 
-    /// <summary>Removes one, and forgets what it was told.</summary>
+    /// <summary>Removes a recipient and its history.</summary>
     public void Remove(string address) => _database.Write(session =>
     {
         foreach (var table in _tables)
@@ -50,7 +50,7 @@ internal sealed class NoticeStore
         return true;
     });
 
-    /// <summary>What a receiver was told.</summary>
+    /// <summary>Returns a recipient's notification history.</summary>
     public Told ToldTo(string address) => _database.Read(session =>
     {
         var troubles = session.Query(
@@ -65,7 +65,7 @@ internal sealed class NoticeStore
             .FirstOrDefault(Told.Nothing);
     });
 
-    /// <summary>Replaces what a receiver was told, durably.</summary>
+    /// <summary>Durably replaces a recipient's notification history.</summary>
     public void Save(string address, Told told) => _database.Write(session =>
     {
         session.Execute(

@@ -5,10 +5,10 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A reason not to offer a model unless the owner singles it out. The numbers are stored.</summary>
+/// <summary>A reason not to offer a model unless the owner selects it explicitly. The values are persisted.</summary>
 internal enum OfferRestriction
 {
-    /// <summary>The model may be offered with all others.</summary>
+    /// <summary>The model may be offered along with all others.</summary>
     None = 0,
     /// <summary>The model comes from a private network.</summary>
     Private = 1,
@@ -23,10 +23,10 @@ internal sealed class OfferStore
 
     internal OfferStore(Database database) => _database = database;
 
-    /// <summary>Whether there is no offer, open or refused.</summary>
+    /// <summary>Whether there are no offers, pending or rejected.</summary>
     public bool IsEmpty => _database.Read(session => session.Scalar("SELECT 1 FROM offer LIMIT 1")) is null;
 
-    /// <summary>Every offer, oldest first.</summary>
+    /// <summary>Lists all offers, oldest first.</summary>
     public IReadOnlyList<Offer> List() =>
     [
         .. _database.Read(session => session.Query(
@@ -36,11 +36,13 @@ internal sealed class OfferStore
                 : null)).OfType<Offer>(),
     ];
 
-    /// <summary>The offered models that still have files on this node.</summary>
+    /// <summary>Lists the offered models that still have files on this node.</summary>
     public IReadOnlyList<Hash256> ListHeld() => _database.Read(session => session.Query(
         "SELECT model FROM offer WHERE model IN (SELECT model FROM local_model)", row => row.Hash(0)));
 
-    /// <summary>Appends offers. One for a model that is already queued replaces it and keeps its position.</summary>
+    /// <summary>
+    /// Appends offers. An offer for a model that is already queued replaces the old one and keeps its position.
+    /// </summary>
     public void Save(IEnumerable<Offer> offers) => _database.Write(session =>
     {
         Save(session, offers);
@@ -54,7 +56,7 @@ internal sealed class OfferStore
         return true;
     });
 
-    /// <summary>The restrictions by model.</summary>
+    /// <summary>Returns the restrictions by model.</summary>
     public IReadOnlyDictionary<Hash256, OfferRestriction> GetRestrictions() => _database.Read(session => session.Query(
         "SELECT model, restriction FROM offer_restriction", row => (row.Hash(0), (OfferRestriction)row.GetInt32(1))))
         .ToDictionary();

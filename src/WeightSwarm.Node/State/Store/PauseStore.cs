@@ -1,11 +1,11 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>That the owner wants the node to rest.</summary>
-/// <param name="UntilMs">Unix milliseconds; null: until the owner says otherwise.</param>
+/// <summary>The owner's request to pause the node.</summary>
+/// <param name="UntilMs">The end of the pause, Unix milliseconds; null until the owner resumes.</param>
 /// <param name="DurationMs">The requested duration; null if unlimited or unknown.</param>
 internal sealed record PauseOrder(long? UntilMs, long? DurationMs = null);
 
-/// <summary>Keeps whether the owner has paused the node. May be called from any thread.</summary>
+/// <summary>Stores whether the owner has paused the node. Thread-safe.</summary>
 internal sealed class PauseStore
 {
     private const string Key = "paused_until_ms", DurationKey = "paused_for_ms";
@@ -14,11 +14,11 @@ internal sealed class PauseStore
 
     internal PauseStore(Database database) => _database = database;
 
-    /// <summary>The order, also one whose time is over; null for none.</summary>
+    /// <summary>Returns the request, even if it has expired; null if there is none.</summary>
     public PauseOrder? Get() => _database.Read(session => session.GetMeta(Key) is not { } until ? null
         : new PauseOrder(until == long.MaxValue ? null : until, session.GetMeta(DurationKey)));
 
-    /// <summary>Replaces the order; null ends it. Durable.</summary>
+    /// <summary>Durably replaces the request; null ends the pause.</summary>
     public void Save(PauseOrder? order) => _database.Write(session =>
     {
         session.SetMeta(Key, order is null ? null : order.UntilMs ?? long.MaxValue);

@@ -4,15 +4,15 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A node that was reached once.</summary>
-/// <param name="Node">Who.</param>
-/// <param name="EndPoint">Where its gossip port was.</param>
-/// <param name="LastSuccessMs">Unix milliseconds of the last session with it.</param>
+/// <summary>A node that has been reached before.</summary>
+/// <param name="Node">The node's id.</param>
+/// <param name="EndPoint">Its last known gossip address.</param>
+/// <param name="LastSuccessMs">The time of the last session with it, Unix milliseconds.</param>
 internal sealed record KnownPeer(NodeId Node, IPEndPoint EndPoint, long LastSuccessMs);
 
 /// <summary>
-/// Keeps whom to dial after a start: the neighbours of the last run first (anchors), then everybody who was reached.
-/// May be called from any thread.
+/// Stores the peers to dial at startup: first the previous run's neighbours (anchors), then all other nodes reached.
+/// Thread-safe.
 /// </summary>
 internal sealed class PeerStore
 {
@@ -35,8 +35,9 @@ internal sealed class PeerStore
         return true;
     });
 
-    /// <summary>Peers whose addresses are what they were; of those not known here there is nothing to
-    /// remember.</summary>
+    /// <summary>
+    /// Updates the last contact time of peers whose addresses are unchanged. Unknown peers are ignored.
+    /// </summary>
     public void Seen(IEnumerable<NodeId> nodes, long unixMs) => _database.Write(session =>
     {
         session.ExecuteEach(
@@ -46,8 +47,8 @@ internal sealed class PeerStore
     });
 
     /// <summary>
-    /// Returns at most <paramref name="limit"/> peers, the latest first. Prunes the table by count and never by age:
-    /// after years offline, old addresses are the way back.
+    /// Returns at most <paramref name="limit"/> peers, most recent first. Prunes the table by count and never by age,
+    /// because after years offline old addresses are the way to rejoin.
     /// </summary>
     public IReadOnlyList<KnownPeer> Load(int limit) => _database.Write(session =>
     {
@@ -58,7 +59,7 @@ internal sealed class PeerStore
             row => new KnownPeer(row.Node(0), row.EndPoint(1), row.GetInt64(2)), ("$limit", limit));
     });
 
-    /// <summary>Replaces the anchors, the best first.</summary>
+    /// <summary>Replaces the anchors, which are ordered best first.</summary>
     public void SaveAnchors(IEnumerable<Anchor> anchors) => _database.Write(session =>
     {
         session.Execute("DELETE FROM anchor");
@@ -68,7 +69,7 @@ internal sealed class PeerStore
         return true;
     });
 
-    /// <summary>The anchors, the best first.</summary>
+    /// <summary>Loads the anchors, best first.</summary>
     public IReadOnlyList<Anchor> LoadAnchors() => _database.Read(session => session.Query(
         "SELECT node, endpoint FROM anchor ORDER BY rank", row => new Anchor(row.Node(0), row.EndPoint(1))));
 }

@@ -1,20 +1,20 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// What a loss of power may have taken although it was flushed: disks lie about what they have written, and a
-/// controller without a battery forgets what it held. What was verified shortly before is withdrawn and put in doubt,
-/// so that it is read before it is advertised again.
+/// Guards against flushed data being lost in a power cut, since disks may acknowledge writes early and a controller
+/// without a battery loses its cache. Slices verified shortly before the cut are withdrawn and marked suspect, so that
+/// they are re-verified before they are advertised again.
 /// </summary>
 /// <remarks>
-/// A process that is killed loses nothing that the system was given: as long as the system has not been started anew,
-/// nothing is in doubt. An owner's own files are not withdrawn, for this program has not written them: they are read
-/// before all others.
+/// Killing the process loses nothing already passed to the kernel, so nothing is suspect unless the system has
+/// rebooted. The owner's own files are not withdrawn, because this program did not write them, but they are scrubbed
+/// first.
 /// </remarks>
 internal static class PowerCut
 {
     /// <summary>
-    /// How long before the last slice that was verified nothing is relied on, milliseconds. That slice was verified
-    /// before the power went, so this reaches back at least as far as the same time before the cut.
+    /// Slices verified within this many milliseconds of the last verified slice are suspect. That slice preceded the
+    /// power cut, so the window reaches back at least this far before the cut.
     /// </summary>
     internal const long DoubtMs = 10 * 60_000;
 
@@ -30,15 +30,18 @@ internal static class PowerCut
 
     private const string BootFile = "/proc/sys/kernel/random/boot_id";
 
-    /// <summary>Names this run of the system; empty where it has no name.</summary>
+    /// <summary>Returns the kernel's boot id, or an empty string if it is unavailable.</summary>
     internal static string BootOfSystem() => File.Exists(BootFile) ? File.ReadAllText(BootFile).Trim() : "";
 
-    /// <summary>To be called once in each run, before anything is relied on; all of it or nothing is done.</summary>
+    /// <summary>
+    /// Marks slices suspect after a possible power cut, in one transaction. Call once per run, before the store is
+    /// used.
+    /// </summary>
     /// <param name="database">The store.</param>
-    /// <param name="closedCleanly">Whether the last run ended by its own will.</param>
-    /// <param name="boot">Names this run of the system.</param>
+    /// <param name="closedCleanly">Whether the last run shut down cleanly.</param>
+    /// <param name="boot">The current boot id.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
-    /// <returns>How many slices are in doubt because of it.</returns>
+    /// <returns>The number of slices marked suspect.</returns>
     internal static int Consider(Database database, bool closedCleanly, string boot, long nowMs) =>
         database.Write(session =>
         {

@@ -2,36 +2,34 @@ using System.Net.Mail;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>How somebody is told.</summary>
+/// <summary>The way a notification is delivered.</summary>
 public enum ReceiverKind
 {
-    /// <summary>A program of this machine is run.</summary>
+    /// <summary>A local program is run.</summary>
     Command,
-    /// <summary>An address on the web is called.</summary>
+    /// <summary>A URL is called.</summary>
     Webhook,
-    /// <summary>A mail is given to this machine's mail server.</summary>
+    /// <summary>A mail is handed to this machine's mail server.</summary>
     Mail,
 }
 
-/// <summary>Who is told when something is wrong.</summary>
-/// <param name="Address">The path of a program, an address that begins with http:// or https://, or one of
-/// mail.</param>
-/// <param name="IsForLife">Instead of troubles it gets a sign of life every few minutes: who misses that knows that the
-/// node is down.</param>
+/// <summary>A recipient of problem notifications.</summary>
+/// <param name="Address">A program's path, an http:// or https:// URL, or a mail address.</param>
+/// <param name="IsForLife">Whether it receives a heartbeat every few minutes instead of problems. A missed heartbeat
+/// shows that the node is down.</param>
 internal sealed record Receiver(string Address, bool IsForLife = false)
 {
     private const int MaxLength = 2000;
 
-    /// <summary>As the form of the address says.</summary>
+    /// <summary>The delivery method, derived from the form of the address.</summary>
     public ReceiverKind Kind => Address.StartsWith('/') ? ReceiverKind.Command
         : Address.Contains("://", StringComparison.Ordinal) ? ReceiverKind.Webhook : ReceiverKind.Mail;
 
-    /// <summary>What others may read of it: behind the host of a webhook stands what only its owner should
-    /// know.</summary>
+    /// <summary>The address for display. A webhook's path is removed because it contains a secret.</summary>
     public string Name => Kind == ReceiverKind.Webhook && new Uri(Address) is var url
         ? $"{url.Scheme}://{url.Authority}/…" : Address;
 
-    /// <summary>Reads one; null: the text is none.</summary>
+    /// <summary>Parses an address; returns null if it is invalid.</summary>
     public static Receiver? Parse(string text, bool isForLife = false)
     {
         var receiver = new Receiver(text.Trim(), isForLife);

@@ -3,22 +3,22 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The register that a record lives in: one value for each (author, kind, subject).</summary>
+/// <summary>Identifies a record's register. There is one value per (author, kind, subject).</summary>
 /// <param name="Author">Id of the author's key.</param>
-/// <param name="Kind">The kind's number on the wire, known to this version or not.</param>
-/// <param name="Subject">Meaning by kind; at most 64 bytes.</param>
+/// <param name="Kind">The kind's wire number, which this version may not know.</param>
+/// <param name="Subject">Its meaning depends on the kind; at most 64 bytes.</param>
 internal sealed record RecordRegister(NodeId Author, uint Kind, ReadOnlyMemory<byte> Subject);
 
-/// <summary>One accepted record as it lies in the store. Immutable.</summary>
-/// <param name="Register">Which register it fills.</param>
+/// <summary>An accepted record in its stored form. Immutable.</summary>
+/// <param name="Register">The record's register.</param>
 /// <param name="Seq">The author's sequence number.</param>
-/// <param name="ExpiresMs">Unix milliseconds after which it is dead.</param>
+/// <param name="ExpiresMs">Expiry time, Unix milliseconds.</param>
 /// <param name="Envelope">The bytes as received.</param>
 internal sealed record StoredRecord(RecordRegister Register, ulong Seq, long ExpiresMs, ReadOnlyMemory<byte> Envelope);
 
 /// <summary>
-/// Keeps the accepted records of the network. It decides nothing: which of two records wins is Core's business, and
-/// what is given here replaces what was there. May be called from any thread.
+/// Stores the network's accepted records. Writes always replace the stored value; Core decides which of two records
+/// wins. Thread-safe.
 /// </summary>
 internal sealed class RecordStore
 {
@@ -27,7 +27,7 @@ internal sealed class RecordStore
     internal RecordStore(Database database) => _database = database;
 
     /// <summary>
-    /// Writes all of the records in one transaction; a later one of the same register replaces an earlier one.
+    /// Writes the records in one transaction. A later record replaces an earlier one in the same register.
     /// </summary>
     public void Upsert(IEnumerable<StoredRecord> records) => _database.Write(session =>
     {
@@ -46,18 +46,19 @@ internal sealed class RecordStore
                 .. Key(record.Register), ("$seq", Columns.Signed(record.Seq)), ("$expires", record.ExpiresMs),
                 ("$envelope", record.Envelope.ToArray())]);
 
-    /// <summary>Every record, ordered by register.</summary>
+    /// <summary>Loads all records, ordered by register.</summary>
     public IReadOnlyList<StoredRecord> LoadAll() => _database.Read(session => session.Query(
         "SELECT author, kind, subject, seq, expires_ms, envelope FROM record ORDER BY author, kind, subject",
         row => new StoredRecord(
             new RecordRegister(row.Node(0), (uint)row.GetInt64(1), row.Bytes(2)),
             row.Unsigned(3), row.GetInt64(4), row.Bytes(5))));
 
-    /// <summary>The envelopes of one kind, including those whose lease ended while the daemon was stopped.</summary>
+    /// <summary>
+    /// Loads the envelopes of one kind, including those whose lease expired while the daemon was stopped.
+    /// </summary>
     public IReadOnlyList<byte[]> LoadEnvelopes(RecordKind kind) => _database.Read(session => session.Query(
         "SELECT envelope FROM record WHERE kind = $kind ORDER BY seq", row => row.Bytes(0), ("$kind", (int)kind)));
 
-    /// <summary>How many records there are.</summary>
     public long Count() => _database.Read(session => session.Scalar("SELECT count(*) FROM record")) ?? 0;
 
     /// <summary>Removes the records of these registers in one transaction.</summary>

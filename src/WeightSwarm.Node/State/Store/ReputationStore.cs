@@ -6,8 +6,8 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Keeps what this node knows of others by its own experience, so that a restart makes nobody a stranger and forgives
-/// nobody: since when each is known, who was reached, bans, bad scores. May be called from any thread.
+/// Persists this node's first-hand knowledge of others across restarts: first contact times, reached peers, bans and
+/// negative scores. Thread-safe.
 /// </summary>
 internal sealed class ReputationStore
 {
@@ -21,21 +21,21 @@ internal sealed class ReputationStore
 
     internal ReputationStore(Database database) => _database = database;
 
-    /// <summary>Records of these nodes came.</summary>
-    /// <param name="nodes">Whose.</param>
-    /// <param name="unixMs">When; of a node that is not known yet it is the first time.</param>
+    /// <summary>Notes that records from these nodes have arrived.</summary>
+    /// <param name="nodes">The records' authors.</param>
+    /// <param name="unixMs">The arrival time, which is also the first contact time of a new node.</param>
     public void Met(IEnumerable<NodeId> nodes, long unixMs) => WriteEach(
         "INSERT INTO acquaintance (node, first_ms, last_ms) VALUES ($node, $ms, $ms) " +
         "ON CONFLICT DO UPDATE SET first_ms = min(first_ms, $ms), last_ms = $ms",
         unixMs < EarliestMs ? [] : nodes, node => [("$node", node.Hash.ToArray()), ("$ms", unixMs)]);
 
-    /// <summary>These nodes answered where they were dialled.</summary>
+    /// <summary>Records that these nodes were dialled successfully.</summary>
     public void Reached(IEnumerable<Anchor> peers, long unixMs) => WriteEach(
         "INSERT OR REPLACE INTO reached_peer (node, endpoint, reached_ms) VALUES ($node, $endpoint, $ms)",
         peers, peer => [
             ("$node", peer.Node.Hash.ToArray()), ("$endpoint", peer.EndPoint.ToString()), ("$ms", unixMs)]);
 
-    /// <summary>A peer is banned.</summary>
+    /// <summary>Saves a ban.</summary>
     public void Banned(Ban ban, Instant now) => WriteEach(
         "INSERT OR REPLACE INTO ban (node, address, until_ms, times, reason) " +
         "VALUES ($node, $address, $until, $times, $reason)",
@@ -43,7 +43,7 @@ internal sealed class ReputationStore
             ("$node", b.Peer.Hash.ToArray()), ("$address", b.Remote.GetAddressBytes()),
             ("$until", b.UntilMs - now.MonotonicMs + now.UnixMs), ("$times", b.Times), ("$reason", b.Reason)]);
 
-    /// <summary>Replaces the scores by these, as they are at a time.</summary>
+    /// <summary>Replaces the stored scores with a snapshot taken at the given time.</summary>
     public void KeepScores(IReadOnlyCollection<(NodeId Peer, int Points)> scores, long unixMs)
     {
         var none = _database.Read(session => session.Scalar("SELECT count(*) FROM peer_score")) == 0;
@@ -59,8 +59,8 @@ internal sealed class ReputationStore
         });
     }
 
-    /// <summary>What the core of a new run is told; what is too old to matter is deleted.</summary>
-    /// <param name="anchors">The anchors.</param>
+    /// <summary>Deletes expired rows and loads the state that the core needs at startup.</summary>
+    /// <param name="anchors">The previous run's anchors.</param>
     /// <param name="now">The start of the run.</param>
     public EarlierRun Load(IEnumerable<Anchor> anchors, Instant now)
     {
@@ -91,7 +91,7 @@ internal sealed class ReputationStore
         });
     }
 
-    /// <summary>A score fades while the node is away as it does while it runs.</summary>
+    /// <summary>Decays a score for the time this node was stopped, at the same rate as while it runs.</summary>
     private static int Faded(int points, long afterMs)
     {
         for (var steps = Math.Min(afterMs / FadeMs, MaxFades); steps > 0; steps--) points = points * 15 / 16;

@@ -1,12 +1,12 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>What happened to a row; the numbers are SQLite's (SQLITE_DELETE and its like).</summary>
+/// <summary>The kind of change to a row. The values are SQLite's action codes.</summary>
 internal enum RowChange
 {
-    /// <summary>It is gone.</summary>
+    /// <summary>SQLITE_DELETE.</summary>
     Deleted = 9,
-    /// <summary>It is new.</summary>
+    /// <summary>SQLITE_INSERT.</summary>
     Added = 18,
-    /// <summary>It says something else.</summary>
+    /// <summary>SQLITE_UPDATE.</summary>
     Changed = 23,
 }

@@ -1,30 +1,28 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>When a slice of a local model was last read from the disk, every byte of it, and found right.</summary>
-/// <param name="Key">Which model, and where.</param>
-/// <param name="Slice">Which slice.</param>
-/// <param name="VerifiedMs">Unix milliseconds: it was fetched or added, and verified then.</param>
-/// <param name="ReadMs">Unix milliseconds; 0: to be read before all others; null: not since it was verified.</param>
+/// <summary>The time a local slice was last read in full from disk and found intact.</summary>
+/// <param name="Key">The model and its folder.</param>
+/// <param name="Slice">The slice index.</param>
+/// <param name="VerifiedMs">The time it was verified on being fetched or added, Unix milliseconds.</param>
+/// <param name="ReadMs">The time of the last scrub, Unix milliseconds; 0 to scrub it first; null if never
+/// scrubbed.</param>
 internal sealed record SliceReadTime(LocalModelKey Key, int Slice, long VerifiedMs, long? ReadMs);
 
-/// <summary>Where the reading of a slice stands.</summary>
-/// <param name="Key">Which model, and where.</param>
-/// <param name="Slice">Which slice.</param>
+/// <summary>The progress of an unfinished scrub of a slice.</summary>
+/// <param name="Key">The model and its folder.</param>
+/// <param name="Slice">The slice index.</param>
 /// <param name="Piece">The next piece to read.</param>
-/// <param name="StartedMs">Unix milliseconds of the first piece.</param>
+/// <param name="StartedMs">The time the first piece was read, Unix milliseconds.</param>
 internal sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long StartedMs);
 
-/// <summary>Something that a disk did.</summary>
-/// <param name="Folder">The donation's folder, or an owner's.</param>
+/// <summary>A recorded disk fault.</summary>
+/// <param name="Folder">The donation folder, or a folder of the owner's own files.</param>
 /// <param name="AtMs">Unix milliseconds.</param>
-/// <param name="BadPieces">How many bad pieces it counts for.</param>
-/// <param name="What">In words.</param>
+/// <param name="BadPieces">The number of bad pieces it counts as.</param>
+/// <param name="What">A description of the fault.</param>
 internal sealed record DiskFault(string Folder, long AtMs, int BadPieces, string What);
 
-/// <summary>
-/// Keeps when own data was read again, how far the reading is, which slices are in doubt, and what disks did. May be
-/// called from any thread.
-/// </summary>
+/// <summary>Stores scrub times and progress, suspect slices and disk faults. Thread-safe.</summary>
 internal sealed class ScrubStore
 {
     private const string Each = "SELECT id, $slice, $value FROM local_model WHERE model = $model AND folder = $folder";
@@ -34,7 +32,7 @@ internal sealed class ScrubStore
 
     internal ScrubStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
 
-    /// <summary>Every verified slice, with when it was last read.</summary>
+    /// <summary>Lists every verified slice with the time it was last scrubbed.</summary>
     public IReadOnlyList<SliceReadTime> Reads() => _database.Read(session => session.Query(
         "SELECT m.model, m.folder, s.slice, s.verified_ms, r.read_ms FROM local_slice s " +
         "JOIN local_model m ON m.id = s.local_model " +
@@ -44,16 +42,16 @@ internal sealed class ScrubStore
             new LocalModelKey(row.Hash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
             row.IsDBNull(4) ? null : row.GetInt64(4))));
 
-    /// <summary>Where every unfinished reading stands.</summary>
+    /// <summary>Lists the cursors of all unfinished scrubs.</summary>
     public IReadOnlyList<ScrubCursor> Cursors() => _database.Read(session => session.Query(
         "SELECT m.model, m.folder, c.slice, c.piece, c.started_ms FROM scrub_cursor c " +
         "JOIN local_model m ON m.id = c.local_model ORDER BY m.model, m.folder",
         row => new ScrubCursor(
             new LocalModelKey(row.Hash(0), row.GetString(1)), row.GetInt32(2), row.GetInt32(3), row.GetInt64(4))));
 
-    /// <summary>Records readings that ended, and where the others stand; models that are gone are skipped.</summary>
+    /// <summary>Records finished scrubs and the progress of unfinished ones. Removed models are skipped.</summary>
     /// <param name="reads">Model, slice and Unix milliseconds.</param>
-    /// <param name="cursors">All that there are: others are forgotten.</param>
+    /// <param name="cursors">The complete set of cursors; all others are deleted.</param>
     public void Save(
         IReadOnlyCollection<(LocalModelKey Key, int Slice, long ReadMs)> reads,
         IReadOnlyCollection<ScrubCursor> cursors) => _database.Write(session =>
@@ -72,8 +70,8 @@ internal sealed class ScrubStore
     });
 
     /// <summary>
-    /// A slice that can no longer be vouched for, and of which most may well be right: it is read, and mended, and once
-    /// it is held again it is read before all others.
+    /// Marks a slice as suspect: no longer trusted, though probably mostly intact. It will be re-verified and repaired,
+    /// and scrubbed first once it is held again.
     /// </summary>
     public void Doubt(LocalModelKey key, int slice) => _database.Write(session =>
     {
@@ -87,31 +85,31 @@ internal sealed class ScrubStore
             Values(key, slice, 0));
     });
 
-    /// <summary>A slice is held again.</summary>
+    /// <summary>Clears the suspect mark of a slice that is held again.</summary>
     public void EndDoubt(LocalModelKey key, int slice) => _database.Write(
         "DELETE FROM doubted_slice WHERE slice = $slice AND local_model = " +
         "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)",
         [.. Key(key), ("$slice", slice)]);
 
-    /// <summary>The slices of a model that are in doubt.</summary>
+    /// <summary>Lists a model's suspect slices.</summary>
     public IReadOnlyList<int> Doubted(LocalModelKey key) => _database.Read(session => session.Query(
         "SELECT d.slice FROM doubted_slice d JOIN local_model m ON m.id = d.local_model " +
         "WHERE m.model = $model AND m.folder = $folder ORDER BY d.slice", row => row.GetInt32(0), Key(key)));
 
-    /// <summary>How many slices are in doubt, of all models.</summary>
+    /// <summary>Counts the suspect slices of all models.</summary>
     public long CountDoubted() =>
         _database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
 
-    /// <summary>Records what a disk did.</summary>
+    /// <summary>Records a disk fault.</summary>
     public void AddFault(DiskFault fault) => _database.Write(
         "INSERT INTO disk_fault (folder, at_ms, bad_pieces, what) VALUES ($folder, $at, $pieces, $what)",
         ("$folder", fault.Folder), ("$at", fault.AtMs), ("$pieces", fault.BadPieces), ("$what", fault.What));
 
-    /// <summary>What disks did at or after that time, the oldest first; what is older is forgotten.</summary>
+    /// <summary>Deletes faults before the given time and returns the rest, oldest first.</summary>
     public IReadOnlyList<DiskFault> FaultsSince(long unixMs) => _database.Write(session =>
     {
         session.Execute("DELETE FROM disk_fault WHERE at_ms < $ms", ("$ms", unixMs));
-        // A fault dated by a clock that was ahead would count as today's until that date.
+        // A fault dated in the future by a wrong clock would count as recent until that date.
         session.Execute(
             "UPDATE disk_fault SET at_ms = $now WHERE at_ms > $now",
             ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds()));

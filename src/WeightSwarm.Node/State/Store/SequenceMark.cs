@@ -5,14 +5,14 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// A file beside the database with the highest sequence number that may have been handed out. A database that is made
-/// anew, or from its copy, knows too low a number: with this one none is given a second time.
+/// A file beside the database that holds the highest sequence number that may have been issued. A rebuilt or restored
+/// database has too low a number, so this file prevents reuse.
 /// </summary>
 internal sealed class SequenceMark(string path)
 {
     private const int Digits = 19; // of the largest 64-bit integer
 
-    /// <summary>Every number below it may have been handed out; 0 where no file says so.</summary>
+    /// <summary>Returns the mark, or 0 if there is no valid file. Any lower number may have been issued.</summary>
     internal long Read()
     {
         try
@@ -23,12 +23,13 @@ internal sealed class SequenceMark(string path)
         }
         catch (IOException)
         {
-            return 0; // The database has the number, too.
+            return 0; // The database also has the number.
         }
     }
 
-    /// <summary>Durable when it returns. Written in place: so few bytes reach the disk together, or not at
-    /// all.</summary>
+    /// <summary>
+    /// Durably writes the mark. Writing in place is safe because so few bytes reach the disk atomically.
+    /// </summary>
     /// <exception cref="StoreException">The file cannot be written.</exception>
     internal void Write(long reserved)
     {

@@ -3,15 +3,15 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// The sequence numbers of this node's own records: strictly growing, close to the wall clock, and never given twice,
-/// not even after a crash. A block is reserved on disk before its first number is handed out, and a restart begins
-/// above the reserved block. Only <see cref="RewindTo"/> goes back. May be called from any thread.
+/// Issues sequence numbers for this node's records: strictly increasing, close to the wall clock, and never reused,
+/// even after a crash. A block is reserved on disk before its first number is issued, and a restart continues above
+/// that block. Only <see cref="RewindTo"/> goes backwards. Thread-safe.
 /// </summary>
 internal sealed class SequenceStore : ISequence
 {
     /// <summary>
-    /// Numbers per write. As numbers follow the clock in milliseconds, this makes about one write a second at most, and
-    /// a crash moves the numbers ahead of the clock by about a second at most; other nodes accept ten minutes.
+    /// Numbers reserved per write. Numbers follow the clock in milliseconds, so there is at most about one write per
+    /// second, and a crash puts them at most about a second ahead of the clock. Other nodes tolerate ten minutes.
     /// </summary>
     public const int Block = 1024;
 
@@ -19,7 +19,7 @@ internal sealed class SequenceStore : ISequence
     private readonly SequenceMark _mark;
     private readonly Lock _lock = new();
     private long _last;
-    private long _reserved; // every number below it may have been handed out
+    private long _reserved; // any lower number may have been issued
 
     internal SequenceStore(Database database, SequenceMark mark)
     {
@@ -32,8 +32,8 @@ internal sealed class SequenceStore : ISequence
     /// <inheritdoc/>
     public ulong Last => (ulong)Volatile.Read(ref _last);
 
-    /// <summary>max(last + 1, <paramref name="unixMs"/>), on disk before it is returned.</summary>
-    /// <exception cref="StoreException">It could not be written; no number was handed out.</exception>
+    /// <summary>Returns max(last + 1, <paramref name="unixMs"/>), which is reserved on disk first.</summary>
+    /// <exception cref="StoreException">The reservation could not be written; no number was issued.</exception>
     public ulong Next(long unixMs)
     {
         lock (_lock)
@@ -46,10 +46,11 @@ internal sealed class SequenceStore : ISequence
     }
 
     /// <summary>
-    /// Makes every later number larger than one of our own that came back from other nodes: after the state folder was
+    /// Advances past one of this node's own numbers that peers have sent back, as happens after the state folder is
     /// restored from a backup.
     /// </summary>
-    /// <exception cref="ArgumentOutOfRangeException">Above 2^62: no number of ours.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The number exceeds 2^62, so this node cannot have issued
+    /// it.</exception>
     public void JumpAbove(ulong seq)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(seq, 1UL << 62);

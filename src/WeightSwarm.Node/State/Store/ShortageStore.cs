@@ -1,8 +1,7 @@
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Keeps for how long the volumes of donations have lacked the room that stays free for their owner. May be called from
-/// any thread.
+/// Stores how long each donation's volume has had less free space than the owner's reserve. Thread-safe.
 /// </summary>
 internal sealed class ShortageStore
 {
@@ -12,11 +11,11 @@ internal sealed class ShortageStore
 
     internal ShortageStore(Database database) => _database = database;
 
-    /// <summary>Milliseconds in which the daemon ran; 0 where there is no shortage.</summary>
+    /// <summary>Returns the shortage's duration in milliseconds of daemon uptime; 0 if there is no shortage.</summary>
     public long Get(Guid donation) => _database.Read(
         session => session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", Prefix + donation))) ?? 0;
 
-    /// <summary>Replaces it; 0 when the shortage is over.</summary>
+    /// <summary>Replaces the duration; 0 ends the shortage.</summary>
     public void Save(Guid donation, long ms)
     {
         if (ms == 0) _database.Write("DELETE FROM meta WHERE key = $key", ("$key", Prefix + donation));

@@ -3,8 +3,8 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Rewrites the stored slice numbers of a model for another slice size. No file changes. A new slice is verified only
-/// if all its pieces were; one that is covered in part is marked, so that its bytes are kept.
+/// Rewrites a model's stored slice numbers for a different slice size, without changing any file. A new slice is
+/// verified only if all its pieces were. A partly covered slice is marked so that its bytes are kept.
 /// </summary>
 internal static class SliceRenumbering
 {
@@ -24,15 +24,15 @@ internal static class SliceRenumbering
             FolderMarks.Clear(session, key, FolderMark.Partial);
             if (partial.IsEmpty) continue;
             FolderMarks.Set(session, key, FolderMark.Partial, partial.ToBitmap());
-            // What an earlier change left incomplete may be a complete slice again.
+            // Slices that an earlier change left incomplete may now be complete again.
             FolderMarks.Set(session, key, FolderMark.Scan, 1);
         }
     }
 
-    /// <summary>Returns the new slices that are covered in part.</summary>
+    /// <summary>Returns the new slices that are only partly covered.</summary>
     private static SliceSet Renumber(SqlSession session, long id, SliceSet oldPartial, Entry from, Entry to)
     {
-        // The trash is taken back: the proofs that released it were about other slices.
+        // Trashed slices are restored, because the proofs that released them applied to the old slices.
         var verified = ReadTimes(session, id,
             "SELECT slice, verified_ms FROM local_slice WHERE local_model = $id UNION ALL " +
             "SELECT slice, trashed_ms FROM local_trash WHERE local_model = $id AND emptying = 0");

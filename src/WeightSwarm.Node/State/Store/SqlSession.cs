@@ -3,13 +3,13 @@ using SQLitePCL;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>Runs statements of one unit of work. Lives only inside <see cref="Database"/>'s lock.</summary>
+/// <summary>Runs the statements of one unit of work. Valid only inside <see cref="Database"/>'s lock.</summary>
 internal sealed class SqlSession(SqliteConnection connection)
 {
-    /// <summary>Commits all of <paramref name="work"/>, or nothing of it when it throws.</summary>
+    /// <summary>Runs <paramref name="work"/> in a transaction, and rolls back if it throws.</summary>
     internal T InTransaction<T>(Func<T> work)
     {
-        // Not by SqliteTransaction: it breaks for good when SQLite has already rolled back by itself (a full disk).
+        // SqliteTransaction is left unusable when SQLite rolls back by itself, as on a full disk.
         Execute("BEGIN IMMEDIATE");
         try
         {
@@ -24,7 +24,7 @@ internal sealed class SqlSession(SqliteConnection connection)
         }
     }
 
-    /// <summary>Runs one statement; answers the number of rows changed.</summary>
+    /// <summary>Runs one statement and returns the number of rows changed.</summary>
     internal int Execute(string sql, params (string Name, object? Value)[] values)
     {
         using var command = Prepare(sql, values);
@@ -43,7 +43,7 @@ internal sealed class SqlSession(SqliteConnection connection)
         }
     }
 
-    /// <summary>Every row, mapped.</summary>
+    /// <summary>Runs a query and maps every row.</summary>
     internal List<T> Query<T>(
         string sql, Func<SqliteDataReader, T> map, params (string Name, object? Value)[] values)
     {
@@ -54,7 +54,7 @@ internal sealed class SqlSession(SqliteConnection connection)
         return rows;
     }
 
-    /// <summary>The first row, mapped, or null.</summary>
+    /// <summary>Runs a query and maps the first row; null if there is none.</summary>
     internal T? QueryOne<T>(string sql, Func<SqliteDataReader, T> map, params (string Name, object? Value)[] values)
         where T : class
     {
@@ -63,7 +63,7 @@ internal sealed class SqlSession(SqliteConnection connection)
         return reader.Read() ? map(reader) : null;
     }
 
-    /// <summary>The first column of the first row as an integer, or null.</summary>
+    /// <summary>Returns the first column of the first row as an integer, or null.</summary>
     internal long? Scalar(string sql, params (string Name, object? Value)[] values)
     {
         using var command = Prepare(sql, values);

@@ -9,13 +9,15 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>The state folder of a running daemon, held by an exclusive lock until disposed.</summary>
 public sealed class StateFolder : IDisposable
 {
-    /// <summary>Where the system service keeps its state.</summary>
+    /// <summary>The system service's state folder.</summary>
     public const string OfSystem = "/var/lib/weightswarm";
 
     /// <summary>The user and group that own the system service's state.</summary>
     public const string SystemUser = "weightswarm";
 
-    /// <summary>Longest path of a Unix socket in bytes (sockaddr_un has 108 with the final zero).</summary>
+    /// <summary>
+    /// Maximum length of a Unix socket path in bytes (sockaddr_un holds 108, including the terminator).
+    /// </summary>
     public const int LongestSocketPath = 107;
 
     private const UnixFileMode Mode0750 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute |
@@ -31,37 +33,37 @@ public sealed class StateFolder : IDisposable
 
     /// <summary>Absolute path of the folder.</summary>
     public string FolderPath { get; }
-    /// <summary>The node's private key.</summary>
+    /// <summary>Path of the node's private key.</summary>
     public string NodeKeyPath => Path.Combine(FolderPath, "node.key");
-    /// <summary>Where the CLI reaches the daemon.</summary>
+    /// <summary>Path of the socket that the CLI connects to.</summary>
     public string ControlSocketPath => Path.Combine(FolderPath, "control.sock");
-    /// <summary>The donation's folder when `donate` names none.</summary>
+    /// <summary>The donation folder used when <c>donate</c> is given no path.</summary>
     public string DefaultDonationPath => Path.Combine(FolderPath, "donation");
 
-    /// <summary>The founder's private key of a network that this node founded.</summary>
+    /// <summary>Returns the path of the founder's private key for a network that this node created.</summary>
     public string FounderKeyPath(NetworkId network) => Path.Combine(FolderPath, $"founder-{network}.key");
 
     /// <summary>
-    /// Where state lies when nobody says: /var/lib/weightswarm for root, else $XDG_STATE_HOME/weightswarm, else
+    /// Returns the default state folder: /var/lib/weightswarm for root, otherwise $XDG_STATE_HOME/weightswarm or
     /// ~/.local/state/weightswarm.
     /// </summary>
     /// <exception cref="SetupException">There is no home folder.</exception>
     public static string DefaultPath() =>
         DefaultPath(Environment.IsPrivilegedProcess, Environment.GetEnvironmentVariable);
 
-    /// <summary>As <see cref="DefaultPath()"/>, for a given user and environment.</summary>
+    /// <summary>Returns the default state folder for a given user and environment.</summary>
     public static string DefaultPath(bool isRoot, Func<string, string?> environment)
     {
         if (isRoot) return OfSystem;
-        // The XDG base directory specification: a relative path is to be ignored.
+        // The XDG base directory specification requires relative paths to be ignored.
         if (environment("XDG_STATE_HOME") is { } state && Path.IsPathRooted(state))
             return Path.Combine(state, "weightswarm");
         if (environment("HOME") is { Length: > 0 } home) return Path.Combine(home, ".local", "state", "weightswarm");
-        throw new SetupException("HOME is not set, so there is no default state folder: name one with --state DIR");
+        throw new SetupException("HOME is not set, so there is no default state folder: specify one with --state DIR");
     }
 
-    /// <summary>The control socket of the state folder at <paramref name="path"/>, for a client.</summary>
-    /// <exception cref="SetupException">The path is longer than a Unix socket's may be.</exception>
+    /// <summary>Returns the control socket path for the state folder at <paramref name="path"/>.</summary>
+    /// <exception cref="SetupException">The path is too long for a Unix socket.</exception>
     public static string ControlSocketOf(string path)
     {
         var socket = Path.Combine(Path.GetFullPath(path), "control.sock");
@@ -73,8 +75,8 @@ public sealed class StateFolder : IDisposable
             "choose a shorter state folder with --state DIR, or a short symbolic link to it");
     }
 
-    /// <summary>Creates the folder (mode 0750) if need be and takes its lock.</summary>
-    /// <exception cref="SetupException">Another daemon runs on it, it cannot be written, or its path is too
+    /// <summary>Creates the folder (mode 0750) if necessary and locks it.</summary>
+    /// <exception cref="SetupException">Another daemon is using the folder, it is not writable, or its path is too
     /// long.</exception>
     public static StateFolder Acquire(string path)
     {
@@ -92,18 +94,21 @@ public sealed class StateFolder : IDisposable
     }
 
     /// <summary>
-    /// Removes a control socket that an earlier daemon left behind. The lock proves that nobody listens on it.
+    /// Removes a control socket left by an earlier daemon. The lock guarantees that nothing is listening on it.
     /// </summary>
-    /// <exception cref="SetupException">Something else than a socket has that name.</exception>
+    /// <exception cref="SetupException">The path exists and is not a socket.</exception>
     public void RemoveStaleControlSocket()
     {
         if (FileFacts.Of(ControlSocketPath) is not { } facts) return;
         if (facts.Kind != FileKind.Socket)
-            throw new SetupException($"{ControlSocketPath} is not a socket: move it away, the daemon needs the name");
+            throw new SetupException(
+                $"{ControlSocketPath} is not a socket: move it away so that the daemon can create one there");
         File.Delete(ControlSocketPath);
     }
 
-    /// <summary>Gives the lock back. The lock file stays: removing it would let two daemons lock two files.</summary>
+    /// <summary>
+    /// Releases the lock. The lock file is kept, because removing it would let two daemons lock different files.
+    /// </summary>
     public void Dispose() => _lock.Dispose();
 
     private static FileStream TakeLock(string folder)
@@ -111,7 +116,7 @@ public sealed class StateFolder : IDisposable
         var path = Path.Combine(folder, "daemon.lock");
         try
         {
-            // FileShare.None is flock(LOCK_EX): the kernel frees it with the process, however that ends.
+            // FileShare.None is flock(LOCK_EX), which the kernel releases however the process ends.
             var held = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             held.SetLength(0);
             held.Write(Encoding.ASCII.GetBytes(Environment.ProcessId.ToString(CultureInfo.InvariantCulture) + "\n"));

@@ -1,31 +1,31 @@
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>The store cannot be used; the message names the file, what is wrong with it, and what to do.</summary>
+/// <summary>The store cannot be used. The message names the file, the problem and the remedy.</summary>
 public class StoreException : IOException
 {
-    /// <summary>With a message for the owner of the machine.</summary>
+    /// <summary>Creates the exception with a message for the machine's owner.</summary>
     public StoreException(string message) : base(message) { }
 
-    /// <summary>With a message for the owner of the machine, and what caused it.</summary>
+    /// <summary>Creates the exception with a message for the machine's owner and its cause.</summary>
     public StoreException(string message, Exception inner) : base(message, inner) { }
 }
 
-/// <summary>The database file is damaged. It stays as it is, byte for byte; the message says what to do.</summary>
+/// <summary>The database file is corrupt. It is left unmodified, and the message gives the remedy.</summary>
 public sealed class StoreCorruptException : StoreException
 {
-    private const string Again = "Start the daemon again: it sets the file aside, and goes on from its copy";
+    private const string Again = "Start the daemon again: it will set the file aside and continue from its backup copy";
 
-    /// <summary>The damaged file.</summary>
+    /// <summary>Path of the corrupt file.</summary>
     public string DatabasePath { get; }
 
-    /// <summary>What is wrong with the file, in SQLite's own words.</summary>
+    /// <summary>SQLite's description of the corruption.</summary>
     public string Detail { get; }
 
-    /// <summary>For the file, with SQLite's own words on what is wrong.</summary>
+    /// <summary>Creates the exception from the file's path and SQLite's description.</summary>
     public StoreCorruptException(string databasePath, string detail, Exception? inner = null)
         : this(databasePath, detail, Again, inner) { }
 
-    /// <summary>The same, where something else than a new start is the remedy.</summary>
+    /// <summary>Creates the exception with a remedy other than a restart.</summary>
     internal StoreCorruptException(string databasePath, string detail, string remedy, Exception? inner)
         : base($"the database {databasePath} is damaged ({detail.TrimEnd('.')}). {remedy}.", inner!) =>
         (DatabasePath, Detail) = (databasePath, detail.TrimEnd('.'));

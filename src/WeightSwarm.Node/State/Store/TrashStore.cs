@@ -3,20 +3,21 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Node.State.Store;
 
-/// <summary>A slice that was given up and whose bytes still lie where they lay.</summary>
-/// <param name="Key">Which model, and where.</param>
-/// <param name="Slice">Which slice.</param>
-/// <param name="TrashedMs">Since when, by the <see cref="DeadlineClock"/>.</param>
-/// <param name="Reason">Why.</param>
-/// <param name="CopiesLeft">Copies elsewhere when it was given up.</param>
-/// <param name="Unproven">The owner's deadline had passed: nobody had proved those copies.</param>
-/// <param name="Emptying">Its bytes are being deleted: they are worth nothing any more.</param>
+/// <summary>A released slice whose bytes are still on disk.</summary>
+/// <param name="Key">The model and its folder.</param>
+/// <param name="Slice">The slice index.</param>
+/// <param name="TrashedMs">The release time, by the <see cref="DeadlineClock"/>.</param>
+/// <param name="Reason">The reason for the release.</param>
+/// <param name="CopiesLeft">Replicas on other nodes at the time of release.</param>
+/// <param name="Unproven">Whether it was released at the owner's deadline, without proofs of possession for those
+/// replicas.</param>
+/// <param name="Emptying">Whether deletion has started, so that it can no longer be restored.</param>
 internal sealed record TrashedSlice(
     LocalModelKey Key, int Slice, long TrashedMs, ReleaseReason Reason, int CopiesLeft, bool Unproven, bool Emptying);
 
 /// <summary>
-/// Keeps what lies in the trash. A slice is verified or in the trash, never both; it is marked as being emptied before
-/// its bytes go, so that no crash makes this node vouch for bytes that are gone. May be called from any thread.
+/// Stores the trash. A slice is either verified or trashed, never both. It is marked as emptying before its bytes are
+/// deleted, so that a crash cannot leave this node advertising deleted data. Thread-safe.
 /// </summary>
 internal sealed class TrashStore
 {
@@ -29,7 +30,7 @@ internal sealed class TrashStore
     internal TrashStore(Database database, TimeProvider time, DeadlineClock deadlines) =>
         (_database, _time, _deadlines) = (database, time, deadlines);
 
-    /// <summary>Everything, the oldest first.</summary>
+    /// <summary>Lists all trashed slices, oldest first.</summary>
     public IReadOnlyList<TrashedSlice> List() => _database.Read(session => session.Query(
         "SELECT model, folder, slice, trashed_ms, reason, copies_left, unproven, emptying FROM local_trash " +
         "JOIN local_model ON local_model.id = local_trash.local_model ORDER BY trashed_ms, model, folder, slice",
@@ -37,12 +38,14 @@ internal sealed class TrashStore
             new LocalModelKey(row.Hash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
             Enum.Parse<ReleaseReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7))));
 
-    /// <summary>The slices of a model that lie in the trash whole.</summary>
+    /// <summary>Returns a model's trashed slices that are still intact.</summary>
     public SliceSet Of(LocalModelKey key) => _database.Read(session => SliceSet.Of(session.Query(
         $"SELECT slice FROM local_trash WHERE local_model = {IdOf} AND emptying = 0 ORDER BY slice",
         row => row.GetInt32(0), Key(key))));
 
-    /// <summary>A verified slice goes to the trash. False, and nothing happens, when it was not verified.</summary>
+    /// <summary>
+    /// Moves a verified slice to the trash. Returns false and changes nothing if it was not verified.
+    /// </summary>
     public bool Put(LocalModelKey key, int slice, ReleaseReason reason, int copiesLeft, bool unproven)
     {
         var trashedMs = _deadlines.StartTimer();
@@ -62,7 +65,7 @@ internal sealed class TrashStore
         });
     }
 
-    /// <summary>A slice is wanted again, and verified as it was. False when it is not in the trash whole.</summary>
+    /// <summary>Restores a trashed slice as verified. Returns false unless it is in the trash and intact.</summary>
     public bool TakeBack(LocalModelKey key, int slice) => _database.Write(session =>
     {
         (string, object?)[] which = [.. Key(key), ("$slice", slice)];
@@ -75,7 +78,7 @@ internal sealed class TrashStore
         return kept;
     });
 
-    /// <summary>The bytes of these slices are about to be deleted.</summary>
+    /// <summary>Marks slices whose bytes are about to be deleted.</summary>
     public void BeginEmptying(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
     {
         session.ExecuteEach(
@@ -84,7 +87,7 @@ internal sealed class TrashStore
         return true;
     });
 
-    /// <summary>The bytes of these slices are gone.</summary>
+    /// <summary>Removes slices whose bytes have been deleted.</summary>
     public void Emptied(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
     {
         session.ExecuteEach(
