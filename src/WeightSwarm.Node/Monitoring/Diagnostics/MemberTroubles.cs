@@ -6,7 +6,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Programs of different age in one network.</summary>
+/// <summary>Reports version differences between the nodes of a network.</summary>
 internal sealed class MemberTroubles(SwarmInbox inbox) : ITroubleSource
 {
     /// <inheritdoc/>
@@ -20,8 +20,9 @@ internal sealed class MemberTroubles(SwarmInbox inbox) : ITroubleSource
         if (core.Charter is { Policy.IsPrivate: true } && Leaks(others) is { } leaks) yield return leaks;
     }
 
-    /// <summary>Peers run a newer program: more than a quarter of them, since any single one can say what it
-    /// likes.</summary>
+    /// <summary>
+    /// Reports that over a quarter of the peers run a newer version. A single peer could claim any version.
+    /// </summary>
     internal static Trouble? OldVersion(string own, IReadOnlyCollection<string> others)
     {
         if (!Version.TryParse(own, out var mine)) return null;
@@ -29,20 +30,20 @@ internal sealed class MemberTroubles(SwarmInbox inbox) : ITroubleSource
             .Where(version => version > mine).Order().ToList();
         return 4 * newer.Count <= others.Count ? null : new Trouble(
             TroubleKinds.OldVersion, "",
-            $"This node runs version {own}, and {Plural.Format(newer.Count, "other node")} of {others.Count} run a " +
-            $"newer one, such as {newer[newer.Count / 2]}",
-            "Install the new one the way you installed this one, such as with `sudo apt install --only-upgrade " +
-            "weightswarm`; what the node holds stays");
+            $"This node runs version {own}, and {Plural.Format(newer.Count, "other node")} of {others.Count} " +
+            $"{(newer.Count == 1 ? "runs" : "run")} a newer one, such as {newer[newer.Count / 2]}",
+            "Upgrade the same way you installed, for example with `sudo apt install --only-upgrade weightswarm`; the " +
+            "node keeps its data");
     }
 
-    /// <summary>Names the nodes whose daemons are older than the rule of private networks; null for none.</summary>
-    /// <param name="others">Their node records, by node.</param>
+    /// <summary>Reports nodes whose daemons predate private networks; null if there are none.</summary>
+    /// <param name="others">The other nodes' records, by node id.</param>
     internal static Trouble? Leaks(IEnumerable<KeyValuePair<NodeId, V1.Node>> others)
     {
         var older = others.Where(n => !n.Value.KeepsPrivate).Select(n => n.Key.Brief).ToList();
         return older.Count == 0 ? null : new Trouble(
             TroubleKinds.PrivateLeaks, "",
-            "This network is private, but the daemons of these nodes are too old to know that rule, and announce its " +
-            $"models in public: {string.Join(", ", older)}", "Ask their owners to upgrade");
+            $"This network is private, but these nodes run versions too old to support that, and announce its models " +
+            $"publicly: {string.Join(", ", older)}", "Ask their owners to upgrade");
     }
 }

@@ -8,11 +8,11 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Whether there are other nodes, and enough of them.</summary>
+/// <summary>Reports whether there are other nodes, and enough of them.</summary>
 internal sealed class NetworkTroubles(SwarmInbox inbox, DonationLedger ledger, Clock clock) : ITroubleSource
 {
-    /// <summary>What mends it where too few nodes are there.</summary>
-    public const string Invite = "Invite somebody who lives elsewhere: `weightswarm invite`";
+    /// <summary>The remedy for a network with too few nodes.</summary>
+    public const string Invite = "Invite someone at another location: `weightswarm invite`";
 
     // When a stream to another node was last seen open, monotonic milliseconds.
     private long _linkedMs = clock.Now.MonotonicMs;
@@ -30,51 +30,53 @@ internal sealed class NetworkTroubles(SwarmInbox inbox, DonationLedger ledger, C
     }
 
     private static Trouble NoNetwork => new(
-        TroubleKinds.NoNetwork, "", "This node belongs to no network, and keeps nothing alive",
-        "Join one with the invite of a member, `weightswarm network join INVITE`, or begin one with `weightswarm " +
-        "network create NAME`");
+        TroubleKinds.NoNetwork, "", "This node is not in a network, so it is not preserving any models",
+        "Join one with a member's invite, `weightswarm network join INVITE`, or create one with `weightswarm network " +
+        "create NAME`");
 
-    /// <summary>What a member lacks.</summary>
-    /// <param name="view">Null: it has joined, and does not know the network's rules yet.</param>
-    /// <param name="now">The moment of the view.</param>
-    /// <param name="silentMs">For how long it has had no link to any other node. One that is cut off takes nobody for
-    /// absent, since it may be itself that is.</param>
+    /// <summary>Returns a member's most important network problem; null if there is none.</summary>
+    /// <param name="view">Null if the node has joined but has not received the charter yet.</param>
+    /// <param name="now">The time of the view.</param>
+    /// <param name="silentMs">How long the node has had no connection to any peer. An isolated node marks no peer as
+    /// absent, because the fault may be its own.</param>
     internal static Trouble? Of(SwarmView? view, Instant now, long silentMs = 0)
     {
         if (view is null)
             return new Trouble(
-                TroubleKinds.NobodyOnline, "", "This node has joined a network, and has not reached anybody there yet",
-                "An invite holds addresses that may be out of date: ask for a new one, and `weightswarm network join " +
+                TroubleKinds.NobodyOnline, "",
+                "This node has joined a network but has not reached any of its nodes yet",
+                "The addresses in the invite may be out of date: ask for a new one and run `weightswarm network join " +
                 "INVITE`");
         var others = view.Nodes.Values.Where(node => node.Id != view.Self).ToList();
         if (others.Count == 0)
             return new Trouble(
-                TroubleKinds.NoSpareNode, "", "This node is alone in its network: what it holds has no other copy",
+                TroubleKinds.NoSpareNode, "", "This node is alone in its network, so its models have no other copy",
                 Invite);
         if (others.TrueForAll(node => node.AbsentSinceMs is not null)
             || silentMs > view.Policy.Pace.ProbeMs * view.Policy.Pace.ProbeMisses)
             return new Trouble(
                 TroubleKinds.NobodyOnline, "", others.Count == 1 ? "The other node cannot be reached"
                     : $"None of the {others.Count} other nodes can be reached",
-                "Look whether this machine has a network: `ip route`. If it has, they may be switched off; or ask a " +
-                "member for a new invite, and `weightswarm network join INVITE`");
+                "Check that this machine is online: `ip route`. If it is, the other nodes may be switched off; or " +
+                "ask a member for a new invite and run `weightswarm network join INVITE`");
         if (view.Nodes.GetValueOrDefault(view.Self) is { DonatedBytes: 0 }
             && !view.Models.Any(m => m.Holders.Any(h => h.Node == view.Self && !h.Verified.IsEmpty)))
             return new Trouble(
-                TroubleKinds.NoDonation, "", "This node gives no disk space, and serves no folder of yours: it keeps " +
-                "nothing alive", "Give it some: `weightswarm donate 100GB`");
+                TroubleKinds.NoDonation, "",
+                "This node has no donated space and serves none of your folders, so it is not preserving any models",
+                "Donate some space: `weightswarm donate 100GB`");
         var (places, wanted) = (Places(view, now), view.Policy.Copies);
         return places > wanted ? null : new Trouble(
             TroubleKinds.NoSpareNode, "",
-            $"Each model should have {wanted} {(wanted == 1 ? "copy" : "copies")}, and there are nodes for {places}: " +
-            "when one goes, nobody takes over" +
+            $"Each model should have {wanted} {(wanted == 1 ? "copy" : "copies")}, and there are enough nodes for " +
+            $"{places}: if one leaves, no other can take over" +
             (view.Policy.Domains == DomainRule.Subnet ? ". Nodes in one home count as one" : ""), Invite);
     }
 
-    /// <summary>Whether a node is left that could take over from another.</summary>
+    /// <summary>Whether there is a spare node that could take over from another.</summary>
     public static bool HasSpareNode(SwarmView view, Instant now) => Places(view, now) > view.Policy.Copies;
 
-    /// <summary>How many copies of one slice could count: of nodes that may fail together only one does.</summary>
+    /// <summary>Counts the independent copies that a slice could have: at most one per failure domain.</summary>
     private static int Places(SwarmView view, Instant now)
     {
         var holders = view.Watched.SelectMany(m => m.Holders).Where(h => !h.Verified.IsEmpty).Select(h => h.Node)

@@ -3,10 +3,12 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>What this node gives, as the owner has just said it.</summary>
+/// <summary>Applies this node's current donation to a view.</summary>
 internal static class OwnDonation
 {
-    /// <summary>The view with it: the node's own record, which all views rest on, follows minutes later.</summary>
+    /// <summary>
+    /// Returns the view with the current donation. The node record on which views are based lags by minutes.
+    /// </summary>
     public static SwarmView In(SwarmView view, DonationLedger ledger)
     {
         var given = ledger.DonatedBytes;

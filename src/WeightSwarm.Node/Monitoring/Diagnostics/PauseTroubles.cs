@@ -2,7 +2,7 @@ using WeightSwarm.Node.Networking.Pausing;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Why nothing moves now.</summary>
+/// <summary>Reports why the node is paused.</summary>
 internal sealed class PauseTroubles(WorkGate gate) : ITroubleSource
 {
     /// <inheritdoc/>

@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Whether other nodes get in.</summary>
+/// <summary>Reports when other nodes cannot connect to this one.</summary>
 internal sealed class PortTroubles(SwarmInbox inbox, GossipServer gossip, EngineHost engine) : ITroubleSource
 {
     /// <inheritdoc/>
@@ -16,9 +16,10 @@ internal sealed class PortTroubles(SwarmInbox inbox, GossipServer gossip, Engine
 
     internal static Trouble Closed(int gossip, int torrent) => new(
         TroubleKinds.PortsClosed, "",
-        $"No other node gets in: the ports {gossip} (TCP) and {torrent} (TCP and UDP) are " +
-        "closed from outside. This node dials out, and that is enough, but two such nodes never meet",
-        $"Open them in the firewall of this machine, such as with `sudo ufw allow {gossip}/tcp && sudo ufw " +
-        $"allow {torrent}`, and have the router lead them here (UPnP, or by hand). It is tried with each new " +
-        "stream, and at once after `sudo systemctl restart weightswarm`");
+        $"Other nodes cannot connect to this one: the ports {gossip} (TCP) and {torrent} (TCP and UDP) are closed " +
+        $"from outside. Outgoing connections are enough for this node to work, but it cannot reach other nodes with " +
+        $"closed ports",
+        $"Open them in this machine's firewall, for example with `sudo ufw allow {gossip}/tcp && sudo ufw allow " +
+        $"{torrent}`, and forward them on the router (by UPnP or manually). They are tested again with each new " +
+        $"connection, and immediately after `sudo systemctl restart weightswarm`");
 }

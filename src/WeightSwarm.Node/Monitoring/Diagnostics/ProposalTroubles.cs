@@ -6,7 +6,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Models that others propose, where the owner of this node may accept them.</summary>
+/// <summary>Reports other nodes' proposals that this node's owner may accept.</summary>
 internal sealed class ProposalTroubles(SwarmInbox inbox, NetworkService network) : ITroubleSource
 {
     /// <inheritdoc/>
@@ -26,8 +26,8 @@ internal sealed class ProposalTroubles(SwarmInbox inbox, NetworkService network)
                 TroubleKinds.ProposalsWait, "",
                 $"{Plural.Format(waiting.Count, "proposed model")} for you to accept or refuse: " +
                 Sentence.Some(waiting),
-                "`weightswarm proposals` lists them; " +
-                $"`weightswarm proposals accept {ShellText.Word(waiting[0])}` takes the first")
+                $"`weightswarm proposals` lists them; `weightswarm proposals accept {ShellText.Word(waiting[0])}` " +
+                $"accepts the first")
             {
                 Things = waiting,
             };

@@ -3,10 +3,10 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Disks that are far slower than disks are.</summary>
+/// <summary>Reports abnormally slow disks.</summary>
 internal sealed class SpeedTroubles(ReadSpeed speed) : ITroubleSource
 {
-    // The slowest disks that people use give twenty times as much.
+    // The slowest disks in common use are twenty times faster.
     private const long SlowBytesPerSecond = 4_000_000;
 
     /// <inheritdoc/>
@@ -14,7 +14,7 @@ internal sealed class SpeedTroubles(ReadSpeed speed) : ITroubleSource
         Task.FromResult<IEnumerable<Trouble>>([.. speed.All.Where(s => s.BytesPerSecond < SlowBytesPerSecond)
             .Select(s => new Trouble(
                 TroubleKinds.DiskSlow, s.Folder,
-                $"The disk of {s.Folder} is slow: it gives {ByteSize.Format(s.BytesPerSecond)} in a second",
-                "Look at its health (`sudo smartctl -a DEVICE`), its cable and its port; `weightswarm verify` " +
-                "measures it again"))]);
+                $"The disk of {s.Folder} is slow: it reads {ByteSize.Format(s.BytesPerSecond)} per second",
+                "Check its health (`sudo smartctl -a DEVICE`), cable and port; `weightswarm verify` measures the " +
+                "speed again"))]);
 }

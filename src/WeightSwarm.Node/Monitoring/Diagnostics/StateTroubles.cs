@@ -3,7 +3,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>The folder with the node's key and database.</summary>
+/// <summary>Reports problems with the state folder, which holds the node's key and database.</summary>
 internal sealed class StateTroubles(StateFolder state, NodeStore store) : ITroubleSource
 {
     /// <inheritdoc/>
@@ -13,17 +13,17 @@ internal sealed class StateTroubles(StateFolder state, NodeStore store) : ITroub
     private Trouble Of(StoreRescue rescue)
     {
         var from = rescue.CopyMs is { } copy
-            ? $"its copy of {Time(copy)}"
-            : "what could be read of it and what its folders hold";
+            ? $"its backup of {Time(copy)}"
+            : "its readable remains and the contents of the node's folders";
         var doubted = store.Scrubs.CountDoubted();
         var reading = doubted == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" ({doubted} parts to go)");
         return new Trouble(
             TroubleKinds.DatabaseRescued, "",
-            $"The database was damaged, and since {Time(rescue.AtMs)} this node goes on from {from}; it reads again " +
-            $"what it holds before it vouches for it{reading}",
-            "Look at the health of the disk (`sudo smartctl -a DEVICE`), and whether `weightswarm network show`, " +
-            "`weightswarm donations` and `weightswarm limits` say what they should. The damaged file " +
-            $"{rescue.Aside} is deleted later, and this ends then")
+            $"The database was damaged, and was recovered at {Time(rescue.AtMs)} from {from}; the node verifies its " +
+            $"copies again before announcing them{reading}",
+            $"Check the disk's health (`sudo smartctl -a DEVICE`), and that `weightswarm network show`, `weightswarm " +
+            $"donations` and `weightswarm limits` show what you expect. This problem clears when the damaged file " +
+            $"{rescue.Aside} is deleted, which happens automatically later")
         {
             SinceMs = rescue.AtMs,
         };

@@ -2,24 +2,23 @@ using System.Text.RegularExpressions;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>One thing that is wrong now, in words for the owner of the machine.</summary>
-/// <param name="Kind">What kind of thing.</param>
-/// <param name="About">The folder, model or node that has it; empty for this node. Of one kind there is one trouble
-/// about each.</param>
-/// <param name="Text">A sentence that names the thing and the value, without its full stop.</param>
-/// <param name="Remedy">The same of what mends it, with commands in backticks.</param>
+/// <summary>A current problem, described for the machine's owner.</summary>
+/// <param name="Kind">The kind of problem.</param>
+/// <param name="About">The affected folder, model or node; empty for this node. Unique within a kind.</param>
+/// <param name="Text">A sentence that names the subject and the value, without a full stop.</param>
+/// <param name="Remedy">How to fix the problem, without a full stop and with commands in backticks.</param>
 public sealed partial record Trouble(TroubleKind Kind, string About, string Text, string Remedy)
 {
-    /// <summary>Since when it is known, Unix milliseconds; 0: just now.</summary>
+    /// <summary>When the problem was first seen, in Unix milliseconds; 0 for just now.</summary>
     public long SinceMs { get; init; }
 
-    /// <summary>What it is about, where that is several, such as models: a new one among them is news.</summary>
+    /// <summary>The affected items, such as models, if there are several. A new item triggers a notification.</summary>
     public IReadOnlyList<string> Things { get; init; } = [];
 
-    /// <summary>The first command of the remedy, to be copied into a shell; empty when there is none.</summary>
+    /// <summary>The first command in the remedy, ready to paste into a shell; empty if there is none.</summary>
     public string Command => Commands().Match(Remedy).Groups[1].Value;
 
-    /// <summary>All of it in one line.</summary>
+    /// <summary>Returns the text and the remedy on one line.</summary>
     public override string ToString() => $"{Text}. {Remedy}";
 
     [GeneratedRegex("`([^`]+)`")]

@@ -1,14 +1,16 @@
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>A kind of trouble, as the manual lists it.</summary>
-/// <param name="Name">Stable, in kebab-case: programs compare it.</param>
-/// <param name="Gravity">How grave it is.</param>
-/// <param name="Brief">What is wrong in at most 40 letters, to go on a sentence.</param>
-/// <param name="Meaning">The same for the manual.</param>
-/// <param name="Remedy">What mends it, with commands in backticks.</param>
+/// <summary>A kind of problem, as listed in the manual.</summary>
+/// <param name="Name">A stable kebab-case name that programs compare.</param>
+/// <param name="Gravity">The severity.</param>
+/// <param name="Brief">A summary of at most 40 characters that can continue a sentence.</param>
+/// <param name="Meaning">The description for the manual.</param>
+/// <param name="Remedy">How to fix the problem, with commands in backticks.</param>
 public sealed record TroubleKind(string Name, Gravity Gravity, string Brief, string Meaning, string Remedy)
 {
-    /// <summary>Whether it stands among the <c>warnings</c> of <c>status --json</c>, too. Programs read there what went
-    /// wrong on this machine, and may alarm somebody: what else is worth knowing stays out.</summary>
+    /// <summary>
+    /// Whether the problem also appears in the <c>warnings</c> of <c>status --json</c>. Programs may raise alerts from
+    /// that list, so it contains only failures on this machine.
+    /// </summary>
     public bool IsWarning { get; init; }
 }

@@ -3,15 +3,17 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
 /// <summary>
-/// All that is wrong with this node now. A trouble is there for as long as its source sees its cause, and no longer;
-/// kept is only since when. May be used from any thread.
+/// Collects this node's current problems. A problem exists only while its source reports it; only its start time is
+/// remembered. Thread-safe.
 /// </summary>
 internal sealed class TroubleList(IEnumerable<ITroubleSource> sources, Clock clock)
 {
     private readonly Lock _lock = new();
     private Dictionary<(string Kind, string About), long> _since = [];
 
-    /// <summary>Looks at everything; the gravest come first, and of those the oldest.</summary>
+    /// <summary>
+    /// Runs all checks. Results are ordered by severity, highest first, and then by age, oldest first.
+    /// </summary>
     public async Task<IReadOnlyList<Trouble>> LookAsync(CancellationToken cancellation)
     {
         var found = new List<Trouble>();

@@ -6,8 +6,10 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Looks every minute, so that it is known since when something is wrong, writes into the log what begins and
-/// what ends, and hands on what it sees.</summary>
+/// <summary>
+/// Runs the checks every minute to establish when each problem started, logs problems as they start and end, and
+/// publishes the results.
+/// </summary>
 internal sealed partial class TroubleWatch(
     TroubleList troubles, LatestTroubles latest, SwarmInbox inbox, Clock clock, HostFailure failure,
     ILogger<TroubleWatch> log)
@@ -40,7 +42,9 @@ internal sealed partial class TroubleWatch(
         }
     }
 
-    /// <summary>A minute; in a network for demonstrations a second, also when the node joins it meanwhile.</summary>
+    /// <summary>
+    /// Waits a minute, or a second in a demonstration network, even one that is joined during the wait.
+    /// </summary>
     private async Task PauseAsync(CancellationToken stopping)
     {
         var started = clock.Now;
@@ -49,12 +53,12 @@ internal sealed partial class TroubleWatch(
             < (await inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping) ?? Pace.Real).ProbeMs);
     }
 
-    [LoggerMessage(2400, LogLevel.Information, "{Name} begins: {Text}")]
+    [LoggerMessage(2400, LogLevel.Information, "Problem {Name} detected: {Text}")]
     private partial void LogBegun(string name, string text);
 
-    [LoggerMessage(2401, LogLevel.Information, "{Name} is over: {Text}")]
+    [LoggerMessage(2401, LogLevel.Information, "Problem {Name} resolved: {Text}")]
     private partial void LogEnded(string name, string text);
 
-    [LoggerMessage(2402, LogLevel.Warning, "What is wrong with this node cannot be told now: {Problem}")]
+    [LoggerMessage(2402, LogLevel.Warning, "Could not check this node for problems: {Problem}")]
     private partial void LogNotLooked(string problem);
 }

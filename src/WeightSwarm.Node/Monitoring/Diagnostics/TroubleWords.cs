@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>What programs read of a trouble.</summary>
+/// <summary>Formats severities for machine-readable output.</summary>
 internal static class TroubleWords
 {
-    /// <summary>"danger", "attention" or "note".</summary>
+    /// <summary>Returns "danger", "attention" or "note".</summary>
     public static string Of(Gravity gravity) => gravity switch
     {
         Gravity.Danger => "danger",

@@ -3,7 +3,7 @@ using WeightSwarm.Node.Networking.Origins;
 
 namespace WeightSwarm.Node.Monitoring.Diagnostics;
 
-/// <summary>Models that the owner asked for and does not get, and origins that give wrong bytes.</summary>
+/// <summary>Reports requested models that could not be added, and origins that serve wrong data.</summary>
 internal sealed class WorkTroubles(HubJobs jobs, OriginBook origins) : ITroubleSource
 {
     /// <inheritdoc/>
@@ -13,8 +13,8 @@ internal sealed class WorkTroubles(HubJobs jobs, OriginBook origins) : ITroubleS
             .. jobs.Warnings.Select(warning => new Trouble(
                 TroubleKinds.ModelNotAdded, warning.Model, warning.Text,
                 FormattableString.Invariant(
-                    $"`weightswarm jobs` lists it; to forget it: `weightswarm jobs cancel {warning.Number}`"))),
+                    $"`weightswarm jobs` lists it; to remove it: `weightswarm jobs cancel {warning.Number}`"))),
             .. origins.Warnings.Select(warning => new Trouble(
-                TroubleKinds.OriginUnusable, warning.Origin, warning.Text, "Other sources are used meanwhile")),
+                TroubleKinds.OriginUnusable, warning.Origin, warning.Text, "Other sources are used in the meantime")),
         ]);
 }

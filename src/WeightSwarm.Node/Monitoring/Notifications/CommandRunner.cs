@@ -5,26 +5,26 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
 /// <summary>
-/// Runs a program with a message: on its standard input, and in environment variables. No shell reads any of it, and it
-/// gets no arguments.
+/// Runs a program with a notification on standard input and in environment variables. No shell is involved and no
+/// arguments are passed.
 /// </summary>
 internal static class CommandRunner
 {
-    /// <summary>Every shell that somebody may log in with.</summary>
+    /// <summary>The file that lists the login shells.</summary>
     private const string Shells = "/etc/shells";
 
-    /// <summary>Null for a program that can be run; else why not, and what to do.</summary>
+    /// <summary>Returns null if the program can be run; otherwise the reason and a remedy.</summary>
     public static string? Fault(string program)
     {
         const UnixFileMode run = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
-        if (!File.Exists(program)) return $"there is no file {program} that this node sees";
+        if (!File.Exists(program)) return $"the file {program} does not exist or is not visible to this node";
         if ((File.GetUnixFileMode(program) & run) == 0)
-            return $"{program} is no program: `chmod +x {ShellText.Word(program)}`";
+            return $"{program} is not executable: `chmod +x {ShellText.Word(program)}`";
         return File.Exists(Shells) && File.ReadLines(Shells).Contains(program)
-            ? $"{program} would take the message for commands: name a script of yours" : null;
+            ? $"{program} is a shell and would run the message as commands: specify your own script" : null;
     }
 
-    /// <summary>Runs it to its end.</summary>
+    /// <summary>Runs the program and waits for it to exit.</summary>
     public static async Task<Delivery> RunAsync(string program, Notice notice, CancellationToken cancellation)
     {
         if (Fault(program) is { } fault) return new Delivery(false, fault);
@@ -47,7 +47,7 @@ internal static class CommandRunner
         }
         catch (Win32Exception e)
         {
-            return new Delivery(false, $"it does not start: {e.Message}");
+            return new Delivery(false, $"could not start the program: {e.Message}");
         }
     }
 
@@ -62,7 +62,7 @@ internal static class CommandRunner
         {
             await WriteAsync(process, text, cancellation);
             await process.WaitForExitAsync(cancellation);
-            return new Delivery(process.ExitCode == 0, $"ended with {process.ExitCode}{said}");
+            return new Delivery(process.ExitCode == 0, $"exited with {process.ExitCode}{said}");
         }
         catch (OperationCanceledException)
         {
@@ -85,7 +85,7 @@ internal static class CommandRunner
         }
         catch (IOException)
         {
-            // It need not read: the variables say the same.
+            // The program need not read its input; the variables have the same content.
         }
     }
 }

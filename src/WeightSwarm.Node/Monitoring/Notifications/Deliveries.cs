@@ -4,33 +4,35 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>Why a receiver cannot be told now.</summary>
-/// <param name="Name">How it may be called.</param>
-/// <param name="SinceMs">Unix milliseconds of the first try that failed.</param>
-/// <param name="Tries">How many have failed since.</param>
-/// <param name="NextMs">When it is tried again.</param>
-/// <param name="Problem">What the last one ended with.</param>
-/// <param name="IsTrouble">It has been so for long enough to be one.</param>
+/// <summary>The state of a receiver whose deliveries are failing.</summary>
+/// <param name="Name">The receiver's display name.</param>
+/// <param name="SinceMs">Time of the first failed attempt, in Unix milliseconds.</param>
+/// <param name="Tries">Number of consecutive failed attempts.</param>
+/// <param name="NextMs">Time of the next attempt.</param>
+/// <param name="Problem">The error of the last attempt.</param>
+/// <param name="IsTrouble">Whether deliveries have failed long enough to be reported as a problem.</param>
 internal sealed record Undelivered(
     string Name, long SinceMs, int Tries, long NextMs, string Problem, bool IsTrouble);
 
-/// <summary>Which receivers cannot be told, while this daemon runs. After a while that is a trouble itself, and other
-/// receivers are told of it. May be used from any thread.</summary>
+/// <summary>
+/// Tracks failing receivers in memory. A lasting failure becomes a problem itself, which is sent to the other
+/// receivers. Thread-safe.
+/// </summary>
 internal sealed class Deliveries : ITroubleSource
 {
     private readonly ConcurrentDictionary<string, Undelivered> _failing = new(StringComparer.Ordinal);
 
-    /// <summary>Null where the last try succeeded, or there was none.</summary>
+    /// <summary>Returns a receiver's failure state; null if the last attempt succeeded or there was none.</summary>
     public Undelivered? Of(string address) => _failing.GetValueOrDefault(address);
 
     /// <summary>Whether a retry must wait. A wait above the maximum means that the clock was set back.</summary>
     public bool IsBackingOff(string address, NoticeTimes times, long nowMs) =>
         Of(address) is { } failing && nowMs < failing.NextMs && failing.NextMs - nowMs <= times.PatienceMs;
 
-    /// <summary>A try succeeded, or nobody is to be told there any more.</summary>
+    /// <summary>Clears a receiver's failure state after a success or after its removal.</summary>
     public void Forget(string address) => _failing.TryRemove(address, out _);
 
-    /// <summary>A try failed: the next one waits twice as long.</summary>
+    /// <summary>Records a failed attempt and doubles the backoff.</summary>
     public void Fail(Receiver receiver, string problem, NoticeTimes times, long nowMs)
     {
         var before = Of(receiver.Address) ?? new Undelivered(receiver.Name, nowMs, 0, 0, "", false);
@@ -45,7 +47,7 @@ internal sealed class Deliveries : ITroubleSource
         Task.FromResult<IEnumerable<Trouble>>([.. _failing.Values.Where(failing => failing.IsTrouble)
             .Select(failing => new Trouble(
                 TroubleKinds.NotTold, failing.Name, $"Messages do not reach {failing.Name}: {failing.Problem}",
-                "When that is mended, `weightswarm notify test` tries it at once")
+                "Once that is fixed, `weightswarm notify test` retries immediately")
             {
                 SinceMs = failing.SinceMs,
             })]);

@@ -4,20 +4,16 @@ using System.Text;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>Gives mail to the mail server of this machine, which knows the way.</summary>
+/// <summary>Sends mail through this machine's mail server.</summary>
 internal static class MailSender
 {
     private const string Host = "127.0.0.1";
 
-    /// <summary>Hands a message over.</summary>
-    /// <param name="to">One address.</param>
-    /// <param name="notice">The message.</param>
-    /// <param name="port">Of SMTP on this machine.</param>
-    /// <param name="cancellation">Ends it.</param>
+    /// <summary>Sends a notification to one address through the given local SMTP port.</summary>
     public static async Task<Delivery> SendAsync(
         string to, Notice notice, int port, CancellationToken cancellation)
     {
-        var server = $"the mail server of this machine ({Host}:{port})";
+        var server = $"this machine's mail server ({Host}:{port})";
         var from = MailAddress.TryCreate($"weightswarm@{Environment.MachineName}", out var own)
             ? own : new MailAddress("weightswarm@localhost");
         using var message = new MailMessage(from, new MailAddress(to))
@@ -27,20 +23,20 @@ internal static class MailSender
             SubjectEncoding = Encoding.UTF8,
             BodyEncoding = Encoding.UTF8,
         };
-        // No holiday notice shall answer.
+        // Suppress out-of-office replies.
         message.Headers.Add("Auto-Submitted", "auto-generated");
         using var client = new SmtpClient(Host, port);
         try
         {
             await client.SendMailAsync(message, cancellation);
-            return new Delivery(true, $"{server} took it");
+            return new Delivery(true, $"{server} accepted it");
         }
         catch (SmtpException e)
         {
             var isAbsent = e.InnerException is SocketException or IOException { InnerException: SocketException };
             return new Delivery(false, isAbsent
-                ? $"there is no answer from {server}: install one, such as Postfix, or use a webhook"
-                : $"{server} refuses: {e.Message.TrimEnd('.')}");
+                ? $"no response from {server}: install one, such as Postfix, or use a webhook"
+                : $"{server} rejected it: {e.Message.TrimEnd('.')}");
         }
     }
 }

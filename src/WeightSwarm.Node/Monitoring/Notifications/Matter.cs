@@ -2,19 +2,20 @@ using WeightSwarm.Node.Monitoring.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>What somebody is told of once: a trouble, or one of the things that it is about.</summary>
-/// <param name="Trouble">As it is now.</param>
-/// <param name="About">The folder, model or node that has it; empty for this node.</param>
+/// <summary>The unit of notification, reported once: a problem, or one of the items it affects.</summary>
+/// <param name="Trouble">The problem in its current state.</param>
+/// <param name="About">The affected folder, model or node; empty for this node.</param>
 internal sealed record Matter(Trouble Trouble, string About)
 {
-    /// <summary>By which it is known again.</summary>
+    /// <summary>The identity of the alert across checks.</summary>
     public (string Name, string About) Key => (Trouble.Kind.Name, About);
 
-    /// <summary>In words that still hold when the trouble is about other things, too.</summary>
+    /// <summary>A description that stays accurate when the problem affects other items too.</summary>
     public string Text => Trouble.Things.Count == 0 ? Trouble.Text : $"{About}: {Trouble.Kind.Meaning}";
 
-    /// <summary>All that needs the owner, each once, the gravest first. What is only good to know is not
-    /// told.</summary>
+    /// <summary>
+    /// Returns the distinct alerts that need the owner's attention, most severe first. Notes are omitted.
+    /// </summary>
     public static IReadOnlyList<Matter> Of(IEnumerable<Trouble> troubles) =>
     [
         .. troubles.Where(trouble => trouble.Kind.Gravity > Gravity.Note)

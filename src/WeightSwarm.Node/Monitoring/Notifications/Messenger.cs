@@ -4,14 +4,14 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>Brings one message to one receiver. May be used from any thread.</summary>
+/// <summary>Delivers one notification to one receiver. Thread-safe.</summary>
 internal sealed class Messenger(DaemonOptions options, LiveSettings settings, NodeKey key, Clock clock) : IDisposable
 {
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
 
     private readonly WebhookCaller _webhooks = new(options);
 
-    /// <summary>Null for a receiver that this daemon can reach; else why not.</summary>
+    /// <summary>Returns null if this daemon can use the receiver; otherwise the reason.</summary>
     public string? Fault(Receiver receiver) => receiver.Kind switch
     {
         ReceiverKind.Command => CommandRunner.Fault(receiver.Address),
@@ -19,7 +19,7 @@ internal sealed class Messenger(DaemonOptions options, LiveSettings settings, No
         _ => null,
     };
 
-    /// <summary>Returns when the receiver has answered, or after half a minute.</summary>
+    /// <summary>Sends a notification and waits up to 30 seconds for the response.</summary>
     public async Task<Delivery> SendAsync(Receiver receiver, Notice notice, CancellationToken stopping)
     {
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -38,11 +38,11 @@ internal sealed class Messenger(DaemonOptions options, LiveSettings settings, No
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
             return new Delivery(false, FormattableString.Invariant(
-                $"there was no answer within {_patience.TotalSeconds} seconds"));
+                $"no response within {_patience.TotalSeconds} seconds"));
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            // Whatever a receiver does, the node works on.
+            // A misbehaving receiver must not stop the node.
             return new Delivery(false, e.Message.TrimEnd('.'));
         }
     }

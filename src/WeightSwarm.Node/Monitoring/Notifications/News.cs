@@ -3,8 +3,8 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>What is new to a receiver.</summary>
-/// <param name="Begun">What is wrong, the gravest first.</param>
-/// <param name="Over">What was, and is not any more.</param>
-/// <param name="Others">How many other matters still need the owner.</param>
+/// <summary>The changes that a receiver has not been notified of yet.</summary>
+/// <param name="Begun">New alerts, most severe first.</param>
+/// <param name="Over">Alerts that have been resolved.</param>
+/// <param name="Others">Number of other alerts that still need attention.</param>
 internal sealed record News(ImmutableArray<Matter> Begun, ImmutableArray<ToldTrouble> Over, int Others);

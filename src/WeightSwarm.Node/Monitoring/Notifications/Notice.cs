@@ -6,10 +6,10 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>One message. Immutable.</summary>
-/// <param name="Title">What is wrong, in one line that a locked phone shows whole.</param>
-/// <param name="Body">Each matter with what mends it.</param>
-/// <param name="News">What it tells of; of a test and a sign of life nothing.</param>
+/// <summary>A notification. Immutable.</summary>
+/// <param name="Title">A one-line summary, short enough for a phone's lock screen.</param>
+/// <param name="Body">Each alert with its remedy.</param>
+/// <param name="News">The changes being reported; empty for a test or a heartbeat.</param>
 internal sealed record Notice(string Title, string Body, News News)
 {
     private const int MaxNamed = 3, MaxItems = 10, LongestItem = 1000;
@@ -17,12 +17,10 @@ internal sealed record Notice(string Title, string Body, News News)
     /// <summary>Title and body.</summary>
     public string Text => $"{Title}\n\n{Body}";
 
-    /// <summary>The gravest of what began: danger or attention; empty when nothing did.</summary>
+    /// <summary>The highest severity among the new alerts, "danger" or "attention"; empty if there are none.</summary>
     public string Gravity => News.Begun.IsEmpty ? "" : TroubleWords.Of(News.Begun.Max(m => m.Trouble.Kind.Gravity));
 
-    /// <summary>Of what is new.</summary>
-    /// <param name="news">At least one matter.</param>
-    /// <param name="machine">How the machine is called.</param>
+    /// <summary>Creates a notification for a non-empty set of changes on the named machine.</summary>
     public static Notice Of(News news, string machine)
     {
         var body = new StringBuilder();
@@ -31,29 +29,31 @@ internal sealed record Notice(string Title, string Body, News News)
             body.Append(Line(item)).Append("\n\n");
         var others = news.Others + Math.Max(0, begun.Count - MaxItems);
         if (others > 0)
-            body.Append(Line($"{Plural.Format(others, "other thing")} may need you: `weightswarm status`."));
+            body.Append(
+                Line($"{Plural.Format(others, "other problem")} may need your attention: `weightswarm status`."));
         return new Notice(Line($"WeightSwarm on {machine}: {Subject(news)}"), body.ToString().TrimEnd(), news);
     }
 
-    /// <summary>That messages arrive.</summary>
+    /// <summary>Creates a test notification.</summary>
     public static Notice Test(string machine) => new(
-        $"WeightSwarm on {machine}: a test", "You will be told here when something needs you.", new News([], [], 0));
-
-    /// <summary>That the node runs.</summary>
-    public static Notice Life(string machine) => new(
-        $"WeightSwarm on {machine}: it runs", "This comes every few minutes. When it stays away, the node is down.",
+        $"WeightSwarm on {machine}: test message", "You will be notified here when something needs your attention.",
         new News([], [], 0));
+
+    /// <summary>Creates a heartbeat notification.</summary>
+    public static Notice Life(string machine) => new(
+        $"WeightSwarm on {machine}: running",
+        "This heartbeat is sent every few minutes. If it stops, the node is down.", new News([], [], 0));
 
     private static string Subject(News news)
     {
-        if (news.Begun.IsEmpty && news.Others == 0) return "all is well again";
+        if (news.Begun.IsEmpty && news.Others == 0) return "all problems resolved";
         var parts = new List<string>();
         if (!news.Begun.IsEmpty) parts.Add(Names(news.Begun.Select(matter => matter.Trouble.Kind.Name)));
-        if (!news.Over.IsEmpty) parts.Add($"{Names(news.Over.Select(trouble => trouble.Name))}: over");
+        if (!news.Over.IsEmpty) parts.Add($"{Names(news.Over.Select(trouble => trouble.Name))}: resolved");
         return string.Join("; ", parts);
     }
 
-    /// <summary>"disk full, donation away and 2 more".</summary>
+    /// <summary>Formats problem names, such as "disk full, donation away and 2 more".</summary>
     private static string Names(IEnumerable<string> kinds) =>
         Sentence.Some([.. kinds.Distinct().Select(kind => kind.Replace('-', ' '))], MaxNamed);
 
@@ -66,10 +66,12 @@ internal sealed record Notice(string Title, string Body, News News)
     }
 
     private static string OverOf(IGrouping<string, ToldTrouble> over) => over.Count() == 1
-        ? $"It is over: {over.Single().Text}."
-        : $"It is over for {Sentence.Some([.. over.Select(trouble => trouble.About)])}: {over.Key.Replace('-', ' ')}.";
+        ? $"Resolved: {over.Single().Text}."
+        : $"Resolved for {Sentence.Some([.. over.Select(trouble => trouble.About)])}: {over.Key.Replace('-', ' ')}.";
 
-    /// <summary>One line: reasons come from other machines, and must not end a header or begin a paragraph.</summary>
+    /// <summary>
+    /// Sanitises text to one line. It may come from other machines, and must not end a header or start a paragraph.
+    /// </summary>
     private static string Line(string text)
     {
         var line = string.Concat(text.Select(c => IsPlain(c) ? c : '\uFFFD'));
