@@ -6,13 +6,13 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>What became of <c>add</c>, as the CLI gets it.</summary>
+/// <summary>Maps the result of an <c>add</c> to its control API reply.</summary>
 internal static class AddReplies
 {
-    /// <param name="core">Knows the catalogue.</param>
-    /// <param name="outcome">What became of it.</param>
+    /// <param name="core">Provides the catalogue.</param>
+    /// <param name="outcome">The result to map.</param>
     /// <param name="fetching">See <see cref="NeededReplies"/>.</param>
-    /// <param name="now">The time.</param>
+    /// <param name="now">The current time.</param>
     public static AddResult Of(SwarmCore core, AddOutcome outcome, IEnumerable<string> fetching, Instant now)
     {
         var entry = outcome.Entry;

@@ -8,13 +8,13 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Tells a client how far the adding of a model is, and what became of it.</summary>
+/// <summary>Streams the progress and result of an add to a client.</summary>
 internal static class AddStream
 {
-    /// <summary>Adds a model; told where the progress goes, and what is done at the moment.</summary>
+    /// <summary>Adds a model, reporting its progress and current phase.</summary>
     public delegate Task<AddOutcome> Work(IProgress<WeightProgress> progress, Action<string> phase);
 
-    /// <summary>Returns when the client has the result.</summary>
+    /// <summary>Runs the work and returns once the result has been sent.</summary>
     public static async Task RunAsync(
         IServerStreamWriter<AddEvent> client, SwarmInbox inbox, HubJobs jobs, Clock clock, Work work,
         CancellationToken cancellation)

@@ -9,7 +9,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>adopt: how the network stands with models of this machine, and sharing them.</summary>
+/// <summary>Handles <c>adopt</c>: reports the network's status for this machine's models, and shares them.</summary>
 internal sealed class AdoptVerbs(
     CatalogueSurvey survey, ModelAdoption adoption, PrivacyCheck privacy, SwarmInbox inbox, HubJobs jobs, Clock clock)
 {
@@ -41,7 +41,8 @@ internal sealed class AdoptVerbs(
     }
 
     /// <summary>
-    /// What the service may not see it is to be shown with all of the same store: later models lie there, too.
+    /// Explains why the service cannot read a model. The remedy covers the whole store, because later models will be
+    /// stored there too.
     /// </summary>
     private static string? WhyNot(ServiceSandbox sandbox, FoundModelInfo model) =>
         sandbox.WhyNotReadable(model.Files.FirstOrDefault()?.Place ?? model.Path) is null

@@ -9,10 +9,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>What audits have found, as the CLI gets it.</summary>
+/// <summary>Adds audit results to control API replies.</summary>
 internal static class AuditReplies
 {
-    /// <summary>Adds to each holder how many of its slices are verified.</summary>
+    /// <summary>Adds each holder's number of audited slices.</summary>
     public static void AddTo(ShowReply reply, SwarmCore core, ModelView model)
     {
         if (core.AuditFreshness is not { } freshness) return;
@@ -22,7 +22,7 @@ internal static class AuditReplies
                     slice => freshness.IsVerified(new CopyKey(holder.Node, model.Entry.ModelId, slice)));
     }
 
-    /// <summary>Adds to each copy whether it is verified, and to each counted one why or why not.</summary>
+    /// <summary>Adds whether each replica is audited, and for counted ones the reason.</summary>
     public static void AddTo(WhyReply reply, SwarmCore core, ModelView model)
     {
         if (core.AuditFreshness is not { } freshness) return;
@@ -44,7 +44,7 @@ internal static class AuditReplies
         if (core.TimedHashes.Of(key).WasSlow) copy.Reason += "; its last timed hash was slow";
     }
 
-    /// <summary>Adds what this node's own audits have found.</summary>
+    /// <summary>Adds the results of this node's own audits.</summary>
     public static void AddTo(StatusReply reply, SwarmCore core, SwarmView view)
     {
         var since = core.Now.UnixMs - AuditReports.FreshMs(view.Policy.Pace);
@@ -62,14 +62,14 @@ internal static class AuditReplies
         };
     }
 
-    /// <summary>No times: slices of which the same is to be said are shown together.</summary>
+    /// <summary>Omits times, because slices with identical text are grouped in the output.</summary>
     private static string Words(CopyEvidence evidence) => evidence switch
     {
         CopyEvidence.Own => "; this node's own",
-        CopyEvidence.Audited => "; checked lately",
-        CopyEvidence.Stale => "; not checked lately",
-        CopyEvidence.None => "; not checked yet",
-        CopyEvidence.NoAuditor => "; nobody in another home can check it yet",
+        CopyEvidence.Audited => "; audited recently",
+        CopyEvidence.Stale => "; not audited recently",
+        CopyEvidence.None => "; not audited yet",
+        CopyEvidence.NoAuditor => "; no node in another home can audit it yet",
         _ => "",
     };
 }

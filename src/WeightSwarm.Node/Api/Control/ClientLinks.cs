@@ -9,19 +9,18 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>What stock BitTorrent clients get of a model: its magnet link, and where they begin without a
-/// tracker.</summary>
+/// <summary>Builds a model's magnet link and trackerless peer hints for standard BitTorrent clients.</summary>
 internal sealed class ClientLinks(DaemonOptions options, SwarmInbox inbox, OriginBook origins)
 {
-    // One that is still there is enough; a link must stay short enough to be passed on.
+    // One reachable peer is enough, and a link must stay short enough to share.
     private const int MaxPeers = 4, MaxDhtNodes = 16;
 
-    /// <summary>As things are now: holders come and go.</summary>
+    /// <summary>Returns hints based on the current holders.</summary>
     public async Task<TorrentHints> HintsAsync(ModelContent content, CancellationToken cancellation)
     {
         var holders = await inbox.AskAsync(
             core => SourcePeers.OfHolders(core, content.Entry.ModelId), cancellation);
-        // A node that stays on its machine takes no part in any DHT, and a private network keeps its models off it.
+        // A loopback-only node joins no DHT, and a private network keeps its models off it.
         var isInDht = !options.StaysOnLoopback && !await inbox.IsPrivateAsync(cancellation);
         return new TorrentHints
         {
@@ -31,14 +30,16 @@ internal sealed class ClientLinks(DaemonOptions options, SwarmInbox inbox, Origi
         };
     }
 
-    /// <summary>BEP 9, with both hashes of the hybrid (BEP 52: multihash 1220… for v2), or with that of the torrent of
-    /// version 1 alone.</summary>
+    /// <summary>
+    /// Builds a BEP 9 magnet link with both hashes of the hybrid torrent (BEP 52: multihash 1220… for v2), or with only
+    /// the hash of the v1 torrent.
+    /// </summary>
     public static string Magnet(ModelContent content, TorrentHints hints, bool version1)
     {
         var link = new StringBuilder("magnet:?xt=urn:btih:").Append(version1
             ? HashOfVersion1(content.Metainfo)
             : $"{Convert.ToHexStringLower(content.Entry.InfoHashV1.AsSpan())}&xt=urn:btmh:1220{content.Entry.ModelId}");
-        // Clients may call a folder so.
+        // Clients may use this as a folder name.
         var name = content.Entry.Model.Replace("/", "--", StringComparison.Ordinal);
         link.Append("&dn=").Append(Uri.EscapeDataString(name));
         link.Append(CultureInfo.InvariantCulture, $"&xl={content.Entry.Bytes}");
@@ -49,12 +50,14 @@ internal sealed class ClientLinks(DaemonOptions options, SwarmInbox inbox, Origi
 
     private static string HashOfVersion1(Metainfo metainfo)
     {
-        // The info dictionary stands between "d4:info" and the last "e".
+        // The info dictionary is between "d4:info" and the last "e".
         var torrent = metainfo.ToVersion1Bytes();
         return Convert.ToHexStringLower(Sha1.Of(torrent.AsSpan(7..^1)).AsSpan());
     }
 
-    /// <summary>Null also for an origin that this daemon would not ask itself.</summary>
+    /// <summary>
+    /// Returns the origin as a web seed; null if there is none or this daemon would not use it itself.
+    /// </summary>
     private Uri? WebSeedOf(ModelContent content) =>
         origins.IsUsable(content.Entry) && Origin.Parse(content.Entry.Origin, out _) is { } origin
             && origins.Refusal(origin) is null ? origin.Above(content.Metainfo.Name) : null;

@@ -5,14 +5,15 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// What the owner of a node should know of the others, before the second machine in a home passes for a second copy.
+/// Warns the owner when nodes share a failure domain, so that a second machine in the same home is not mistaken for a
+/// second copy.
 /// </summary>
 internal static class CompanyNotes
 {
-    private const string Invite = "Invite somebody who lives elsewhere: `weightswarm invite`";
+    private const string Invite = "Invite someone who lives elsewhere: `weightswarm invite`";
 
-    /// <summary>Sentences; none where copies here and elsewhere count as everybody expects.</summary>
-    /// <param name="view">Null: the network's rules are not known yet.</param>
+    /// <summary>Returns the warnings; none if this node is independent of the others.</summary>
+    /// <param name="view">Null if the charter is not known yet.</param>
     public static IEnumerable<string> Of(SwarmView? view)
     {
         if (view is null) return [];
@@ -21,15 +22,15 @@ internal static class CompanyNotes
         if (view.Policy.Domains != DomainRule.Subnet || !view.Nodes.TryGetValue(view.Self, out var self)) return [];
         var own = FailureDomains.Of(self);
         var near = others.Count(node => FailureDomains.Of(node).Any(own.Contains));
-        const string One = "of each model they count as one copy, as what happens to one can happen to all";
+        const string One = "their copies of a model count as one, because they can all fail together";
         if (near == 0) return [];
         if (near < others.Count)
             return [$"This node and {near} of the {others.Count} others share a home, a provider or an owner: {One}"];
         return
         [
             $"All nodes of this network share a home, a provider or an owner: {One}. {Invite}",
-            "To try it out at home alone, the founder can make each machine count: " +
-                "`weightswarm network set --domains node`",
+            "To try it out in a single home, the founder can make each machine count: `weightswarm network set " +
+            "--domains node`",
         ];
     }
 }

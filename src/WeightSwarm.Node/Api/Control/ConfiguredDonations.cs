@@ -10,24 +10,27 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Donates what the configuration says. What a command made otherwise stays as the command said, until both say the
-/// same. A donation that is gone from the configuration stays: only a command takes space back.
+/// Applies the donations in the configuration. A command's change overrides the configuration until the two agree
+/// again. A donation removed from the configuration stays: only a command takes space back.
 /// </summary>
 internal sealed partial class ConfiguredDonations(
     LiveSettings settings, DonationVerbs donations, DonationLedger ledger, NodeStore store, HostFailure failure,
     ILogger<ConfiguredDonations> log) : BackgroundLoop(failure), ITroubleSource
 {
-    // A disk may be plugged in later, and a folder opened to the service.
+    // A disk may be plugged in, or a folder made accessible to the service, later on.
     private static readonly TimeSpan _again = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentDictionary<string, string> _problems = new();
 
-    /// <summary>Why what the configuration says of a path is not done; empty: it is, or will be soon.</summary>
+    /// <summary>
+    /// Returns why a path's configured donation could not be applied; empty if it was or soon will be.
+    /// </summary>
     public string Problem(string path) =>
         _problems.TryGetValue(path, out var problem) && IsPending(path) ? problem : "";
 
-    /// <summary>The donation at a path, where a command made it what it is; a quota of 0: the command took it
-    /// back.</summary>
+    /// <summary>
+    /// Returns the quota at a path if a command set it (0 if a command took it back), otherwise null.
+    /// </summary>
     public long? CommandedBytes(string path)
     {
         var (known, made) = (ledger.Find(path), store.ConfiguredDonations.Get(path));
@@ -36,7 +39,7 @@ internal sealed partial class ConfiguredDonations(
         return made?.Id == known.Id && made.Bytes == known.QuotaBytes ? null : known.QuotaBytes;
     }
 
-    /// <summary>The folder of one section; empty: the default one.</summary>
+    /// <summary>Returns a section's folder; empty for the default folder.</summary>
     public static string PathOf(IEnumerable<SettingValue> section) =>
         section.FirstOrDefault(value => value.Setting == SettingTable.DonationPath)?.Values[0] as string ?? "";
 
@@ -44,9 +47,9 @@ internal sealed partial class ConfiguredDonations(
     public Task<IEnumerable<Trouble>> LookAsync(CancellationToken cancellation) =>
         Task.FromResult(_problems.Where(problem => IsPending(problem.Key)).Select(problem => new Trouble(
             TroubleKinds.DonationNotMade, problem.Key,
-            $"The configuration donates {(problem.Key.Length == 0 ? "the default folder" : problem.Key)}, which cannot "
-                + $"be done yet: {problem.Value}",
-            "It is tried again every five minutes, and at `weightswarm config reload`")));
+            $"The configured donation of {(problem.Key.Length == 0 ? "the default folder" : problem.Key)} cannot be " +
+            $"applied yet: {problem.Value}",
+            "It is retried every five minutes and on `weightswarm config reload`")));
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
@@ -84,13 +87,14 @@ internal sealed partial class ConfiguredDonations(
                 _problems.TryRemove(path, out _);
                 return;
             }
-            // To donate a failing disk anew is for somebody who has looked at it.
+            // Donating a failing disk again must be a person's decision.
             if (ledger.Find(path)?.Drain is not null) return;
             if (ledger.Find(path)?.QuotaBytes != bytes)
             {
-                // Where a disk is not mounted, the folder on it is missing: it is not to be made on another one.
+                // The folder is missing if its disk is not mounted; do not create it on another disk.
                 if (path.Length > 0 && !Directory.Exists(path))
-                    throw ControlException.Usage("no-folder", $"there is no folder {path}: make it, or mount its disk");
+                    throw ControlException.Usage(
+                        "no-folder", $"the folder {path} does not exist: create it, or mount its disk");
                 await donations.DonateAsync(new DonateRequest { Bytes = (ulong)bytes, Path = path }, stopping);
             }
             if (ledger.Find(path) is { } made)
@@ -104,6 +108,6 @@ internal sealed partial class ConfiguredDonations(
         }
     }
 
-    [LoggerMessage(2211, LogLevel.Error, "The configuration donates '{Path}', which cannot be done yet: {Problem}")]
+    [LoggerMessage(2211, LogLevel.Error, "The configured donation of '{Path}' cannot be applied yet: {Problem}")]
     private partial void LogProblem(string path, string problem);
 }

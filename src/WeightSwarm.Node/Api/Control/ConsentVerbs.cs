@@ -7,7 +7,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>decline, declined and accept: which models this node does not take.</summary>
+/// <summary>
+/// Handles <c>decline</c>, <c>declined</c> and <c>accept</c>, which control the models this node will not store.
+/// </summary>
 internal sealed class ConsentVerbs(SwarmInbox inbox, ConsentService consent, NodeStore store)
 {
     public Task<DeclinedReply> DeclineAsync(DeclineRequest request, CancellationToken cancellation) =>

@@ -1,12 +1,12 @@
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>Somebody's torrent that is to be fetched and added.</summary>
+/// <summary>A request to download and add a third-party torrent.</summary>
 /// <param name="Name">ORG/MODEL.</param>
-/// <param name="Licence">As people write it; empty: as the model card among the files says.</param>
-/// <param name="Revision">Empty: by the content.</param>
-/// <param name="Copies">0: the network's.</param>
-/// <param name="Force">Preserve structurally broken weight files, too.</param>
-/// <param name="Magnet">A magnet link; empty: see <paramref name="Metainfo"/>.</param>
-/// <param name="Metainfo">The whole .torrent.</param>
+/// <param name="Licence">Any common spelling; empty to use the model card in the torrent.</param>
+/// <param name="Revision">Empty to derive it from the content.</param>
+/// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
+/// <param name="Force">Whether to accept structurally broken weight files.</param>
+/// <param name="Magnet">A magnet link; if empty, see <paramref name="Metainfo"/>.</param>
+/// <param name="Metainfo">The content of the .torrent file.</param>
 internal sealed record TorrentOrder(
     string Name, string Licence, string Revision, int Copies, bool Force, string Magnet, byte[] Metainfo);

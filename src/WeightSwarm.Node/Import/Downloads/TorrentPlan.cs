@@ -9,54 +9,52 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Import.Downloads;
 
-/// <summary>A torrent, and where it is asked for: all that a download needs, as it is kept.</summary>
+/// <summary>A torrent and its sources, persisted for the download.</summary>
 /// <param name="Metainfo">The .torrent.</param>
-/// <param name="Trackers">Their addresses.</param>
-/// <param name="Peers">ADDRESS:PORT each; trackers and the DHT name more.</param>
+/// <param name="Trackers">Tracker URLs.</param>
+/// <param name="Peers">Known peers as ADDRESS:PORT; trackers and the DHT supply more.</param>
 internal sealed record TorrentList(byte[] Metainfo, ImmutableArray<string> Trackers, ImmutableArray<string> Peers);
 
-/// <summary>What adding somebody's torrent comes to.</summary>
-/// <param name="Name">The model's, as the owner gives it.</param>
-/// <param name="Licence">SPDX; empty: as the model card among the files says.</param>
-/// <param name="Magnet">The link with the hash alone, which tells the torrent from others.</param>
-/// <param name="List">What is kept for the download.</param>
-/// <param name="Files">What comes.</param>
+/// <summary>The plan for adding a third-party torrent.</summary>
+/// <param name="Name">The model name given by the owner.</param>
+/// <param name="Licence">SPDX identifier; empty to use the model card in the torrent.</param>
+/// <param name="Magnet">A magnet link with only the hash, which identifies the torrent.</param>
+/// <param name="List">The data persisted for the download.</param>
+/// <param name="Files">The torrent's files.</param>
 internal sealed record TorrentPlan(
     ModelName Name, string Licence, string Magnet, TorrentList List, ImmutableArray<PublishedFile> Files)
 {
-    /// <summary>Sum of the files.</summary>
+    /// <summary>Total size of the files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 
     /// <summary>
-    /// What it was added as before, where others or this node have all of that; null: it is to be fetched.
+    /// The entry it was added as earlier, if the network still has all of it; null if it must be downloaded.
     /// </summary>
     public Entry? Preserved { get; init; }
 
-    /// <summary>Checks what was asked for, before anybody is asked.</summary>
-    /// <exception cref="ControlException">There is no name, or something of it is wrong.</exception>
+    /// <summary>Validates the request before any peer is contacted.</summary>
+    /// <exception cref="ControlException">The name is missing, or an argument is invalid.</exception>
     public static void Check(TorrentOrder order, string called)
     {
         if (order.Name.Length == 0)
             throw ControlException.Usage(
                 "no-name",
-                $"a torrent does not say whose model it is{(called.Length > 0 ? $", only '{called}'" : "")}: "
-                    + "add it with --name ORG/MODEL");
+                $"a torrent does not give the model's full name{(called.Length > 0 ? $", only '{called}'" : "")}: " +
+                $"add it with --name ORG/MODEL");
         AddPlan.Check(new AddOrder("/", order.Name, order.Licence, order.Revision, order.Copies));
     }
 
-    /// <summary>Reads a .torrent.</summary>
-    /// <param name="order">What was asked for.</param>
-    /// <param name="metainfo">The .torrent, which has trackers of its own.</param>
-    /// <param name="trackers">More of them.</param>
-    /// <param name="peers">Who has it.</param>
-    /// <param name="options">A daemon that stays on this machine asks nobody else, whatever a torrent says.</param>
-    /// <exception cref="ControlException">It is none, or one that may not be fetched.</exception>
+    /// <summary>
+    /// Builds the plan from a .torrent, adding the given trackers to its own. A loopback-only daemon ignores remote
+    /// trackers and peers.
+    /// </summary>
+    /// <exception cref="ControlException">The torrent is invalid or may not be downloaded.</exception>
     public static TorrentPlan Of(
         TorrentOrder order, byte[] metainfo, IEnumerable<string> trackers, IEnumerable<IPEndPoint> peers,
         DaemonOptions options)
     {
         var torrent = PublishedTorrent.Parse(metainfo, out var reason)
-            ?? throw ControlException.Usage("bad-torrent", $"this torrent cannot be fetched: {reason}");
+            ?? throw ControlException.Usage("bad-torrent", $"this torrent cannot be downloaded: {reason}");
         Check(order, torrent.Name);
         var licence = AddPlan.GivenLicence(order.Licence);
         if (licence.Length == 0 && !torrent.Files.Any(file => file.Path.Equals("README.md", StringComparison.Ordinal)))
@@ -68,11 +66,11 @@ internal sealed record TorrentPlan(
         return new TorrentPlan(ModelName.Parse(order.Name, out _)!, licence, MagnetOf(metainfo), list, torrent.Files);
     }
 
-    /// <summary>Those that this daemon may connect to.</summary>
+    /// <summary>Returns the peers that this daemon may connect to.</summary>
     public static IEnumerable<IPEndPoint> Allowed(IEnumerable<IPEndPoint> peers, DaemonOptions options) =>
         peers.Where(peer => !options.StaysOnLoopback || IPAddress.IsLoopback(peer.Address));
 
-    /// <summary>Whether a tracker is on this machine, by its address alone.</summary>
+    /// <summary>Whether a tracker URL has a loopback IP address; host names are not resolved.</summary>
     public static bool IsNear(string url) => Uri.TryCreate(url, UriKind.Absolute, out var at)
         && IPAddress.TryParse(at.DnsSafeHost, out var address) && IPAddress.IsLoopback(address);
 
@@ -85,7 +83,7 @@ internal sealed record TorrentPlan(
         }
         catch (TorrentEngineException e)
         {
-            throw ControlException.Usage("bad-torrent", $"this torrent cannot be fetched: {e.Message}");
+            throw ControlException.Usage("bad-torrent", $"this torrent cannot be downloaded: {e.Message}");
         }
     }
 }
