@@ -4,13 +4,13 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>The other models without which one does not run, in the same words wherever they are told.</summary>
+/// <summary>Describes a model's dependencies consistently across commands.</summary>
 internal static class NeededText
 {
-    /// <summary>Whether nobody has the whole of it, or any part, and nobody is about to.</summary>
+    /// <summary>Whether the network has lost the dependency or never had it, and is not fetching it.</summary>
     public static bool IsMissing(NeededInfo needed) => needed.State is "none" or "lost";
 
-    /// <summary>The field "needed".</summary>
+    /// <summary>Writes the "needed" field.</summary>
     public static void Write(Utf8JsonWriter writer, IEnumerable<NeededInfo> needed) =>
         writer.WriteObjects("needed", needed, (item, model) =>
         {
@@ -19,23 +19,23 @@ internal static class NeededText
             item.WriteString("state", model.State);
         });
 
-    /// <summary>"ORG/MODEL (base model, tokenizer)".</summary>
+    /// <summary>Returns text such as "ORG/MODEL (base model, tokenizer)".</summary>
     public static string Name(NeededInfo needed) =>
         $"{needed.Model} ({string.Join(", ", needed.Parts.Select(part => part.Replace('-', ' ')))})";
 
-    /// <summary>How it stands, in words that follow its name.</summary>
+    /// <summary>Describes the dependency's state, as a phrase to follow its name.</summary>
     public static string State(NeededInfo needed) => needed.State switch
     {
-        "none" => "nobody keeps it",
-        "lost" => "every copy of it is lost",
-        "unwatched" => "watched by others",
-        "partial" => "only some of its files are kept",
+        "none" => "not in the network",
+        "lost" => "all copies are lost",
+        "unwatched" => "tracked by other nodes",
+        "partial" => "only some of its files are in the network",
         "proposed" => "proposed",
         "fetching" => "being fetched",
         var risk => risk,
     };
 
-    /// <summary>What to do about one that is missing: "nobody keeps it. Add it: 'weightswarm add ORG/MODEL'".</summary>
+    /// <summary>Describes a missing dependency and the command that adds it.</summary>
     public static string Remedy(NeededInfo needed) =>
         $"{State(needed)}. Add it: 'weightswarm add {ShellText.Word(needed.Model)}'";
 }

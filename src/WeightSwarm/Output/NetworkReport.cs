@@ -4,10 +4,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>A network and its policy, as <c>network</c> and <c>status</c> show them.</summary>
+/// <summary>Prints a network and its rules for <c>network</c> and <c>status</c>.</summary>
 internal static class NetworkReport
 {
-    /// <summary>The object <c>network</c>, or null when the node belongs to none.</summary>
+    /// <summary>Writes the <c>network</c> object, or null if the node has no network.</summary>
     public static void WriteFields(Utf8JsonWriter writer, NetworkInfo? network)
     {
         if (network is null)
@@ -29,7 +29,7 @@ internal static class NetworkReport
         writer.WriteEndObject();
     }
 
-    /// <summary>The object <c>left</c>: the network that a command has left.</summary>
+    /// <summary>Writes the <c>left</c> object, which describes the network that was just left.</summary>
     public static void WriteLeft(Utf8JsonWriter writer, LeavePreview left)
     {
         writer.WriteStartObject("left");
@@ -50,19 +50,19 @@ internal static class NetworkReport
         }
         if (!network.CharterKnown)
         {
-            text.Fact("Network", $"{network.NetworkId}; its rules are not here yet");
+            text.Fact("Network", $"{network.NetworkId}; its rules have not been received yet");
             return;
         }
         text.Fact("Network", $"{network.Name} ({network.NetworkId}){Role(network)}");
-        text.Fact("Rules", $"{network.Copies} copies of each model, "
-            + (network.Domains == "subnet" ? "one in each home or with each provider" : "one on each node")
+        text.Fact("Rules", $"{network.Copies} {(network.Copies == 1 ? "copy" : "copies")} of each model, "
+            + (network.Domains == "subnet" ? "at most one per subnet, operator or site" : "at most one per node")
             + $"; parts of {ByteSize.FormatCompact(network.SliceBytes)}"
-            + (network.Pace == "drill" ? "; all waits are cut short, to try it out" : ""));
+            + (network.Pace == "drill" ? "; short timers for testing" : ""));
         text.Fact("Models", network.Private
             ? "private: kept off the public DHT, peer exchange and local discovery"
-            : "public: anybody can find and fetch them over BitTorrent");
+            : "public: anyone can find and fetch them over BitTorrent");
     }
 
     private static string Role(NetworkInfo network) =>
-        network.Founder ? ", founded here" : network.Curator ? ", curated here" : "";
+        network.Founder ? ", founded by this node" : network.Curator ? ", this node is a curator" : "";
 }

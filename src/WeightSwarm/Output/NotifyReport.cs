@@ -3,14 +3,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Who is told when something needs the owner.</summary>
+/// <summary>Prints the recipients of notifications.</summary>
 internal static class NotifyReport
 {
     public static void Print(Session session, ReceiversReply reply) => session.Print(
         "notify", json => json.WriteObjects("receivers", reply.Receivers, WriteFields),
         text => WriteText(text, reply, session.Terminal.Clock.GetUtcNow()));
 
-    /// <summary>What each answered to a test.</summary>
+    /// <summary>Prints each recipient's response to a test message.</summary>
     public static void PrintTest(Session session, ReceiversReply reply) => session.Print(
         "notify-test",
         json => json.WriteObjects("receivers", reply.Receivers, (item, receiver) =>
@@ -41,15 +41,15 @@ internal static class NotifyReport
 
     private static void WriteText(TextOutput text, ReceiversReply reply, DateTimeOffset now)
     {
-        if (reply.Receivers.Count == 0) text.Line("Nobody is told when something needs you.");
+        if (reply.Receivers.Count == 0) text.Line("No notification recipients are configured.");
         foreach (var receiver in reply.Receivers)
         {
             text.Line(receiver.Address);
-            var gets = receiver.ForLife ? "called every five minutes while this node runs"
-                : receiver.ToldMs == 0 ? "told when something needs you; nothing yet"
-                : $"told when something needs you; last {Words.Ago(receiver.ToldMs, now)}";
+            var gets = receiver.ForLife ? "heartbeat every five minutes while this node is running"
+                : receiver.ToldMs == 0 ? "notified of problems; nothing sent yet"
+                : $"notified of problems; last sent {Words.Ago(receiver.ToldMs, now)}";
             text.Hanging("  ", gets + (receiver.IsConfigured ? " (from the configuration)" : ""));
-            if (receiver.Problem.Length > 0) text.Hanging("  ", $"It cannot be told now: {receiver.Problem}.");
+            if (receiver.Problem.Length > 0) text.Hanging("  ", $"Delivery is failing: {receiver.Problem}.");
         }
     }
 }

@@ -38,9 +38,9 @@ internal static class OfferReport
     public static void WriteSummary(TextOutput text, OffersReply reply, NetworkInfo network)
     {
         var byState = reply.Models.ToLookup(model => model.State);
-        if (reply.Models.Count == 0) text.Line("This node has no model to offer.");
+        if (reply.Models.Count == 0) text.Line("This node has no models to offer.");
         Write("catalogued", "now in the catalogue.");
-        Write("offered", "offered. To follow the progress: weightswarm proposals");
+        Write("offered", "offered. To check the status: weightswarm proposals");
         Write("refused", "refused. To ask again: weightswarm network offer MODEL");
         Write("not-offered", "not offered. To offer: weightswarm network offer MODEL, or --all");
         if (byState["not-offered"].Any(model => model.Restriction == "private"))
@@ -54,7 +54,7 @@ internal static class OfferReport
     }
 
     public static string DescribeAudience(NetworkInfo network) =>
-        !network.CharterKnown ? "Unless the network is private, anybody can fetch and keep what you offer."
-        : network.Private ? $"Every member of {network.Name}, now or later, can fetch and keep what you offer."
-        : $"{network.Name} is public: anybody can fetch and keep what you offer.";
+        !network.CharterKnown ? "Unless the network is private, anyone can fetch and keep what you offer."
+        : network.Private ? $"Any current or future member of {network.Name} can fetch and keep what you offer."
+        : $"{network.Name} is public: anyone can fetch and keep what you offer.";
 }

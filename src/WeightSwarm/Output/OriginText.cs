@@ -3,21 +3,21 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What has become of a model where it came from.</summary>
+/// <summary>Describes the state of a model at its origin.</summary>
 internal static class OriginText
 {
-    /// <summary>Whether it can no longer be had there as it was.</summary>
+    /// <summary>Whether the model is no longer available unchanged at its origin.</summary>
     public static bool HasChanged(ModelHealth model) => model.Origin is { ExtraCopies: > 0 };
 
-    /// <summary>The change and what follows from it, to stand behind the model's name.</summary>
+    /// <summary>Describes the change and its effect on the target, as a phrase to follow the model's name.</summary>
     public static string Change(ModelHealth model, DateTimeOffset now) =>
-        $"{model.Origin.Words}, first seen {Words.Ago(model.Origin.SinceMs, now)}. "
-        + $"So {model.TargetCopies} copies are wanted, not {model.TargetCopies - model.Origin.ExtraCopies}.";
+        $"{model.Origin.Words}, first seen {Words.Ago(model.Origin.SinceMs, now)}. Its target is now " +
+        $"{model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}.";
 
-    /// <summary>For a table; a dash while nobody can tell.</summary>
+    /// <summary>Returns the state for a table cell, or a dash if it is unknown.</summary>
     public static string Brief(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";
 
-    /// <summary>The field <c>origin</c>; null while nobody can tell.</summary>
+    /// <summary>Writes the <c>origin</c> field; null if the state is unknown.</summary>
     public static void Write(Utf8JsonWriter json, OriginInfo? origin)
     {
         if (origin is null)

@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Why a node rests, as <c>pause</c>, <c>resume</c> and <c>status</c> show it.</summary>
+/// <summary>Prints why a node is paused, for <c>pause</c>, <c>resume</c> and <c>status</c>.</summary>
 internal static class PauseReport
 {
     public static void Print(Session session, string verb, PauseReply reply) => session.Print(
@@ -29,13 +29,14 @@ internal static class PauseReport
     {
         if (reply.Reasons.Count == 0)
         {
-            text.Line("Not paused: weights are sent, fetched and checked.");
+            text.Line("Not paused: uploads, downloads and checks are running.");
             return;
         }
         foreach (var reason in reply.Reasons) text.Line($"Paused {reason.Text}: {reason.Remedy}.");
-        text.Line("Nothing is sent, fetched or checked meanwhile. What this node holds stays held, and counts.");
+        text.Line("Uploads, downloads and checks are suspended. Stored copies are kept and still count.");
         if (reply.ModelsOnlyHere > 0)
-            text.Line($"Nobody else who is online has all of {Plural.Format(reply.ModelsOnlyHere, "model")} that this "
-                + "node holds: whoever wants those has to wait.");
+            text.Line($"This node has the only complete online copy of " +
+                $"{Plural.Format(reply.ModelsOnlyHere, "model")}; others cannot download " +
+                $"{(reply.ModelsOnlyHere == 1 ? "it" : "them")} until it resumes.");
     }
 }

@@ -4,12 +4,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What <c>add</c> would do.</summary>
+/// <summary>Prints a preview of <c>add</c>.</summary>
 internal static class PreviewReport
 {
     private const int MaxFiles = 12;
 
-    /// <summary>Prints it as data; answers with the first problem's exit code.</summary>
+    /// <summary>Prints the preview and returns the exit code of the first problem.</summary>
     public static ExitCode Print(Session session, PreviewReply preview)
     {
         session.Print(
@@ -19,7 +19,7 @@ internal static class PreviewReport
             : ExitCode.Ok;
     }
 
-    /// <summary>The same for people.</summary>
+    /// <summary>Writes the preview as text.</summary>
     public static void Write(TextOutput text, PreviewReply preview)
     {
         foreach (var model in preview.Models)
@@ -31,21 +31,21 @@ internal static class PreviewReport
             text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}");
             foreach (var file in model.Largest.Take(MaxFiles))
                 text.Hanging($"  {ByteSize.FormatCompact(file.Bytes),10}  ", file.Path);
-            if (model.Files > MaxFiles) text.Line($"  and {model.Files - MaxFiles} smaller");
+            if (model.Files > MaxFiles) text.Line($"  and {Plural.Format(model.Files - MaxFiles, "smaller file")}");
             foreach (var needed in model.Needed)
                 text.Fact("Needs", $"{NeededText.Name(needed)}: {NeededText.State(needed)}");
             text.Notes(model.Notes);
         }
     }
 
-    /// <summary>The sentence that says who can fetch what is about to be published.</summary>
+    /// <summary>Describes who can fetch what is about to be published.</summary>
     public static string DescribeAudience(bool isPrivateNetwork) =>
         (isPrivateNetwork
-            ? "Every member of this private network, now or later, can fetch what you publish"
+            ? "Any current or future member of this private network can fetch what you publish"
             : "This network is public: anyone on the internet can fetch what you publish")
         + ", and copies cannot be recalled.";
 
-    /// <summary>A problem with the path that it is about, which many problems name themselves.</summary>
+    /// <summary>Prefixes a problem with its path, unless the message already contains it.</summary>
     public static string Of(string path, string problem) =>
         problem.Contains(path, StringComparison.Ordinal) ? problem : $"{path}: {problem}";
 
@@ -53,8 +53,8 @@ internal static class PreviewReport
     {
         if (model.Problem is { } problem) return $"Cannot be added: {Of(model.Path, problem.Message)}";
         var name = model.Revision.Length > 0 ? $"{model.Name}@{Words.Brief(model.Revision)}" : model.Name;
-        return model.Held ? $"Already served, and unchanged: {model.Alike}"
-            : model.Alike == $"{model.Name}@{model.Revision}" ? $"{name}: catalogued already"
+        return model.Held ? $"Already shared and unchanged: {model.Alike}"
+            : model.Alike == $"{model.Name}@{model.Revision}" ? $"{name}: already catalogued"
             : model.Name.Length == 0 ? $"Seems to be {model.Alike}, which is catalogued"
             : model.Alike.Length > 0 ? $"{name}: seems to be {model.Alike}, which is catalogued"
             : $"{name}: new to the catalogue";

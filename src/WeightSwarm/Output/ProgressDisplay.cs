@@ -4,13 +4,13 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>A progress bar with rate and time left, on stderr, and only where that is a terminal.</summary>
+/// <summary>Shows a progress bar with rate and remaining time on stderr, if stderr is a terminal.</summary>
 internal static class ProgressDisplay
 {
-    /// <summary>Told where the work stands: what it does now, bytes done, bytes in all.</summary>
+    /// <summary>Reports the current phase, the bytes done and the total bytes.</summary>
     public delegate void Report(string phase, ulong done, ulong total);
 
-    /// <summary>Does the work, and shows what it reports; the bar is gone when the work ends.</summary>
+    /// <summary>Runs the work and shows its progress. The bar is cleared when the work ends.</summary>
     public static Task<T> ShowAsync<T>(Terminal terminal, Func<Report, Task<T>> work)
     {
         if (!terminal.ErrorIsTerminal) return work((_, _, _) => { });
@@ -27,7 +27,7 @@ internal static class ProgressDisplay
             .StartAsync(context => work(Reporter(context.AddTask("starting", maxValue: 1))));
     }
 
-    /// <summary>What fits on one line: more would leave its traces behind.</summary>
+    /// <summary>Selects columns that fit on one line; a wrapped bar would not be fully cleared.</summary>
     private static ProgressColumn[] ColumnsOf(int width)
     {
         var (what, bar, share) = (

@@ -2,19 +2,19 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Writes the objects of a proof as a repository that git can read.</summary>
+/// <summary>Writes the objects of a commit proof as a git repository.</summary>
 internal static class ProofFolder
 {
-    /// <summary>Makes the folder; one with something in it is refused.</summary>
-    /// <exception cref="CliException">The folder has something in it.</exception>
+    /// <summary>Creates the repository in a new or empty folder.</summary>
+    /// <exception cref="CliException">The folder is not empty.</exception>
     public static void Write(string folder, ProofInfo proof)
     {
         if (Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
             throw new CliException(
-                ExitCode.Refused, "exists", $"{folder} has something in it: name a folder that is new or empty");
+                ExitCode.Refused, "exists", $"{folder} is not empty: specify a new or empty folder");
         foreach (var item in proof.Objects)
         {
-            // As git parts them: the first two digits name a folder.
+            // Git's layout: the first two digits of the id name the folder.
             var place = Path.Combine(folder, "objects", item.Id[..2]);
             Directory.CreateDirectory(place);
             File.WriteAllBytes(Path.Combine(place, item.Id[2..]), item.Content.ToByteArray());
@@ -22,7 +22,7 @@ internal static class ProofFolder
         Directory.CreateDirectory(Path.Combine(folder, "refs", "heads"));
         File.WriteAllText(Path.Combine(folder, "refs", "heads", "main"), proof.Commit + "\n");
         File.WriteAllText(Path.Combine(folder, "HEAD"), "ref: refs/heads/main\n");
-        // The commits before it are not here, and git is not to look for them.
+        // Mark the repository as shallow so that git does not look for parent commits.
         File.WriteAllText(Path.Combine(folder, "shallow"), proof.Commit + "\n");
     }
 }

@@ -5,10 +5,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What binds a model to a commit, in sentences and as JSON.</summary>
+/// <summary>Prints the proof that binds a model to a commit, as text and JSON.</summary>
 internal static class ProofReport
 {
-    /// <summary>An object "proof"; null where there is none that holds.</summary>
+    /// <summary>Writes the "proof" object; null if there is no valid proof.</summary>
     public static void WriteObject(Utf8JsonWriter json, ProofInfo? proof)
     {
         if (proof is null || proof.Problem.Length > 0)
@@ -34,45 +34,45 @@ internal static class ProofReport
         json.WriteEndObject();
     }
 
-    /// <summary>The chain from the commit to the bytes, and what a reader can do with it.</summary>
+    /// <summary>Writes the commit, the files it covers, and how to confirm it independently.</summary>
     public static void Write(TextOutput text, ModelInfo model, ProofInfo proof)
     {
-        text.Line($"The files of {model.Name} are those of this commit. Checked offline, now.");
+        text.Line($"The files of {model.Name} match this commit (verified offline just now).");
         text.Line();
         text.Fact("Commit", proof.Commit);
         if (proof.Title.Length > 0) text.Fact("Title", proof.Title);
         text.Fact("Committed", By(proof.Committer, proof.CommittedMs));
-        if (proof.Author != proof.Committer) text.Fact("Written", By(proof.Author, proof.AuthoredMs));
-        text.Fact("Signature", proof.Signed ? "there is one; git can check it with the signer's key" : "none");
-        text.Fact("Binds", $"{Plural.Format(proof.Files, "file")}, {ByteSize.FormatCompact(proof.Bytes)}: "
+        if (proof.Author != proof.Committer) text.Fact("Authored", By(proof.Author, proof.AuthoredMs));
+        text.Fact("Signature", proof.Signed ? "present; git can verify it with the signer's key" : "none");
+        text.Fact("Covers", $"{Plural.Format(proof.Files, "file")}, {ByteSize.FormatCompact(proof.Bytes)}: "
             + $"{proof.FilesBySha256} by SHA-256, {proof.Files - proof.FilesBySha256} by git's own hash");
         text.Fact("Compared", Compared(proof));
         text.Line();
         text.Line(
-            "Only the commit's id says whose model it is: compare it with one that you have from elsewhere, such as a "
-            + "paper, a model card that names it, or an archived page of the model's history.");
+            "Only the commit id shows whose model this is: compare it with an independent source, such as a paper, a " +
+            "model card that cites it, or an archived page of the model's history.");
     }
 
-    /// <summary>One sentence for files that were compared; empty where nobody kept a proof.</summary>
-    /// <param name="files">How the sentence begins.</param>
-    /// <param name="proof">What was found.</param>
+    /// <summary>Returns a sentence about the compared files, or an empty string if there is no proof.</summary>
+    /// <param name="files">The subject of the sentence.</param>
+    /// <param name="proof">The result of the comparison.</param>
     public static string Sentence(string files, ProofInfo? proof) =>
         proof is null ? ""
         : proof.Problem.Length > 0 ? $"Not proven to be the original: {proof.Problem}."
-        : $"{files} are files of the commit {proof.Commit}: checked offline.";
+        : $"{files} match commit {proof.Commit} (verified offline).";
 
-    private static string By(string name, ulong unixMs) => (unixMs == 0 ? "at no known time" : DateTimeOffset
+    private static string By(string name, ulong unixMs) => (unixMs == 0 ? "date unknown" : DateTimeOffset
         .FromUnixTimeMilliseconds((long)unixMs).ToString("d MMMM yyyy", CultureInfo.InvariantCulture))
-        + $", by {(name.Length == 0 ? "nobody who is named" : name)}";
+        + $", by {(name.Length == 0 ? "an unnamed author" : name)}";
 
     private static string Compared(ProofInfo proof)
     {
         var small = proof.Files - proof.FilesBySha256;
-        var now = proof.FilesCompared == 0 ? "no bytes now"
-            : $"now, the bytes of {Plural.Format(proof.FilesCompared, "file")}, " +
+        var now = proof.FilesCompared == 0 ? "no file contents in this run"
+            : $"the contents of {Plural.Format(proof.FilesCompared, "file")}, " +
                 $"{ByteSize.FormatCompact(proof.BytesCompared)}";
-        if (proof.FilesCompared < small) now += $"; not here whole: {small - proof.FilesCompared}";
+        if (proof.FilesCompared < small) now += $"; {small - proof.FilesCompared} not fully stored on this node";
         return proof.FilesBySha256 == 0 ? now
-            : $"{now}; those with a SHA-256 are compared by every 'restore', and by 'restore --verify'";
+            : $"{now}; files with a SHA-256 are compared by every 'restore' and by 'restore --verify'";
     }
 }

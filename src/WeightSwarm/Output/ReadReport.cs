@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>When held models were last read from the disk, as <c>show</c> and <c>status</c> tell it.</summary>
+/// <summary>Prints when stored models were last read from disk, for <c>show</c> and <c>status</c>.</summary>
 internal static class ReadReport
 {
     private const int MaxShown = 10;
@@ -23,19 +23,20 @@ internal static class ReadReport
         });
     }
 
-    /// <summary>The oldest first, since it says most; a line for each.</summary>
+    /// <summary>Writes one line per model, least recently read first.</summary>
     public static void WriteText(TextOutput text, IReadOnlyCollection<ModelReadInfo> reads, DateTimeOffset now)
     {
         foreach (var read in reads.OrderBy(read => read.ReadMs).Take(MaxShown))
             text.Fact("Last read", $"{read.Name}@{Words.Brief(read.Revision)}: {Text(read, now)}");
-        if (reads.Count > MaxShown) text.Fact("Last read", $"{reads.Count - MaxShown} more models since");
+        if (reads.Count > MaxShown)
+            text.Fact("Last read", $"{Plural.Format(reads.Count - MaxShown, "more model")}, read more recently");
     }
 
-    /// <summary>"3 days ago", and what of it is in doubt.</summary>
+    /// <summary>Returns text such as "3 days ago", plus the number of suspect slices.</summary>
     public static string Text(ModelReadInfo read, DateTimeOffset now)
     {
         var doubted = read.SlicesDoubted == 0 ? ""
-            : $"; {Plural.Format(read.SlicesDoubted, "part")} in doubt, being read and mended";
+            : $"; {Plural.Format(read.SlicesDoubted, "part")} suspect, being re-verified and repaired";
         return Words.Ago(read.ReadMs, now) + doubted;
     }
 

@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What is being given up and what lies in the trash, as <c>drain</c> and <c>donations</c> show it.</summary>
+/// <summary>Prints the data being released and the trash, for <c>drain</c> and <c>donations</c>.</summary>
 internal static class ReleaseReport
 {
     public static void WriteFields(
@@ -48,15 +48,17 @@ internal static class ReleaseReport
     public static void WriteDrain(TextOutput text, DrainReply reply, DateTimeOffset now)
     {
         text.Line(!reply.Draining ? "Not draining."
-            : reply.SlicesLeft == 0 ? "Drained: this node keeps nothing for others any more."
-            : $"Draining: {Plural.Format(reply.SlicesLeft, "part")}, {ByteSize.FormatCompact(reply.BytesLeft)}, "
-                + "left to hand over.");
+            : reply.SlicesLeft == 0 ? "Drained: this node no longer stores any data for the network."
+            : $"Draining: {Plural.Format(reply.SlicesLeft, "part")} ({ByteSize.FormatCompact(reply.BytesLeft)}) left " +
+                $"to hand over.");
         if (reply.SlicesBack > 0)
-            text.Line($"{Plural.Format(reply.SlicesBack, "part")} came back from the trash, to count as copies again.");
+            text.Line($"Recovered {Plural.Format(reply.SlicesBack, "part")} from the trash; recovered data counts " +
+                $"towards copies again.");
         if (reply.DeadlineMs > 0)
-            text.Line($"Deadline {In(reply.DeadlineMs, now)}: then it goes without waiting for copies elsewhere.");
+            text.Line($"Deadline {In(reply.DeadlineMs, now)}: remaining data is then deleted without waiting for " +
+                $"copies elsewhere.");
         if (reply is { Draining: true, SlicesInPlace: > 0 })
-            text.Line($"{Plural.Format(reply.SlicesInPlace, "part")} of your own files are shared in place as before.");
+            text.Line($"Still sharing {Plural.Format(reply.SlicesInPlace, "part")} of your own files in place.");
         text.Line();
         DonationReport.WriteText(text, reply.Donations);
         WriteText(text, reply.Releases, reply.Trash, now);

@@ -3,7 +3,7 @@ using WeightSwarm.Node.State.Settings;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>A configuration file in which every setting is explained, and none is set.</summary>
+/// <summary>Generates a configuration file with every setting documented and commented out.</summary>
 internal static class SampleFile
 {
     private const int Width = 100;
@@ -11,8 +11,8 @@ internal static class SampleFile
     public static string Text()
     {
         var text = new StringBuilder();
-        Remark(text, "The settings of WeightSwarm. To change one, take the # before it away. "
-            + "'weightswarm config check' says whether all is well, and 'weightswarm config reload' puts it to work");
+        Remark(text, "WeightSwarm configuration. To change a setting, remove the # in front of it. Run 'weightswarm " +
+            "config check' to validate the file and 'weightswarm config reload' to apply it");
         foreach (var section in SettingTable.All.GroupBy(setting => setting.Section))
         {
             text.Append(section.First().IsRepeated ? $"\n#[[{section.Key}]]\n" : $"\n[{section.Key}]\n");
@@ -26,7 +26,7 @@ internal static class SampleFile
         return text.ToString();
     }
 
-    /// <summary>A setting with its standard value, or an example where there is none.</summary>
+    /// <summary>Formats a setting with its example value if it has one, otherwise with its default.</summary>
     private static string Line(Setting setting)
     {
         var value = setting.Example.Length > 0 ? setting.Example : setting.Standard;

@@ -3,17 +3,17 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Settings, where they come from, and what is wrong with them, as <c>config</c> shows them.</summary>
+/// <summary>Prints settings, their sources and their errors for <c>config</c>.</summary>
 internal static class SettingsReport
 {
-    /// <param name="session">Where it prints.</param>
-    /// <param name="reply">What holds, or would.</param>
-    /// <param name="isRunning">A daemon said so.</param>
+    /// <param name="session">The session to print to.</param>
+    /// <param name="reply">The effective settings.</param>
+    /// <param name="isRunning">Whether they come from a running daemon.</param>
     public static void Print(Session session, SettingsReply reply, bool isRunning) => session.Print(
         "config", json => WriteFields(json, reply, isRunning), text =>
         {
             text.Line($"Configuration file: {FileText(reply)}");
-            if (!isRunning) text.Line("No daemon runs: this is what one would start with.");
+            if (!isRunning) text.Line("No daemon is running; these are the settings it would start with.");
             text.Line();
             var table = new Table("SETTING", "VALUE", "FROM");
             foreach (var setting in reply.Settings)
@@ -21,15 +21,15 @@ internal static class SettingsReport
             text.Table(table);
             if (reply.Faults.Count == 0) return;
             text.Line();
-            text.Line(isRunning ? "The configuration has errors, and what held before holds on:"
-                : "The configuration has errors, and no daemon starts with it:");
+            text.Line(isRunning ? "The configuration has errors, so the previous settings remain in effect:"
+                : "The configuration has errors, so the daemon will not start:");
             foreach (var fault in reply.Faults) text.Line($"  {Text(fault)}");
         });
 
-    /// <summary>The faults of a file, or that there are none; and what a running daemon makes of it.</summary>
-    /// <param name="session">Where it prints.</param>
-    /// <param name="read">The file as this command reads it.</param>
-    /// <param name="running">What the daemon that uses this file says; null: there is none.</param>
+    /// <summary>Prints a file's errors, and whether the running daemon has loaded it.</summary>
+    /// <param name="session">The session to print to.</param>
+    /// <param name="read">The settings as read by this command.</param>
+    /// <param name="running">The settings of the daemon that uses this file; null if there is none.</param>
     public static ExitCode PrintCheck(Session session, SettingsReply read, SettingsReply? running)
     {
         var isNewer = running is not null && read.HasFile
@@ -48,45 +48,45 @@ internal static class SettingsReport
             if (running is null) return;
             if (read.Faults.Count == 0 && running.Faults.Count > 0)
             {
-                // The file was mended since, or the daemon's user may not read it.
-                text.Line("The daemon found errors when it last read it, and changed nothing:");
+                // The file has been fixed since, or the daemon's user cannot read it.
+                text.Line("The daemon found errors at its last reload and changed nothing:");
                 foreach (var fault in running.Faults) text.Line($"  {Text(fault)}");
             }
             if (isNewer && read.Faults.Count == 0)
-                text.Line("The daemon has not taken it over yet: run 'weightswarm config reload'");
-            else if (isNewer) text.Line("The daemon runs on with what held before.");
+                text.Line("The daemon has not loaded the changes yet: run 'weightswarm config reload'");
+            else if (isNewer) text.Line("The daemon is still using the previous settings.");
             Waiting(text, running);
         });
         return read.Faults.Count == 0 ? ExitCode.Ok : ExitCode.Usage;
     }
 
-    /// <summary>That the daemon read its settings again, and what waits for a restart.</summary>
+    /// <summary>Confirms a reload and lists the settings that need a restart.</summary>
     public static void PrintReload(Session session, SettingsReply reply) => session.Print(
         "config", json => WriteFields(json, reply, isRunning: true), text =>
         {
-            text.Line($"The daemon has read its settings again. Configuration file: {FileText(reply)}");
+            text.Line($"Reloaded the settings. Configuration file: {FileText(reply)}");
             Waiting(text, reply);
         });
 
-    /// <summary>A fault in one line.</summary>
+    /// <summary>Formats an error as one line.</summary>
     public static string Text(SettingFaultInfo fault) => fault.Setting.Length == 0 || fault.Line == 0
         ? $"{fault.Place}: {fault.Message}" : $"{fault.Place}: {fault.Setting}: {fault.Message}";
 
     private static void Waiting(TextOutput text, SettingsReply reply)
     {
         foreach (var setting in reply.Settings.Where(setting => setting.Restart is not null))
-            text.Line($"{setting.Name} is {Words.OrDash(setting.Restart.Value)} after a restart.");
+            text.Line($"{setting.Name} will be {Words.OrDash(setting.Restart.Value)} after a restart.");
     }
 
     private static string FileText(SettingsReply reply) => reply.HasFile ? reply.File
-        : reply.File.Length == 0 ? "none" : $"{reply.File} (there is none)";
+        : reply.File.Length == 0 ? "none" : $"{reply.File} (does not exist)";
 
     private static string Origin(SettingInfo setting) => setting switch
     {
-        { Problem.Length: > 0 } => $"{setting.Place}; not done yet: {setting.Problem}",
+        { Problem.Length: > 0 } => $"{setting.Place}; not applied yet: {setting.Problem}",
         { Restart: { } restart } =>
             $"{setting.Place}; after a restart {Words.OrDash(restart.Value)} ({restart.Place})",
-        { Overruled: { } overruled } => $"{setting.Place}; without it {overruled.Value} ({overruled.Place})",
+        { Overruled: { } overruled } => $"{setting.Place}; overrides {overruled.Value} ({overruled.Place})",
         _ => setting.Place,
     };
 

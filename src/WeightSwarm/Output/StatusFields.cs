@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>The JSON fields of <c>status</c>.</summary>
+/// <summary>Writes the JSON fields of <c>status</c>.</summary>
 internal static class StatusFields
 {
     public static void Write(Utf8JsonWriter json, StatusReply reply)

@@ -4,18 +4,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What <c>status</c> tells somebody who gives disk space, and looks once a week.</summary>
+/// <summary>Text output of <c>status</c>: a short summary for the node's owner.</summary>
 internal static class StatusText
 {
     private const int MaxFetches = 3;
 
-    // Less is what nodes say to each other.
+    // Lower rates are just gossip traffic.
     private const ulong LeastBytesPerSecond = 10_000;
 
-    /// <param name="text">Where it goes.</param>
-    /// <param name="reply">What the daemon says.</param>
-    /// <param name="troubles">Its troubles, for whoever has asked.</param>
-    /// <param name="clock">Says what day it is, and where.</param>
     public static void Write(
         TextOutput text, StatusReply reply, IReadOnlyCollection<TroubleInfo> troubles, TimeProvider clock)
     {
@@ -27,20 +23,21 @@ internal static class StatusText
         text.Line();
         text.Fact("Your disk", Disk(reply));
         text.Fact("Now", Now(reply));
-        foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Fact("On its way", Fetch(fetch, clock));
+        foreach (var fetch in reply.Fetches.Take(MaxFetches)) text.Fact("Fetching", Fetch(fetch, clock));
         if (reply.Fetches.Count > MaxFetches)
-            text.Fact("On its way", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm plan` lists them");
+            text.Fact("Fetching", $"{reply.Fetches.Count - MaxFetches} more: `weightswarm plan` lists them");
         text.Fact("Network", Network(reply));
         var notes = reply.Troubles.Where(t => t is { Gravity: "note", Name: not "paused", Brief.Length: > 0 })
             .Select(t => t.Brief).Distinct().ToList();
-        if (notes.Count > 0) text.Fact("Note", $"{string.Join("; ", notes)}: `weightswarm doctor` says more");
+        if (notes.Count > 0) text.Fact("Note", $"{string.Join("; ", notes)}: run `weightswarm doctor` for details");
     }
 
     private static string Kept(StatusReply reply)
     {
         if (reply.ModelsHeld == 0)
-            return (reply.Unlisted.Count == 0 ? "You keep no model yet." : "You keep no catalogued model.")
-                + (reply.Donations.Count == 0 ? "" : " This node takes copies by itself when some are missing.");
+            return (reply.Unlisted.Count == 0
+                ? "This node stores no models yet." : "This node stores no catalogued models.")
+                + (reply.Donations.Count == 0 ? "" : " It fetches copies automatically when the network needs them.");
         var kept =
             $"You keep {Plural.Format(reply.ModelsHeld, "model")} alive, {ByteSize.FormatCompact(reply.BytesHeld)}.";
         return $"{kept} {LastCopyWords.Of(reply)}".TrimEnd();
@@ -49,24 +46,26 @@ internal static class StatusText
     private static string Disk(StatusReply reply)
     {
         if (reply.Donations.Count == 0)
-            return reply.ModelsHeld == 0 ? "none given yet: `weightswarm donate SIZE`"
-                : "none given; your own folders are shared where they lie";
+            return reply.ModelsHeld == 0 ? "nothing donated yet: `weightswarm donate SIZE`"
+                : "nothing donated; your own folders are shared in place";
         var given = Sum(donation => donation.QuotaBytes);
         var used = Sum(donation => donation.UsedBytes);
         var lacking = reply.Donations.Count(donation => donation.State != "present");
         if (lacking == reply.Donations.Count)
-            return $"{ByteSize.FormatCompact(given)} given, which take nothing new now";
-        // An empty donation has a few files of its own.
-        return $"{ByteSize.FormatCompact(given)} given, " +
-            $"{(used < 1_000_000 ? "nothing" : ByteSize.FormatCompact(used))} used, "
-            + $"{ByteSize.FormatCompact(Sum(Free))} free"
+            return $"{ByteSize.FormatCompact(given)} donated, currently not accepting new data";
+        // An empty donation still contains a few metadata files.
+        return $"{ByteSize.FormatCompact(given)} donated, " +
+            $"{(used < 1_000_000 ? "nothing" : ByteSize.FormatCompact(used))} used, " +
+            $"{ByteSize.FormatCompact(Sum(Free))} free"
             + (reply.Donations.Count == 1 ? "" : $", in {reply.Donations.Count} folders");
 
         ulong Sum(Func<DonationInfo, ulong> bytes) =>
             reply.Donations.Aggregate(0UL, (sum, donation) => sum + bytes(donation));
     }
 
-    /// <summary>What may still be put there: what is given, and what the disk has beside its reserve.</summary>
+    /// <summary>
+    /// Returns the usable space: the lesser of the unused quota and the free space above the reserve.
+    /// </summary>
     private static ulong Free(DonationInfo donation) => donation.State != "present" ? 0 : Math.Min(
         donation.QuotaBytes - Math.Min(donation.QuotaBytes, donation.UsedBytes),
         donation.VolumeFreeBytes - Math.Min(donation.VolumeFreeBytes, donation.ReserveBytes));
@@ -89,18 +88,18 @@ internal static class StatusText
     {
         var share = fetch.Bytes == 0 ? ""
             : $", {ByteSize.FormatCompact(fetch.BytesDone)} of {ByteSize.FormatCompact(fetch.Bytes)}";
-        var end = fetch.WaitsFor.Length > 0 ? $", waits: {fetch.WaitsFor}"
-            : fetch.ExpectedMs > 0 ? $", here at about {Everyday.Time(fetch.ExpectedMs, clock)}" : "";
+        var end = fetch.WaitsFor.Length > 0 ? $", waiting: {fetch.WaitsFor}"
+            : fetch.ExpectedMs > 0 ? $", expected around {Everyday.Time(fetch.ExpectedMs, clock)}" : "";
         return fetch.Name + share + end;
     }
 
     private static string Network(StatusReply reply) => reply.Network switch
     {
         null => "none yet",
-        { CharterKnown: false } => "joining; its rules are not here yet",
-        { Name: var name } when reply.NodesKnown == 0 => $"{name}, and nobody else is there yet",
+        { CharterKnown: false } => "joining; its rules have not been received yet",
+        { Name: var name } when reply.NodesKnown == 0 => $"{name}, no other nodes yet",
         var network => $"{network.Name}, {Plural.Format(reply.NodesKnown, "other node")}, "
-            + (reply.Troubles.Any(trouble => trouble.Name == "nobody-online") ? "out of reach"
+            + (reply.Troubles.Any(trouble => trouble.Name == "nobody-online") ? "unreachable"
                 : reply.NodesOnline < reply.NodesKnown ? $"{reply.NodesOnline} online"
                 : reply.NodesKnown == 1 ? "online" : "all online"),
     };

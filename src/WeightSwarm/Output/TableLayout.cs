@@ -1,14 +1,14 @@
 namespace WeightSwarm.Cli.Output;
 
 /// <summary>
-/// A table as lines that fit a terminal. Where all columns do not fit side by side, those that can go do so; texts are
-/// folded, never cut; and where that leaves too little room for each, every row becomes a small block.
+/// Fits a table to the terminal width. Drops optional columns first, then wraps text (never truncating it), and as a
+/// last resort prints each row as a block.
 /// </summary>
 internal sealed class TableLayout
 {
     private const string Gap = "   ", Indent = "  ";
 
-    // A column of text keeps the first width while others can go, and the second before rows become blocks.
+    // Minimum widths of a text column: before optional columns are dropped, and before rows become blocks.
     private const int Comfortable = 24, Narrowest = 16;
 
     private readonly int _width;
@@ -17,8 +17,8 @@ internal sealed class TableLayout
     private readonly int[]? _widths;
     private readonly Table _table;
 
-    /// <param name="table">What is shown.</param>
-    /// <param name="width">Columns of the terminal; <see cref="int.MaxValue"/>: no limit.</param>
+    /// <param name="table">The table to lay out.</param>
+    /// <param name="width">Terminal width in columns; <see cref="int.MaxValue"/> for no limit.</param>
     public TableLayout(Table table, int width)
     {
         (_table, _width) = (table, width);
@@ -29,26 +29,26 @@ internal sealed class TableLayout
             _shown = [.. _shown[..at], .. _shown[(at + 1)..]];
         _widths = Widths(Narrowest);
         if (_widths is null || _widths[0] >= _wished[0]) return;
-        // A longer name stands above its row, so that the others need not keep room for it.
+        // A longer name goes on its own line above its row, so the column need not be that wide.
         _wished[0] = Widest(0, _widths[0]);
         _widths = Widths(Narrowest);
     }
 
-    /// <summary>Headings of the columns that the terminal has no room for.</summary>
+    /// <summary>Headings of the columns that do not fit.</summary>
     public IEnumerable<string> LeftOut =>
         _table.Columns.Where((_, i) => !_shown.Contains(i)).Select(column => column.Heading);
 
-    /// <summary>The lines, headings first; the last column is not padded.</summary>
+    /// <summary>Returns the lines, headings first. The last column is not padded.</summary>
     public IEnumerable<IReadOnlyList<Cell>> Lines() => _widths is null
         ? _table.Rows.SelectMany(Block)
         : _table.Rows.SelectMany(row => Folded(row, _widths))
             .Prepend(Line([.. _shown.Select(i => _table.Columns[i].Heading)], _widths));
 
-    /// <summary>The widest cell of a column among those that are not wider than the limit.</summary>
+    /// <summary>Returns the width of a column's widest cell, ignoring cells wider than the limit.</summary>
     private int Widest(int column, int limit) => _table.Rows.Select(row => Folding.WidthOf(row[column].Text))
         .Where(width => width <= limit).Append(_table.Columns[column].Heading.Length).Max();
 
-    /// <summary>Widths of the shown columns, texts as wide as fits; null: narrower than the least.</summary>
+    /// <summary>Returns the largest column widths that fit, or null if they would be below the minimum.</summary>
     private int[]? Widths(int least) => Widths(least, isNameWhole: true) ?? Widths(least, isNameWhole: false);
 
     private int[]? Widths(int least, bool isNameWhole)
@@ -65,7 +65,7 @@ internal sealed class TableLayout
         ? _wished[column]
         : Math.Min(_wished[column], Math.Max(limit, _table.Columns[column].Heading.Length));
 
-    /// <summary>A row in one or more lines, each cell no wider than its column.</summary>
+    /// <summary>Wraps a row into lines so that each cell fits its column.</summary>
     private IEnumerable<IReadOnlyList<Cell>> Folded(Cell[] row, int[] widths)
     {
         Cell[] cells = [.. _shown.Select(i => row[i])];
@@ -96,7 +96,7 @@ internal sealed class TableLayout
         yield return Gap;
     }
 
-    /// <summary>The name of a row, and below it what else there is to say, each value behind its heading.</summary>
+    /// <summary>Formats a row as a block: its name, then each value with its label.</summary>
     private IEnumerable<IReadOnlyList<Cell>> Block(Cell[] row)
     {
         var (column, first) = (_table.Columns[_shown[0]], row[_shown[0]]);
