@@ -13,9 +13,9 @@ using WeightSwarm.Node.Storage.Replicas.Repair;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Deletes a model from all donations on the owner's order, without proofs of other copies. The holding is retracted
-/// and the order is stored before any file is deleted, so that after a crash, or when a disk comes back, the deletion
-/// resumes and nothing that is gone is advertised. Files are only unlinked: other hard links keep their bytes.
+/// Deletes a model from all donations at the owner's request, without proof of other replicas. The holding is retracted
+/// and the request stored before any file is deleted, so the deletion resumes after a crash or when a disk comes back,
+/// and missing data is never advertised. Files are only unlinked, so other hard links keep their data.
 /// </summary>
 internal sealed partial class ModelDeletion(
     NodeStore store, DonationLedger ledger, CustodyTable table, CustodyWarnings warnings, HoldingBook holdings,
@@ -62,7 +62,7 @@ internal sealed partial class ModelDeletion(
         {
             await locals.OnDeletingAsync(id, stopping);
             await Task.Run(() => EraseFiles(local, status.Donation.Path), stopping);
-            // An older backup of the store must not vouch for these files. This comes last because it needs free space.
+            // An older backup of the store must not claim these files. This comes last because it needs free space.
             volumes.MakeCurrent(id);
             ledger.RaiseGeneration(id);
             locals.Forget(key);
@@ -94,6 +94,6 @@ internal sealed partial class ModelDeletion(
         Durable.FlushFolder(DonationFolder.Models(donation));
     }
 
-    [LoggerMessage(2035, LogLevel.Information, "Deleted the model in {Folder} on the owner's order")]
+    [LoggerMessage(2035, LogLevel.Information, "Deleted the model in {Folder} at the owner's request")]
     private partial void LogDeleted(string folder);
 }

@@ -12,15 +12,15 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Storage.Replicas;
 
-/// <summary>Loads local models from the store into custody, and unloads them. No weights are changed.</summary>
+/// <summary>Loads local replicas from the store, and unloads them. No weights are modified.</summary>
 internal sealed partial class ModelLoader(
     NodeStore store, SwarmInbox inbox, FetchQueue queue, CustodyTable table, HoldingBook holdings,
     ModelTorrents torrents, ModelOpener opener, FilesInPlace inPlace, DonationVolumes volumes,
     ILogger<ModelLoader> log)
 {
     /// <summary>
-    /// Loads the fullest usable folder of a model; among the owner's folders, the least changed. Returns false after
-    /// an error that is worth a retry.
+    /// Loads a model's most complete usable folder; among the owner's folders, the least changed. Returns false after
+    /// an error that is worth retrying.
     /// </summary>
     public async Task<bool> LoadAsync(ModelContent content, CancellationToken stopping)
     {
@@ -53,7 +53,7 @@ internal sealed partial class ModelLoader(
     /// <summary>Cancels the fetches and releases of a model (null: of any) that have not started.</summary>
     public async Task CancelOrdersAsync(Hash256? model, CancellationToken stopping)
     {
-        // After this round trip, every order that the core based on earlier reports is in the queue.
+        // After this round trip, every request that the core based on earlier reports is in the queue.
         await inbox.AskAsync(_ => true, stopping);
         queue.DiscardOrders(model);
         foreach (var (id, slice) in opener.Cancel(model)) holdings.PublishFailed(id, slice);

@@ -10,15 +10,14 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// The owner ends this node's part in one model. The owner's own files are no longer served, and stay as they are; what
-/// donations hold goes the way of every release: when others have proved that they hold it,
-/// unless the owner orders its deletion.
+/// Stops sharing a model at the owner's request. The owner's own files are left unchanged and no longer served. Donated
+/// slices are released as usual, once peers have proved that they hold them, unless the owner requests deletion.
 /// </summary>
 internal sealed class ModelUnsharing(
     NodeStore store, CustodyTable table, CustodyWarnings warnings, SliceFetcher fetcher, FilesInPlace inPlace,
     TrashBin trash, ModelDeletion deletion, CustodyReconciler reconciler)
 {
-    /// <summary>What can end at once, ends: files in place, fetches, and whatever there was to warn of.</summary>
+    /// <summary>Immediately stops serving in-place files, cancels fetches and clears the model's warnings.</summary>
     public async Task EndAsync(Hash256 model, bool deletes, CancellationToken stopping)
     {
         await inPlace.ForgetAsync(model, stopping);
@@ -32,8 +31,7 @@ internal sealed class ModelUnsharing(
         warnings.EndOf(model);
     }
 
-    /// <summary>What is to be given up of a donation because its models are not shared any more; null for
-    /// nothing.</summary>
+    /// <summary>Returns the demand to release a donation's unshared models; null if there are none.</summary>
     public ReleaseDemand? DemandOf(DonationStatus status)
     {
         var unshared = store.Unshared.List();

@@ -9,9 +9,9 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// A node serves a model from one folder, but a disk that was taken over may have other slices of it, perhaps the last
-/// copies. This copies them into the served folder, within its quota, where a scan then verifies and adopts them. The
-/// other folder is only read.
+/// Copies slices from a second folder of a model into the served one. A model is served from one folder, but a disk
+/// that was taken over may have other slices of it, possibly the last copies. They are copied within the quota, then
+/// verified and adopted by a scan. The source folder is only read.
 /// </summary>
 internal sealed class SliceImporter(
     NodeStore store, DonationLedger ledger, FetchQueue queue, CustodyTable table, CustodyWarnings warnings,
@@ -49,10 +49,12 @@ internal sealed class SliceImporter(
         await ledger.RecountAsync(custody.Donation!.Value, stopping);
     }
 
-    /// <summary>Returns once nothing is written to the folders of models that have been unloaded.</summary>
+    /// <summary>
+    /// Waits for any write in progress, after which nothing is written to the folders of unloaded models.
+    /// </summary>
     public void WaitForWrite() => _writing.EnterScope().Dispose();
 
-    /// <summary>Returns the free space, in bytes, with which another attempt makes sense.</summary>
+    /// <summary>Copies the missing slices, and returns the free bytes needed before a retry is worthwhile.</summary>
     private long Copy(ModelCustody custody, ImportSource source, Donation target, CancellationToken stopping)
     {
         var (entry, about) = (custody.Entry, new CustodyWarnings.Files(source.Folder));

@@ -8,8 +8,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>
-/// Handles demands for the space of models that the catalogue does not list. No node copies those, so the release rule
-/// cannot apply: they stay until the owner deletes them or a deadline that the owner gave has passed.
+/// Handles release demands for models that are not in the catalogue. No node copies those, so the release rule cannot
+/// apply: they stay until the owner deletes them or the owner's deadline passes.
 /// </summary>
 internal sealed class UnlistedReleases(CustodyTable table, HoldingBook holdings, TrashBin trash)
 {
@@ -25,7 +25,7 @@ internal sealed class UnlistedReleases(CustodyTable table, HoldingBook holdings,
         Dictionary<ModelCustody, BlockedRelease> blocked = [];
         foreach (var demand in demands.Where(demand => demand.From.Keys.Any(IsUnlisted)))
         {
-            // The deadline of a full volume is automatic, not an order.
+            // A low-space deadline is automatic, not set by the owner.
             var isOverdue = demand.Reason != ReleaseReason.LowSpace && nowMs >= demand.DeadlineUnixMs;
             foreach (var slices in Choose(demand).GroupBy(chosen => chosen.Custody, chosen => chosen.Slice))
                 if (isOverdue) Release(slices.Key, slices, demand.Reason);
@@ -36,7 +36,9 @@ internal sealed class UnlistedReleases(CustodyTable table, HoldingBook holdings,
 
     private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ListingState.Catalogued;
 
-    /// <summary>Catalogued models go first, since other nodes can take them over.</summary>
+    /// <summary>
+    /// Selects the unlisted slices to release. Catalogued models count first, since other nodes can take them over.
+    /// </summary>
     private IEnumerable<(ModelCustody Custody, int Slice)> Choose(ReleaseDemand demand)
     {
         var wanted = demand.Bytes;

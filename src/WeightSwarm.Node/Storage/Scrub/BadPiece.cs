@@ -3,40 +3,41 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>What is wrong with a piece.</summary>
+/// <summary>The ways in which a piece can fail verification.</summary>
 public enum PieceFault
 {
-    /// <summary>Its bytes are there and are not those that were verified.</summary>
+    /// <summary>The data is present but does not match its hash.</summary>
     Wrong,
-    /// <summary>Nothing but zeros, where other bytes should be: a hole.</summary>
+    /// <summary>All zeros where data should be: a hole.</summary>
     Hole,
-    /// <summary>Its file ends before it does.</summary>
+    /// <summary>The file ends before the piece does.</summary>
     Cut,
-    /// <summary>Its file is not there.</summary>
+    /// <summary>The file is missing.</summary>
     Missing,
-    /// <summary>Something else than a file has that name.</summary>
+    /// <summary>The path is not a regular file.</summary>
     NotAFile,
-    /// <summary>The disk cannot read it (EIO, or a damaged file system).</summary>
+    /// <summary>A read failed with EIO or a file system error.</summary>
     Unreadable,
-    /// <summary>The system does not let this user read it.</summary>
+    /// <summary>Read access is denied.</summary>
     Refused,
 }
 
-/// <summary>A piece that is not what was verified.</summary>
-/// <param name="Piece">Its number in the model.</param>
-/// <param name="Fault">What is wrong.</param>
+/// <summary>A piece that failed verification.</summary>
+/// <param name="Piece">Its index in the model.</param>
+/// <param name="Fault">The kind of failure.</param>
 /// <param name="Path">Its file, relative to the model's folder.</param>
-/// <param name="Detail">In words, with the whole path.</param>
+/// <param name="Detail">A description that includes the full path.</param>
 internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string Detail);
 
-/// <summary>What reading a slice has shown.</summary>
-/// <param name="Key">Which model, and where.</param>
-/// <param name="Slice">Which slice.</param>
-/// <param name="Bad">Its bad pieces as far as it was read, in their order.</param>
-/// <param name="IsWhole">All of it was read: every other piece is right.</param>
+/// <summary>
+/// The result of verifying a slice. <c>Bad</c> lists the bad pieces found so far, in order. If <c>IsWhole</c> is set,
+/// the entire slice was read and every other piece is intact.
+/// </summary>
 internal sealed record SliceFinding(LocalModelKey Key, int Slice, ImmutableArray<BadPiece> Bad, bool IsWhole)
 {
-    /// <summary><see cref="HeldModel.Repairs"/> before the reading began; null: it is of this moment.</summary>
+    /// <summary>
+    /// The value of <see cref="HeldModel.Repairs"/> before the read started; null if the finding is current.
+    /// </summary>
     public int? Repairs { get; init; }
 
     /// <summary>The slice size that <see cref="Slice"/> refers to; null: the current one.</summary>

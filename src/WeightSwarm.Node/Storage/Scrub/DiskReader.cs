@@ -5,12 +5,12 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// Reads past the page cache (O_DIRECT), so that memory neither hides what the disk has become nor is filled with what
-/// nobody asked for. Where the file system cannot do that, the cached pages are dropped before and after instead.
+/// Reads with O_DIRECT, so that the page cache neither masks corruption on disk nor fills with unwanted data. Where
+/// that is unsupported, cached pages are dropped before and after each read instead.
 /// </summary>
 internal sealed class DiskReader : IScrubReader
 {
-    /// <summary>So many bytes are read at once, at most.</summary>
+    /// <summary>Maximum size of one read.</summary>
     public const int BlockBytes = 1 << 20;
 
     private const int Alignment = 4096;
@@ -18,7 +18,6 @@ internal sealed class DiskReader : IScrubReader
     private readonly byte[] _buffer = GC.AllocateUninitializedArray<byte>(BlockBytes + Alignment, pinned: true);
     private readonly int _start;
 
-    /// <summary>With a buffer of its own.</summary>
     public DiskReader()
     {
         var address = Marshal.UnsafeAddrOfPinnedArrayElement(_buffer, 0);
@@ -30,7 +29,7 @@ internal sealed class DiskReader : IScrubReader
     {
         if (LinuxFiles.Stat(path, followLinks, out var error) is { } stamp)
             return (stamp.Kind == FileKind.File ? PathContent.File : PathContent.Other, stamp.Bytes);
-        // ENOTDIR: what should be a folder above it is something else.
+        // ENOTDIR: a parent path is not a folder.
         if (error is LinuxFiles.NotFound or LinuxFiles.NotAFolder) return (PathContent.Nothing, 0);
         throw new IOException($"'{path}': {LinuxFiles.Describe(error)}", error);
     }
@@ -51,7 +50,7 @@ internal sealed class DiskReader : IScrubReader
         {
             ArgumentOutOfRangeException.ThrowIfGreaterThan(max, BlockBytes);
             if (!isDirect) LinuxFiles.DropCached(handle, offset, max);
-            // Past the cache only whole blocks of the disk are read.
+            // Direct I/O reads complete disk blocks only.
             var whole = (max + Alignment - 1) / Alignment * Alignment;
             var read = Fill(offset, whole);
             if (!isDirect) LinuxFiles.DropCached(handle, offset, max);
@@ -68,7 +67,7 @@ internal sealed class DiskReader : IScrubReader
                 var more = RandomAccess.Read(
                     handle, reader._buffer.AsSpan(reader._start + read, bytes - read), offset + read);
                 read += more;
-                // A read that ends between blocks has met the end of the file.
+                // A read that ends mid-block has reached the end of the file.
                 if (more == 0 || read % Alignment != 0) break;
             }
             return read;

@@ -8,20 +8,20 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// Judges disks by what was found on them: three bad pieces within a day, or one read that the disk refuses, and
-/// everything donated on that volume is drained. Files that are gone, cut or have holes, or of which every piece is
-/// another, are somebody's doing and not the disk's: they are mended, and make the reading faster, and no more.
+/// Detects failing disks. Three bad pieces within a day, or one I/O error on reading, drains every donation on the
+/// volume. Missing, truncated, sparse or entirely replaced files are attributed to a person rather than the disk: they
+/// are repaired and speed up the scrub, but nothing more.
 /// </summary>
 internal sealed partial class DiskWatch(ScrubStore store, DonationLedger ledger, Clock clock, ILogger<DiskWatch> log)
 {
-    /// <summary>So many bad pieces within a day are too many.</summary>
+    /// <summary>Number of bad pieces within a day that triggers a drain.</summary>
     public const int MaxBadPieces = 3;
 
-    /// <summary>Records what was found; answers whether the volume is drained for it now.</summary>
-    /// <param name="model">Where.</param>
-    /// <param name="finding">With bad pieces. They are counted once the slice was read to its end: only then it shows
-    /// whether a file was replaced.</param>
-    /// <param name="pace">Whose day it is.</param>
+    /// <summary>Records a finding, and returns whether the volume is now being drained because of it.</summary>
+    /// <param name="model">The affected model.</param>
+    /// <param name="finding">Must have bad pieces. They are counted only once the slice has been read in full, because
+    /// only then is a replaced file recognisable.</param>
+    /// <param name="pace">The timing profile that defines a day.</param>
     public bool Found(HeldModel model, SliceFinding finding, Pace pace)
     {
         var folder = model.Donation is { } id ? ledger.Look(id)?.Donation.Path ?? model.Root : model.Root;
@@ -34,14 +34,16 @@ internal sealed partial class DiskWatch(ScrubStore store, DonationLedger ledger,
         if (model.Donation is not { } donation || unreadable is null && bad < MaxBadPieces) return false;
         var reason = unreadable is not null
             ? $"its disk cannot be read: {unreadable.Detail}"
-            : FormattableString.Invariant($"its disk had {bad} bad pieces within a day, the last: ") +
+            : FormattableString.Invariant($"its disk had {bad} bad pieces within a day, most recently: ") +
                 finding.Bad[^1].Detail;
         foreach (var drained in ledger.DrainVolume(donation, reason)) LogDrained(drained.Path, reason);
         return true;
     }
 
-    /// <summary>A write, a flush, or a read for a peer has met a broken disk: everything donated on that volume is
-    /// drained, and what lies on it is read sooner.</summary>
+    /// <summary>
+    /// Handles a disk error during a write, flush or upload: drains every donation on the volume, and scrubs its data
+    /// sooner.
+    /// </summary>
     public void Failed(Guid donation, string detail)
     {
         if (ledger.Look(donation) is not { } status) return;
@@ -59,7 +61,7 @@ internal sealed partial class DiskWatch(ScrubStore store, DonationLedger ledger,
             var all = PiecesInSlice(model, model.Files.Of(first.Piece), first.Piece);
             var isReplaced = all > 1 && pieces.Count() == all;
             var path = Path.Combine(model.Root, first.Path) + " ";
-            // A large file lies in many slices, and was replaced once.
+            // A large file spans many slices, but its replacement counts once.
             var isKnown = today.Any(f => f.BadPieces > 0 && f.What.StartsWith(path, StringComparison.Ordinal));
             count += !isReplaced ? pieces.Count() : isKnown ? 0 : 1;
         }
@@ -72,6 +74,6 @@ internal sealed partial class DiskWatch(ScrubStore store, DonationLedger ledger,
         return Math.Min(first + count, file.FirstPiece + file.Pieces) - Math.Max(first, file.FirstPiece);
     }
 
-    [LoggerMessage(2061, LogLevel.Error, "The donation {Folder} is drained: {Reason}")]
+    [LoggerMessage(2061, LogLevel.Error, "Draining the donation {Folder}: {Reason}")]
     private partial void LogDrained(string folder, string reason);
 }

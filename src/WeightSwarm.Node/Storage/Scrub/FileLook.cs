@@ -4,11 +4,11 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// A look at the sizes of a model's files, one call for each: which held pieces have no bytes. Reads none of them.
+/// Finds held pieces that have no data by checking file sizes, with one stat call per file and no reads.
 /// </summary>
 internal static class FileLook
 {
-    /// <summary>One finding for each slice with such pieces, in their order.</summary>
+    /// <summary>Returns one finding for each slice that has absent pieces, in order.</summary>
     public static IReadOnlyList<SliceFinding> Absent(HeldModel model, IScrubReader reader)
     {
         var entry = model.Content.Entry;
@@ -50,7 +50,7 @@ internal static class FileLook
             var (content, bytes) = reader.Look(path, followLinks);
             return content switch
             {
-                PathContent.Nothing => (PieceFault.Missing, 0, "is not there"),
+                PathContent.Nothing => (PieceFault.Missing, 0, "is missing"),
                 PathContent.Other => (PieceFault.NotAFile, 0, "is not a regular file"),
                 _ => (PieceFault.Cut, bytes, FormattableString.Invariant($"ends after {bytes} bytes")),
             };

@@ -4,36 +4,28 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>What verifying one model has shown.</summary>
-/// <param name="Model">The model as it was at the beginning.</param>
-/// <param name="Bytes">Read.</param>
-/// <param name="Bad">Every piece that is not right.</param>
+/// <summary>The result of verifying a model: its state at the start, the bytes read and every bad piece.</summary>
 internal sealed record VerifiedHolding(HeldModel Model, long Bytes, IReadOnlyList<BadPiece> Bad);
 
-/// <summary>How far a verification is.</summary>
-/// <param name="Model">The name of the model that is being read.</param>
-/// <param name="Bytes">Read.</param>
-/// <param name="TotalBytes">To be read.</param>
+/// <summary>Progress of a verification: the current model's name, the bytes read and the total to read.</summary>
 internal sealed record VerifyStep(string Model, long Bytes, long TotalBytes);
 
 /// <summary>
-/// Reads what this node holds now and at once, as an owner asks for it: as fast as the disk gives it, after everybody
-/// else's requests. What is wrong goes the same way as what the scrub finds.
+/// Verifies held data on demand, as fast as the disk allows but at lower priority than other I/O. Corruption is handled
+/// in the same way as in a scrub.
 /// </summary>
 internal sealed class HeldVerifier(
     IHeldModels held, Func<IScrubReader> readers, ScrubProgress progress, ReadSpeed speed, DonationLedger ledger,
     Clock clock)
 {
-    // Damage often goes on in the next slice. When the engine lets go of more bad pieces it drops those that are on
-    // their way, so nothing is fetched before a slice is right again, or so many are not.
+    // Corruption often continues into the next slice, and dropping more bad pieces also makes the engine discard
+    // in-flight ones. Repairs therefore wait for an intact slice, or for this many corrupt ones.
     private const int MaxUnmended = 8;
 
-    /// <summary>Reads everything that is held, or one model of it; what lies on a volume that is away is left
-    /// out.</summary>
-    /// <param name="only">The model; null: all.</param>
-    /// <param name="report">Told after every piece.</param>
-    /// <param name="cancellation">Ends it after a piece.</param>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <summary>
+    /// Verifies one model, or all if <paramref name="only"/> is null, skipping unavailable volumes. Progress is
+    /// reported and cancellation checked after every piece.
+    /// </summary>
     public async Task<IReadOnlyList<VerifiedHolding>> RunAsync(
         Hash256? only, Action<VerifyStep> report, CancellationToken cancellation)
     {
@@ -75,7 +67,7 @@ internal sealed class HeldVerifier(
         return results;
     }
 
-    /// <summary>Has slices mended that were read to their end.</summary>
+    /// <summary>Requests repair of slices that have been read in full.</summary>
     private async Task MendAsync(Queue<SliceFinding> damaged)
     {
         while (damaged.TryDequeue(out var finding)) await held.FoundAsync(finding);

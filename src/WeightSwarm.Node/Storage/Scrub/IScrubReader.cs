@@ -1,37 +1,36 @@
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>What lies at a path.</summary>
+/// <summary>The kind of entry at a path.</summary>
 internal enum PathContent
 {
-    /// <summary>Nothing.</summary>
     Nothing,
-    /// <summary>A regular file.</summary>
     File,
-    /// <summary>Something else: a folder, a link where none is expected, a device.</summary>
+    /// <summary>Anything but a regular file: a folder, an unexpected link or a device.</summary>
     Other,
 }
 
 /// <summary>
-/// How files are read to see whether they are right: from the disk, not from memory. One thread at a time. Every call
-/// throws IOException (with the error number as HResult) or UnauthorizedAccessException when the system refuses.
+/// Reads files for verification from the disk, bypassing the cache. Not thread-safe. On failure, every call throws
+/// IOException (with errno as HResult) or UnauthorizedAccessException.
 /// </summary>
 internal interface IScrubReader
 {
-    /// <summary>What lies at a path, and how long it is.</summary>
-    /// <param name="path">Absolute.</param>
-    /// <param name="followLinks">A link counts as what it leads to: an owner's files may be links.</param>
+    /// <summary>
+    /// Returns the kind and length of the entry at an absolute path. <paramref name="followLinks"/> is for the owner's
+    /// files, which may be symbolic links.
+    /// </summary>
     (PathContent Content, long Bytes) Look(string path, bool followLinks);
 
-    /// <summary>Opens a file to read.</summary>
+    /// <summary>Opens a file for reading.</summary>
     IScrubFile Open(string path, bool followLinks);
 }
 
-/// <summary>A file that is being read.</summary>
+/// <summary>A file opened for verification.</summary>
 internal interface IScrubFile : IDisposable
 {
     /// <summary>
-    /// Reads at most <paramref name="max"/> bytes (at most <see cref="DiskReader.BlockBytes"/>) from an offset that is
-    /// a multiple of a leaf; fewer only at the end of the file. Valid until the next read.
+    /// Reads up to <paramref name="max"/> bytes (at most <see cref="DiskReader.BlockBytes"/>) from a leaf-aligned
+    /// offset; fewer only at the end of the file. The result is valid until the next read.
     /// </summary>
     ReadOnlySpan<byte> Read(long offset, int max);
 }

@@ -2,16 +2,16 @@ using System.Globalization;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>Whether the machine has better to do than to read own data again.</summary>
+/// <summary>Detects when the machine is too busy to scrub.</summary>
 internal interface ILoadGauge
 {
-    /// <summary>Somebody waits for the disk, or for the processor. May be called from any thread.</summary>
+    /// <summary>Whether tasks are waiting for the disk or the CPU. Thread-safe.</summary>
     bool IsBusy { get; }
 }
 
 /// <summary>
-/// By pressure stall information: some task waited for a disk in more than 40 % of the last ten seconds, twice what
-/// the reading itself may cause. A kernel without it is asked for its load average: more than two per processor.
+/// Reports busy when pressure stall information shows a task waiting for I/O in more than 40% of the last ten seconds,
+/// twice what the scrub itself may cause. On kernels without it, uses a load average above two per processor.
 /// </summary>
 internal sealed class LoadGauge : ILoadGauge
 {
@@ -21,12 +21,12 @@ internal sealed class LoadGauge : ILoadGauge
     private readonly string _loads;
     private readonly int _processors;
 
-    /// <summary>Of this machine.</summary>
+    /// <summary>Reads this machine's /proc files.</summary>
     public LoadGauge() : this("/proc/pressure/io", "/proc/loadavg", Environment.ProcessorCount)
     {
     }
 
-    /// <summary>Of any files of that form.</summary>
+    /// <summary>Reads any files in the same formats.</summary>
     public LoadGauge(string pressure, string loads, int processors) =>
         (_pressure, _loads, _processors) = (pressure, loads, processors);
 
@@ -35,7 +35,7 @@ internal sealed class LoadGauge : ILoadGauge
         ? percent > MaxStalled
         : Number(FirstLine(_loads), 0) > MaxPerProcessor * _processors;
 
-    // "some avg10=0.13 avg60=…": a kernel that was told not to measure has the file, and refuses to read it.
+    // Parses "some avg10=0.13 avg60=…". With measurement disabled, the file exists but cannot be read.
     private double? Stalled()
     {
         const string before = "some avg10=";

@@ -10,19 +10,19 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
 /// <summary>
-/// A store that is older than a donation does not know what was fetched into it since, and that may be the last copy.
-/// So what it calls missing is looked for once: a slice that lies there whole is held again; of any other nothing is
-/// asked for.
+/// Scans a folder once for slices that the store lists as missing. A store that is older than the donation does not
+/// record later fetches, which may be the last copy. Complete slices are held again; nothing is fetched for the others.
 /// </summary>
 internal sealed partial class StrayReader(
     Func<IScrubReader> readers, FetchQueue queue, CustodyTable table, ModelTorrents torrents, SliceSecurer securer,
     NodeStore store, Clock clock, ILogger<StrayReader> log)
 {
-    // The last scan that was queued for each donation. One disk reads one model at a time.
+    // The last scan queued for each donation, so that each disk scans one model at a time.
     private readonly Dictionary<Guid, Task> _lastScans = [];
 
-    /// <summary>Starts to read, in the background. Until <see cref="FoundAsync"/> nothing of the model is
-    /// deleted.</summary>
+    /// <summary>
+    /// Starts a background scan. None of the model's data is deleted until <see cref="FoundAsync"/> runs.
+    /// </summary>
     public void Begin(ModelCustody custody, CancellationToken stopping)
     {
         var missing = SliceSet.All(custody.Entry.Slices).Slices.Except(custody.NotMissing.Slices).ToImmutableArray();
@@ -42,7 +42,9 @@ internal sealed partial class StrayReader(
         custody.NeedsScan = false;
     }
 
-    /// <summary>These slices lie there whole. What is wanted meanwhile is read on its own way.</summary>
+    /// <summary>
+    /// Flushes the complete slices that a scan found. Slices requested in the meantime are scanned separately.
+    /// </summary>
     public async Task FoundAsync(FetchQueue.Strays strays, CancellationToken stopping)
     {
         var custody = strays.Custody;
@@ -90,9 +92,9 @@ internal sealed partial class StrayReader(
     }
 
     [LoggerMessage(2096, LogLevel.Information,
-        "{Model}: {Slices} slices that the store does not know lie whole in {Folder}")]
+        "{Model}: found {Slices} complete slices in {Folder} that are not in the store")]
     private partial void LogFound(string model, int slices, string folder);
 
-    [LoggerMessage(2097, LogLevel.Debug, "Stopped while looking for what is here of {Model}")]
+    [LoggerMessage(2097, LogLevel.Debug, "Stopped while scanning for unrecorded slices of {Model}")]
     private partial void LogStopped(string model);
 }

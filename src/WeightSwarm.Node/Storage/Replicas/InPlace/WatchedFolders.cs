@@ -2,26 +2,26 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 
-/// <summary>A folder whose changes tell of files in place.</summary>
+/// <summary>A folder that is watched for changes to in-place files.</summary>
 /// <param name="Path">Absolute.</param>
-/// <param name="Name">Only this name in it, being a folder with files; empty: every name.</param>
-/// <param name="WithAllBelow">With the folders in it.</param>
+/// <param name="Name">The only entry to watch, which is a folder of model files; empty for all entries.</param>
+/// <param name="WithAllBelow">Whether to watch subfolders too.</param>
 internal sealed record WatchedFolder(string Path, string Name, bool WithAllBelow);
 
-/// <summary>Which folders tell of changes to files in place.</summary>
+/// <summary>Selects the folders to watch for changes to in-place files.</summary>
 internal static class WatchedFolders
 {
-    // Each takes one of the 128 inotify instances that a user has.
+    // Each uses one of the user's 128 inotify instances.
     private const int MaxFolders = 32;
 
-    /// <summary>The folders; those over the limit are left out.</summary>
+    /// <summary>Returns the folders to watch, omitting those over the limit.</summary>
     public static HashSet<WatchedFolder> Of(IEnumerable<LocalModel> locals) =>
         [.. locals.SelectMany(Of).Distinct().Take(MaxFolders)];
 
     private static IEnumerable<WatchedFolder> Of(LocalModel local)
     {
         var folder = local.Key.Folder;
-        // Below a folder that a single file lies in there may be a whole disk.
+        // Recurse only when needed: the parent folder of a single file may be an entire disk.
         yield return new WatchedFolder(
             folder, "", local.Files.Any(file => file.Path.Contains('/', StringComparison.Ordinal)));
         if (Path.GetDirectoryName(folder) is { } parent)
@@ -31,7 +31,7 @@ internal static class WatchedFolders
                 yield return new WatchedFolder(target, "", WithAllBelow: false);
     }
 
-    /// <summary>Where a link leads; null for a file that is none, or that is gone.</summary>
+    /// <summary>Returns the folder of a link's target; null if the file is not a link or is missing.</summary>
     private static string? TargetFolder(string path)
     {
         try

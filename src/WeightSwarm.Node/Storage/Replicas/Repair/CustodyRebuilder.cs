@@ -14,9 +14,9 @@ using WeightSwarm.Node.Storage.Replicas.InPlace;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Finds what the disk has and the store does not know: after the database was lost, the models of donated folders and
-/// the links to folders that were added in place are still there, and so are the models of a disk that was taken over.
-/// Those with a known entry are handed to custody to be verified; everything else is left alone.
+/// Finds models that are on disk but not in the store: donated models and in-place links after the database was lost,
+/// and the models on a disk that was taken over. Those with a known entry are queued for verification; everything else
+/// is left alone.
 /// </summary>
 internal sealed partial class CustodyRebuilder(
     NodeStore store, DonationLedger ledger, StateFolder state, SwarmInbox inbox, ModelContents contents,
@@ -25,7 +25,7 @@ internal sealed partial class CustodyRebuilder(
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A change in one of these triggers a search before its interval is over.</summary>
+    /// <summary>State whose change triggers a search before the interval has elapsed.</summary>
     private sealed record Inputs(object Entries, int Donations, int Catalogued, Pace Pace);
 
     /// <inheritdoc/>
@@ -40,7 +40,7 @@ internal sealed partial class CustodyRebuilder(
             }
             catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
             {
-                // A donation's volume may go at any time; what it has is looked for again when it is back.
+                // A donation's volume can disappear at any time. It is searched again when it returns.
                 LogNotReadable(e.Message);
             }
             var dueMs = clock.Now.MonotonicMs + inputs.Pace.PlanMs;
@@ -77,7 +77,7 @@ internal sealed partial class CustodyRebuilder(
         if ((table.ContentOf(key.Model) ?? await FindContentAsync(key.Model, cancellation)) is not { } content) return;
         ImmutableArray<FileInPlace> files =
             donation is null ? InPlaceFolder.StampsNow(content.Manifest, key.Folder) : [];
-        // An owner's disk that is not there now is looked at again.
+        // The owner's disk is unavailable; a later pass checks it again.
         if (donation is null && files.IsEmpty) return;
         custody.Post(new FetchQueue.Rebuild(new LocalModel(key, donation, SliceSet.Empty, files), content.Entry));
     }
@@ -86,7 +86,7 @@ internal sealed partial class CustodyRebuilder(
     {
         var stored = store.Entries.Get(model);
         if (stored is not null && ModelContents.Read(store.Content, stored).Content is { } content) return content;
-        // The folder of a deleted model remains if somebody put other files into it.
+        // A deleted model's folder remains if someone put other files in it.
         if (stored is null && store.Unshared.List().Contains(model)) return null;
         var (listing, holders) = await inbox.AskAsync(
             core => (Listing.Find(core, model), SourcePeers.Holders(core, model)), cancellation);
@@ -101,6 +101,6 @@ internal sealed partial class CustodyRebuilder(
                 yield return (model, path);
     }
 
-    [LoggerMessage(2040, LogLevel.Warning, "Cannot look for files that the store does not know: {Problem}")]
+    [LoggerMessage(2040, LogLevel.Warning, "Cannot search for files that are missing from the store: {Problem}")]
     private partial void LogNotReadable(string problem);
 }

@@ -24,6 +24,6 @@ internal sealed partial class CustodyResumer(
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     [LoggerMessage(2032, LogLevel.Warning,
-        "The last run ended with its system: {Slices} slices that were verified shortly before are read again")]
+        "The system was not shut down cleanly; re-verifying {Slices} recently verified slices")]
     private partial void LogInDoubt(int slices);
 }

@@ -13,21 +13,21 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Disks that refuse. What may be lost is withdrawn before anything else; a full volume loses nothing and takes nothing
-/// new for a while; a broken disk is drained.
+/// Handles disk errors. Data that may be lost is withdrawn first. A full volume loses nothing but backs off from new
+/// fetches, and a broken disk is drained.
 /// </summary>
 internal sealed partial class DiskRefusals(
     SwarmInbox inbox, DonationLedger ledger, DiskWatch disks, CustodyWarnings warnings, HoldingBook holdings,
     ModelTorrents torrents, SliceFetcher fetcher, FilesInPlace inPlace, DonationVolumes volumes,
     ILogger<DiskRefusals> log)
 {
-    // In plans: how long a donation rests whose volume refused a write, at first and at most.
+    // Initial and maximum backoff after a failed write, in planning intervals.
     private const int FirstRest = 5, LongestRest = 30;
 
     private const string LookAtDisk =
-        "Other nodes replace what is lost; `sudo dmesg` says what the system thinks of the disk";
+        "Other nodes will replace any lost data; check `sudo dmesg` for disk errors";
 
-    /// <summary>The engine could not read or write a file, and has stopped the torrent.</summary>
+    /// <summary>Handles a read or write error that made the engine stop a torrent.</summary>
     public async Task FailedAsync(ModelCustody custody, TorrentFileError error, CancellationToken stopping)
     {
         var (model, problem) = (custody.Entry.Model, $"{error.File}: {error.Message}");
@@ -35,12 +35,12 @@ internal sealed partial class DiskRefusals(
         if (await volumes.IsAwayAsync(custody, stopping)
             || await inPlace.IsOwnersDoingAsync(custody, error.File, stopping)) return;
         var before = custody.Held;
-        // A full volume loses nothing that is held, and what is held is still served.
+        // A full volume loses no held slices, and they are still served.
         if (!error.NoSpace) WithdrawFile(custody, error);
         if (error.NoSpace && custody.Donation is { } full)
             warnings.Set(new CustodyWarnings.Space(full),
-                $"{model}: no space left for {error.File}; nothing more is fetched until some is freed",
-                "Free some space on that volume, or files, if it has no more room for names: `df -h -i`");
+                $"{model}: no space left for {error.File}; downloads are paused until space is freed",
+                "Free some space on that volume, or delete files if it has run out of inodes: `df -h -i`");
         else warnings.Set(new CustodyWarnings.Files(custody.SaveFolder), $"{model}: {problem}", LookAtDisk);
         await RestAsync(custody, error.IsDiskError, problem, stopping);
         custody.StopMending();
@@ -52,25 +52,27 @@ internal sealed partial class DiskRefusals(
         else if (custody.Held.Count < before.Count) await torrents.RestartAsync(custody, stopping);
     }
 
-    /// <summary>All pieces of a slice are right, and they could not be brought to disk for good.</summary>
+    /// <summary>Handles a failure to flush a slice whose pieces are all verified.</summary>
     public async Task NotSecuredAsync(ModelCustody custody, int slice, Exception problem, CancellationToken stopping)
     {
         LogNotSecured(custody.Entry.Model, slice, problem.Message);
-        // The system forgets what it failed to flush, and the next flush goes well: only reading it from the disk
-        // shows what is there, so that is done before it is fetched again.
+        // The kernel discards data that it failed to flush, and the next flush succeeds. Only reading the disk shows
+        // what was written, so the slice is scanned before it is fetched again.
         custody.Move(slice, SliceState.Missing);
         holdings.EndRoom(custody, slice);
         if (!await volumes.IsAwayAsync(custody, stopping))
         {
             warnings.Set(new CustodyWarnings.Files(custody.SaveFolder),
-                $"{custody.Entry.Model}: part {slice} cannot be brought to disk: {problem.Message}", LookAtDisk);
+                $"{custody.Entry.Model}: part {slice} cannot be written to disk: {problem.Message}", LookAtDisk);
             var isDiskError = problem is IOException io && DiskFaults.IsDiskError(io);
             await RestAsync(custody, isDiskError, problem.Message, stopping);
         }
         holdings.PublishFailed(custody.Entry.ModelId, slice);
     }
 
-    /// <summary>What the file covers is no longer vouched for, until it has been read. The rest is served on.</summary>
+    /// <summary>
+    /// Withdraws the slices that overlap a file until they are re-verified. The others are still served.
+    /// </summary>
     private void WithdrawFile(ModelCustody custody, TorrentFileError error)
     {
         foreach (var slice in SliceFiles
@@ -79,8 +81,9 @@ internal sealed partial class DiskRefusals(
             else holdings.Withdraw(custody, slice, error.Message);
     }
 
-    /// <summary>The donation takes nothing for a while; never again until its owner says so, if its disk is
-    /// broken.</summary>
+    /// <summary>
+    /// Makes the donation back off. If its disk is broken, it accepts nothing until the owner donates it again.
+    /// </summary>
     private async Task RestAsync(ModelCustody custody, bool isDiskError, string detail, CancellationToken stopping)
     {
         if (custody.Donation is not { } donation) return;
@@ -94,6 +97,6 @@ internal sealed partial class DiskRefusals(
     [LoggerMessage(2011, LogLevel.Error, "{Model}: {File}: {Message}")]
     private partial void LogFileError(string model, string file, string message);
 
-    [LoggerMessage(2012, LogLevel.Error, "{Model}: slice {Slice} cannot be brought to disk: {Problem}")]
+    [LoggerMessage(2012, LogLevel.Error, "{Model}: slice {Slice} cannot be flushed to disk: {Problem}")]
     private partial void LogNotSecured(string model, int slice, string problem);
 }

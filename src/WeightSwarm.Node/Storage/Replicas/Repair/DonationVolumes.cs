@@ -14,9 +14,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// Donations go and come back with their volumes. While one is away nothing of it is served, and all of it stays
-/// recorded: the network hears that it is away, and counts it like an absent node's copies. Absence never means that
-/// nothing is held.
+/// Handles donations whose volumes disappear and return. While a donation is away, nothing is served from it but its
+/// records are kept. The network is notified and counts its replicas like those of an offline node; absence never means
+/// that the data is lost.
 /// </summary>
 internal sealed partial class DonationVolumes(
     NodeStore store, DonationLedger ledger, SwarmInbox inbox, Listings listings, CustodyTable table,
@@ -24,20 +24,22 @@ internal sealed partial class DonationVolumes(
     ILogger<DonationVolumes> log)
 {
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(5);
-    private static readonly DonationFault _mountedAnew = new(DonationCause.Away, "it was mounted anew", "");
+    private static readonly DonationFault _mountedAnew = new(DonationCause.Away, "it was remounted", "");
 
     private readonly HashSet<Guid> _away = [];
 
-    /// <summary>The volume on which each was last seen.</summary>
+    /// <summary>The volume on which each donation was last seen.</summary>
     private readonly Dictionary<Guid, ulong> _volumes = [];
 
-    /// <summary>Donations whose generation was raised in this run, since their volume was last away.</summary>
+    /// <summary>
+    /// Donations whose generation has been incremented since startup, or since their volume returned.
+    /// </summary>
     private readonly HashSet<Guid> _current = [];
 
     /// <summary>Donations that were found to be newer than the store.</summary>
     private readonly HashSet<Guid> _ahead = [];
 
-    /// <summary>Looks which volumes have gone, and which are back.</summary>
+    /// <summary>Detects volumes that have disappeared or returned.</summary>
     public async Task UpdateAsync(CancellationToken stopping)
     {
         foreach (var status in ledger.Look())
@@ -50,14 +52,14 @@ internal sealed partial class DonationVolumes(
             }
             var isMountedAnew = _volumes.TryGetValue(id, out var before) && before != status.Volume;
             _volumes[id] = status.Volume;
-            // Between two looks it was away and came back: what is open of it still belongs to the old mount.
+            // Remounted between two checks: open files still refer to the old mount.
             if (isMountedAnew && !_away.Contains(id))
                 await WentAwayAsync(status with { Fault = _mountedAnew }, stopping);
             if (_away.Remove(id) || isMountedAnew) await CameBackAsync(status.Donation, stopping);
         }
     }
 
-    /// <summary>Whether a fault is that of a volume which is not there: that takes nothing away.</summary>
+    /// <summary>Whether an error is explained by an unavailable volume, in which case nothing is lost.</summary>
     public async Task<bool> IsAwayAsync(ModelCustody custody, CancellationToken stopping)
     {
         if (custody.Donation is not { } id || ledger.Look(id) is not { State: DonationState.Away }) return false;
@@ -65,8 +67,8 @@ internal sealed partial class DonationVolumes(
         return true;
     }
 
-    /// <summary>Takes up what an earlier run held in a donation, now or when its volume is there.</summary>
-    /// <exception cref="TorrentEngineException">The engine refuses it.</exception>
+    /// <summary>Resumes serving what an earlier run held in a donation, now or when its volume returns.</summary>
+    /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
     public async Task ResumeAsync(ModelContent content, LocalModel local, CancellationToken stopping)
     {
         if (table.Models.ContainsKey(local.Key.Model) || store.Models.Marks.Has(local.Key, FolderMark.Delete)) return;
@@ -82,12 +84,12 @@ internal sealed partial class DonationVolumes(
         await locals.ServeAsync(content, current, isWhole: true, stopping);
         holdings.PublishLost(local.Key.Model, local.Verified.Slices.Except(current.Verified.Slices));
         inbox.Post(new CoreInput.SlicesAway(local.Key.Model, SliceSet.Empty));
-        // After a rescue every start looks: the last one may have ended before it was done.
+        // After a store rescue, scan on every start: the previous run may have stopped before finishing.
         if (_ahead.Contains(donation) || store.Rescue is not null)
             strays.Begin(table.Models[local.Key.Model], stopping);
     }
 
-    /// <summary>What the store did not know of a donation was found.</summary>
+    /// <summary>Handles the result of a scan for unrecorded slices.</summary>
     public Task FoundAsync(FetchQueue.Strays found, CancellationToken stopping) => strays.FoundAsync(found, stopping);
 
     private async Task WentAwayAsync(DonationStatus status, CancellationToken stopping)
@@ -99,7 +101,7 @@ internal sealed partial class DonationVolumes(
         foreach (var custody in table.Models.Values.Where(c => c.Donation == donation.Id).ToList())
         {
             await fetcher.GiveUpAllAsync(custody, stopping);
-            // What hangs for one model hangs for all.
+            // If the volume hangs for one model, it hangs for all.
             if (!await torrents.LeaveAsync(custody, patience, stopping)) patience = TimeSpan.Zero;
         }
         foreach (var local in locals.In(donation.Id)) await PublishAwayAsync(local, stopping);
@@ -130,9 +132,9 @@ internal sealed partial class DonationVolumes(
     }
 
     /// <summary>
-    /// A store that is older than the folder is a backup that was put back. What it calls verified may have been given
-    /// up since, or found bad; and what it calls given up may have been taken back, and be the last copy now. All of it
-    /// is read before it is vouched for, and nothing of it is deleted.
+    /// Checks whether the store is older than the folder, which means that a backup was restored. Slices recorded as
+    /// verified may since have been released or found corrupt, and trashed ones may have been restored and now be the
+    /// last copy. All of them are then re-verified before being advertised, and none is deleted.
     /// </summary>
     public void MakeCurrent(Guid donation)
     {
@@ -149,7 +151,8 @@ internal sealed partial class DonationVolumes(
                 store.Scrubs.Doubt(local.Key, slice);
                 store.Models.WithdrawSlice(local.Key, slice);
             }
-            // The store forgets only what is being emptied. What is in doubt by then is never deleted.
+            // The store removes only trash entries that are being emptied. The slices are suspect by now, so their data
+            // is never deleted.
             store.Trash.BeginEmptying(local.Key, trashed);
             store.Trash.Emptied(local.Key, trashed);
         }
@@ -161,10 +164,10 @@ internal sealed partial class DonationVolumes(
     [LoggerMessage(2091, LogLevel.Information, "the donation {Folder} is back")]
     private partial void LogBack(string folder);
 
-    [LoggerMessage(2092, LogLevel.Error, "{Model} is not served although its volume is back: {Problem}")]
+    [LoggerMessage(2092, LogLevel.Error, "{Model} is not being served although its volume is back: {Problem}")]
     private partial void LogNotBack(string model, string problem);
 
     [LoggerMessage(2093, LogLevel.Warning,
-        "the store is older than {Folder}, as after a backup was put back: all of it is read again")]
+        "the store is older than {Folder}, perhaps restored from a backup; re-verifying the folder")]
     private partial void LogOldStore(string folder);
 }

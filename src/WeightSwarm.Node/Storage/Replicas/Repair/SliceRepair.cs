@@ -14,17 +14,19 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Repair;
 
 /// <summary>
-/// From a bad piece on the disk to a slice that is held again: withdrawn and told; the engine lets go of the bad
-/// pieces, and of them alone; their bytes are put aside; once all that is in doubt was read, only they are fetched.
-/// An owner's files are withdrawn, and never written to.
+/// Repairs slices that have corrupt pieces on disk. The slice is withdrawn from the network, the engine drops only the
+/// corrupt pieces, and their bytes are quarantined. Once all suspect slices are verified, only those pieces are
+/// fetched. The owner's files are withdrawn but never written to.
 /// </summary>
 internal sealed partial class SliceRepair(
     SwarmInbox inbox, DonationLedger ledger, Quarantine quarantine, DiskWatch disks, CustodyTable table,
     CustodyWarnings warnings, HoldingBook holdings, ModelTorrents torrents, SliceSecurer securer, FilesInPlace inPlace,
     SharedDamage shared, ILogger<SliceRepair> log)
 {
-    /// <summary>Somebody has read a slice. Returns once what is not right any more is withdrawn, and the engine has let
-    /// go of it.</summary>
+    /// <summary>
+    /// Handles the result of verifying a slice. Completes once a corrupt slice has been withdrawn and released by the
+    /// engine.
+    /// </summary>
     public async Task FoundAsync(SliceFinding finding, CancellationToken stopping)
     {
         try
@@ -50,7 +52,7 @@ internal sealed partial class SliceRepair(
             && finding.Bad.All(bad => custody.Entry.SliceOf(bad.Piece) == finding.Slice)
             && custody[finding.Slice] is (SliceState.Held or SliceState.Doubted) ? custody : null;
 
-    /// <summary>An owner's own change, and a volume that went away, are no damage.</summary>
+    /// <summary>A change made by the owner, or an unavailable volume, is not corruption.</summary>
     private async Task<bool> IsNoDamageAsync(
         ModelCustody custody, SliceFinding finding, CancellationToken stopping)
     {
@@ -66,7 +68,7 @@ internal sealed partial class SliceRepair(
         var fresh = finding.Bad.Where(bad => !custody.Pieces.IsBad(bad.Piece)).ToImmutableArray();
         holdings.Doubt(custody, finding.Slice, finding.Bad[0].Detail);
         shared.Found(custody, finding);
-        // Only when the others have been told, and a crash would not make this node forget it, goes anything on.
+        // Continue only once peers have been notified and the withdrawal would survive a crash.
         var pace = await inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping) ?? Pace.Real;
         if (!SharedDamage.IsKnown(custody, finding)) disks.Found(custody.OnDisk(), finding, pace);
         if (fresh.IsEmpty) return;
@@ -76,12 +78,12 @@ internal sealed partial class SliceRepair(
         await torrents.ReturnAsync(custody, custody.PiecesHere(), stopping);
     }
 
-    /// <summary>All of the slice was read: what is right is served, and what is bad is fetched.</summary>
+    /// <summary>After a slice has been read in full, serves its intact pieces and fetches the corrupt ones.</summary>
     private async Task MendAsync(ModelCustody custody, SliceFinding finding, CancellationToken stopping)
     {
         var slice = finding.Slice;
         custody.Pieces.Read(slice, finding.Bad.Select(bad => bad.Piece));
-        // A disk that cannot read is not written to; and an owner's files never are.
+        // Never write to a disk that has read errors, or to the owner's files.
         var fetches = !custody.InPlace && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
             && (custody.IsShared || finding.Bad.IsEmpty);
         if (!fetches && !custody.IsShared) custody.Partial = custody.Partial.With(slice);
@@ -112,10 +114,9 @@ internal sealed partial class SliceRepair(
             new CustodyWarnings.Damage(folder, slice),
             $"{custody.Entry.Model}: part {slice} is no longer shared from {folder}: {finding.Bad[0].Detail}",
             custody.InPlace
-                ? "Nothing is written to your files: put the right bytes back, for example with `weightswarm " +
-                    $"restore {ShellText.Word(custody.Entry.Model)} DIR`, and then " +
-                    $"`weightswarm add {ShellText.Word(folder)}`"
-                : custody.IsShared ? "Other nodes replace it"
+                ? $"Your files are never modified: restore the original data, for example with `weightswarm restore " +
+                    $"{ShellText.Word(custody.Entry.Model)} DIR`, then run `weightswarm add {ShellText.Word(folder)}`"
+                : custody.IsShared ? "Other nodes will replace it"
                 : "The model is not in the catalogue, so no other node can repair it; the intact bytes are kept",
             custody.Entry.ModelId);
     }
@@ -124,6 +125,6 @@ internal sealed partial class SliceRepair(
         "{Model}: slice {Slice} has {Pieces} bad pieces, {Bytes} bytes: {What}")]
     private partial void LogMending(string model, int slice, int pieces, long bytes, string what);
 
-    [LoggerMessage(2072, LogLevel.Error, "Slice {Slice} cannot be mended now: {Problem}")]
+    [LoggerMessage(2072, LogLevel.Error, "Slice {Slice} cannot be repaired now: {Problem}")]
     private partial void LogNotMended(int slice, string problem);
 }

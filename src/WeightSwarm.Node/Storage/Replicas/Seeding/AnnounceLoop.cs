@@ -9,8 +9,7 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
 /// <summary>
-/// Announces what this node holds in the DHT, round after round, for clients that know nothing of the network. Does
-/// nothing on loopback.
+/// Periodically announces this node's torrents in the DHT, for ordinary BitTorrent clients. Does nothing on loopback.
 /// </summary>
 internal sealed class AnnounceLoop(
     DaemonOptions options, EngineHost engine, SwarmInbox inbox, CustodyTable table, Reach reach, Clock clock,
@@ -18,7 +17,7 @@ internal sealed class AnnounceLoop(
 {
     private const string NodesCounter = "dht.dht_nodes";
 
-    // Few enough that what comes meanwhile and is rare need not wait long.
+    // Small enough that a newly added rare model does not wait long.
     private const int MaxAtOnce = 50;
 
     private static readonly TimeSpan _look = TimeSpan.FromSeconds(5);
@@ -35,7 +34,7 @@ internal sealed class AnnounceLoop(
         var (round, begunMs) = (new AnnounceRound(), clock.Now.MonotonicMs);
         while (true)
         {
-            // What is announced while no node of the DHT is known is heard by nobody.
+            // Nobody receives an announcement while no DHT nodes are known.
             var models = await NodesAsync(stopping) > 0 ? await ModelsAsync(stopping) : [];
             var torrents = models.Sum(m => m.Twin.Length > 0 ? 2 : 1);
             reach.SetAnnounced(torrents, AnnounceRound.LengthMs(torrents));

@@ -1,15 +1,15 @@
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
-/// <summary>A model as the DHT is told of it.</summary>
-/// <param name="Key">The engine's key of its torrent.</param>
-/// <param name="Twin">That of its version 1 twin; empty: none.</param>
-/// <param name="Holders">Nodes that hold any of it.</param>
+/// <summary>A model to announce in the DHT.</summary>
+/// <param name="Key">The engine's key for its torrent.</param>
+/// <param name="Twin">The key of its v1 torrent; empty if there is none.</param>
+/// <param name="Holders">The number of nodes that hold any of it.</param>
 internal sealed record AnnouncedModel(string Key, string Twin, int Holders);
 
 /// <summary>
-/// One round of announcing torrents in the DHT: in which order, and how fast. The DHT's nodes forget an announcement
-/// after 32 to 45 minutes, so a round has to be over by then; and each announcement asks some dozens of nodes, which
-/// home routers must remember for a while, so it takes its time where it can.
+/// The order and rate of one round of DHT announcements. DHT nodes expire an announcement after 32 to 45 minutes, so a
+/// round must finish by then. Each announcement contacts dozens of nodes, which home routers must track for a while, so
+/// announcements are spread out where possible.
 /// </summary>
 internal sealed class AnnounceRound
 {
@@ -18,11 +18,9 @@ internal sealed class AnnounceRound
     private readonly HashSet<string> _taken = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// The next torrents that had no turn in this round: models of few holders first, and behind all models the twins
-    /// in the same order. What has come since the round began has its turn, too.
+    /// Returns up to <paramref name="most"/> torrents not yet announced in this round: models with the fewest holders
+    /// first, then the v1 torrents in the same order. Includes models added since the round started.
     /// </summary>
-    /// <param name="models">All that are here now.</param>
-    /// <param name="most">At most so many.</param>
     public IReadOnlyList<string> Take(IEnumerable<AnnouncedModel> models, int most)
     {
         var ordered = models.OrderBy(m => m.Holders).ThenBy(m => m.Key, StringComparer.Ordinal).ToList();
@@ -30,9 +28,9 @@ internal sealed class AnnounceRound
         return [.. torrents.Where(t => !_taken.Contains(t)).Take(most).Where(_taken.Add)];
     }
 
-    /// <summary>Between two announcements of a round, milliseconds.</summary>
+    /// <summary>Returns the interval between two announcements, in milliseconds.</summary>
     public static long GapMs(int torrents) => Math.Clamp(AimMs / Math.Max(torrents, 1), ShortestGapMs, LongestGapMs);
 
-    /// <summary>From the beginning of a round to that of the next, milliseconds.</summary>
+    /// <summary>Returns the time from the start of one round to the next, in milliseconds.</summary>
     public static long LengthMs(int torrents) => Math.Max(LeastMs, torrents * GapMs(torrents));
 }

@@ -11,8 +11,9 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
 /// <summary>
-/// The models in the engine: each with exactly the pieces that this node vouches for. The engine holds a model's files
-/// open between <see cref="AddAsync"/> and <see cref="CloseAsync"/>; nothing else changes them then.
+/// Manages the models in the torrent engine, each with exactly the pieces that this node trusts. The engine keeps a
+/// model's files open between <see cref="AddAsync"/> and <see cref="CloseAsync"/>, and nothing else may modify them in
+/// that time.
 /// </summary>
 internal sealed partial class ModelTorrents(
     EngineHost host, SwarmInbox inbox, HiddenHolders hidden, HoldingBook holdings, TwinTorrents twins,
@@ -22,11 +23,10 @@ internal sealed partial class ModelTorrents(
 
     private ITorrentEngine Engine => host.Engine;
 
-    /// <summary>Loads a model, into the engine too if it is shared. Returns false if the engine rejects it.</summary>
-    /// <param name="custody">The model.</param>
-    /// <param name="here">What is vouched for, a flag per piece; null: the slices that are held, or in the
-    /// trash.</param>
-    /// <param name="stopping">Ends the call.</param>
+    /// <summary>
+    /// Loads a model, and adds it to the engine if it is shared. <paramref name="here"/> flags the trusted pieces; null
+    /// means those of held and trashed slices. Returns false if the engine rejects it.
+    /// </summary>
     public async Task<bool> AddAsync(ModelCustody custody, bool[]? here, CancellationToken stopping)
     {
         custody.Origin?.Dispose();
@@ -60,7 +60,7 @@ internal sealed partial class ModelTorrents(
         return true;
     }
 
-    /// <summary>The engine lets go of a model's files; they may be changed until it has them back.</summary>
+    /// <summary>Closes a model's files in the engine, so that they can be modified until it is reopened.</summary>
     public async Task CloseAsync(ModelCustody custody, CancellationToken stopping)
     {
         await twins.DropAsync(custody, stopping);
@@ -68,8 +68,9 @@ internal sealed partial class ModelTorrents(
         custody.Stopped = false;
     }
 
-    /// <summary>Gives the engine back what it has let go of. Where it refuses, nothing of it is vouched for any
-    /// more.</summary>
+    /// <summary>
+    /// Adds a closed model to the engine again. If the engine rejects it, all of its slices are withdrawn.
+    /// </summary>
     public async Task ReturnAsync(ModelCustody custody, bool[]? here, CancellationToken stopping)
     {
         if (await AddAsync(custody, here, stopping))
@@ -79,18 +80,20 @@ internal sealed partial class ModelTorrents(
         }
         table.Models.TryRemove(custody.Entry.ModelId, out _);
         foreach (var slice in custody.Held.Slices)
-            holdings.Withdraw(custody, slice, "the engine does not take it back");
+            holdings.Withdraw(custody, slice, "the torrent engine could not reopen it");
         EndFetches(custody);
     }
 
-    /// <summary>The engine gets exactly those pieces that are right, after some were found bad or found here.</summary>
+    /// <summary>
+    /// Re-adds a model with exactly its intact pieces, after some were found corrupt or discovered on disk.
+    /// </summary>
     public async Task RenewAsync(ModelCustody custody, CancellationToken stopping)
     {
         await CloseAsync(custody, stopping);
         await ReturnAsync(custody, custody.PiecesHere(), stopping);
     }
 
-    /// <summary>Where a fetch has stood still since a wrong piece, those who sent one are asked again.</summary>
+    /// <summary>Unbans peers that sent a corrupt piece if the fetch has stalled since.</summary>
     public async Task LiftBansAsync(ModelCustody custody, CancellationToken stopping)
     {
         if (!custody.Bans.MayHaveBans || custody.Stopped || custody.Fetching.IsEmpty || !custody.Securing.IsEmpty
@@ -100,7 +103,7 @@ internal sealed partial class ModelTorrents(
             await RenewAsync(custody, stopping);
     }
 
-    /// <summary>A failed write has stopped the torrent: it starts again with what is vouched for.</summary>
+    /// <summary>Restarts a torrent that a failed write stopped, with only its trusted pieces.</summary>
     public async Task RestartAsync(ModelCustody custody, CancellationToken stopping)
     {
         await CloseAsync(custody, stopping);
@@ -117,11 +120,11 @@ internal sealed partial class ModelTorrents(
         return LeaveAsync(custody, stopping);
     }
 
-    /// <summary>Nothing of a model is served or fetched here any more. Its files and its records stay.</summary>
+    /// <summary>Stops serving and fetching a model. Its files and records are kept.</summary>
     public Task LeaveAsync(ModelCustody custody, CancellationToken stopping) =>
         LeaveAsync(custody, Timeout.InfiniteTimeSpan, stopping);
 
-    /// <summary>The same; answers whether the engine has let go of the files in time.</summary>
+    /// <summary>Stops serving and fetching a model. Returns whether the engine closed its files in time.</summary>
     public async Task<bool> LeaveAsync(ModelCustody custody, TimeSpan patience, CancellationToken stopping)
     {
         foreach (var slice in custody.Reserved.Keys.ToList()) holdings.EndRoom(custody, slice);
@@ -134,16 +137,17 @@ internal sealed partial class ModelTorrents(
         return twinIsGone && isGone;
     }
 
-    /// <summary>Asks for what is wanted, and for nothing else.</summary>
+    /// <summary>Sets the engine's piece priorities so that it requests only wanted pieces.</summary>
     public Task PrioritiseAsync(ModelCustody custody, CancellationToken stopping) => custody.IsShared
         ? Engine.SetPiecePrioritiesAsync(custody.Key, custody.Priorities(), stopping) : Task.CompletedTask;
 
-    /// <summary>The pieces that the engine has, a flag for each; null when it does not know the model.</summary>
+    /// <summary>Returns a flag for each piece that the engine has; null if the model is not in the engine.</summary>
     public Task<bool[]?> PiecesAsync(ModelCustody custody, CancellationToken stopping) =>
         Engine.GetPiecesAsync(custody.Key, stopping);
 
-    /// <summary>Connects to every present holder, and to those who fetch the same; the engine ignores known
-    /// peers.</summary>
+    /// <summary>
+    /// Connects to every online holder and to peers fetching the same model. The engine ignores known peers.
+    /// </summary>
     public async Task ConnectAsync(ModelCustody custody, CancellationToken stopping)
     {
         if (!custody.IsShared) return;
@@ -152,7 +156,7 @@ internal sealed partial class ModelTorrents(
         await hidden.CallAsync(custody.Entry.ModelId, Engine, stopping);
     }
 
-    /// <summary>A peer that cannot dial this node has asked to be dialled, for one model.</summary>
+    /// <summary>Dials a peer that cannot dial this node and has asked for a connection for one model.</summary>
     public Task ConnectAsync(Hash256 model, IPEndPoint peer, CancellationToken stopping) =>
         table.Models.TryGetValue(model, out var custody) && custody.IsShared
             ? Engine.ConnectPeerAsync(custody.Key, peer, stopping)
@@ -163,6 +167,6 @@ internal sealed partial class ModelTorrents(
         foreach (var slice in custody.Wanted.Concat(custody.Securing.Slices)) holdings.EndFetch(custody, slice);
     }
 
-    [LoggerMessage(2002, LogLevel.Error, "The engine refuses {Model}: {Problem}")]
+    [LoggerMessage(2002, LogLevel.Error, "The engine rejected {Model}: {Problem}")]
     private partial void LogRefusedByEngine(string model, string problem);
 }

@@ -7,15 +7,15 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Storage.Replicas.Seeding;
 
 /// <summary>
-/// The version 1 twins of models: the same files under a second info-hash, served read-only to stock clients that
-/// cannot read a hybrid. A twin follows what is held: made anew when that changes, and never fetching anything itself.
+/// Serves each model's files read-only as a v1 torrent under a second info-hash, for stock clients that cannot read
+/// hybrid torrents. It is recreated when the held slices change, and never fetches anything.
 /// </summary>
 internal sealed partial class TwinTorrents(EngineHost host, ILogger<TwinTorrents> log)
 {
-    /// <summary>Makes the twin serve what is held.</summary>
+    /// <summary>Updates a model's v1 torrent to serve the held slices.</summary>
     public async Task UpdateAsync(ModelCustody custody, CancellationToken stopping)
     {
-        // While slices come in one after the other, one twin at the end of them is enough.
+        // While slices keep arriving, wait and recreate it once at the end.
         if (custody.TwinHeld.Equals(custody.Held) || custody.IsBusy && custody.Held.Count > custody.TwinHeld.Count)
             return;
         await DropAsync(custody, stopping);
@@ -40,11 +40,11 @@ internal sealed partial class TwinTorrents(EngineHost host, ILogger<TwinTorrents
         }
     }
 
-    /// <summary>The engine lets go of the files.</summary>
+    /// <summary>Removes a model's v1 torrent from the engine.</summary>
     public Task DropAsync(ModelCustody custody, CancellationToken stopping) =>
         DropAsync(custody, Timeout.InfiniteTimeSpan, stopping);
 
-    /// <summary>The same; answers whether it has done so in time.</summary>
+    /// <summary>Removes a model's v1 torrent. Returns whether the engine closed its files in time.</summary>
     public async Task<bool> DropAsync(ModelCustody custody, TimeSpan patience, CancellationToken stopping)
     {
         custody.TwinHeld = SliceSet.Empty;
@@ -54,6 +54,6 @@ internal sealed partial class TwinTorrents(EngineHost host, ILogger<TwinTorrents
         return await host.RemoveAsync(key, patience, stopping);
     }
 
-    [LoggerMessage(2040, LogLevel.Warning, "{Model} is not served to clients of version 1 alone: {Problem}")]
+    [LoggerMessage(2040, LogLevel.Warning, "{Model} is not served to v1-only clients: {Problem}")]
     private partial void LogNoTwin(string model, string problem);
 }
