@@ -15,10 +15,10 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// <param name="IsUnshared">Whether the owner has unshared it.</param>
 internal sealed record OfferCandidate(Entry Entry, int Slices, OfferRestriction Restriction, bool IsUnshared);
 
-/// <summary>Lists the local models, and resolves the owner's choice of those to offer.</summary>
+/// <summary>Lists the local models and resolves the owner's selection of models to offer.</summary>
 internal static class LocalInventory
 {
-    /// <summary>Every local model, ordered by name.</summary>
+    /// <summary>Lists all local models, ordered by name.</summary>
     public static IReadOnlyList<OfferCandidate> Load(NodeStore store, CustodyTable table)
     {
         var (restrictions, unshared) = (store.Offers.GetRestrictions(), store.Unshared.List());
@@ -28,7 +28,7 @@ internal static class LocalInventory
                 restrictions.GetValueOrDefault(entry.ModelId), unshared.Contains(entry.ModelId)))];
     }
 
-    /// <summary>The models with the restrictions that apply once the node has left a core's network.</summary>
+    /// <summary>Returns the models with the restrictions that apply once the node has left a core's network.</summary>
     public static IReadOnlyList<OfferCandidate> ApplyDeparture(IReadOnlyList<OfferCandidate> models, SwarmCore? core)
     {
         if (core?.View is not { } view) return models;
@@ -41,12 +41,12 @@ internal static class LocalInventory
         })];
     }
 
-    /// <summary>The entries that a selection names. Naming a model overrides its restriction.</summary>
+    /// <summary>Returns the entries that a selection names. Naming a model overrides its restriction.</summary>
     /// <exception cref="ControlException">A name is unknown or ambiguous, or its model cannot be offered.</exception>
     public static IReadOnlyList<Entry> SelectNamed(IReadOnlyList<OfferCandidate> models, OfferSelection selection) =>
         [.. selection.Models.Select(name => Find(models, name).Entry).Distinct()];
 
-    /// <summary>The entries that a selection includes without naming them.</summary>
+    /// <summary>Returns the entries that a selection includes without naming them.</summary>
     public static IEnumerable<Entry> SelectAll(IReadOnlyList<OfferCandidate> models, OfferSelection selection) => models
         .Where(model => selection.All && model is { Slices: > 0, IsUnshared: false }
             && (model.Restriction == OfferRestriction.None
@@ -73,7 +73,7 @@ internal static class LocalInventory
                     + "`weightswarm accept N`"),
             { Slices: 0 } => throw new ControlException(
                 ControlExit.Incomplete, "not-held",
-                $"this node has no checked part of {found[0].Model}; try again once `weightswarm ls` shows one"),
+                $"this node has no verified part of {found[0].Model}; try again once `weightswarm ls` shows one"),
             var model => model,
         };
     }

@@ -16,14 +16,14 @@ using OfferSelection = WeightSwarm.V1.OfferSelection;
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
 /// <summary>
-/// Founds, joins and leaves networks while the daemon runs. Model files are never touched. Every
+/// Creates, joins and leaves networks while the daemon runs. Model files are never touched. Every
 /// <see cref="ControlException"/> is thrown before anything has changed.
 /// </summary>
 internal sealed class NetworkSwitch(
     NetworkService network, SwarmInbox inbox, NodeStore store, StateFolder state, FetchQueue custody, HubJobs jobs,
     CustodyTable table, Clock clock)
 {
-    /// <summary>Founds a network with a new key.</summary>
+    /// <summary>Creates a network with a new key.</summary>
     /// <param name="name">The network's name.</param>
     /// <param name="fromCurrent">Leave the current network, and copy its rules and catalogue.</param>
     /// <param name="adjust">Computes the rules from the default or the copied ones.</param>
@@ -39,7 +39,7 @@ internal sealed class NetworkSwitch(
         if (!fromCurrent && network.Network is { } current)
             throw HasNetwork(
                 current,
-                "add --from-current to found a successor with its catalogue, run `weightswarm network leave` first");
+                "add --from-current to create a successor with its catalogue, run `weightswarm network leave` first");
         using var founder = NodeKey.Generate();
         var (id, nowMs) = (new NetworkId(founder.Id.Hash), clock.Now.UnixMs);
         var records = RecordDraft.SignAll([charter, .. entries], founder, id, (ulong)nowMs, nowMs);
@@ -62,7 +62,7 @@ internal sealed class NetworkSwitch(
             return false;
         }
         if (!leaveCurrent && network.Network is { } current)
-            throw HasNetwork(current, "add --yes to leave it and join the other one with all files kept");
+            throw HasNetwork(current, "add --yes to leave it and join the other one (all files are kept)");
         await SwitchAsync(new MembershipChange(invite.Network) { Peers = peers }, offer, cancellation);
         return true;
     }
@@ -112,6 +112,6 @@ internal sealed class NetworkSwitch(
 
     private static ControlException HasNetwork(NetworkId current, string remedy) => new(
         ControlExit.Refused, "has-network",
-        $"this node belongs to the network {current} already; {remedy}, or run another daemon with another --state "
-            + "to be in both");
+        $"this node already belongs to the network {current}; {remedy}, or run a second daemon with a different " +
+        $"--state to be in both");
 }

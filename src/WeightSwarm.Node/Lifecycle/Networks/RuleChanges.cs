@@ -9,7 +9,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Lifecycle.Networks;
 
-/// <summary>Changes the network's policy, and the wanted copies of single models.</summary>
+/// <summary>Changes the network's policy and the replica targets of individual models.</summary>
 internal sealed class RuleChanges(
     NetworkService network, CatalogueKeys keys, CatalogueService catalogue, SwarmInbox inbox)
 {
@@ -27,11 +27,11 @@ internal sealed class RuleChanges(
         return before;
     }
 
-    /// <summary>Signs a model's entry with another number of copies, and returns the model as it was.</summary>
+    /// <summary>Signs a model's entry with a new replica target, and returns the model's previous state.</summary>
     /// <param name="find">Finds the model, on the core's thread.</param>
     /// <param name="copies">1 to 64, or 0 for the network's default.</param>
     /// <param name="cancellation">Cancels the wait.</param>
-    /// <exception cref="ControlException">This node has no key that decides about the model.</exception>
+    /// <exception cref="ControlException">This node has no key with authority over the model.</exception>
     public async Task<ModelView> SetCopiesAsync(
         Func<SwarmCore, ModelView> find, int copies, CancellationToken cancellation)
     {
@@ -52,7 +52,9 @@ internal sealed class RuleChanges(
         throw new ControlException(
             ControlExit.Refused, "not-yours",
             model.IsFounders
-                ? $"the founder signed the entry of {model.Entry.Model}: ask the founder to change its copies"
-                : $"another curator catalogued {model.Entry.Model}: ask that one or the founder to change its copies");
+                ? $"the founder signed the entry for {model.Entry.Model}: ask the founder to change its number of " +
+                    $"copies"
+                : $"another curator catalogued {model.Entry.Model}: ask that curator or the founder to change its " +
+                    $"number of copies");
     }
 }

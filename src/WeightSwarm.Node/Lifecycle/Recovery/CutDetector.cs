@@ -5,8 +5,8 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Finds the slice size of a folder with cut files from their names and lengths. No entry can be relied on for it: the
-/// folder may have none, and files keep their cut when a later network slices the model differently.
+/// Infers the slice size of a folder from the names and lengths of its slice files. Entries are not reliable for this:
+/// the folder may have none, and files keep their layout when a later network slices the model differently.
 /// </summary>
 internal static class CutDetector
 {
@@ -14,7 +14,9 @@ internal static class CutDetector
 
     private sealed record Sample(MetainfoFile File, long Slice, long Pieces);
 
-    /// <summary>The pieces per slice that explain the most files, an entry's first; null if none is cut.</summary>
+    /// <summary>
+    /// Returns the pieces per slice that fit the most files, preferring an entry's value; null if no file is sliced.
+    /// </summary>
     public static int? Detect(Metainfo metainfo, string folder, DiskModel model)
     {
         var samples = metainfo.Files.Where(file => file.Pieces > 1)

@@ -3,9 +3,9 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>The amount of one model that some disks hold together.</summary>
+/// <summary>Describes how much of one model a set of disks holds.</summary>
 /// <param name="Id">The info-hash.</param>
-/// <param name="Entry">Null if no disk has a readable one.</param>
+/// <param name="Entry">The model's entry; null if no disk has a readable one.</param>
 /// <param name="Folders">The model's folders on the disks.</param>
 /// <param name="Missing">The ranges that no disk has; null if the metadata is unusable.</param>
 /// <param name="Problem">The reason that the metadata is unusable; otherwise empty.</param>

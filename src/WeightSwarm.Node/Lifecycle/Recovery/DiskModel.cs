@@ -15,19 +15,21 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// from the first disk on which it matches the entry's hash. Signatures are not checked.
 /// </summary>
 /// <param name="Id">The info-hash.</param>
-/// <param name="Folders">Its save folders; absolute.</param>
+/// <param name="Folders">The absolute paths of its save folders.</param>
 internal sealed record DiskModel(Hash256 Id, IReadOnlyList<string> Folders)
 {
     /// <summary>Every readable entry for this model; empty for disks that have no metadata.</summary>
     public IReadOnlyList<Entry> Entries { get; } = [.. Folders.SelectMany(ReadEntries).Where(e => e.ModelId == Id)];
 
-    /// <summary>The entries in one folder: the plain one, and the signed one in case the first is damaged.</summary>
+    /// <summary>Reads a folder's plain entry, and its signed one in case the first is damaged.</summary>
     public static IEnumerable<Entry> ReadEntries(string folder) =>
         Read(folder, MetadataFiles.Entry, EnvelopeCodec.MaxBytes).Select(bytes => RecordBodies.ParseEntry(bytes))
             .Concat(Read(folder, MetadataFiles.Envelope, EnvelopeCodec.MaxBytes).Select(ParseEnvelope))
             .OfType<Entry>();
 
-    /// <summary>The first entry, manifest and .torrent that agree; or null and the reason.</summary>
+    /// <summary>
+    /// Loads the first consistent set of entry, manifest and .torrent, or returns null and the reason.
+    /// </summary>
     public (ModelContent? Content, string Problem) Load()
     {
         var problem = "its recovery metadata is missing or unreadable";

@@ -23,7 +23,7 @@ internal sealed class DiskRestorer(
     public Entry Entry => content.Entry;
 
     /// <summary>Finds a model on the disks by name or info-hash, and loads its metadata.</summary>
-    /// <exception cref="ControlException">It is absent or ambiguous, or its metadata is unusable.</exception>
+    /// <exception cref="ControlException">The model is missing or ambiguous, or its metadata is unusable.</exception>
     public static DiskRestorer Open(
         string name, IReadOnlyList<string> disks, Action<RestoreProgress> report, Action<string> warn,
         CancellationToken cancellation)
@@ -50,7 +50,8 @@ internal sealed class DiskRestorer(
         {
             using var staging = OpenStaging(target);
             CheckSpace(needed, staging, target);
-            // A record of the daemon's would not cover what is added here; without one, it hashes the files.
+            // The daemon's record of verified pieces would not cover those added here. Without it, the daemon hashes
+            // the files.
             staging.ForgetVerified();
             var missing = Assemble(needed, staging, cancellation);
             if (missing.Count > 0) return (null, MissingRange.FromPieces(content, missing));
@@ -102,7 +103,8 @@ internal sealed class DiskRestorer(
         var real = DonationPaths.Resolve(target);
         if (model.Folders.FirstOrDefault(folder => DonationPaths.IsWithin(real, folder)) is { } source)
             throw ControlException.Usage(
-                "bad-path", $"{target} is inside {source}, which is only read; restore into another folder");
+                "bad-path",
+                $"{target} is inside {source}, which is a source for this restore; restore into another folder");
     }
 
     private RestoreStaging OpenStaging(string target)

@@ -5,7 +5,9 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>Finds model folders from a donation, a folder above one, or a folder in one. Only reads.</summary>
+/// <summary>
+/// Finds model folders, starting from a donation, a folder above one, or a folder inside one. Read-only.
+/// </summary>
 internal sealed class DiskSearch
 {
     // Deep enough for home/USER/.local/state/weightswarm/donation on the system disk of a dead machine.
@@ -40,7 +42,8 @@ internal sealed class DiskSearch
     {
         { Kind: FileKind.Folder } => DonationPaths.Resolve(disk),
         not null => throw ControlException.Usage(
-            "not-a-folder", $"{disk} is not a folder; mount the disk, and name its mount point or the donated folder"),
+            "not-a-folder",
+            $"{disk} is not a folder; mount the disk, and specify its mount point or the donated folder"),
         null when error == LinuxFiles.NotFound => throw new ControlException(
             ControlExit.NotFound, "no-such-path", $"there is no folder {disk}; check the path, or mount the disk"),
         null => throw ControlException.NotReadable(
@@ -98,7 +101,7 @@ internal sealed class DiskSearch
         : new ControlException(
             ControlExit.NotFound, "no-such-donation",
             $"no donated folder was found in {disk} or {MaxDepth} levels below it; check that the disk is mounted, " +
-            "or name the folder that contains models/");
+            $"or specify the folder that contains models/");
 
     private string DescribeUnreadable() =>
         $"{_unreadable[0]}{(_unreadable.Count > 1 ? $" and {_unreadable.Count - 1} more" : "")} cannot be read; " +

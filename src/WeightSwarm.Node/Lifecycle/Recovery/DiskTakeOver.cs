@@ -10,11 +10,11 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 internal sealed class DiskTakeOver(
     DonationLedger ledger, MetadataImporter importer, SessionTable sessions, CustodyTable table, Clock clock)
 {
-    /// <summary>Takes a folder over; for a working donation of this node, only sets the quota.</summary>
+    /// <summary>Takes over a folder. If it is already a working donation of this node, only sets the quota.</summary>
     /// <param name="quotaBytes">More than 0.</param>
     /// <param name="path">Absolute; empty for the default folder.</param>
     /// <param name="warnings">Receives the models that cannot be adopted now.</param>
-    /// <param name="cancellation">Ends the call; the folder then keeps its owner.</param>
+    /// <param name="cancellation">Cancels the call; the folder then keeps its owner.</param>
     /// <exception cref="ControlException">A running daemon uses the folder.</exception>
     /// <exception cref="IOException">The disk or the state folder fails.</exception>
     public async Task<DonateResult> RunAsync(

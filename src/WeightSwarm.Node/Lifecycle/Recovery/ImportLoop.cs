@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
 /// Imports the metadata of each donation when it appears: at startup, when it is donated, and when its disk returns.
-/// Its regular check of the donations also answers a <see cref="UsageProbe"/> while custody is busy.
+/// Its regular check of the donations also responds to a <see cref="UsageProbe"/> while the replica layer is busy.
 /// </summary>
 internal sealed partial class ImportLoop(
     MetadataImporter importer, MetadataWriter writer, DonationLedger ledger, CustodyTable table, Clock clock,

@@ -21,8 +21,8 @@ internal static class MetadataFiles
         Checksums = "SHA256SUMS", Layout = "layout.tsv", Readme = "README.txt";
 
     /// <summary>
-    /// Renders the files, the most important first. A file without bytes must not exist. Files whose input is null are
-    /// not listed, so that an earlier version of them stays on the disk.
+    /// Renders the files, most important first. Empty content means that the file must not exist. Files whose input is
+    /// null are omitted, so that an earlier version stays on the disk.
     /// </summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Render(
         ModelContent content, DiskFiles files, byte[]? torrent, byte[]? proof, SignedEntry? signed)

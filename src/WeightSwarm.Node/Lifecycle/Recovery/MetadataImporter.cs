@@ -7,12 +7,12 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>
-/// Copies the recovery metadata of a donation into the node's store, so that custody can verify and adopt the files
-/// without any peer. Nothing is added to a catalogue.
+/// Copies the recovery metadata of a donation into the node's store, so that the replica layer can verify and adopt the
+/// files without any peer. Nothing is added to a catalogue.
 /// </summary>
 internal sealed class MetadataImporter(NodeStore store)
 {
-    /// <summary>Imports whatever the store lacks. Repeatable.</summary>
+    /// <summary>Imports whatever the store lacks. Idempotent.</summary>
     /// <returns>The models for which neither the store nor the disk has usable metadata.</returns>
     /// <exception cref="IOException">The donation or the state folder fails.</exception>
     public IReadOnlyList<Hash256> Import(string donation, CancellationToken cancellation)
@@ -35,7 +35,7 @@ internal sealed class MetadataImporter(NodeStore store)
     {
         if (model.Load() is not ({ Entry: var entry } content, _) || model.ReadTorrent(entry) is not { } torrent)
             return;
-        // This node's network may slice the model differently than the one that cut the files.
+        // This node's network may use a different slice size from the one that wrote the files.
         if (!isAdopted && CutDetector.Detect(content.Metainfo, model.Folders[0], model) is { } slicePieces)
             DiskFiles.PinCut(model.Folders[0], slicePieces);
         store.Content.Put(torrent);
@@ -46,7 +46,7 @@ internal sealed class MetadataImporter(NodeStore store)
         if (store.Entries.Get(model.Id) is not null) return;
         if (model.IsFromPrivateNetwork()) store.Offers.Restrict(model.Id, OfferRestriction.Private);
         if (model.Entries.Any(e => !e.Active)) store.Offers.Restrict(model.Id, OfferRestriction.Withdrawn);
-        // Last, because custody starts as soon as it sees the entry.
+        // Saved last, because the replica layer starts as soon as it sees the entry.
         store.Entries.Save(entry);
     }
 }

@@ -3,17 +3,16 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Keeps the models in which the owner has ended this node's part: what donations hold of them is handed over. May be
-/// called from any thread.
+/// Stores the models that the owner has unshared. Their replicas in donations are handed over. Thread-safe.
 /// </summary>
 internal sealed class UnsharedStore
 {
-    /// <summary>Of the key of each such model; the value is the rule's number.</summary>
+    /// <summary>The meta key prefix for an unshared model. The value is the rule's number.</summary>
     internal const string Prefix = "unshared:";
 
     /// <summary>
-    /// Rules from this number on are local: they decline one model by its id, are not published, and do not count
-    /// towards the limit of rules.
+    /// Rules from this number up are local: each declines one model by id, is not published, and does not count towards
+    /// the rule limit.
     /// </summary>
     internal const int FirstLocalRule = 100_001;
 
@@ -21,12 +20,12 @@ internal sealed class UnsharedStore
 
     internal UnsharedStore(Database database) => _database = database;
 
-    /// <summary>Every such model.</summary>
+    /// <summary>Lists all unshared models.</summary>
     public IReadOnlySet<Hash256> List() => _database.Read(session => session.Query(
         $"SELECT substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*'", row => row.GetString(0)))
         .Select(text => Hash256.TryParseHex(text, out var model) ? model : default).ToHashSet();
 
-    /// <summary>Adds a model, durably, for as long as the rule stands by which it is declined.</summary>
+    /// <summary>Durably marks a model as unshared for as long as the rule that declines it exists.</summary>
     public void Add(Hash256 model, int rule) => _database.Write(
         "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $rule)", ("$key", Prefix + model), ("$rule", rule));
 
@@ -44,6 +43,6 @@ internal sealed class UnsharedStore
         $"SELECT value, substr(key, {Prefix.Length + 1}) FROM meta WHERE key GLOB '{Prefix}*' "
             + $"AND value >= {FirstLocalRule} ORDER BY value", row => (row.GetInt32(0), row.GetString(1))));
 
-    /// <summary>The owner shares the model again; nothing happens when it was shared.</summary>
+    /// <summary>Shares the model again. Does nothing if it is already shared.</summary>
     public void Remove(Hash256 model) => _database.Write("DELETE FROM meta WHERE key = $key", ("$key", Prefix + model));
 }

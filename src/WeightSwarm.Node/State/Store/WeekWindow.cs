@@ -3,20 +3,20 @@ using System.Globalization;
 namespace WeightSwarm.Node.State.Store;
 
 /// <summary>
-/// Hours of the week by the machine's own clock: days, and a span of each of them. A span that ends before it begins
-/// runs past midnight, into the next day. Immutable.
+/// A weekly time window in local time: a set of days and a span on each. A span that ends before it starts runs past
+/// midnight into the next day. Immutable.
 /// </summary>
 /// <param name="Days">Bit 0 is Monday, bit 6 Sunday; at least one.</param>
 /// <param name="From">First minute of the day, 0 to 1439.</param>
-/// <param name="To">The minute after the last, 1 to 1440; equal to <paramref name="From"/> never.</param>
+/// <param name="To">The exclusive end minute, 1 to 1440; never equal to <paramref name="From"/>.</param>
 internal sealed record WeekWindow(int Days, int From, int To)
 {
     private const int Day = 24 * 60, EveryDay = 0x7F;
     private static readonly string[] Names = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
     /// <summary>
-    /// Reads "mon-fri 08:00-18:00", "sat,sun" (the whole day), "22:00-06:00" (every day), in upper or lower case; null
-    /// for anything else.
+    /// Parses "mon-fri 08:00-18:00", "sat,sun" (all day) or "22:00-06:00" (every day), ignoring case. Returns null for
+    /// anything else.
     /// </summary>
     public static WeekWindow? Parse(string text)
     {
@@ -29,7 +29,7 @@ internal sealed record WeekWindow(int Days, int From, int To)
         return days == 0 || from == to ? null : new WeekWindow(days, from, to);
     }
 
-    /// <summary>Whether a local time lies in it.</summary>
+    /// <summary>Whether a local time is within the window.</summary>
     public bool Contains(DayOfWeek day, TimeSpan timeOfDay)
     {
         var minute = (int)timeOfDay.TotalMinutes;
@@ -38,7 +38,9 @@ internal sealed record WeekWindow(int Days, int From, int To)
         return (Has(today) && minute >= From) || (Has((today + 6) % 7) && minute < To);
     }
 
-    /// <summary>As <see cref="Parse"/> reads it, in one spelling: "mon-fri 08:00-18:00".</summary>
+    /// <summary>
+    /// Formats the window in the canonical form that <see cref="Parse"/> accepts: "mon-fri 08:00-18:00".
+    /// </summary>
     public override string ToString()
     {
         var hours = (From, To) == (0, Day) ? "" : $"{Clock(From)}-{Clock(To)}";
@@ -66,7 +68,7 @@ internal sealed record WeekWindow(int Days, int From, int To)
         return string.Join(',', parts);
     }
 
-    /// <summary>0 for what is no list of days.</summary>
+    /// <summary>Parses a list of days into a bit mask; 0 if it is invalid.</summary>
     private static int ReadDays(string text)
     {
         var days = 0;
@@ -84,7 +86,7 @@ internal sealed record WeekWindow(int Days, int From, int To)
         return days;
     }
 
-    /// <summary>Equal ends for what is no span.</summary>
+    /// <summary>Parses a time span; returns equal ends if it is invalid.</summary>
     private static (int From, int To) ReadHours(string text)
     {
         var ends = text.Split('-');

@@ -6,7 +6,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.State.Swarm;
 
-/// <summary>The queue in front of the core: what happened, and what somebody wants to know, in order.</summary>
+/// <summary>The core's ordered queue of inputs and queries.</summary>
 internal sealed class SwarmInbox
 {
     private readonly Channel<Work> _work =
@@ -24,29 +24,30 @@ internal sealed class SwarmInbox
 
     internal sealed record End(Func<SwarmCore, IReadOnlyList<Record>> LastRecords, TaskCompletionSource Done) : Work;
 
-    /// <summary>Grows whenever the core is replaced or accepts a charter, an entry or a refusal.</summary>
+    /// <summary>Increases whenever the core is replaced or accepts a charter, an entry or a refusal.</summary>
     internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     internal ChannelReader<Work> Reader => _work.Reader;
 
-    /// <summary>For verbs that need a network.</summary>
+    /// <summary>Creates the error for a command that requires a network.</summary>
     public static ControlException NoNetwork() => new(
         ControlExit.Refused, "no-network",
-        "this node belongs to no network yet: found one with `weightswarm network create NAME`, or join one with " +
+        "this node belongs to no network yet: create one with `weightswarm network create NAME`, or join one with " +
         "`weightswarm network join INVITE`");
 
-    /// <summary>Queues an input. What comes before the node has a network is dropped.</summary>
-    /// <param name="input">What happened.</param>
-    /// <param name="handled">Called on the core's thread once that is done.</param>
+    /// <summary>Queues an input. Inputs are dropped while the node has no network.</summary>
+    /// <param name="input">The event to process.</param>
+    /// <param name="handled">Called on the core's thread once the input has been handled.</param>
     public void Post(CoreInput input, Action? handled = null) => _work.Writer.TryWrite(new Input(input, handled));
 
-    /// <summary>Calls back, on the core's thread, when all that was posted before has been handled; the core itself
-    /// does not notice.</summary>
+    /// <summary>
+    /// Queues a callback that runs on the core's thread after all earlier items, without affecting the core.
+    /// </summary>
     public void Mark(Action reached) => _work.Writer.TryWrite(new Marker(reached));
 
     /// <summary>
-    /// Asks the core something, on its own thread, after everything posted before has been handled and kept on disk;
-    /// the argument is null while the node has no network. The question must only read.
+    /// Runs a read-only query on the core's thread, after all earlier items have been handled and persisted. The
+    /// query's argument is null while the node has no network.
     /// </summary>
     public Task<T> AskAsync<T>(Func<SwarmCore?, T> question, CancellationToken cancellation)
     {
@@ -55,12 +56,12 @@ internal sealed class SwarmInbox
         return answer.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>The same, of a node that has a network.</summary>
-    /// <exception cref="ControlException">It has none.</exception>
+    /// <summary>Runs a read-only query that requires a network.</summary>
+    /// <exception cref="ControlException">The node has no network.</exception>
     public Task<T> AskNetworkAsync<T>(Func<SwarmCore, T> question, CancellationToken cancellation) =>
         AskAsync(core => question(core ?? throw NoNetwork()), cancellation);
 
-    /// <summary>Whether the network keeps its torrents to itself; until its rules are known they stay here.</summary>
+    /// <summary>Whether the network's torrents are private. True until its rules are known.</summary>
     public Task<bool> IsPrivateAsync(CancellationToken cancellation) =>
         AskAsync(core => core?.Charter?.Policy.IsPrivate ?? true, cancellation);
 
@@ -71,7 +72,7 @@ internal sealed class SwarmInbox
         return AskAsync(_ => true, cancellation);
     }
 
-    /// <summary>Gives the loop its core; done when the first inputs are handled.</summary>
+    /// <summary>Hands a core to the loop. Completes when the initial inputs have been handled.</summary>
     public Task BeginAsync(SwarmCore core, IReadOnlyList<CoreInput> first)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -96,7 +97,7 @@ internal sealed class SwarmInbox
         }
         catch (Exception e)
         {
-            // The asker's fault, not the loop's: it gets the exception, the loop goes on.
+            // Pass the exception to the caller so that the loop keeps running.
             answer.SetException(e);
         }
     }
