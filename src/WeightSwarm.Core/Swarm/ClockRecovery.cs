@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>Undoes what a wrong wall clock did to this node's records and sequence numbers.</summary>
+/// <summary>Repairs the effects of a wrong wall clock on this node's records and sequence numbers.</summary>
 internal sealed class ClockRecovery(SwarmParts parts, ISequence sequence)
 {
     // Without peers, a clock that is behind looks the same as one that was ahead when the records were stored.
@@ -14,13 +14,14 @@ internal sealed class ClockRecovery(SwarmParts parts, ISequence sequence)
     private bool _awaitsConfirmation;
 
     /// <summary>
-    /// How far (ms) the clock is behind the stored records; 0 if it is not, once peers confirm it, and after a day.
+    /// Returns how far the clock is behind the stored records. Returns 0 if it is not behind, once peers confirm it,
+    /// and after a day.
     /// </summary>
     public long GetBehindMs(Instant now) =>
         _newestStoredMs - now.UnixMs > parts.Records.ClockSkewMs && now.MonotonicMs - _startedMs < ReportBehindForMs
             ? _newestStoredMs - now.UnixMs : 0;
 
-    /// <summary>Notes the date of a record from the store.</summary>
+    /// <summary>Notes the issue time of a record loaded from the database.</summary>
     public void OnRestored(Record record)
     {
         if (record.Author == parts.Self) parts.Clones.AllowUntil(record.IssuedMs);
@@ -45,7 +46,7 @@ internal sealed class ClockRecovery(SwarmParts parts, ISequence sequence)
         return true;
     }
 
-    /// <summary>Acts on what an input has shown about the peers' clocks.</summary>
+    /// <summary>Acts on new information about the peers' clocks.</summary>
     /// <returns>Whether this node has records to publish again.</returns>
     public bool Recover(Instant now)
     {
@@ -65,8 +66,8 @@ internal sealed class ClockRecovery(SwarmParts parts, ISequence sequence)
     }
 
     /// <summary>
-    /// Takes back sequence numbers that lie in the future. If the clock is in fact behind, peers ignore the lower
-    /// numbers, and the sequence follows the clock again once that is right.
+    /// Rewinds sequence numbers that are in the future. If the clock is actually behind, peers ignore the lower
+    /// numbers, and the sequence follows the clock again once it is corrected.
     /// </summary>
     private bool TryRewind(Instant now)
     {
@@ -78,8 +79,8 @@ internal sealed class ClockRecovery(SwarmParts parts, ISequence sequence)
     }
 
     /// <summary>
-    /// Publishes this node's records again, since peers may have rejected them. Future-dated ones are replaced
-    /// immediately: a peer could bring back older ones in between.
+    /// Republishes this node's records, since peers may have rejected them. Future-dated ones are replaced immediately,
+    /// because a peer could otherwise reintroduce older ones in between.
     /// </summary>
     private void Republish(Instant now)
     {

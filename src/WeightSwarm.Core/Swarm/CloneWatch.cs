@@ -6,9 +6,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// Whether another node runs with this node's key: a machine was cloned, or a state folder copied. Each of the two
-/// takes the other's words for its own, and what one says of its disk is not so on the other's. They take each other's
-/// streams away, too: neither is fit to judge who is silent.
+/// Detects another node running with this node's key, as after cloning a machine or copying a state folder. Each of the
+/// two mistakes the other's records for its own, although their disks differ. They also displace each other's streams,
+/// so neither can reliably tell which peers are down.
 /// </summary>
 internal sealed class CloneWatch(NodeId self, RecordSet records, CoreTime time)
 {
@@ -16,42 +16,50 @@ internal sealed class CloneWatch(NodeId self, RecordSet records, CoreTime time)
     private long _ownUntilMs = time.Now.UnixMs;
     private long? _seenMs;
 
-    /// <summary>Two records of this node have one number: whichever of them won, one is not its own.</summary>
+    /// <summary>
+    /// Whether two different records of this node share a sequence number, so that one is not its own.
+    /// </summary>
     public bool MayBeCloned => _seenMs is null && records.Equivocators.Contains(self);
 
-    /// <summary>How long (ms) this node waits before it denies once more that it is silent. Two that take each other's
-    /// streams away are found silent again and again, and would deny it each time.</summary>
+    /// <summary>
+    /// Minimum interval between refutations of a report that this node is down. Clones that displace each other's
+    /// streams are reported down repeatedly, and would otherwise refute it each time.
+    /// </summary>
     public long RefuteGapMs => IsCloned(time.Now) ? Pace.ReconcileFarMs : Pace.HoldingGapMs;
 
     private Pace Pace => records.Pace;
 
-    /// <summary>It is taken for cloned for the lease of a record after the last sign of it.</summary>
+    /// <summary>Whether a clone was detected within the last lease period.</summary>
     public bool IsCloned(Instant now) => _seenMs is { } at && now.MonotonicMs - at < Pace.LeaseTtlMs;
 
-    /// <summary>Why this node takes on nothing, in words; null while it has no clone.</summary>
+    /// <summary>Returns a message that explains the clone problem, or null if there is no clone.</summary>
     public string? WhyCloned(Instant now) => IsCloned(now)
-        ? "another node runs with this node's key: stop one of the two, and give it a state folder of its own; until " +
-          "then neither takes on anything"
+        ? "another node is using this node's key: stop one of the two and give it its own state folder; until then, " +
+            "neither accepts new parts"
         : null;
 
-    /// <summary>Looks for two records of this node with one number.</summary>
+    /// <summary>Checks for two records of this node with the same sequence number.</summary>
     public void Update(Instant now)
     {
         if (MayBeCloned) _seenMs = now.MonotonicMs;
     }
 
     /// <summary>
-    /// A record of this node came that this run did not make. One of an earlier run, as after a backup was put back, is
-    /// older than the start of this one; any other is a clone's.
+    /// Handles a record signed with this node's key that this run did not create. A record from an earlier run, as
+    /// after restoring a backup, predates this run's start. Any other comes from a clone.
     /// </summary>
     public void Came(Record own, Instant now)
     {
         if (own.IssuedMs > _ownUntilMs) _seenMs = now.MonotonicMs;
     }
 
-    /// <summary>This node may have signed records dated up to a Unix time, which may come back from peers.</summary>
+    /// <summary>
+    /// Accepts records dated up to the given time as this node's own, since peers may send them back.
+    /// </summary>
     public void AllowUntil(long unixMs) => _ownUntilMs = Math.Max(_ownUntilMs, unixMs);
 
-    /// <summary>Peers confirm the clock, so none of them holds a record dated much later than now.</summary>
+    /// <summary>
+    /// Lowers that limit once peers confirm the clock, since none of them then holds a much later record.
+    /// </summary>
     public void OnClockConfirmed(Instant now) => _ownUntilMs = Math.Min(_ownUntilMs, now.UnixMs + 2 * Pace.ClockSkewMs);
 }

@@ -4,37 +4,30 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Replication.Planning;
 
-/// <summary>What the breaker says, with its reason in words; the reason is empty while it is closed.</summary>
+/// <summary>
+/// The state of the circuit breaker and the reason for it, which is empty while the breaker is closed.
+/// </summary>
 internal sealed record StormVerdict(bool Open, string Reason);
 
 /// <summary>
-/// Holds repair back when too many nodes vanish together.
-/// <para>
-/// When a tenth of a network sleeps, it sleeps; when a third goes in one hour, a cable was cut or a release was bad,
-/// and copying everything that they held would bury the rest under traffic for nothing. So the number of nodes seen
-/// lately is compared with its own average over the window (3 days): below 85 % of it only U0 and U1 run. The same if
-/// this node reaches fewer than half of those it watches: then it is the one that is cut off. The average follows, so
-/// that a lasting loss is repaired in the end. Ceph has the same rule (mon_osd_min_in_ratio).
-/// </para>
-/// <para>
-/// A window of 7 days is too long: when 30 % of 2,000 simulated nodes went for good, repair was held
-/// back for six days beyond the one in which they still count as seen, and every slice had its copies again after 8.2
-/// days. With 3 days it is held back for 2.7, less than the grace, and takes 4.3. An outage of 40 % for 48 hours costs
-/// the same with both.
-/// </para>
-/// <para>
-/// In a network of five one death is 20 % and no storm: at least <see cref="FewestVanished"/> nodes must be missing
-/// from the average, and as many watched ones unreachable. A drill of five nodes that loses two is repaired at once;
-/// one that loses three has at most two copies of anything, which is U0 or U1 and runs whatever the breaker says.
-/// </para>
-/// <para>
-/// Average: a += (x - a) * dt / (window + dt), the implicit form of the exponentially weighted mean, stable for every
-/// dt; 32 binary digits behind the point.
-/// </para>
+/// Circuit breaker that holds back repairs during a mass outage. <para> If a third of the network disappears within an
+/// hour, the cause is probably a broken link or a bad release, and re-replicating everything would overload the
+/// remaining nodes for no benefit. The number of recently seen nodes is therefore compared with its moving average over
+/// three days. Below 85 %, only U0 and U1 repairs run. The same applies if this node reaches fewer than half of the
+/// nodes it monitors, since it is then the one that is cut off. The average adapts, so a permanent loss is eventually
+/// repaired. Ceph has the same rule (mon_osd_min_in_ratio). </para> <para> A seven-day window is too long. When 30 % of
+/// 2,000 simulated nodes failed permanently, it held repairs back for six days beyond the day in which they still count
+/// as seen, and full repair took 8.2 days. A three-day window holds them back for 2.7 days, less than the grace period,
+/// and full repair takes 4.3. A 48-hour outage of 40 % costs the same with both. </para> <para> One failure among five
+/// nodes is 20 % but no mass outage, so at least <see cref="FewestVanished"/> nodes must be missing from the average,
+/// or that many monitored nodes unreachable. A five-node drill that loses two is repaired immediately. One that loses
+/// three has at most two replicas of anything, which is U0 or U1 and unaffected. </para> <para> The average is a += (x
+/// - a) * dt / (window + dt), the implicit form of the exponentially weighted mean, which is stable for every dt. It
+/// has 32 fractional bits. </para>
 /// </summary>
 internal sealed class StormBreaker(Pace pace)
 {
-    /// <summary>Fewer nodes than this are never a storm.</summary>
+    /// <summary>Minimum number of missing nodes that can open the breaker.</summary>
     public const int FewestVanished = 3;
 
     private const int SeenPercent = 85;
@@ -43,30 +36,31 @@ internal sealed class StormBreaker(Pace pace)
     private Int128 _average;
     private long? _lastMs;
 
-    /// <summary>Nodes seen lately, on average over the window; rounded down.</summary>
+    /// <summary>Moving average of the number of recently seen nodes, rounded down.</summary>
     public long AverageSeen => (long)(_average >> FractionBits);
 
     /// <summary>
-    /// Nodes seen within the recent window: those who only sleep at night do not count as gone. Those on probation do
-    /// not count at all, or whoever made a thousand of them could open every breaker by taking them away.
+    /// Counts the nodes seen within the recent window, so that nightly shutdowns do not count as losses. New nodes on
+    /// probation are excluded, or an attacker could open every breaker by creating and removing many.
     /// </summary>
     public static int SeenLately(SwarmView view, Instant now) => view.Nodes.Values.Count(n =>
         n.Id == view.Self || !n.IsYoung(now) && n.AbsentMs(now) <= view.Policy.Pace.RecentMs);
 
-    /// <summary>Takes one reading and says whether the breaker is open; call it about once per pass.</summary>
-    /// <param name="seen">Nodes seen lately, this one included, from <see cref="SeenLately"/>.</param>
-    /// <param name="reached">How many of the watched nodes this node reaches now.</param>
-    /// <param name="watched">How many nodes it watches (its monitors and they are the same pairs).</param>
-    /// <param name="now">The moment.</param>
+    /// <summary>Takes a reading and returns the breaker's state. Call it about once per planner pass.</summary>
+    /// <param name="seen">Recently seen nodes, including this one, from <see cref="SeenLately"/>.</param>
+    /// <param name="reached">Number of monitored nodes that are currently reachable.</param>
+    /// <param name="watched">Number of nodes that this node monitors. Monitoring is mutual.</param>
+    /// <param name="now">The current time.</param>
     public StormVerdict Observe(int seen, int reached, int watched, Instant now)
     {
         Average(seen, now.MonotonicMs);
         if (watched - reached >= FewestVanished && 2 * reached < watched)
-            return new StormVerdict(true, $"only {reached} of {watched} watched nodes answer: this node is cut off");
+            return new StormVerdict(
+                true, $"only {reached} of {watched} monitored nodes are reachable: this node is cut off");
         var missing = _average - ((Int128)seen << FractionBits);
         var few = ((Int128)seen << FractionBits) * 100 < _average * SeenPercent;
         return few && missing >= (Int128)FewestVanished << FractionBits
-            ? new StormVerdict(true, $"{seen} nodes were seen lately, {AverageSeen} are usual: many vanished together")
+            ? new StormVerdict(true, $"{seen} nodes seen recently, usually {AverageSeen}: many went offline together")
             : new StormVerdict(false, "");
     }
 

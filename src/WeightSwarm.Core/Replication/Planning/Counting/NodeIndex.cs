@@ -59,7 +59,7 @@ internal sealed class NodeIndex
         MarkStruck();
         Self = Find(view.Self);
         Consent = new ConsentIndex(Nodes);
-        Crowds = view.Policy.Domains == DomainRule.Subnet ? Crowds.Of(Nodes) : null;
+        Crowds = view.Policy.Domains == DomainRule.Subnet ? Crowds.FromNodes(Nodes) : null;
         _holding = new int[count];
         _idle = new int[count];
         _counted = new int[_domainNames.Count];

@@ -59,7 +59,7 @@ internal sealed class Crowds
     }
 
     /// <summary>Creates the counts, or returns null if no node reports a location.</summary>
-    public static Crowds? Of(NodeView[] nodes) =>
+    public static Crowds? FromNodes(NodeView[] nodes) =>
         Array.Exists(nodes, n => n.Asn > 0 || n.Country.Length > 0) ? new Crowds(nodes) : null;
 
     /// <summary>Formats an autonomous system number as "AS3320".</summary>

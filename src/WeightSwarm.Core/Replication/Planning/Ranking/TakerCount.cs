@@ -1,20 +1,20 @@
 namespace WeightSwarm.Core.Replication.Planning.Ranking;
 
-/// <summary>Who else could take a slice, seen from this node.</summary>
-/// <param name="Rank">How many of them come before this node in the order.</param>
-/// <param name="Others">How many others could take it.</param>
-/// <param name="Full">How many others could take it but for their room.</param>
+/// <summary>The other candidates for a slice, as seen by this node.</summary>
+/// <param name="Rank">Number of candidates that rank before this node.</param>
+/// <param name="Others">Number of other nodes that could take the slice.</param>
+/// <param name="Full">Number of other nodes that could take it if they had the space.</param>
 internal readonly record struct TakerCount(int Rank, int Others, int Full)
 {
-    /// <summary>In one pass the others see what there is to do; in another what they claim is seen.</summary>
+    /// <summary>One pass for other nodes to see the deficit, and one for their claims to become visible.</summary>
     public const int PassesToBeSeen = 2;
 
-    /// <summary>The place that has its share already, for which this node stands further back; null for none.</summary>
+    /// <summary>The location limit that lowers this node's rank, or null.</summary>
     public PlaceShare? Share { get; init; }
 
     /// <summary>
-    /// So many passes of the planner this node lets others go first, beyond its turn: 0, or more where those before it
-    /// suit better, or where all must know what the others do.
+    /// Number of planner passes that this node waits beyond its turn. Non-zero if higher-ranked candidates are better
+    /// located, or if all nodes must first see each other's claims.
     /// </summary>
     public int PassesToYield { get; init; }
 }

@@ -3,19 +3,14 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// How much a node may have claimed but not fetched yet. A claim keeps others from helping, so nobody takes more of
-/// them than it can soon fulfil.
-/// <para>
-/// That is min(4, room / 100 GiB + 1) claims of one nominal slice each (1 GiB, or the policy's slice size where that is
-/// larger). The number alone would be slow where slices are small (tails of models, small models, drills), so it is
-/// read as bytes: so many may be claimed together, in up to four times as many claims. The first claim is always
-/// allowed, however large its slice. While the storm breaker is open one nominal slice is all there is.
-/// </para>
-/// <para>
-/// No other claim stands in the way of a last copy: claims of U0 are measured by themselves, and by the limit of quiet
-/// times. (When 30 % of 2,000 simulated nodes went for good, the slowest last copies waited half an hour for a node to
-/// end a claim of U1 before they were claimed.)
-/// </para>
+/// Limits how much a node may have claimed but not yet fetched. A claim keeps other nodes from helping, so a node
+/// claims only what it can fetch soon. <para> The limit is min(4, free space / 100 GiB + 1) nominal slices (1 GiB, or
+/// the policy's slice size if larger). Counting claims alone would be slow for small slices (model tails, small models,
+/// drills), so the limit is applied in bytes, with up to four times as many claims. The first claim is always allowed,
+/// whatever its size. While the circuit breaker is open, the limit is one nominal slice. </para> <para> U0 claims have
+/// a separate budget, which the circuit breaker does not reduce, so that no other claim delays the repair of a last
+/// replica. Without it, when 30 % of 2,000 simulated nodes failed, the slowest such repairs waited half an hour behind
+/// U1 claims. </para>
 /// </summary>
 internal sealed class ClaimBudget
 {
@@ -34,16 +29,16 @@ internal sealed class ClaimBudget
         ClaimsLimit = slots == 0 ? 0 : (int)Math.Min(1 << 10, own.ClaimLimit) * SmallClaimsPerClaim;
     }
 
-    /// <summary>Bytes that may be claimed together, unless by one claim.</summary>
+    /// <summary>Maximum total size of open claims. A single claim may exceed it.</summary>
     public long BytesLimit { get; }
 
-    /// <summary>Claims that may be open together.</summary>
+    /// <summary>Maximum number of open claims.</summary>
     public int ClaimsLimit { get; }
 
-    /// <summary>Claims that are open.</summary>
+    /// <summary>Number of open claims.</summary>
     public int Open => _open.Claims;
 
-    /// <summary>Adds a claim that is open already.</summary>
+    /// <summary>Counts a claim that is already open.</summary>
     public void Add(long bytes, Urgency urgency)
     {
         _open = (_open.Claims + 1, _open.Bytes + bytes);
@@ -51,7 +46,7 @@ internal sealed class ClaimBudget
             _openForLastCopies = (_openForLastCopies.Claims + 1, _openForLastCopies.Bytes + bytes);
     }
 
-    /// <summary>Opens one more claim if the budget has it.</summary>
+    /// <summary>Opens another claim if the budget allows it.</summary>
     public bool TryOpen(long bytes, Urgency urgency)
     {
         if (!HasRoom(bytes, urgency)) return false;

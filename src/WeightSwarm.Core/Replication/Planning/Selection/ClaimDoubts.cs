@@ -5,29 +5,27 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Finds the claims of a slice that stand in this node's way. Those are asked for proof by the first
-/// <see cref="Askers"/> who would act in the claimants' place, so that a claim costs a handful of challenges however
-/// large the network is; everybody behind them takes its word, as they take the word of the askers' own claims. Young
-/// claims are not asked: most fetches are done before.
+/// Selects the claims that this node challenges. Only the first <see cref="Askers"/> candidates that would replace a
+/// claimant challenge it, so a claim costs a few challenges however large the network is. Lower-ranked nodes trust the
+/// claim, as they trust the challengers' own. New claims are not challenged, since most fetches finish quickly.
 /// </summary>
 internal sealed class ClaimDoubts(NodeIndex nodes, Takers takers)
 {
-    /// <summary>So many nodes ask a claimant.</summary>
+    /// <summary>Number of nodes that challenge a claimant.</summary>
     public const int Askers = 3;
 
-    /// <summary>Claims that one node asks at most.</summary>
+    /// <summary>Maximum number of claims that one node challenges.</summary>
     public const int Most = 256;
 
     private readonly List<ClaimDoubt> _found = [];
 
-    /// <summary>What was found in the pass.</summary>
+    /// <summary>The claims selected in this pass.</summary>
     public IReadOnlyList<ClaimDoubt> Found => _found;
 
-    /// <summary>Looks at the slice that was tallied last, which must be of the group entered.</summary>
-    /// <param name="tally">Of the slice's model.</param>
-    /// <param name="slice">Which.</param>
-    /// <param name="count">Its count without this node's own claim.</param>
-    /// <param name="mayTake">Whether this node could take the slice.</param>
+    /// <summary>
+    /// Examines the claims on the slice that was counted last. <paramref name="count"/> excludes this node's own claim,
+    /// and <paramref name="mayTake"/> returns whether this node could take the slice.
+    /// </summary>
     public void Look(ModelTally tally, int slice, SliceTally count, Func<bool> mayTake)
     {
         var claims = tally.Model.Claims;
@@ -38,7 +36,7 @@ internal sealed class ClaimDoubts(NodeIndex nodes, Takers takers)
         {
             var claim = claims[i];
             if (claim.Node == nodes.View.Self || _found.Count >= Most) continue;
-            // Once asked always asked: what it shows later counts again.
+            // A challenged claim stays selected, so that a later proof makes it count again.
             if (claim.IsDoubted || IsDue(claim, tally, count, ttl) && (isNext ??= mayTake() && IsNext(tally, slice)))
                 _found.Add(new ClaimDoubt(new CopyKey(claim.Node, tally.Model.Entry.ModelId, slice), ttl));
         }

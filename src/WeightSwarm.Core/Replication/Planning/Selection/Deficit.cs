@@ -5,36 +5,36 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
-/// <summary>A slice that wants copies, with everything that deciding about it needs.</summary>
+/// <summary>A slice that needs more replicas, with all the inputs for deciding about it.</summary>
 internal sealed record Deficit
 {
     public required Entry Model { get; init; }
     public required int Slice { get; init; }
-    /// <summary>Of a model that was catalogued lately: it comes after what the network has promised already.</summary>
+    /// <summary>Whether the model was catalogued recently. Such models come after established ones.</summary>
     public bool IsAddition { get; init; }
     public required SliceTally Tally { get; init; }
     public required long Bytes { get; init; }
     /// <summary>This node's score.</summary>
     public required ulong Score { get; init; }
     public required TakerCount Takers { get; init; }
-    /// <summary>This node's jitter, ms.</summary>
+    /// <summary>This node's jitter.</summary>
     public required long JitterMs { get; init; }
-    /// <summary>Why this node could not take it, whatever its room; null if it could.</summary>
+    /// <summary>Why this node cannot take the slice regardless of free space, or null if it can.</summary>
     public required string? Obstacle { get; init; }
 
     public Urgency Urgency => Tally.Urgency;
 
-    /// <summary>Copies that exist or are under way.</summary>
+    /// <summary>Number of replicas that exist or are being fetched.</summary>
     public int Copies => Tally.Copies;
 
-    /// <summary>Whether the other has more copies or less hurry.</summary>
+    /// <summary>Whether this deficit has a strictly higher priority than the other.</summary>
     public bool IsBefore(Deficit other) =>
         (IsAddition, Urgency, Copies).CompareTo((other.IsAddition, other.Urgency, other.Copies)) < 0;
 
     /// <summary>
-    /// The order of work: additions last, whoever made them; class, then fewest copies (survival is not estimated yet,
-    /// so the copies stand for it), then fewest online, then own place in the order, then own score, so that nodes
-    /// begin at different places.
+    /// Defines the work order: recent additions last, whoever added them; then by class, fewest replicas (a proxy for
+    /// survival probability) and fewest online; then by this node's rank and score, so that nodes start on different
+    /// slices.
     /// </summary>
     public static int Compare(Deficit a, Deficit b)
     {

@@ -3,28 +3,28 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// What this node remembers of a deficit that it waits for: since when, per class, and its turn. The only thing that
-/// the planner remembers between passes. Monotonic milliseconds; null where the class has not been seen.
+/// When a deficit was first seen in each urgency class, and this node's turn. This is the planner's only state between
+/// passes. Times are monotonic milliseconds, or null if the class has not been seen.
 /// </summary>
-/// <param name="U0">Since when it is at U0.</param>
-/// <param name="U1">Since when it is at U1.</param>
-/// <param name="U2">Since when it is at U2.</param>
-/// <param name="U3">Since when it is at U3.</param>
-/// <param name="Slot">This node's turn at the last pass.</param>
-/// <param name="SlotsFromMs">Turns are counted from here at the earliest: when the turn last came nearer.</param>
+/// <param name="U0">When the deficit was first seen at U0.</param>
+/// <param name="U1">When it was first seen at U1.</param>
+/// <param name="U2">When it was first seen at U2.</param>
+/// <param name="U3">When it was first seen at U3.</param>
+/// <param name="Slot">This node's turn in the last pass.</param>
+/// <param name="SlotsFromMs">When the turn last moved forward. Turns are counted from no earlier than this.</param>
 internal readonly record struct FirstSeen(long? U0, long? U1, long? U2, long? U3, int Slot, long SlotsFromMs)
 {
-    /// <summary>Nothing seen.</summary>
+    /// <summary>The initial state.</summary>
     public static FirstSeen Nothing { get; } = new(null, null, null, null, int.MaxValue, long.MinValue);
 
     /// <summary>
-    /// From when the turns of one class count: its confirmation over, and not before the turn last came nearer. That
-    /// happens when those in front become unable to act, or a claim dies: everybody behind sees it, some of their waits
-    /// are long over, and without a new start they would all act at once.
+    /// Returns the time from which a class's turns are counted: after the confirmation time, and not before the turn
+    /// last moved forward. It moves when earlier candidates drop out or a claim lapses. Many later candidates may be
+    /// overdue by then, and without a restart they would all act together.
     /// </summary>
     public long TurnsFromMs(Urgency urgency, long confirmMs) => Math.Max(Of(urgency) + confirmMs, SlotsFromMs);
 
-    /// <summary>Since when the deficit is in the class, which must have been noted.</summary>
+    /// <summary>Returns when the deficit was first seen in a class, which must have been recorded.</summary>
     public long Of(Urgency urgency) => (urgency switch
     {
         Urgency.U0 => U0,
@@ -34,16 +34,18 @@ internal readonly record struct FirstSeen(long? U0, long? U1, long? U2, long? U3
     })!.Value;
 
     /// <summary>
-    /// The most copies and claims that were seen while room was short. With each one more the wait for the next begins
-    /// anew, so that it is not chosen before everybody has seen this one.
+    /// The highest number of replicas and claims seen while space was scarce. Each increase restarts the wait, so that
+    /// all nodes see one replica before the next is placed.
     /// </summary>
     public int Copies { get; init; }
 
-    /// <summary>This memory with the class and turn of now noted; the time of a class noted before stays.</summary>
-    /// <param name="urgency">The class.</param>
-    /// <param name="slot">The turn.</param>
-    /// <param name="copies">Copies and claims if room is short, else 0.</param>
-    /// <param name="nowMs">Monotonic.</param>
+    /// <summary>
+    /// Returns this state with the current class and turn recorded. An earlier time for the class is kept.
+    /// </summary>
+    /// <param name="urgency">The current class.</param>
+    /// <param name="slot">The current turn.</param>
+    /// <param name="copies">Number of replicas and claims if space is scarce, otherwise 0.</param>
+    /// <param name="nowMs">The monotonic time.</param>
     public FirstSeen Noting(Urgency urgency, int slot, int copies, long nowMs)
     {
         var isNew = Slot != int.MaxValue && (slot < Slot || copies > Copies);

@@ -4,42 +4,43 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
-/// <summary>What the node knows of itself when it plans.</summary>
+/// <summary>The local node's state, as input to the planner.</summary>
 internal sealed record OwnSituation
 {
     /// <summary>
-    /// Bytes that another slice may take: the largest room on one volume, quota and reserve respected, and what is
-    /// being fetched already taken off.
+    /// Bytes available for another slice: the most on any one volume, allowing for quota, reserve and running fetches.
     /// </summary>
     public required long RoomBytes { get; init; }
-    /// <summary>Models that lie in a donation with less room than that, and what they may take.</summary>
+    /// <summary>Bytes available to each model whose donation has less space than that.</summary>
     public ImmutableSortedDictionary<Hash256, long> ModelRooms { get; init; } =
         ImmutableSortedDictionary<Hash256, long>.Empty;
-    /// <summary>Sum of all quotas, bytes.</summary>
+    /// <summary>Sum of all quotas.</summary>
     public required long DonatedBytes { get; init; }
-    /// <summary>Slices that this node is fetching now, by model id.</summary>
+    /// <summary>Slices that this node is fetching, by model id.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Fetching { get; init; }
-    /// <summary>Slices that it holds or keeps files of, by model id; never taken again.</summary>
+    /// <summary>Slices that this node holds or has files of, by model id. These are never claimed again.</summary>
     public required ImmutableSortedDictionary<Hash256, SliceSet> Held { get; init; }
-    /// <summary>Lifeguard's local health, 0 (well) to 8; at 3 and above the node takes nothing.</summary>
+    /// <summary>Lifeguard local health score, from 0 (healthy) to 8. At 3 and above the node takes nothing.</summary>
     public int Health { get; init; }
-    /// <summary>The node has just started, and judges nobody yet.</summary>
+    /// <summary>Whether the node has just started and does not yet report peers as down.</summary>
     public bool InStartupQuiet { get; init; }
-    /// <summary>Too many nodes vanished together, or this node lost its neighbours: only U0 and U1 run.</summary>
+    /// <summary>
+    /// Whether the circuit breaker is open after a mass outage or loss of neighbours. Only U0 and U1 run.
+    /// </summary>
     public bool StormBreakerOpen { get; init; }
-    /// <summary>Another node runs with this node's key.</summary>
+    /// <summary>Whether another node is running with this node's key.</summary>
     public bool IsCloned { get; init; }
-    /// <summary>Nothing new is taken: the owner drains the node.</summary>
+    /// <summary>Whether the owner is draining the node, so that it takes nothing new.</summary>
     public bool Draining { get; init; }
-    /// <summary>Nothing new is taken: nothing may move on this machine now.</summary>
+    /// <summary>Whether transfers are paused, so that the node takes nothing new.</summary>
     public bool IsPaused { get; init; }
-    /// <summary>Models of which its owner wants nothing taken.</summary>
+    /// <summary>The owner's rules for declining models.</summary>
     public Declines Declines { get; init; } = Declines.None;
-    /// <summary>Models whose origin can be fetched from now, as far as this node knows.</summary>
+    /// <summary>Models that can currently be fetched from their origin, as far as this node knows.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; init; } = [];
     /// <summary>
-    /// At most so many claims of its own at once, for slices of about 1 GiB; the planner also applies
-    /// room / 100 GiB + 1. Smaller slices count by their bytes, and may be up to four times as many.
+    /// Maximum number of open claims for slices of about 1 GiB; the planner also applies free space / 100 GiB + 1.
+    /// Smaller slices count by size, up to four times as many claims.
     /// </summary>
     public int ClaimLimit { get; init; } = 4;
 }

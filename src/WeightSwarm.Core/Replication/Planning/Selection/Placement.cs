@@ -7,10 +7,10 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Who takes a slice when everybody acts in turn: of those who could, the first in the rendezvous order. The scores are
-/// made once for each group of slices. Established nodes go before those on probation, for whom nobody waits; then
-/// those who hear of the model's bucket before those who would have to subscribe to it first, as they do where takers
-/// are few; and then those with a place left where they are before the crowded ones (<see cref="Crowds"/>).
+/// Predicts which node takes a slice if all act in turn: the first eligible one in rendezvous order. Established nodes
+/// come before those on probation, for which nobody waits. Next, nodes that follow the model's bucket come before those
+/// that would subscribe to it only when candidates are scarce. Last, uncrowded nodes come before crowded ones
+/// (<see cref="Crowds"/>). Scores are computed once per placement group.
 /// </summary>
 internal sealed class Placement
 {
@@ -27,7 +27,7 @@ internal sealed class Placement
         _scores = new ulong[_candidates.Length];
     }
 
-    /// <summary>The node that takes the slice that was tallied last; -1 for none.</summary>
+    /// <summary>Returns the node that takes the slice that was counted last, or -1.</summary>
     public int First(Entry model, int slice, long bytes, bool withProbation)
     {
         Enter(model, slice);

@@ -3,31 +3,31 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
-/// <summary>What a line of the plan does.</summary>
+/// <summary>The action of a plan step.</summary>
 public enum PlanAction
 {
-    /// <summary>Claim the slice and fetch it, now.</summary>
+    /// <summary>Claim the slice and start fetching it.</summary>
     Take,
-    /// <summary>Being fetched.</summary>
+    /// <summary>Continue fetching the slice.</summary>
     Fetch,
-    /// <summary>A better claim exists: stop fetching.</summary>
+    /// <summary>Stop fetching, for example because a better claim exists.</summary>
     Cancel,
-    /// <summary>Would take it, but others are before this node in the order, or the deficit is too young.</summary>
+    /// <summary>Wait, because other candidates rank higher or the deficit is not confirmed yet.</summary>
     Wait,
-    /// <summary>Copies are wanted, and this node cannot help; the reason says why.</summary>
+    /// <summary>The slice needs replicas, but this node cannot take it.</summary>
     Blocked,
-    /// <summary>Held, and rightly so.</summary>
+    /// <summary>Keep the slice.</summary>
     Keep,
 }
 
-/// <summary>One decision about one slice, with its reason in words.</summary>
-/// <param name="Action">What to do.</param>
-/// <param name="Model">Model id.</param>
-/// <param name="Slice">Which slice.</param>
-/// <param name="Urgency">How hurried the deficit is.</param>
-/// <param name="Bytes">What a copy of the slice takes on disk.</param>
+/// <summary>A decision about one slice, with its reason.</summary>
+/// <param name="Action">The planned action.</param>
+/// <param name="Model">The model id.</param>
+/// <param name="Slice">The slice index.</param>
+/// <param name="Urgency">The urgency of the deficit.</param>
+/// <param name="Bytes">The slice's size on disk.</param>
 /// <param name="Score">This node's rendezvous score for the slice.</param>
-/// <param name="DueInMs">For <see cref="PlanAction.Wait"/>: milliseconds until this node would act; else 0.</param>
-/// <param name="Reason">Why, in words for people.</param>
+/// <param name="DueInMs">For <see cref="PlanAction.Wait"/>, the time until this node would act; otherwise 0.</param>
+/// <param name="Reason">The explanation for users.</param>
 public sealed record PlanStep(
     PlanAction Action, Hash256 Model, int Slice, Urgency Urgency, long Bytes, ulong Score, long DueInMs, string Reason);

@@ -6,15 +6,12 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Divides the room that is left among the slices that want copies, where it is too little for all of them: each slice
-/// falls to one node.
-/// <para>
-/// An order of candidates alone leaves it to claims who takes what, and a claim needs time to be seen. Nodes with
-/// little room that look at the same moment would take the same slices and be full, and others would never get a second
-/// copy. So each node works out what every node takes: the slices with the fewest copies first, each by the first in
-/// its order that still has room. The rooms are those of the node records, which everybody knows; so all come to the
-/// same division, and nobody depends on claims to stay out of another's way.
-/// </para>
+/// Allocates scarce free space among the slices that need replicas, assigning each slice to one node. <para> With a
+/// ranking alone, claims decide who takes what, and claims take time to propagate. Nodes with little space that plan at
+/// the same moment would fill up with the same slices, while other slices never got a second replica. Each node
+/// therefore computes the whole allocation: slices with the fewest replicas first, each to the highest-ranked candidate
+/// that still has space. The free space comes from the node records, so all nodes get the same result without relying
+/// on claims. </para>
 /// </summary>
 internal sealed class RoomDivision(NodeIndex nodes, Takers takers)
 {
@@ -24,13 +21,9 @@ internal sealed class RoomDivision(NodeIndex nodes, Takers takers)
         ModelTally Tally, int Slice, (bool IsAddition, Urgency Urgency, int Copies) Level);
 
     /// <summary>
-    /// Adds a slice if it wants copies: also what this node holds or fetches, as others take the next copy of it. It
-    /// must be the slice that was tallied last.
+    /// Adds the slice that was counted last, if it needs replicas. This includes slices that this node holds or
+    /// fetches, since other nodes make the next replica. <paramref name="count"/> includes this node's own claim.
     /// </summary>
-    /// <param name="tally">Of the slice's model.</param>
-    /// <param name="slice">Which.</param>
-    /// <param name="count">Its count with this node's own claim.</param>
-    /// <param name="isAddition">Whether it comes after what was promised before.</param>
     public void Add(ModelTally tally, int slice, SliceTally count, bool isAddition)
     {
         var isHere = count.Sources > 0 || nodes.Self >= 0 && nodes.IsHolding(nodes.Self);
@@ -39,8 +32,8 @@ internal sealed class RoomDivision(NodeIndex nodes, Takers takers)
     }
 
     /// <summary>
-    /// Puts this node first for what falls to it, and lets others go first for the rest. Nobody acts before all have
-    /// seen what the others do, if there are any: there is no room in which to make good a wrong choice.
+    /// Ranks this node first for its share, and lets other nodes go first for the rest. If there are other candidates,
+    /// it waits to see their claims, because there is no space to correct a bad choice.
     /// </summary>
     public void Apply(List<Deficit> deficits)
     {
@@ -63,7 +56,7 @@ internal sealed class RoomDivision(NodeIndex nodes, Takers takers)
     {
         var own = new SortedSet<(Hash256, int)>();
         var rooms = (long[])nodes.Room.Clone();
-        // OrderBy keeps models and slices in their order, which is the same everywhere.
+        // OrderBy is stable, so models and slices stay in the same order on every node.
         foreach (var (tally, slice, _) in _wants.OrderBy(want => want.Level))
         {
             var model = tally.Model.Entry;
@@ -78,7 +71,7 @@ internal sealed class RoomDivision(NodeIndex nodes, Takers takers)
         return own;
     }
 
-    /// <summary>As it will be when what is claimed is there: it does not change as claims become copies.</summary>
+    /// <summary>Returns the urgency as if all claims had completed, so that it does not change as they do.</summary>
     private static Urgency UrgencyOf(SliceTally count) => count.Urgency == Urgency.U3
         ? Urgency.U3 : NeedRule.ClassOf(count.Counts.Target, count.Counts.Relied + count.Counts.Claims);
 }

@@ -7,39 +7,26 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// The second half of a pass: what to do about each missing copy.
-/// <para>
-/// Everybody who could help sees the same deficit at about the same time. So that not everybody does, each waits for
-/// its turn: the first places in the rendezvous order act at once, every later place one step later, and a turn ends
-/// when the claims of those before are seen:
-/// </para>
-/// <code>due = firstSeen + confirm + max(0, rank - need + 1) * step + jitter</code>
-/// <para>
-/// where the turns count anew from the moment when this node's turn comes nearer: see <see cref="FirstSeen"/>.
-/// </para>
-/// <para>
-/// In hurried classes a step is shorter than the time between two passes, and a node that stands before another may not
-/// have looked yet. That costs nothing but a place in an order of lots; but who is crowded (<see cref="Crowds"/>) lets
-/// those before it that are less so look first: its turn comes later by the steps of some passes
-/// (<see cref="TakerCount.PassesToYield"/>).
-/// </para>
-/// <para>
-/// Two rules are added for networks that are short of room. Room is promised to the slices with fewer copies: a node
-/// that stands near the front for such a slice takes others only with the room that is left. And when all the copies
-/// that are wanted would fill more than three quarters of the room that could take them, they are placed one layer at a
-/// time, so that no slice gets its third copy while another waits for its second: the order runs with a need of one,
-/// and <see cref="RoomDivision"/> says who is first.
-/// </para>
-/// <para>
-/// The memory of when a deficit was first seen covers only deficits that this node could act upon: when a source
-/// comes back, or the storm passes, everybody starts from the confirmation again, staggered, rather than all at once.
-/// </para>
+/// The second half of a planner pass: decides what to do about each deficit. <para> All candidates see a deficit at
+/// about the same time, so each waits for its turn. The first ranks in rendezvous order act immediately, each later
+/// rank one step later, and a wait ends when enough claims are seen: </para> <code>due = firstSeen + confirm + max(0,
+/// rank - need + 1) * step + jitter</code> <para>The count restarts whenever this node's turn moves forward; see
+/// <see cref="FirstSeen"/>.</para> <para> In urgent classes a step is shorter than the interval between passes, so a
+/// higher-ranked node may not have planned yet. That is normally harmless, but a crowded node (<see cref="Crowds"/>)
+/// delays its turn by a few passes to let less crowded ones go first (<see cref="TakerCount.PassesToYield"/>). </para>
+/// <para> Two more rules apply when space is scarce. First, a node that ranks high for a slice with few replicas
+/// reserves space for it and takes other slices only with the remainder. Second, if the needed replicas would fill more
+/// than three quarters of the available space, they are placed one layer at a time, so that no slice gets its third
+/// replica while another waits for its second. The need is then treated as one, and <see cref="RoomDivision"/> decides
+/// who goes first. </para> <para> First-seen times are kept only for deficits that this node can act on. When a source
+/// returns or the circuit breaker closes, all nodes therefore restart from the confirmation time, staggered rather than
+/// all together. </para>
 /// </summary>
 internal sealed class TakeLoop(
     NodeIndex nodes, OwnSituation own, ClaimBudget budget,
     SortedDictionary<(Hash256 Model, int Slice), FirstSeen> memory, Int128 othersUsableRoom, RoomDivision? division)
 {
-    /// <summary>A node this far back in the order does not keep room for the slice.</summary>
+    /// <summary>A node whose turn is later than this reserves no space for the slice.</summary>
     private const int LastSlotWithRoomKept = 16;
 
     private readonly Pace _pace = nodes.Pace;
@@ -47,10 +34,10 @@ internal sealed class TakeLoop(
     private Int128 _promised, _promisedToLevel;
     private bool _shortOfRoom;
 
-    /// <summary>The memory for the next pass.</summary>
+    /// <summary>The state for the next pass.</summary>
     public SortedDictionary<(Hash256 Model, int Slice), FirstSeen> StillWaiting { get; } = [];
 
-    /// <summary>One step for each deficit, in the order of work.</summary>
+    /// <summary>Returns one step per deficit, in work order.</summary>
     public List<PlanStep> Decide(List<Deficit> deficits)
     {
         _shortOfRoom = IsShortOfRoom(deficits);
@@ -96,27 +83,27 @@ internal sealed class TakeLoop(
         return WaitOrTake(deficit);
     }
 
-    /// <summary>A model that lies in a donation already grows there alone.</summary>
+    /// <summary>A model that is already in a donation can grow only in that donation.</summary>
     private long RoomOf(Deficit deficit) => own.ModelRooms.GetValueOrDefault(deficit.Model.ModelId, own.RoomBytes);
 
     private string NoRoom(Deficit deficit)
     {
         if (RoomOf(deficit) < Math.Min(_room, deficit.Bytes))
-            return $"no room where the model lies already: the part takes {ByteSize.Format(deficit.Bytes)}, "
-                + $"{ByteSize.Format(RoomOf(deficit))} are free there";
+            return $"no space in the donation that holds this model: the part needs " +
+                $"{ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(RoomOf(deficit))} free there";
         var (_, others, full) = deficit.Takers;
-        if (others == 0 && full > 0) return $"nobody has room: all {full + 1} nodes that could take it are full";
-        return $"no room: the part takes {ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(_room)} are free";
+        if (others == 0 && full > 0) return $"no node has space: all {full + 1} nodes that could take it are full";
+        return $"no space: the part needs {ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(_room)} free";
     }
 
     private string? Gate(Urgency urgency)
     {
-        if (own.IsCloned) return "another node runs with this node's key";
-        if (own.InStartupQuiet) return "just started: first looks who is there";
+        if (own.IsCloned) return "another node is using this node's key";
+        if (own.InStartupQuiet) return "just started: still discovering peers";
         if (own.Health >= LocalHealth.Sick)
-            return "this machine is busy, or its network slow: copying is paused";
+            return "this machine is busy or its network is slow: copying is paused";
         return own.StormBreakerOpen && urgency > Urgency.U1
-            ? "many nodes vanished together: only urgent copies are made" : null;
+            ? "many nodes went offline together: only urgent copies are made" : null;
     }
 
     private PlanStep WaitOrTake(Deficit deficit)
@@ -135,28 +122,28 @@ internal sealed class TakeLoop(
         if (slot <= LastSlotWithRoomKept) _promisedToLevel += deficit.Bytes;
         if (now < confirmed)
             return Step(PlanAction.Wait, deficit, due - now,
-                $"waits {DurationText.FormatCompact(waits.ConfirmMs)} to be sure of it");
+                $"waiting {DurationText.FormatCompact(waits.ConfirmMs)} to confirm that a copy is needed");
         if (now < due) return Step(PlanAction.Wait, deficit, due - now, Turn(deficit.Takers));
         return TakeIfAllowed(deficit, slot, key);
     }
 
-    /// <summary>In turns, so that they are counted anew once there is nobody left to yield to.</summary>
+    /// <summary>Expressed in steps, so that the count restarts once there is no node left to yield to.</summary>
     private int StepsToYield(TakerCount takers, TakeWaits waits) =>
         (int)((takers.PassesToYield * _pace.PlanMs + waits.StepMs - 1) / waits.StepMs);
 
     private static string Turn(TakerCount takers)
     {
         if (takers.Rank == 0)
-            return takers.PassesToYield == 0 ? "first in the order, about to begin"
-                : "first in the order: room is short, so it looks first what the others fetch";
-        var share = takers.Share is { } full ? $", as {full.Words()}" : "";
-        return $"number {takers.Rank + 1} in the order{share}: acts when those before it do not";
+            return takers.PassesToYield == 0 ? "first in line, about to start"
+                : "first in line; space is scarce, so waiting to see what other nodes fetch";
+        var share = takers.Share is { } full ? $" because {full.Words()}" : "";
+        return $"number {takers.Rank + 1} in line{share}: starts if the nodes ahead do not";
     }
 
     private PlanStep TakeIfAllowed(Deficit deficit, int slot, (Hash256, int) key)
     {
         if (_room - _promised < deficit.Bytes)
-            return Step(PlanAction.Wait, deficit, _pace.PlanMs, "its room is kept for parts with fewer copies");
+            return Step(PlanAction.Wait, deficit, _pace.PlanMs, "free space is reserved for parts with fewer copies");
         if (!budget.TryOpen(deficit.Bytes, deficit.Urgency))
             return Step(PlanAction.Wait, deficit, _pace.PlanMs,
                 $"{Plural.Format(budget.Open, "other part", "other parts")} to fetch first");
@@ -169,9 +156,9 @@ internal sealed class TakeLoop(
     private static string Because(SliceTally tally)
     {
         var c = tally.Counts;
-        var struck = c.Struck == 0 ? "" : $", {c.Struck} of them silent since many others are";
-        return $"{Plural.Format(c.Durable, "copy", "copies")} of {c.Target}, {c.Recent} seen lately{struck}, "
-            + $"{c.Online} online, {c.Claims} on the way: {tally.Need} more wanted";
+        var struck = c.Struck == 0 ? "" : $" ({c.Struck} of them offline in a mass outage)";
+        return $"{Plural.Format(c.Durable, "copy", "copies")} of {c.Target}, {c.Recent} seen recently{struck}, " +
+            $"{c.Online} online, {c.Claims} in progress: {tally.Need} more needed";
     }
 
     private static PlanStep Step(PlanAction action, Deficit deficit, long dueInMs, string reason) => new(

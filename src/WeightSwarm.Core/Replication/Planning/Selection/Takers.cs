@@ -6,9 +6,9 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Finds this node's place among those that could take a slice: present, accepting, with room, not on probation, not
-/// holding, claiming or declining it, and in no failure domain that has a copy. Scores are made once for each group of
-/// slices and reused for its slices, so that a slice costs a few nanoseconds for each candidate.
+/// Ranks this node among the candidates for a slice: nodes that are present, accepting, have space, are not on
+/// probation, do not hold, claim or decline it, and share no failure domain with a replica. Scores are computed once
+/// per placement group, so a slice costs a few nanoseconds per candidate.
 /// </summary>
 internal sealed class Takers
 {
@@ -27,8 +27,8 @@ internal sealed class Takers
     public Takers(NodeIndex nodes, OwnSituation own)
     {
         _nodes = nodes;
-        // Nobody waits for the turn of those on probation: there may be thousands, and who they are costs them nothing.
-        // Nor for those who claim and do not fetch.
+        // Never wait for the turn of nodes on probation, which cost nothing to create by the thousand, or of nodes that
+        // claim without fetching.
         _candidates = Enumerable.Range(0, nodes.Count)
             .Where(n => n != nodes.Self && IsCandidate(n))
             .ToArray();
@@ -38,13 +38,14 @@ internal sealed class Takers
         _crowded = nodes.Crowds is { } crowds ? new CrowdedOrder(crowds, _candidates, _scores, _eligible, nodes.Self)
             : null;
         _ownDigest = Rendezvous.NodeDigest(nodes.View.Self);
-        // The weight that the others know, so that all agree on the order; its own only until it has a record.
+        // Use the published weight so that all nodes agree on the order, and the local one only until there is a
+        // record.
         _ownWeight = nodes.Self >= 0 ? nodes.Weights[nodes.Self] : Rendezvous.Weight(own.RoomBytes);
     }
 
     /// <summary>
-    /// Bytes that the others will surely take of the slices counted so far: each three quarters of its room, or all
-    /// that it could take where that is less.
+    /// Bytes of the slices counted so far that other nodes can be relied on to take: per node, three quarters of its
+    /// free space, or everything it is eligible for if that is less.
     /// </summary>
     public Int128 OthersUsableRoom
     {
@@ -56,16 +57,18 @@ internal sealed class Takers
         }
     }
 
-    /// <summary>What a node with so much room surely takes of so many bytes that it could take.</summary>
+    /// <summary>
+    /// Returns how many of the requested bytes a node with the given free space can be relied on to take.
+    /// </summary>
     public static Int128 Usable(long room, Int128 asked) => Int128.Min(asked, (Int128)room * 3 / 4);
 
-    /// <summary>This node's score in the group entered last.</summary>
+    /// <summary>This node's score in the current placement group.</summary>
     public ulong OwnScore { get; private set; }
 
-    /// <summary>The digest of the group entered last.</summary>
+    /// <summary>The digest of the current placement group.</summary>
     public ulong OrderDigest { get; private set; }
 
-    /// <summary>Turns to the group of a slice; must come before the other questions about it.</summary>
+    /// <summary>Selects a slice's placement group. Must be called before any query about the slice.</summary>
     public void Enter(Entry model, int slice)
     {
         _entered = model;
@@ -77,9 +80,7 @@ internal sealed class Takers
         OwnScore = Rendezvous.Score(OrderDigest, _ownDigest, _ownWeight);
     }
 
-    /// <summary>
-    /// Counts the candidates for the slice that was tallied last, which must be of the group entered.
-    /// </summary>
+    /// <summary>Counts the candidates for the last counted slice, which must be in the current group.</summary>
     public TakerCount Count(long bytes)
     {
         var count = Look(bytes);
@@ -89,7 +90,9 @@ internal sealed class Takers
         return count;
     }
 
-    /// <summary>The same for a slice that nobody is to take now: none of their room is spoken for.</summary>
+    /// <summary>
+    /// Counts the candidates like <see cref="Count"/>, without charging the slice to their free space.
+    /// </summary>
     public TakerCount Look(long bytes)
     {
         if (!_scored) ScoreAll();
@@ -113,11 +116,9 @@ internal sealed class Takers
     }
 
     /// <summary>
-    /// The first in the order of those that could take the slice that was tallied last, which must be of the group
-    /// entered, this node among them; -1 for none.
+    /// Returns the first eligible node, this one included, for the last counted slice, or -1. The slice must be in the
+    /// current group. <paramref name="rooms"/> is each node's remaining space, by node index.
     /// </summary>
-    /// <param name="bytes">What the slice takes.</param>
-    /// <param name="rooms">What each node has left, by its place in the index.</param>
     public int First(long bytes, long[] rooms)
     {
         if (!_scored) ScoreAll();
@@ -135,10 +136,10 @@ internal sealed class Takers
         }
     }
 
-    /// <summary>This node's jitter for a slice of the group entered.</summary>
+    /// <summary>Returns this node's jitter for a slice of the current group.</summary>
     public long Jitter(int slice, long boundMs) => Rendezvous.Jitter(OrderDigest, _ownDigest, slice, boundMs);
 
-    /// <summary>Whether others wait for its turn.</summary>
+    /// <summary>Whether other nodes wait for this node's turn.</summary>
     public bool IsCandidate(int node) =>
         _nodes.Room[node] >= 0 && !_nodes.OnProbation[node] && !_nodes.Nodes[node].BreaksClaims;
 

@@ -6,8 +6,8 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Core.Replication.Planning.Selection;
 
 /// <summary>
-/// Finds slices that want copies which no node will take, and says why in words for people. A node that is on probation
-/// may take one, and so counts as willing. Serves one view at one moment, and one thread.
+/// Finds slices that need replicas but that no node will take, and explains why. Nodes on probation count as willing.
+/// An instance is valid for one view at one time, and is not thread-safe.
 /// </summary>
 public sealed class Unwanted
 {
@@ -16,14 +16,14 @@ public sealed class Unwanted
     private readonly SliceCounter _counter;
     private readonly NodeIndex _nodes;
 
-    /// <summary>For many models of one view.</summary>
+    /// <summary>Creates an instance for a view.</summary>
     public Unwanted(SwarmView view, Instant now)
     {
         _counter = new SliceCounter(view, now);
         _nodes = _counter.Nodes;
     }
 
-    /// <summary>Why nobody takes a slice of the model, the first such; null when there is none.</summary>
+    /// <summary>Explains the model's first slice that no node will take, or returns null if there is none.</summary>
     public string? WhyNobody(ModelView model)
     {
         for (var slice = 0; slice < model.Entry.Slices; slice++)
@@ -32,8 +32,10 @@ public sealed class Unwanted
         return null;
     }
 
-    /// <summary>Why nobody takes a slice; null when it wants no copy, when some node may take it, and when there is
-    /// nothing to take it from.</summary>
+    /// <summary>
+    /// Explains why no node will take a slice. Returns null if it needs no replica, has no source, or some node can
+    /// take it.
+    /// </summary>
     public string? WhyNobody(ModelView model, int slice)
     {
         var tally = _counter.Tally(model, slice);
@@ -47,7 +49,7 @@ public sealed class Unwanted
         return found.Words();
     }
 
-    /// <summary>Whether some other node could take one more copy of a slice than there are, were it wanted.</summary>
+    /// <summary>Whether another node could take an additional replica of a slice if one were needed.</summary>
     public bool HasTaker(ModelView model, int slice)
     {
         _counter.Tally(model, slice);
@@ -58,13 +60,13 @@ public sealed class Unwanted
         return false;
     }
 
-    /// <summary>What each node that could be asked would answer.</summary>
+    /// <summary>Counts the reasons why nodes cannot take a slice.</summary>
     private sealed class Answers
     {
         private readonly SortedDictionary<string, int> _declined = new(StringComparer.Ordinal);
         private int _asked, _away, _closed, _sameDomain, _lendNothing, _full;
 
-        /// <summary>False for a node that would take it.</summary>
+        /// <summary>Records why a node cannot take the slice. Returns false if it can.</summary>
         public bool Note(NodeIndex nodes, int node, Entry model, long bytes)
         {
             _asked++;
@@ -80,15 +82,16 @@ public sealed class Unwanted
 
         public string Words()
         {
-            if (_asked == 0) return "every node that is known holds it or fetches it";
+            if (_asked == 0) return "every known node already holds it or is fetching it";
             var parts = new List<string>();
             if (_declined.Count > 0) parts.Add(Declined());
-            Add(parts, _full, "has no room", "have no room");
-            Add(parts, _lendNothing, "lends no space", "lend no space");
-            Add(parts, _sameDomain, "shares a home or provider with a copy", "share a home or provider with a copy");
-            Add(parts, _closed, "takes nothing new", "take nothing new");
-            Add(parts, _away, "is away", "are away");
-            return $"of {Plural.Format(_asked, "other node", "other nodes")} {string.Join(", ", parts)}";
+            Add(parts, _full, "is full", "are full");
+            Add(parts, _lendNothing, "donates no space", "donate no space");
+            Add(parts, _sameDomain, "shares an operator, site or subnet with a copy",
+                "share an operator, site or subnet with a copy");
+            Add(parts, _closed, "accepts no new parts", "accept no new parts");
+            Add(parts, _away, "is offline", "are offline");
+            return $"of {Plural.Format(_asked, "other node", "other nodes")}, {string.Join(", ", parts)}";
         }
 
         private void Decline(string words) => _declined[words] = _declined.GetValueOrDefault(words) + 1;
