@@ -6,16 +6,16 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Connects to a daemon's control socket.</summary>
 public static class ControlChannel
 {
-    // A .torrent of several terabytes has this size; the daemon is the caller's own, so a generous limit costs nothing.
+    // Large enough for the .torrent of a multi-terabyte model. The daemon is trusted, so a generous limit is safe.
     private const int MaxAnswerBytes = 256 * 1024 * 1024;
 
-    /// <summary>A channel whose every connection goes to the socket; the caller disposes it.</summary>
+    /// <summary>Opens a gRPC channel to the socket. The caller disposes it.</summary>
     /// <param name="socketPath">The socket's path, at most 107 bytes.</param>
     /// <exception cref="ArgumentOutOfRangeException">The path is longer than the system allows.</exception>
     public static GrpcChannel Open(string socketPath)
     {
         var endPoint = new UnixDomainSocketEndPoint(socketPath);
-        // The host of the address is sent to the daemon, which does not look at it.
+        // The host name is sent to the daemon, which ignores it.
         return GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
         {
             HttpHandler = HandlerOf(endPoint),
@@ -25,7 +25,7 @@ public static class ControlChannel
         });
     }
 
-    /// <summary>All that the web has and a socket of this machine has not is off: commands start sooner.</summary>
+    /// <summary>Disables the HTTP features that a local socket does not need, so that commands start faster.</summary>
     private static SocketsHttpHandler HandlerOf(UnixDomainSocketEndPoint endPoint) => new()
     {
         UseProxy = false,

@@ -8,8 +8,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Turns the expected ends of every verb into gRPC statuses with the CLI's exit code. Bugs stay exceptions: the client
-/// learns no more than that there was one.
+/// Converts expected command failures to gRPC statuses that carry the CLI's exit code. Bugs remain exceptions, of which
+/// the client gets no details.
 /// </summary>
 internal sealed class ControlErrors : Interceptor
 {

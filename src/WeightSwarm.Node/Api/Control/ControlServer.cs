@@ -7,10 +7,10 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>The control socket in the state folder, mode 0660: the owner and the owner's group may ask.</summary>
+/// <summary>Serves the control socket in the state folder. Mode 0660 gives access to the owner and group.</summary>
 internal sealed class ControlServer(StateFolder state, ControlService service) : WebServer("control")
 {
-    // Of a large torrent the .torrent is, too.
+    // Requests can contain a large .torrent.
     private const int MaxRequestBytes = 64 * 1024 * 1024;
     private const UnixFileMode Mode0660 =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite;

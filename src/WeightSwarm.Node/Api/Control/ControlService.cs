@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>What answers on the control socket. It only forwards: each group of verbs has a class of its own.</summary>
+/// <summary>The gRPC service on the control socket. Forwards each call to the handler for its command group.</summary>
 internal sealed class ControlService(
     StatusVerbs status, NetworkVerbs network, DonationVerbs donations, ModelVerbs models, HubVerbs hubs,
     RestoreVerbs restoring, VerifyVerbs verifying, HealthReader health, PlanVerbs planning, WhatIfVerbs whatIf,

@@ -6,12 +6,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Curators and proposals as the CLI gets them.</summary>
+/// <summary>Maps curators and proposals to control API replies.</summary>
 internal static class CurationReplies
 {
     private static readonly CuratorAccount _nothing = new(0, 0, 0);
 
-    /// <summary>The founder, then the curators in the charter's order.</summary>
+    /// <summary>Lists the founder, then the curators in the charter's order.</summary>
     public static IEnumerable<CuratorInfo> Curators(SwarmCore core, bool isFounder, Instant now)
     {
         var founder = new Core.Common.Identity.NodeId(core.Network.Hash);
@@ -42,7 +42,7 @@ internal static class CurationReplies
         }
     }
 
-    /// <summary>The live proposals of all nodes, then this node's offers that have none.</summary>
+    /// <summary>Lists the live proposals of all nodes, then this node's offers that have no proposal.</summary>
     public static IEnumerable<ProposalInfo> ListProposals(SwarmCore core, IReadOnlyList<Offer> offers)
     {
         var unlisted = offers.ToDictionary(offer => offer.Entry.ModelId);

@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>network curator add, remove and list; proposals; withdraw.</summary>
+/// <summary>Handles <c>network curator</c> (add, remove, list), <c>proposals</c> and <c>withdraw</c>.</summary>
 internal sealed class CurationVerbs(
     SwarmInbox inbox, Clock clock, NetworkService network, CatalogueService catalogue, CuratorService curators,
     ProposalService proposals, NodeStore store)
@@ -19,7 +19,8 @@ internal sealed class CurationVerbs(
     {
         if (request.Scope.Length > 256 || request.Scope.Any(char.IsControl))
             throw ControlException.Usage(
-                "bad-scope", $"--scope has {request.Scope.Length} characters; up to 256 printable ones are taken");
+                "bad-scope",
+                $"--scope has {request.Scope.Length} characters; it must be at most 256 printable characters");
         if (request.BudgetBytes > 1UL << 60 || request.TermS > 100UL * 366 * 86_400)
             throw ControlException.Usage("bad-limit", "a budget is at most 1 EiB, and a term at most 100 years");
         await curators.AddAsync(
@@ -48,7 +49,7 @@ internal sealed class CurationVerbs(
     {
         if (request.Reason.Length is 0 or > 256)
             throw ControlException.Usage(
-                "bad-reason", $"the reason has {request.Reason.Length} characters; 1 to 256 are taken");
+                "bad-reason", $"the reason has {request.Reason.Length} characters; it must have 1 to 256");
         await proposals.RefuseAsync(request.Model, request.Reason, cancellation);
         return await ProposalsAsync(cancellation);
     }

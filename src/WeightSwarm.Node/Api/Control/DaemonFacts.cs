@@ -6,15 +6,15 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Who this daemon is, since when it runs, and where it listens.</summary>
+/// <summary>The daemon's identity, start time and listening addresses.</summary>
 internal sealed class DaemonFacts(
     DaemonOptions options, StateFolder state, NodeKey key, Clock clock, GossipServer gossip, EngineHost engine,
     LocalWebPort web, Reach reach)
 {
-    /// <summary>When it started, in milliseconds since 1970 UTC.</summary>
+    /// <summary>Start time in Unix milliseconds.</summary>
     public long StartedMs { get; } = clock.Now.UnixMs;
 
-    /// <summary>A status reply with these facts alone.</summary>
+    /// <summary>Creates a status reply with only these fields set.</summary>
     public StatusReply Describe() => new()
     {
         NodeId = key.Id.ToString(),

@@ -19,7 +19,7 @@ public static class DiskRestoreHandler
         Action<string> warn, CancellationToken cancellation)
     {
         if (!Path.IsPathRooted(request.Folder))
-            throw ControlException.Usage("bad-path", $"'{request.Folder}' is not a folder to restore into");
+            throw ControlException.Usage("bad-path", $"'{request.Folder}' is not an absolute path to restore to");
         var globs = request.Files.Select(ParseGlob).ToImmutableArray();
         var restorer = DiskRestorer.Open(request.Model, disks, report, warn, cancellation);
         var result = new RestoreResult { Model = ModelReplies.Of(null, restorer.Entry), Folder = request.Folder };
@@ -44,14 +44,14 @@ public static class DiskRestoreHandler
         {
             throw new ControlException(
                 ControlExit.NoSpace, "no-space",
-                $"the volume of {request.Folder} is full; free some space, and run the same command to resume");
+                $"the volume of {request.Folder} is full; free some space and run the same command to resume");
         }
     }
 
     private static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.LongestPath
         ? new FileGlob(pattern)
         : throw ControlException.Usage(
-            "bad-glob", $"a glob has 1 to {ModelPath.LongestPath} characters; one has {pattern.Length}");
+            "bad-glob", $"a glob must have 1 to {ModelPath.LongestPath} characters, but one has {pattern.Length}");
 
     private static RestoredFile Describe(FileVerdict verdict) => new()
     {

@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Donations as the CLI gets them.</summary>
+/// <summary>Maps donations to control API replies.</summary>
 internal static class DonationReplies
 {
     public static DonationInfo Of(DonationStatus status, CustodyTable custody)

@@ -11,7 +11,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>donate, donations and drain: what the owner lends, and takes back.</summary>
+/// <summary>Handles <c>donate</c>, <c>donations</c> and <c>drain</c>.</summary>
 internal sealed class DonationVerbs(
     SwarmInbox inbox, Clock clock, NetworkService network, DonationLedger ledger, CustodyTable table, NodeStore store,
     FetchQueue custody, DiskTakeOver takeOver)
@@ -29,7 +29,7 @@ internal sealed class DonationVerbs(
         if (request.TakeOver && (bytes == 0 || request.DeadlineS > 0))
             throw ControlException.Usage(
                 "bad-take-over", "--take-over keeps all models in the folder: give a size above 0, and no --deadline");
-        // Custody must know which withdrawals came before this order.
+        // The replica manager must know which withdrawals preceded this request.
         if (bytes == 0) await custody.ReconcileAsync().WaitAsync(cancellation);
         List<string> warnings = [];
         var result = request.TakeOver ? await takeOver.RunAsync(bytes, request.Path, warnings, cancellation)
@@ -45,7 +45,8 @@ internal sealed class DonationVerbs(
                 reply.Notes.AddRange(await inbox.AskAsync(core => CompanyNotes.Of(core?.View), cancellation));
             return reply;
         }
-        // Whatever else seems to be wrong with a folder that the sandbox hides: too small, somebody's, no folder.
+        // A folder hidden by the sandbox causes misleading errors (too small, wrong owner, missing), so check that
+        // first.
         var isKnown = result.Outcome is DonateOutcome.Away or DonateOutcome.Overlaps
             or DonateOutcome.SmallerThanContents || result.Outcome == DonateOutcome.NotFound && !request.TakeOver;
         if (!isKnown && Path.IsPathRooted(request.Path) && sandbox.WhyNotWritable(request.Path) is { } barred)
@@ -63,26 +64,26 @@ internal sealed class DonationVerbs(
         if (request.Action == DrainAction.Start)
             network.Drain(new DrainOrder(known?.SinceMs ?? clock.Now.UnixMs, DeadlineIn(request.DeadlineS)));
         else if (request.Action == DrainAction.Cancel && known is not null) network.Drain(null);
-        // Asked for twice, it brings back what was on its way into the trash the first time.
+        // A second cancel restores the slices that were still moving to the trash during the first.
         var back = request.Action == DrainAction.Cancel ? await custody.EndDrainAsync().WaitAsync(cancellation) : 0;
         var reply = await DrainReplyAsync(cancellation);
         reply.SlicesBack = (uint)back;
         return reply;
     }
 
-    /// <summary>Every donation as it is now.</summary>
+    /// <summary>Lists the current state of every donation.</summary>
     public IEnumerable<DonationInfo> Look() => ledger.Look().Select(status =>
     {
         var donation = status.Donation with { DeadlineMs = store.Deadlines.ToUnixMs(status.Donation.DeadlineMs) };
         return DonationReplies.Of(status with { Donation = donation }, table);
     });
 
-    /// <summary>A part of what is free, in whole megabytes: a number that people can read.</summary>
+    /// <summary>Converts a share of the free space to bytes, rounded down to whole megabytes for readability.</summary>
     private long BytesOf(DonateRequest request)
     {
         if (request.Share > WholeShare)
             throw ControlException.Usage(
-                "bad-share", $"{request.Share} ten-thousandths are more than all that is free");
+                "bad-share", $"a share of {request.Share} ten-thousandths is more than all the free space");
         var free = ledger.FreeFor(request.Path);
         var bytes = (long)((Int128)free * request.Share / WholeShare) / Megabyte * Megabyte;
         // The contents of a folder that is taken over come on top of the share, since they are not free space.
@@ -95,8 +96,8 @@ internal sealed class DonationVerbs(
         if (bytes > 0) return bytes;
         var folder = request.Path.Length == 0 ? "the default folder" : request.Path;
         throw new ControlException(
-            ControlExit.NoSpace, "no-room", $"nothing can be donated in {folder}: its volume has no more free than " +
-            "the reserve and what is donated already. Make room there, or choose another disk");
+            ControlExit.NoSpace, "no-room", $"nothing can be donated in {folder}: all free space on its volume is " +
+            $"reserved or already donated. Free some space there, or choose another disk");
     }
 
     private async Task<DonationsReply> DonationsAsync(CancellationToken cancellation)
@@ -140,7 +141,7 @@ internal sealed class DonationVerbs(
     {
         if (seconds > LongestDeadlineS)
             throw ControlException.Usage(
-                "bad-deadline", $"a deadline in {seconds} seconds is over the limit of ten years");
+                "bad-deadline", $"a deadline of {seconds} seconds exceeds the limit of ten years");
         return seconds == 0 ? null : store.Deadlines.StartTimer() + (long)seconds * 1000;
     }
 }

@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Trial restores as the CLI gets them.</summary>
+/// <summary>Maps test restores to control API replies.</summary>
 internal static class DrillReplies
 {
     public static DrillInfo Of(RestoreDrillRecord record) => new()

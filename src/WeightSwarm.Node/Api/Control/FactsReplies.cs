@@ -3,20 +3,22 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>What is known of weights, as the CLI gets it.</summary>
+/// <summary>Maps facts about a model's weights to control API replies.</summary>
 internal static class FactsReplies
 {
-    /// <summary>Of what was just read.</summary>
+    /// <summary>Maps the facts from a fresh inspection.</summary>
     public static ModelFactsInfo Of(ModelFacts facts) => Of(facts.Facts, facts.MissingShards);
 
-    /// <summary>Of an entry; null where nobody looked. Which shards lack, the names of the others say.</summary>
+    /// <summary>
+    /// Maps an entry's facts; null if it was never inspected. Missing shards are inferred from the other file names.
+    /// </summary>
     public static ModelFactsInfo? Of(Core.Content.Models.Entry entry, IEnumerable<string> paths) =>
         entry.Facts is { } facts
         ? Of(facts, ShardSets.Of(paths.Where(path => FileForms.IsWeights(FileForms.Of(path, [])))).Missing
             .Concat(facts.Missing).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
         : null;
 
-    /// <summary>Which weight files a model lacks, as its entry says; null where none is known to.</summary>
+    /// <summary>Maps the weight files that an entry reports as missing; null if there are none.</summary>
     public static MissingFiles? MissingOf(Core.Content.Models.Entry entry)
     {
         if (entry.Facts is not { } facts || facts.ShardsPresent == facts.ShardsExpected) return null;

@@ -14,7 +14,7 @@ using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>find: where a model, a revision or a single file survives.</summary>
+/// <summary>Handles <c>find</c>, which searches the network for a model, a revision or a single file.</summary>
 internal sealed class FindVerbs(SwarmInbox inbox, FileFinder files, Clock clock)
 {
     private const string ByFile = "file";
@@ -22,7 +22,7 @@ internal sealed class FindVerbs(SwarmInbox inbox, FileFinder files, Clock clock)
     public async Task<FindReply> FindAsync(FindRequest request, CancellationToken cancellation)
     {
         if (request.Text.Length == 0 == (request.Sha256.Length == 0))
-            throw ControlException.Usage("bad-find", "give either a text or the SHA-256 of a file");
+            throw ControlException.Usage("bad-find", "give either a search text or the SHA-256 of a file");
         var entries = await inbox.AskAsync(
             core => ModelLookup.Known(core).Select(model => model.Entry).ToList(), cancellation);
         var named = CatalogueFind.Find(request.Text, entries, out var by);
@@ -37,7 +37,7 @@ internal sealed class FindVerbs(SwarmInbox inbox, FileFinder files, Clock clock)
 
     private static ImmutableArray<ManifestFile> NoFiles => [];
 
-    /// <summary>Null where the text can be neither a hash nor the name of a file.</summary>
+    /// <summary>Creates a file filter; null if the text is neither a hash nor a file name.</summary>
     private static Func<ManifestFile, bool>? WantedFile(FindRequest request)
     {
         var hash = request.Sha256.Length > 0 ? request.Sha256 : HashIn(request.Text);
@@ -48,19 +48,19 @@ internal sealed class FindVerbs(SwarmInbox inbox, FileFinder files, Clock clock)
             : null;
     }
 
-    // "sha256:…" and "sha256-…" are how other programs write one.
+    // Other programs write hashes as "sha256:…" or "sha256-…".
     private static string HashIn(string text) =>
         text.StartsWith("sha256", StringComparison.OrdinalIgnoreCase) && text.Length > 7 ? text[7..] : text;
 
     private static ControlException NotFound(FindRequest request, List<Entry> entries, int unread)
     {
         var what = request.Text.Length > 0 ? $"'{request.Text}'" : $"a file with the SHA-256 {request.Sha256}";
-        var more = unread == 0 ? "" : $"the lists of files of {unread} models could not be read now; ";
+        var more = unread == 0 ? "" : $"the file lists of {unread} models are currently unavailable; ";
         return new ControlException(
             ControlExit.NotFound, "not-found",
-            $"nobody in this network keeps {what}, as far as this node knows; {more}"
+            $"no node in this network has {what}, as far as this node knows; {more}"
                 + Nearness.Question(ModelSearch.Near(request.Text, entries))
-                + "if a hub or a disk still has it, `weightswarm add` keeps it from now on");
+                + "if it is still on Hugging Face or on a disk, preserve it with `weightswarm add`");
     }
 
     private Task<FindReply> ReplyAsync(

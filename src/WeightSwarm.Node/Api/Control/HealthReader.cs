@@ -17,17 +17,18 @@ using ModelHealth = WeightSwarm.Core.Replication.Planning.Counting.ModelHealth;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>health: how many copies every model has, how likely it is lost within a year, and what that rests
-/// on.</summary>
+/// <summary>
+/// Handles <c>health</c>: each model's replica count, its probability of loss within a year, and the basis for both.
+/// </summary>
 internal sealed class HealthReader(
     SwarmInbox inbox, Clock clock, DaemonFacts daemon, NodeStore store, DrillStore drills, HubJobs jobs)
 {
     private const string Basis =
-        "counted: the holder hashed every piece and signs that it holds it, and no audit of this node's says " +
-        "otherwise; verified: of these this node's own, and those of which random parts were proved lately to a node " +
-        "of another failure domain; claimed: the others";
+        "counted: the holder has hashed every piece and signed that it holds them, and no audit by this node " +
+        "contradicts that; verified: counted copies that are this node's own or recently passed an audit of random " +
+        "samples by a node in another failure domain; claimed: the other counted copies";
     private const string NoEstimate =
-        "not estimated: this network has the pace drill, and a repair that takes seconds says nothing about a year";
+        "not estimated: this network uses --pace drill, and repairs that take seconds say nothing about a year";
 
     public Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
     {

@@ -10,7 +10,7 @@ using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>add, of a model that a hub or a torrent has; and jobs.</summary>
+/// <summary>Handles <c>add</c> from a hub or a torrent, and <c>jobs</c>.</summary>
 internal sealed class HubVerbs(
     HubJobs jobs, CommitEntries entries, LateProof proofs, LocalWebPort web, SwarmInbox inbox, Clock clock)
 {
@@ -37,7 +37,7 @@ internal sealed class HubVerbs(
         return info;
     }
 
-    /// <summary>Returns when the model is added. The job goes on when the call is cancelled.</summary>
+    /// <summary>Returns once the model is added. Cancelling the call does not stop the job.</summary>
     public async Task AddAsync(
         AddRequest request, IServerStreamWriter<AddEvent> responseStream, CancellationToken cancellation)
     {
@@ -84,7 +84,7 @@ internal sealed class HubVerbs(
         var added = await inbox.AskNetworkAsync(
             core => AddReplies.Of(core, outcome, jobs.Fetching, clock.Now), cancellation);
         added.Notes.AddRange(notes);
-        // An earlier command may have started the job with another number.
+        // An earlier command may have started the job with a different number of copies.
         if (job.Stored.Copies != request.Copies)
             added.Notes.AddRange(
                 await inbox.AskNetworkAsync(core => GetCopiesNotes(core, request, outcome.Entry), cancellation));

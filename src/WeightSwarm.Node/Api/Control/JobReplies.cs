@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Jobs as the CLI gets them.</summary>
+/// <summary>Maps download jobs to control API replies.</summary>
 internal static class JobReplies
 {
     public static JobInfo Of(Job job)

@@ -9,7 +9,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>labels and labels set.</summary>
+/// <summary>Handles <c>labels</c> and <c>labels set</c>.</summary>
 internal sealed class LabelVerbs(SwarmInbox inbox, NodeStore store, NetworkService network)
 {
     private const int LongestLabel = 64;
@@ -60,7 +60,7 @@ internal sealed class LabelVerbs(SwarmInbox inbox, NodeStore store, NetworkServi
     {
         var country = text.Trim().ToUpperInvariant();
         return country.Length == 0 || RecordBodies.IsCountry(country) ? country
-            : throw ControlException.Usage("bad-label", "--country takes the two letters of ISO 3166-1, such as DE");
+            : throw ControlException.Usage("bad-label", "--country takes a two-letter ISO 3166-1 code, such as DE");
     }
 
     private static string ReadLabel(string text, string name)
@@ -71,7 +71,7 @@ internal sealed class LabelVerbs(SwarmInbox inbox, NodeStore store, NetworkServi
                 "bad-label", $"--{name} has {label.Length} characters; at most {LongestLabel} are accepted");
         if (label.Any(c => char.IsControl(c) || char.GetUnicodeCategory(c) is UnicodeCategory.Format))
             throw ControlException.Usage(
-                "bad-label", $"--{name} has characters that cannot be printed; leave them out");
+                "bad-label", $"--{name} contains unprintable characters; remove them");
         return label;
     }
 }

@@ -6,10 +6,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>How much the copies on this node mean to their models.</summary>
+/// <summary>Reports for how many models this node holds one of the last replicas.</summary>
 internal static class LastCopyReplies
 {
-    /// <summary>Counts the models of which a slice that is here has no other copy, or just one.</summary>
+    /// <summary>
+    /// Counts the models with a local slice that has no other replica, and those with at most one other.
+    /// </summary>
     public static void AddTo(
         StatusReply reply, SwarmView view, IReadOnlyDictionary<Hash256, SliceSet> held, Instant now)
     {

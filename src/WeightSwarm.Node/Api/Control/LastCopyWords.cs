@@ -2,10 +2,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>For how many of its models a node has one of the last copies, in words for its owner.</summary>
+/// <summary>Tells the owner for how many models this node holds one of the last copies.</summary>
 public static class LastCopyWords
 {
-    /// <summary>"Yours is the last copy of 2 of them."; empty where others have enough.</summary>
+    /// <summary>
+    /// Formats a sentence such as "Yours is the last copy of 2 of them."; empty if there are enough other copies.
+    /// </summary>
     public static string Of(StatusReply reply)
     {
         var (models, only, last) = (reply.ModelsHeld, reply.ModelsOnlyHere, reply.ModelsLastCopies);
