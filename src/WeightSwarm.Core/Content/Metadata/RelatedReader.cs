@@ -5,16 +5,16 @@ using WeightSwarm.Core.Content.Formats;
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// Finds out which other models a model needs to run, and which it was made from, by its card and its settings. An
-/// adapter needs its base; settings may name a tokenizer, an encoder or code of another repository.
+/// Determines from a model's card and config files which other models it requires and which it was derived from. An
+/// adapter requires its base model; configs may name another repository's tokenizer, encoder or code.
 /// </summary>
-/// <param name="name">ORG/MODEL, which is no other model.</param>
-/// <param name="paths">All of its files.</param>
+/// <param name="name">The model's own ORG/MODEL name, which is excluded from the result.</param>
+/// <param name="paths">The paths of all its files.</param>
 public sealed class RelatedReader(string name, IReadOnlyCollection<string> paths)
 {
-    /// <summary>The largest file of settings that is read, bytes.</summary>
+    /// <summary>Maximum size of a config file that is read, in bytes.</summary>
     public const int MaxBytes = 4 << 20;
-    /// <summary>The most files of settings that are read.</summary>
+    /// <summary>Maximum number of config files read.</summary>
     public const int MaxFiles = 16;
 
     private const string BaseModel = "base-model", Tokenizer = "tokenizer", Pipeline = "config.yaml";
@@ -25,7 +25,7 @@ public sealed class RelatedReader(string name, IReadOnlyCollection<string> paths
         "processor_config.json", "tokenizer_config.json",
     ];
 
-    /// <summary>Keys of config.json under which another repository is named, and the part that it supplies.</summary>
+    /// <summary>Keys of config.json that name another repository, with the component it supplies.</summary>
     private static readonly (string Key, string Part)[] _keys =
     [
         ("mm_vision_tower", "vision-encoder"), ("vision_tower", "vision-encoder"),
@@ -44,11 +44,11 @@ public sealed class RelatedReader(string name, IReadOnlyCollection<string> paths
     private bool _isBeside;
     private bool _isCausal;
 
-    /// <summary>Which files are worth reading, the most telling first.</summary>
+    /// <summary>The config files to read, shallowest first.</summary>
     public IEnumerable<string> Wanted => paths.Where(path => path == Pipeline || _settings.Contains(NameOf(path)))
         .OrderBy(path => path.Count(c => c == '/')).ThenBy(path => path, StringComparer.Ordinal).Take(MaxFiles);
 
-    /// <summary>A GGUF file whose header is worth reading; null where there is none.</summary>
+    /// <summary>The GGUF file whose header should be read, or null.</summary>
     public string? Header => paths.Where(path => path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase))
         .Order(StringComparer.Ordinal).FirstOrDefault();
 
@@ -61,7 +61,7 @@ public sealed class RelatedReader(string name, IReadOnlyCollection<string> paths
         || file is "merges.txt" or "tekken.json" || file.EndsWith(".model", StringComparison.Ordinal)
         || file.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Takes a file of settings; what is not what its name says, or too large, says nothing.</summary>
+    /// <summary>Reads a config file. Malformed or oversized files are ignored.</summary>
     public void Read(string path, ReadOnlyMemory<byte> content)
     {
         if (content.Length > MaxBytes) return;
@@ -77,11 +77,11 @@ public sealed class RelatedReader(string name, IReadOnlyCollection<string> paths
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            // It is no JSON, or a key has half a character: whoever looks at the file itself says what is wrong.
+            // Invalid JSON or an unpaired surrogate in a key. File inspection reports that separately.
         }
     }
 
-    /// <summary>Takes the header of a GGUF file.</summary>
+    /// <summary>Reads a parsed GGUF header.</summary>
     public void Read(GgufParser header)
     {
         _isBeside |= header.IsAdapter;
@@ -90,14 +90,13 @@ public sealed class RelatedReader(string name, IReadOnlyCollection<string> paths
             else _mentions.Make(model);
     }
 
-    /// <summary>What all of it comes to.</summary>
-    /// <param name="card">Null where there is none.</param>
+    /// <summary>Combines everything read with the model card, if there is one.</summary>
     public RelatedModels Result(ModelCard? card)
     {
         var bases = card?.BaseModels ?? [];
         var isAdapter = _isBeside || card is not null && IsAdapter(card);
         foreach (var model in bases)
-            // The settings go first: they are what programs load it by.
+            // Config files take precedence over the card, because loaders use them.
             if (isAdapter && !_mentions.Has(BaseModel)) _mentions.Need(model, BaseModel);
             else _mentions.Make(model);
         if (_isCausal && !isAdapter && !HasTokenizer && !_mentions.Has(Tokenizer) && bases is [var only])
@@ -114,7 +113,7 @@ public sealed class RelatedReader(string name, IReadOnlyCollection<string> paths
         else if (path == "config.json") Config(root);
     }
 
-    /// <summary>A pipeline of pyannote.audio names the models that it is put together from, one on each line.</summary>
+    /// <summary>Reads a pyannote.audio pipeline, which lists its component models one per line.</summary>
     private void Speech(string yaml)
     {
         if (!yaml.Contains("pyannote", StringComparison.Ordinal)) return;
@@ -133,14 +132,14 @@ public sealed class RelatedReader(string name, IReadOnlyCollection<string> paths
     private void Adapter(JsonElement root)
     {
         var model = Text(root, "base_model_name_or_path");
-        // Where the adapter was merged into the weights, its settings are only left over.
+        // If the adapter was merged into the weights, its config is only a leftover.
         if (IsWhole) _mentions.Make(model);
         else _mentions.Need(model, BaseModel);
     }
 
     private void Config(JsonElement root)
     {
-        // These steer another model, and are none alone.
+        // These classes condition another model and cannot run alone.
         _isBeside |= Text(root, "_class_name") is var kind && (kind.Contains("ControlNet", StringComparison.Ordinal)
             || kind.EndsWith("Adapter", StringComparison.Ordinal));
         _isCausal = root.TryGetProperty("architectures", out var all) && all.ValueKind == JsonValueKind.Array
@@ -149,7 +148,7 @@ public sealed class RelatedReader(string name, IReadOnlyCollection<string> paths
         if (!HasTokenizer)
             foreach (var key in _tokenizerKeys)
                 _mentions.Need(Text(root, key), Tokenizer);
-        // A draft model guesses ahead for the one that it was trained for.
+        // A draft model for speculative decoding requires the model it was trained for.
         if (root.TryGetProperty("speculators_config", out var draft) && draft.ValueKind == JsonValueKind.Object
             && draft.TryGetProperty("verifier", out var verifier))
             _mentions.Need(Text(verifier, "name_or_path"), "target-model");
@@ -168,7 +167,7 @@ public sealed class RelatedReader(string name, IReadOnlyCollection<string> paths
         }
     }
 
-    /// <summary>"ORG/MODEL--module.Class" is a class in the code of another repository, wherever it stands.</summary>
+    /// <summary>Finds "ORG/MODEL--module.Class" references to another repository's code, at any depth.</summary>
     private void Code(JsonElement element)
     {
         if (element.ValueKind == JsonValueKind.Object)
@@ -195,7 +194,7 @@ public sealed class RelatedReader(string name, IReadOnlyCollection<string> paths
         }
         catch (InvalidOperationException)
         {
-            // Half a character.
+            // The string contains an unpaired surrogate.
             return "";
         }
     }

@@ -4,8 +4,7 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// Reads names of models on a hub from where programs write either such a name or a path on the disk of whoever made
-/// the model.
+/// Extracts Hugging Face model names from config values that may hold either a name or a path on the author's disk.
 /// </summary>
 internal static class RepositoryName
 {
@@ -17,7 +16,7 @@ internal static class RepositoryName
         "https://huggingface.co/", "http://huggingface.co/", "https://www.huggingface.co/", "https://hf.co/", "hf:",
     ];
 
-    // In front of a slash these are folders, and no organisations.
+    // Common folder names, which are not treated as organisations.
     private static readonly string[] _folders =
     [
         "base", "base_model", "base_models", "cache", "checkpoint", "checkpoints", "ckpt", "ckpts", "content", "data",
@@ -26,12 +25,12 @@ internal static class RepositoryName
         "saved_models", "saves", "tmp", "train", "weights", "work", "workspace",
     ];
 
-    /// <summary>ORG/MODEL; null for a path, and for whatever else is no name.</summary>
+    /// <summary>Returns ORG/MODEL, or null for a local path or any other text.</summary>
     public static string? Of(string text)
     {
         text = text.Trim();
         if (text.Length is 0 or > LongestText) return null;
-        // A hub's cache says in its paths what lies in it.
+        // A path into a Hugging Face cache contains the model's name.
         if (text.Split('/', '\\').FirstOrDefault(part => part.StartsWith(CachePrefix, StringComparison.Ordinal)) is
             { } cached) text = cached;
         else if (!IsOnHub(text) && (text[0] is '/' or '.' or '~' || text.AsSpan().IndexOfAny('\\', ':') >= 0))

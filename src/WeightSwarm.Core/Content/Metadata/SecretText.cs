@@ -1,23 +1,26 @@
 namespace WeightSwarm.Core.Content.Metadata;
 
 /// <summary>
-/// Finds access tokens and private keys in the bytes of a small file by their fixed forms. Zero bytes are passed over,
-/// so that text in UTF-16, as Windows writes it, is read as well.
+/// Scans a small file for access tokens and private keys in known formats. Zero bytes are skipped, so UTF-16 text as
+/// written by Windows is scanned too.
 /// </summary>
 public static class SecretText
 {
-    /// <summary>Files up to this size, bytes, are worth a search: a larger one is hardly a text with a token.</summary>
+    /// <summary>
+    /// Maximum size of a file worth scanning, in bytes. Larger files are unlikely to be text with a token.
+    /// </summary>
     public const int MaxSearchedBytes = 4 << 20;
 
     private const int ShortestToken = 30;
 
-    /// <summary>What was found, in words that follow the file's name; null for nothing.</summary>
+    /// <summary>Returns a phrase to append to the file's name if a secret is found, otherwise null.</summary>
     public static string? Find(ReadOnlySpan<byte> content)
     {
         if (content.Contains((byte)0)) content = WithoutZeros(content);
-        if (HasToken(content, "hf_"u8) || HasToken(content, "api_org_"u8)) return "holds an access token of a hub";
-        if (HasToken(content, "ghp_"u8) || HasToken(content, "github_pat_"u8)) return "holds an access token of GitHub";
-        return HasPrivateKey(content) ? "holds a private key" : null;
+        if (HasToken(content, "hf_"u8) || HasToken(content, "api_org_"u8))
+            return "contains a Hugging Face access token";
+        if (HasToken(content, "ghp_"u8) || HasToken(content, "github_pat_"u8)) return "contains a GitHub access token";
+        return HasPrivateKey(content) ? "contains a private key" : null;
     }
 
     private static bool HasToken(ReadOnlySpan<byte> text, ReadOnlySpan<byte> prefix)
@@ -41,13 +44,13 @@ public static class SecretText
         while (text.IndexOf("-----BEGIN "u8) is var at and >= 0)
         {
             text = text[(at + 11)..];
-            // "-----BEGIN OPENSSH PRIVATE KEY-----": one line.
+            // Look only as far as one line, such as "-----BEGIN OPENSSH PRIVATE KEY-----".
             if (text[..Math.Min(text.Length, 60)].IndexOf("PRIVATE KEY"u8) >= 0) return true;
         }
         return false;
     }
 
-    /// <summary>"hf_xxxxxxxx": what documentation writes for a token.</summary>
+    /// <summary>Matches documentation placeholders such as "hf_xxxxxxxx".</summary>
     private static bool IsPlaceholder(ReadOnlySpan<byte> token) => token.IndexOfAnyExcept((byte)'x', (byte)'X') < 0;
 
     private static bool IsWord(byte b) => char.IsAsciiLetterOrDigit((char)b) || b == '_';

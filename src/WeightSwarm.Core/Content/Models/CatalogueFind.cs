@@ -4,27 +4,27 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>What of an entry is what somebody looks for.</summary>
+/// <summary>The way in which an entry matched a search.</summary>
 public enum FoundBy
 {
     /// <summary>Its name or its info-hash.</summary>
     Name,
-    /// <summary>The commit or other name of its revision.</summary>
+    /// <summary>Its commit or other revision name.</summary>
     Revision,
-    /// <summary>Its name, where another revision was asked for.</summary>
+    /// <summary>Its name, although a different revision was requested.</summary>
     OtherRevision,
-    /// <summary>Where it came from.</summary>
+    /// <summary>Its source or origin address.</summary>
     Source,
-    /// <summary>All words of the text stand in its name.</summary>
+    /// <summary>Its name contains every word of the query.</summary>
     Words,
-    /// <summary>It was made from the model that is looked for, or needs it to run.</summary>
+    /// <summary>It is derived from the requested model, or requires it.</summary>
     Relative,
 }
 
 /// <summary>
-/// Finds what is left of a model of which people know only something: a name that it had, a commit, or the address of a
-/// page that is gone. Where <see cref="ModelSearch"/> tells which single entry a command means, this gives all that may
-/// help, withdrawn entries too.
+/// Searches the catalogue from partial knowledge: a former name, a commit or a dead URL. Unlike
+/// <see cref="ModelSearch"/>, which resolves a command's argument to one entry, it returns every entry that may help,
+/// including withdrawn ones.
 /// </summary>
 public static class CatalogueFind
 {
@@ -33,10 +33,10 @@ public static class CatalogueFind
 
     private static readonly char[] _separators = ['/', '-', '_', '.', ' ', ':', '@'];
 
-    /// <summary>The entries that answer best, all for the same reason; empty when none does.</summary>
+    /// <summary>Returns the entries with the best kind of match, or none.</summary>
     /// <param name="text">A name, a commit, an info-hash, a magnet link or an address.</param>
     /// <param name="entries">The catalogue.</param>
-    /// <param name="by">Why they were found.</param>
+    /// <param name="by">How they matched.</param>
     public static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries, out FoundBy by)
     {
         text = HashOf(text.Trim());
@@ -49,7 +49,7 @@ public static class CatalogueFind
         return [];
     }
 
-    /// <summary>Of a magnet link its info-hash; any other text as it is.</summary>
+    /// <summary>Returns a magnet link's info-hash, or any other text unchanged.</summary>
     private static string HashOf(string text)
     {
         const string Multihash = "1220";
@@ -78,8 +78,7 @@ public static class CatalogueFind
     private static bool CameFrom(Entry entry, string name) =>
         name.Contains('/', StringComparison.Ordinal) && (Names(entry.Source, name) || Names(entry.Origin, name));
 
-    /// <summary>Whether an address leads to a model of this name, and not to one whose name only begins like it.
-    /// </summary>
+    /// <summary>Whether an address refers to exactly this model name, not just one that starts with it.</summary>
     private static bool Names(string address, string name) =>
         ModelAddress.Of(address).Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 

@@ -4,7 +4,7 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>An entry with what its record says beside it.</summary>
+/// <summary>A catalogue entry with its record's metadata.</summary>
 /// <param name="Author">The curator or the founder.</param>
 /// <param name="Entry">The entry.</param>
 /// <param name="Dates">When it was added and last changed, by the author's clock.</param>
@@ -14,29 +14,28 @@ public sealed record CuratedEntry(NodeId Author, Entry Entry, EntryDates Dates)
     public bool IsInherited { get; init; }
 }
 
-/// <summary>What one curator has added.</summary>
+/// <summary>A curator's usage of its budget.</summary>
 /// <param name="Entries">Active entries within the budget.</param>
-/// <param name="Bytes">Theirs together.</param>
-/// <param name="Over">Active entries over the budget: nobody cares for them.</param>
+/// <param name="Bytes">Their total size.</param>
+/// <param name="Over">Active entries over the budget, which are not replicated.</param>
 public sealed record CuratorAccount(int Entries, long Bytes, int Over);
 
 /// <summary>
-/// Which entries count, seeing what each curator may add: in the order of their numbers, while their bytes together
-/// stay within the budget. Every node that has the same records comes to the same answer; a key that was stolen cannot
-/// ask the network for more than its owner was trusted with.
+/// Applies curators' budgets: entries count, in sequence order, as long as their total size fits. Nodes with the same
+/// records reach the same result, and a stolen key cannot demand more storage than its owner could.
 /// </summary>
 public sealed class Curation
 {
     private readonly SortedSet<(NodeId Author, Hash256 Model)> _over = [];
     private readonly SortedDictionary<NodeId, CuratorAccount> _accounts = [];
 
-    /// <summary>By author; of all who have an active entry.</summary>
+    /// <summary>The account of each author with an active entry.</summary>
     public IReadOnlyDictionary<NodeId, CuratorAccount> Accounts => _accounts;
 
     /// <summary>Whether an author's active entry is within its budget.</summary>
     public bool Counts(CuratedEntry entry) => !_over.Contains((entry.Author, entry.Entry.ModelId));
 
-    /// <summary>Of all entries under a charter.</summary>
+    /// <summary>Applies a charter's budgets to all entries.</summary>
     public static Curation Of(Charter? charter, IEnumerable<CuratedEntry> entries)
     {
         var curation = new Curation();

@@ -1,9 +1,9 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>Decides what the founder signs in place of the entries of a curator who is removed.</summary>
+/// <summary>Decides what the founder signs in place of a removed curator's entries.</summary>
 public static class CuratorHandover
 {
-    /// <summary>The entry or withdrawal to take over; null if the curator's entry is dropped.</summary>
+    /// <summary>Returns the entry or withdrawal to take over, or null if the curator's entry is dropped.</summary>
     /// <param name="entry">The curator's entry.</param>
     /// <param name="isWithinBudget">False if the entry never counted; taking it over would bypass the budget.</param>
     /// <param name="sinceMs">When the key was stolen, Unix milliseconds; 0 if it was not.</param>
@@ -13,7 +13,7 @@ public static class CuratorHandover
         if (sinceMs == 0 || entry.Dates.ChangedMs < sinceMs) return entry.Entry;
         // A withdrawal written by version 0.1 has no date of addition, so every late withdrawal is undone.
         if (!entry.Entry.Active) return entry.Entry with { Active = true };
-        // The thief may have lowered the copies of a model that was added in time.
+        // The thief may have lowered the copy count of a model added before the theft.
         return entry.Dates.AddedMs < sinceMs ? entry.Entry with { Copies = 0 } : null;
     }
 }

@@ -4,39 +4,41 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// Models that a volunteer does not take. Everything that is given must apply to a model for it to be declined; a rule
-/// with nothing given declines none, so that one of a later version, of which this one knows no word, does no harm.
+/// A rule for models that a volunteer declines to store. All conditions that are set must match. An empty rule matches
+/// nothing, so a newer version's rule with only unknown conditions is harmless.
 /// </summary>
 public sealed record DeclineRule
 {
-    /// <summary>Most rules of one node.</summary>
+    /// <summary>Maximum number of rules per node.</summary>
     public const int Most = 32;
-    /// <summary>Most bytes of all rules of one node, as they are written.</summary>
+    /// <summary>Maximum serialised size of all of a node's rules.</summary>
     public const int MaxBytes = 8 << 10;
-    /// <summary>Longest licence pattern, characters.</summary>
+    /// <summary>Maximum length of a licence pattern, in characters.</summary>
     public const int LongestLicence = 64;
-    /// <summary>Longest name pattern, characters.</summary>
+    /// <summary>Maximum length of a name pattern, in characters.</summary>
     public const int LongestName = 96;
-    /// <summary>Longest hazard label, characters.</summary>
+    /// <summary>Maximum length of a hazard label, in characters.</summary>
     public const int LongestHazard = 32;
-    /// <summary>Longest reason, characters.</summary>
+    /// <summary>Maximum length of a reason, in characters.</summary>
     public const int LongestReason = 128;
 
-    /// <summary>Pattern over SPDX identifiers with <c>*</c> and <c>?</c>; empty: not given.</summary>
+    /// <summary>A pattern over SPDX identifiers with <c>*</c> and <c>?</c>; empty if unset.</summary>
     public string Licence { get; init; } = "";
-    /// <summary>Models with more file bytes than that; 0: not given.</summary>
+    /// <summary>Matches models with more file bytes than this; 0 if unset.</summary>
     public long LargerThan { get; init; }
-    /// <summary>Pattern over ORG/MODEL, a <see cref="FileGlob"/>; empty: not given.</summary>
+    /// <summary>A <see cref="FileGlob"/> pattern over ORG/MODEL; empty if unset.</summary>
     public string Name { get; init; } = "";
-    /// <summary>One of <see cref="Formats.HazardLabels"/>; empty: not given.</summary>
+    /// <summary>One of <see cref="Formats.HazardLabels"/>; empty if unset.</summary>
     public string Hazard { get; init; } = "";
-    /// <summary>For people; may be empty.</summary>
+    /// <summary>The owner's explanation, for display; may be empty.</summary>
     public string Reason { get; init; } = "";
 
-    /// <summary>Whether nothing is given.</summary>
+    /// <summary>Whether no condition is set.</summary>
     public bool IsEmpty => Licence.Length == 0 && LargerThan == 0 && Name.Length == 0 && Hazard.Length == 0;
 
-    /// <summary>Such as "licence CC-BY-NC-* and larger than 10.0 GB"; empty for an empty rule.</summary>
+    /// <summary>
+    /// Describes the conditions: "licence CC-BY-NC-* and larger than 10.0 GB". Empty if there are none.
+    /// </summary>
     public string Words()
     {
         var parts = new List<string>(4);
@@ -47,6 +49,6 @@ public sealed record DeclineRule
         return string.Join(" and ", parts);
     }
 
-    /// <summary>The same with the owner's reason: "licence CC-BY-NC-*: no such weights here".</summary>
+    /// <summary>Describes the conditions and the reason: "licence CC-BY-NC-*: no such weights here".</summary>
     public string WordsWithReason() => Reason.Length == 0 ? Words() : $"{Words()}: {Reason}";
 }

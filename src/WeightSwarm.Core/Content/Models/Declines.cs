@@ -3,13 +3,13 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>The rules by which one node declines models, made ready to be asked of many. Immutable.</summary>
+/// <summary>A node's decline rules, precompiled for matching many models. Immutable.</summary>
 public sealed class Declines
 {
     private readonly FileGlob?[] _names;
     private readonly string[] _licences;
 
-    /// <param name="rules">In the order in which they are asked.</param>
+    /// <param name="rules">The rules, in evaluation order.</param>
     public Declines(ImmutableArray<DeclineRule> rules)
     {
         Rules = rules;
@@ -17,7 +17,7 @@ public sealed class Declines
         _licences = [.. rules.Select(r => AsciiCase.Lower(r.Licence))];
     }
 
-    /// <summary>Nothing is declined.</summary>
+    /// <summary>The empty rule set.</summary>
     public static Declines None { get; } = new([]);
 
     /// <summary>The rules.</summary>
@@ -26,7 +26,7 @@ public sealed class Declines
     /// <summary>Whether there are no rules.</summary>
     public bool IsNone => Rules.IsEmpty;
 
-    /// <summary>The first rule that declines a model, or null. The same in every view.</summary>
+    /// <summary>Returns the first rule that declines a model, or null. Every node gets the same result.</summary>
     public DeclineRule? RuleAgainst(DeclineSubject model)
     {
         for (var i = 0; i < Rules.Length; i++)
@@ -48,7 +48,7 @@ public sealed class Declines
     }
 }
 
-/// <summary>What rules look at in a model, worked out once.</summary>
+/// <summary>The model properties that decline rules test, computed once.</summary>
 public sealed class DeclineSubject
 {
     /// <param name="model">The model.</param>

@@ -3,16 +3,17 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>The entry that speaks for a model of which several curators may have written one.</summary>
-/// <param name="Entry">The founder's, or that of the smallest key; with the most copies that anybody wants.</param>
+/// <summary>The effective entry for a model that several curators may have catalogued.</summary>
+/// <param name="Entry">The founder's entry, or else that of the smallest key with the highest requested copy
+/// count.</param>
 /// <param name="Author">The author of that entry.</param>
-/// <param name="ChangedMs">When one of them was last changed, Unix milliseconds.</param>
-/// <param name="AddedMs">When the model was first catalogued, Unix milliseconds.</param>
+/// <param name="ChangedMs">Time of the latest change to any of the entries, in Unix milliseconds.</param>
+/// <param name="AddedMs">Time the model was first catalogued, in Unix milliseconds.</param>
 internal sealed record EntryChoice(Entry Entry, NodeId Author, long ChangedMs, long AddedMs)
 {
     /// <summary>
-    /// The choice; null when nobody wants the model preserved. The founder's word is the last, be it a withdrawal; a
-    /// curator withdraws its own entry and no other's.
+    /// Selects the effective entry, or returns null if no active entry counts. The founder's entry or withdrawal
+    /// overrides all others; a curator can withdraw only its own entry.
     /// </summary>
     public static EntryChoice? Of(IReadOnlyCollection<CuratedEntry> entries, NodeId founder, Curation curation)
     {
@@ -22,7 +23,7 @@ internal sealed record EntryChoice(Entry Entry, NodeId Author, long ChangedMs, l
         if (active.IsEmpty) return null;
         var (changed, added) = (entries.Max(e => e.Dates.ChangedMs), active.Min(e => e.Dates.AddedMs));
         if (own is not null) return new EntryChoice(own.Entry, founder, changed, added);
-        // 0 is the policy's number, which no curator can lower, either.
+        // 0 means the policy's copy count, which no curator can lower either.
         var copies = active.Any(e => e.Entry.Copies == 0) ? 0 : active.Max(e => e.Entry.Copies);
         return new EntryChoice(active[0].Entry with { Copies = copies }, active[0].Author, changed, added);
     }

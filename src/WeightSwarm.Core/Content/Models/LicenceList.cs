@@ -1,8 +1,8 @@
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// The identifiers of the SPDX licence list (spdx.org/licenses, CC0), and names for the licences of weights that are
-/// not on it, in their usual spelling.
+/// The identifiers of the SPDX licence list (spdx.org/licenses, CC0), and canonical names for model licences that are
+/// not on it.
 /// </summary>
 internal static class LicenceList
 {
@@ -99,7 +99,7 @@ internal static class LicenceList
         ZPL-1.1 ZPL-2.0 ZPL-2.1
         """;
 
-    /// <summary>What may stand behind WITH.</summary>
+    /// <summary>Exception identifiers, which may follow WITH.</summary>
     public const string Exceptions =
         """
         389-exception Asterisk-exception Autoconf-exception-2.0 Autoconf-exception-3.0 Autoconf-exception-generic
@@ -119,7 +119,7 @@ internal static class LicenceList
         x11vnc-openssl-exception
         """;
 
-    /// <summary>Licences of weights without an SPDX identifier, as LicenseRef-.</summary>
+    /// <summary>LicenseRef- names for model licences that have no SPDX identifier.</summary>
     public const string WeightLicences =
         """
         LicenseRef-apple-amlr LicenseRef-apple-ascl LicenseRef-bigcode-openrail-m

@@ -6,14 +6,14 @@ using WeightSwarm.Core.Common.Names;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// Reads licences as hubs and people write them: "apache-2.0", "Apache License, Version 2.0", "CC BY-NC 4.0", "GPLv3",
-/// "openrail++". What says exactly which licence is meant is taken; else the nearest identifiers are named.
+/// Parses informal licence names such as "apache-2.0", "Apache License, Version 2.0", "CC BY-NC 4.0", "GPLv3" and
+/// "openrail++". Accepts unambiguous names and suggests the closest identifiers for others.
 /// </summary>
 public static partial class LicenceSpellings
 {
     /// <summary>
-    /// The identifiers of the Hugging Face hub that neither SPDX nor <see cref="LicenceList.WeightLicences"/> spells
-    /// the same way. Those that name a family, such as "bsd", keep their own name: no member of it may be assumed.
+    /// Hugging Face identifiers that differ from both SPDX and <see cref="LicenceList.WeightLicences"/>. Family names
+    /// such as "bsd" keep their own name, because no specific member can be assumed.
     /// </summary>
     private const string OfHubs =
         """
@@ -25,7 +25,7 @@ public static partial class LicenceSpellings
         unknown=LicenseRef-unknown other=LicenseRef-other
         """;
 
-    // Other names for one licence, in the form that Key gives.
+    // Common aliases, in normalised key form.
     private const string OfPeople =
         """
         expat=MIT mit-x-11=MIT cc-0=CC0-1.0 cc-zero=CC0-1.0 cc-zero-1=CC0-1.0
@@ -39,7 +39,7 @@ public static partial class LicenceSpellings
         creativeml-openrail-plus-plus-m=LicenseRef-openrail-plus-plus tongyi-qwen=LicenseRef-tongyi-qianwen
         """;
 
-    // Longest first: each phrase stands for the first part of an identifier.
+    // Phrases and their abbreviations in identifiers, longest first.
     private static readonly (string Phrase, string Short)[] _phrases =
     [
         ("gnu affero general public", "agpl"), ("gnu lesser general public", "lgpl"), ("gnu general public", "gpl"),
@@ -59,7 +59,7 @@ public static partial class LicenceSpellings
         "software", "public",
     ];
 
-    // Said of many licences, so that none is near to them.
+    // Words that apply to so many licences that no suggestion is useful.
     private static readonly string[] _vague =
     [
         "none", "no", "custom", "own", "proprietary", "commercial", "nc", "non", "research", "only", "free", "open",
@@ -69,7 +69,7 @@ public static partial class LicenceSpellings
     private static readonly SortedDictionary<string, string> _hubs = Table(OfHubs);
     private static readonly SortedDictionary<string, string> _known = KnownByKey();
 
-    /// <summary>The licence that is meant; or, as <see cref="Licences.Check"/>, what is wrong.</summary>
+    /// <summary>Returns the intended licence, or an error as <see cref="Licences.Check"/> does.</summary>
     public static LicenceResult Read(string text)
     {
         var strict = Licences.Check(text);
@@ -85,7 +85,9 @@ public static partial class LicenceSpellings
         return OfSeveral(plain) ?? Unknown(plain, key, strict);
     }
 
-    /// <summary>"MIT and Apache 2.0", "Apache 2.0 with LLVM exception"; null where a part is not clear.</summary>
+    /// <summary>
+    /// Parses "MIT and Apache 2.0" or "Apache 2.0 with LLVM exception". Returns null if a part is ambiguous.
+    /// </summary>
     private static LicenceResult? OfSeveral(string text)
     {
         if (text.AsSpan().ContainsAny('(', ')') || Operator().Match(text) is not { Success: true } joint) return null;
@@ -99,10 +101,10 @@ public static partial class LicenceSpellings
     }
 
     /// <summary>
-    /// The licence of a model card: the hub's identifiers, of which all bind; where that is "other", the name that the
-    /// card gives it.
+    /// Parses a model card's licence. All listed Hugging Face identifiers apply together. For "other", the card's own
+    /// licence name is used.
     /// </summary>
-    /// <param name="licences">What the card's "license" says; not empty.</param>
+    /// <param name="licences">The card's "license" values; not empty.</param>
     /// <param name="name">Its "license_name"; may be empty.</param>
     public static LicenceResult OfCard(IReadOnlyList<string> licences, string name)
     {
@@ -129,7 +131,7 @@ public static partial class LicenceSpellings
     private static string Bracketed(string licence) =>
         licence.Contains(" OR ", StringComparison.Ordinal) ? $"({licence})" : licence;
 
-    /// <summary>The addresses under which the texts of licences are known.</summary>
+    /// <summary>Recognises the well-known URLs of licence texts.</summary>
     private static string? OfAddress(string text)
     {
         if (!text.Contains("://", StringComparison.Ordinal)) return null;
@@ -146,11 +148,11 @@ public static partial class LicenceSpellings
 
     private static LicenceResult Unknown(string text, string key, LicenceResult strict)
     {
-        // "cc-by-nc" names a licence without its version: the newest is likeliest.
+        // A name such as "cc-by-nc" lacks a version; the newest is the most likely.
         var family = _known.Where(pair => pair.Key.StartsWith(key + "-", StringComparison.Ordinal) &&
                 pair.Key.Skip(key.Length + 1).All(c => char.IsAsciiDigit(c) || c == '.'))
             .OrderByDescending(pair => pair.Key, StringComparer.Ordinal).Select(pair => pair.Value).Take(3).ToList();
-        // Of several words the first one alone suggests anything at all, unless they are joined as SPDX does it.
+        // The strict parser's suggestions use only the first word, unless SPDX operators join the words.
         var isExpression = Operator().IsMatch(text) || !text.Contains(' ', StringComparison.Ordinal);
         if (family.Count == 0 && isExpression && !strict.Suggestions.IsEmpty) return strict;
         return NotKnown(text, family.Count > 0 ? [.. family] : Licences.Check(key).Suggestions);
@@ -158,14 +160,13 @@ public static partial class LicenceSpellings
 
     private static LicenceResult NotKnown(string text, ImmutableArray<string> near)
     {
-        const string Remedy = "for any other licence write LicenseRef-NAME";
+        const string Remedy = "for any other licence, use LicenseRef-NAME";
         return new LicenceResult(
-            null, $"'{text}' is no licence that is known here; {Nearness.Question(near)}{Remedy}", near);
+            null, $"'{text}' is not a known licence; {Nearness.Question(near)}{Remedy}", near);
     }
 
     /// <summary>
-    /// What is left of a spelling without words that say nothing: "GPLv3" and "GNU General Public License v3.0" are
-    /// both "gpl-3".
+    /// Normalises a name to a lookup key: "GPLv3" and "GNU General Public License v3.0" both become "gpl-3".
     /// </summary>
     private static string Key(string text)
     {
@@ -180,7 +181,7 @@ public static partial class LicenceSpellings
         return string.Join('-', parts);
     }
 
-    // 2, 2.0 and 2.0.0 are one version.
+    // 2, 2.0 and 2.0.0 are the same version.
     private static string Number(string word)
     {
         while (word.EndsWith(".0", StringComparison.Ordinal)) word = word[..^2];

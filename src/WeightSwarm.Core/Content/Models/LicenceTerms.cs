@@ -3,21 +3,20 @@ using WeightSwarm.Core.Common.Names;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// A licence as SPDX writes it (ISO/IEC 5962 annex D), turned around so that it can be asked whether every way to use
-/// the model falls under a pattern: with AND all licences bind, with OR one may be chosen, and AND goes before OR.
-/// Immutable.
+/// An immutable, parsed SPDX expression (ISO/IEC 5962 annex D), used to test whether every way of using a model falls
+/// under a pattern. With AND all licences apply, with OR any one may be chosen, and AND binds tighter.
 /// </summary>
 internal sealed class LicenceTerms
 {
     private const string And = "and", Or = "or", With = "with", Open = "(", Close = ")";
 
-    // Reverse Polish notation: licences in lower case, and operators behind their two operands.
+    // Reverse Polish notation: lower-case licences, with each operator after its two operands.
     private readonly string[] _terms;
     private readonly bool _isSound;
 
     private LicenceTerms(string[] terms, bool isSound) => (_terms, _isSound) = (terms, isSound);
 
-    /// <summary>Reads any text; of one that is no expression only the identifiers are used.</summary>
+    /// <summary>Parses any text. If it is not a valid expression, only its identifiers are used.</summary>
     public static LicenceTerms Of(string licence)
     {
         var words = AsciiCase.Lower(licence)
@@ -29,8 +28,8 @@ internal sealed class LicenceTerms
     }
 
     /// <summary>
-    /// Whether nobody can use the model without a licence that the pattern (lower case, <c>*</c> and <c>?</c>) names.
-    /// Where the text is no expression: whether it has such an identifier.
+    /// Whether every way of using the model involves a licence matching the pattern (lower case, with <c>*</c> and
+    /// <c>?</c>). For an invalid expression, whether any identifier matches.
     /// </summary>
     public bool IsBoundTo(string pattern)
     {
@@ -47,7 +46,9 @@ internal sealed class LicenceTerms
 
     private static bool IsOperator(string term) => term is And or Or;
 
-    /// <summary>A pattern names a licence with any exception to it, or with the one that it gives.</summary>
+    /// <summary>
+    /// A pattern without an exception matches the licence with any exception; otherwise only with that one.
+    /// </summary>
     private static bool Names(string pattern, string term)
     {
         var exception = term.IndexOf(' ', StringComparison.Ordinal);
@@ -67,7 +68,7 @@ internal sealed class LicenceTerms
         return joined;
     }
 
-    /// <summary>Dijkstra's shunting yard; false when the parentheses do not fit.</summary>
+    /// <summary>Dijkstra's shunting-yard algorithm. Returns false if the parentheses are unbalanced.</summary>
     private static bool Arrange(List<string> words, List<string> terms)
     {
         var waiting = new Stack<string>();
@@ -96,7 +97,7 @@ internal sealed class LicenceTerms
         return isSound;
     }
 
-    /// <summary>Whether every operator has two operands, and one result is left.</summary>
+    /// <summary>Whether every operator has two operands and exactly one result remains.</summary>
     private static bool IsWhole(List<string> terms)
     {
         var depth = 0;

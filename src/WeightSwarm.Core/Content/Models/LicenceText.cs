@@ -2,14 +2,13 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>Recognises a licence by the beginning of its text.</summary>
+/// <summary>Recognises a licence from the start of its text.</summary>
 public static class LicenceText
 {
-    /// <summary>So much of a file is enough.</summary>
+    /// <summary>Number of leading bytes needed.</summary>
     public const int MaxBytes = 4096;
 
-    /// <summary>SPDX; null for a text that is not known.</summary>
-    /// <param name="text">Its beginning.</param>
+    /// <summary>Returns the SPDX identifier for the start of a licence text, or null if unrecognised.</summary>
     public static string? Read(string text)
     {
         if (text.Contains("Permission is hereby granted, free of charge, to any person", StringComparison.Ordinal))
@@ -18,7 +17,7 @@ public static class LicenceText
             .Select(line => line.Trim('#', '*', '=', '-', ' ')).Where(line => line.Length > 0).Take(2)
             .ToImmutableArray();
         if (lines.IsEmpty) return null;
-        // "Apache License", and below it "Version 2.0, January 2004".
+        // For example "Apache License", followed by a line "Version 2.0, January 2004".
         var version = lines.Length > 1 && lines[1].StartsWith("Version", StringComparison.OrdinalIgnoreCase)
             ? " " + lines[1].Split(',')[0] : "";
         return LicenceSpellings.Read(lines[0] + version).Licence;

@@ -3,20 +3,19 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>What became of a licence.</summary>
-/// <param name="Licence">In its usual spelling; null when it is none.</param>
-/// <param name="Reason">What is wrong, with what was probably meant; empty for a licence.</param>
-/// <param name="Suggestions">Up to three identifiers near to the one that is unknown; else empty.</param>
+/// <summary>The result of parsing a licence.</summary>
+/// <param name="Licence">The canonical spelling; null if invalid.</param>
+/// <param name="Reason">The error, with suggestions; empty on success.</param>
+/// <param name="Suggestions">Up to three identifiers close to an unknown one; otherwise empty.</param>
 public sealed record LicenceResult(string? Licence, string Reason, ImmutableArray<string> Suggestions);
 
 /// <summary>
-/// Checks licences as SPDX writes them (ISO/IEC 5962 annex D): identifiers, "+", WITH, AND, OR and parentheses. Upper
-/// and lower case do not matter. Any LicenseRef- of letters, digits, '.' and '-' is accepted, because many weights have
-/// a licence of their own.
+/// Validates SPDX licence expressions (ISO/IEC 5962 annex D): identifiers, "+", WITH, AND, OR and parentheses, ignoring
+/// case. Any LicenseRef- of letters, digits, '.' and '-' is accepted, because many models have custom licences.
 /// </summary>
 public static class Licences
 {
-    /// <summary>Longest expression in characters.</summary>
+    /// <summary>Maximum length of an expression, in characters.</summary>
     public const int Longest = 256;
 
     private const string Reference = "LicenseRef-";
@@ -25,7 +24,7 @@ public static class Licences
     private static readonly SortedDictionary<string, string> Exceptions = Table(LicenceList.Exceptions);
     private static readonly SortedDictionary<string, string> WeightLicences = Table(LicenceList.WeightLicences);
 
-    /// <summary>Checks an expression or a single identifier.</summary>
+    /// <summary>Validates an expression or a single identifier.</summary>
     public static LicenceResult Check(string expression)
     {
         if (expression.Length > Longest)
@@ -37,8 +36,8 @@ public static class Licences
         foreach (var word in Words(expression))
             if (Take(word, ref state, canonical) is { } fault)
                 return fault;
-        if (state.WantsLicence) return Wrong($"the licence '{expression}' ends where another one is expected");
-        if (state.Depth > 0) return Wrong($"the licence '{expression}' lacks a closing parenthesis");
+        if (state.WantsLicence) return Wrong($"the licence '{expression}' ends where another identifier is expected");
+        if (state.Depth > 0) return Wrong($"the licence '{expression}' is missing a closing parenthesis");
         return new LicenceResult(Join(canonical), "", []);
     }
 
@@ -49,13 +48,13 @@ public static class Licences
         var isOperator = Operators.Contains(word, StringComparer.OrdinalIgnoreCase);
         var opens = word == "(";
         if (state.WantsLicence != (opens || (!isOperator && word != ")")))
-            return Wrong($"'{word}' stands where {(state.WantsLicence ? "a licence" : "AND, OR or WITH")} is expected");
-        if (opens && state.WantsException) return Wrong("'(' stands where an exception is expected");
+            return Wrong($"found '{word}' where {(state.WantsLicence ? "a licence" : "AND, OR or WITH")} is expected");
+        if (opens && state.WantsException) return Wrong("found '(' where an exception is expected");
         state.Depth += opens ? 1 : word == ")" ? -1 : 0;
-        if (state.Depth < 0) return Wrong("')' closes nothing");
+        if (state.Depth < 0) return Wrong("')' has no matching '('");
         var spelled = opens || word == ")" ? word : isOperator ? word.ToUpperInvariant() : null;
         if (spelled == "WITH" && canonical[^1] == ")")
-            return Wrong("WITH stands behind a parenthesis, not behind a licence");
+            return Wrong("WITH must follow a licence, not a parenthesis");
         spelled ??= state.WantsException ? Known(Exceptions, word) : Identifier(word);
         if (spelled is null) return Unknown(word, state.WantsException);
         state.WantsLicence = opens || isOperator;
@@ -81,8 +80,8 @@ public static class Licences
             ? Nearest(word, Exceptions.Values)
             : Nearest(word, Identifiers.Values, WeightLicences.Values);
         var what = isException ? "exception" : "licence identifier";
-        var remedy = isException ? "see spdx.org/licenses" : "for any other licence write LicenseRef-NAME";
-        return new LicenceResult(null, $"'{word}' is no SPDX {what}; {Nearness.Question(near)}{remedy}", near);
+        var remedy = isException ? "see spdx.org/licenses" : "for any other licence, use LicenseRef-NAME";
+        return new LicenceResult(null, $"'{word}' is not an SPDX {what}; {Nearness.Question(near)}{remedy}", near);
     }
 
     private static ImmutableArray<string> Nearest(string word, params IEnumerable<string>[] lists)
@@ -93,7 +92,7 @@ public static class Licences
             id => Nearness.Distance(wanted, Bare(id)));
     }
 
-    /// <summary>Whoever writes a version means no other one: for "llama5" nobody meant llama3.</summary>
+    /// <summary>Only suggests identifiers with the typed version: "llama5" is not a typo for llama3.</summary>
     private static bool HasVersionOf(string identifier, string word)
     {
         var wanted = Version(word);
@@ -103,7 +102,7 @@ public static class Licences
     private static string Version(string identifier) =>
         string.Concat(identifier.Where(char.IsAsciiDigit)).TrimEnd('0');
 
-    // The hubs' own names lack the LicenseRef-, and people leave dashes and dots out.
+    // Hugging Face names lack the LicenseRef- prefix, and users omit dashes and dots.
     private static string Bare(string identifier)
     {
         var rest = identifier.StartsWith(Reference, StringComparison.OrdinalIgnoreCase)

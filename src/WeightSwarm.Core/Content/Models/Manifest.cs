@@ -7,24 +7,24 @@ using WeightSwarm.Core.Content.Torrents;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>One file of a model.</summary>
-/// <param name="Path">Relative, '/' between segments; see <see cref="ModelPath"/>.</param>
-/// <param name="Bytes">Size.</param>
-/// <param name="Sha256">SHA-256 of the whole file.</param>
+/// <param name="Path">Relative path with '/' separators; see <see cref="ModelPath"/>.</param>
+/// <param name="Bytes">The file's size.</param>
+/// <param name="Sha256">SHA-256 of the entire file.</param>
 /// <param name="PiecesRoot">BEP 52 root; zero for an empty file.</param>
 public sealed record ManifestFile(string Path, long Bytes, Hash256 Sha256, Hash256 PiecesRoot);
 
-/// <summary>What became of reading a manifest: a value, or a reason.</summary>
-/// <param name="Manifest">What was read, or null.</param>
-/// <param name="Reason">Why it was refused, in words; empty for success.</param>
+/// <summary>The result of parsing a manifest.</summary>
+/// <param name="Manifest">The manifest, or null on failure.</param>
+/// <param name="Reason">Why it was rejected; empty on success.</param>
 public sealed record ManifestResult(Manifest? Manifest, string Reason);
 
 /// <summary>
-/// Every file of a model, in torrent order: all that an auditor and a restore need. Immutable. The same files have the
-/// same bytes, and so the same hash, everywhere.
+/// The immutable list of a model's files in torrent order, with everything that audits and restores need. The
+/// serialisation is canonical, so the same files always give the same hash.
 /// </summary>
 public sealed class Manifest
 {
-    /// <summary>Largest serialised manifest that is read, bytes.</summary>
+    /// <summary>Maximum size of a serialised manifest, in bytes.</summary>
     public const int MaxBytes = 64 << 20;
 
     private const uint FilesTag = 10;
@@ -44,14 +44,14 @@ public sealed class Manifest
     /// <summary>SHA-256 of <see cref="ToBytes"/>: the entry's manifest hash.</summary>
     public Hash256 Hash { get; }
 
-    /// <summary>Sum of all files, bytes.</summary>
+    /// <summary>Total size of all files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 
-    /// <summary>The manifest as it is served: weightswarm.v1.Manifest.</summary>
+    /// <summary>Returns the serialised weightswarm.v1.Manifest, as served to peers.</summary>
     public ReadOnlyMemory<byte> ToBytes() => _bytes;
 
-    /// <summary>Joins metainfo with the SHA-256 of each of its files, in its order.</summary>
-    /// <exception cref="ArgumentException">The numbers of files differ.</exception>
+    /// <summary>Creates a manifest from metainfo and the SHA-256 of each of its files, in the same order.</summary>
+    /// <exception cref="ArgumentException">The number of hashes differs from the number of files.</exception>
     public static Manifest Of(Metainfo metainfo, IReadOnlyList<Hash256> sha256)
     {
         if (sha256.Count != metainfo.Files.Length)
@@ -60,7 +60,7 @@ public sealed class Manifest
         return Of([.. files]);
     }
 
-    /// <summary>Reads and checks a manifest of at most <see cref="MaxBytes"/> from anybody.</summary>
+    /// <summary>Parses and validates an untrusted manifest of at most <see cref="MaxBytes"/>.</summary>
     public static ManifestResult Parse(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Length > MaxBytes) return Refused($"it has {bytes.Length} bytes; {MaxBytes} is the limit");
@@ -71,7 +71,7 @@ public sealed class Manifest
             var manifest = Of(files.Value);
             return manifest._bytes.AsSpan().SequenceEqual(bytes.Span)
                 ? new ManifestResult(manifest, "")
-                : Refused("it is not in the canonical form of its files");
+                : Refused("it is not in canonical form");
         }
         catch (Exception e) when (ProtobufFault.IsMalformed(e))
         {
@@ -79,11 +79,11 @@ public sealed class Manifest
         }
     }
 
-    /// <summary>Null when paths, sizes and pieces roots are the same; else what differs.</summary>
+    /// <summary>Returns null if paths, sizes and pieces roots match the metainfo, otherwise the difference.</summary>
     public string? Disagreement(Metainfo metainfo)
     {
         if (metainfo.Files.Length != Files.Length)
-            return $"the manifest has {Files.Length} files, the .torrent {metainfo.Files.Length}";
+            return $"the manifest has {Files.Length} files, but the .torrent has {metainfo.Files.Length}";
         for (var i = 0; i < Files.Length; i++)
         {
             var (ours, theirs) = (Files[i], metainfo.Files[i]);
@@ -92,7 +92,7 @@ public sealed class Manifest
             if (ours.Bytes != theirs.Bytes)
                 return $"'{ours.Path}' has {ours.Bytes} bytes in the manifest and {theirs.Bytes} in the .torrent";
             if (ours.PiecesRoot != theirs.PiecesRoot)
-                return $"'{ours.Path}' has another pieces root in the manifest than in the .torrent";
+                return $"'{ours.Path}' has different pieces roots in the manifest and the .torrent";
         }
         return null;
     }
@@ -112,14 +112,14 @@ public sealed class Manifest
         PiecesRoot = file.Bytes == 0 ? ByteString.Empty : ByteString.CopyFrom(file.PiecesRoot.ToArray()),
     };
 
-    // File by file, so that a short hostile input cannot become a long list of objects.
+    // Validates one file at a time, so that a small hostile input cannot expand into a long list of objects.
     private static ImmutableArray<ManifestFile>? ReadFiles(ReadOnlyMemory<byte> bytes, out string reason)
     {
         var input = new CodedInputStream(bytes.ToArray());
         var parser = V1.ManifestFile.Parser.WithDiscardUnknownFields(true);
         var files = ImmutableArray.CreateBuilder<ManifestFile>();
         var paths = new PathSet();
-        reason = "it has no file";
+        reason = "it has no files";
         while (!input.IsAtEnd)
         {
             if (input.ReadTag() != FilesTag) reason = "it has an unknown field";
@@ -137,7 +137,7 @@ public sealed class Manifest
             return $"'{file.Path}' is not in torrent order";
         if (paths.Add(file.Path) is { } collision) return $"the path {collision}";
         if (file.Bytes > long.MaxValue / (2 * Metainfo.MaxFiles))
-            return $"'{file.Path}' has {file.Bytes} bytes, too many";
+            return $"'{file.Path}' is too large at {file.Bytes} bytes";
         if (!Hash256.TryRead(file.Sha256.Span, out var sha256)) return $"the SHA-256 of '{file.Path}' is not 32 bytes";
         var root = default(Hash256);
         if (file.Bytes == 0 ? file.PiecesRoot.Length > 0 : !Hash256.TryRead(file.PiecesRoot.Span, out root))
@@ -146,5 +146,5 @@ public sealed class Manifest
         return null;
     }
 
-    private static ManifestResult Refused(string reason) => new(null, $"the manifest is refused: {reason}");
+    private static ManifestResult Refused(string reason) => new(null, $"the manifest is invalid: {reason}");
 }

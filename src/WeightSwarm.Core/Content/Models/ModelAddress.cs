@@ -1,27 +1,26 @@
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// A model as people name it: ORG/MODEL, MODEL alone, either with @REVISION, or the address of its page or its
-/// repository on a hub, such as https://huggingface.co/ORG/MODEL/tree/main or git@hf.co:ORG/MODEL; or a folder of a
-/// hub's cache, models--ORG--MODEL.
+/// A user's reference to a model: ORG/MODEL or MODEL, optionally with @REVISION; a page or repository address such as
+/// https://huggingface.co/ORG/MODEL/tree/main or git@hf.co:ORG/MODEL; or a cache folder name, models--ORG--MODEL.
 /// </summary>
-/// <param name="Name">ORG/MODEL, or one part of it; as it was written.</param>
-/// <param name="Revision">Empty where none is named.</param>
+/// <param name="Name">ORG/MODEL or one of its parts, as written.</param>
+/// <param name="Revision">The revision, or empty if none is given.</param>
 public sealed record ModelAddress(string Name, string Revision)
 {
     private static readonly string[] _schemes = ["hf://", "hf:"];
     private static readonly string[] _hosts = ["huggingface.co/", "www.huggingface.co/", "hf.co/"];
-    // Behind these stands a revision, and then perhaps a file.
+    // URL segments that are followed by a revision and optionally a file.
     private static readonly string[] _pages = ["tree", "blob", "resolve", "raw", "blame", "edit", "commit", "commits"];
 
     /// <summary>The file or folder in the repository that a URL points at, decoded; empty if there is none.</summary>
     public string Path { get; init; } = "";
 
-    /// <summary>Whether a file of the repository is the one that <see cref="Path"/> names, or below it.</summary>
+    /// <summary>Whether a repository file is at or below the given <see cref="Path"/>.</summary>
     public static bool Selects(string path, string file) =>
         path.Length == 0 || file == path || file.StartsWith(path + "/", StringComparison.Ordinal);
 
-    /// <summary>Reads any text; what is no address is taken for a name.</summary>
+    /// <summary>Parses any text. Text that is not an address is treated as a name.</summary>
     public static ModelAddress Of(string text)
     {
         text = text.Trim();
@@ -55,7 +54,7 @@ public sealed record ModelAddress(string Name, string Revision)
             .Select(pair => Uri.UnescapeDataString(pair[Key.Length..].Replace('+', ' '))).FirstOrDefault();
     }
 
-    // No name on a hub has "--".
+    // Model names never contain "--".
     private static string OfFolder(string text)
     {
         const string Prefix = "models--";
@@ -64,7 +63,7 @@ public sealed record ModelAddress(string Name, string Revision)
         return at > 0 ? $"{text[..at]}/{text[(at + 2)..]}" : text;
     }
 
-    /// <summary>What stands behind the host, where the text has one.</summary>
+    /// <summary>Returns the part after the host, or null if the text is not a remote address.</summary>
     private static string? PathOf(string text)
     {
         foreach (var scheme in _schemes)
@@ -73,11 +72,11 @@ public sealed record ModelAddress(string Name, string Revision)
         foreach (var host in _hosts)
             if (text.StartsWith(host, StringComparison.OrdinalIgnoreCase))
                 return text[host.Length..];
-        // A folder of somebody's says nothing of a hub.
+        // A local path does not identify a repository.
         if (text.StartsWith("file:", StringComparison.OrdinalIgnoreCase)) return null;
         var rest = text.IndexOf("://", StringComparison.Ordinal) is var at and > 0 ? text[(at + 3)..] : null;
         if (rest is not null) return rest[(rest.IndexOf('/', StringComparison.Ordinal) + 1)..];
-        // git's own form: user@host:path
+        // git's scp-like form: user@host:path
         var (user, colon) = (text.IndexOf('@', StringComparison.Ordinal), text.IndexOf(':', StringComparison.Ordinal));
         return user > 0 && colon > user && text.IndexOf('/', StringComparison.Ordinal) > colon
             ? text[(colon + 1)..]

@@ -4,18 +4,17 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>Finds the entry that somebody means.</summary>
+/// <summary>Resolves a user's model reference to catalogue entries.</summary>
 public static class ModelSearch
 {
-    /// <summary>Shortest part of an info-hash that counts as one.</summary>
+    /// <summary>Minimum length of an info-hash prefix.</summary>
     public const int MinPrefix = 8;
 
     private const int MaxNear = 3, MinRevision = 4;
 
     /// <summary>
-    /// The entries that a text may mean: by name, name@revision or the first characters of an info-hash; else by the
-    /// name in any letter case, with any beginning of the revision, as an address on a hub; else by the last part of
-    /// the name alone. Empty when there is none.
+    /// Returns the matching entries, or none. Tries in order: an exact name, name@revision or info-hash prefix; a
+    /// case-insensitive name or hub address with a revision prefix; the model name without its organisation.
     /// </summary>
     public static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries)
     {
@@ -28,33 +27,35 @@ public static class ModelSearch
         return OfRevision(named, address.Revision);
     }
 
-    /// <summary>Drops the selections from a commit of which the whole is among the entries, too.</summary>
+    /// <summary>Removes selections of a commit if the complete commit is also among the entries.</summary>
     public static ImmutableArray<Entry> PreferWholeCommits(ImmutableArray<Entry> found) => found.RemoveAll(entry =>
         entry.Extent != Extent.Commit && found.Any(whole => whole.Extent == Extent.Commit && whole.Model == entry.Model
             && entry.Revision.StartsWith(whole.Revision, StringComparison.Ordinal)));
 
     /// <summary>
-    /// Up to three names that are spelled much like the text, the nearest first; where only the revision is another
-    /// one, the name with those that there are.
+    /// Suggests up to three similar names, closest first. If only the revision is wrong, suggests the name with its
+    /// available revisions.
     /// </summary>
     public static ImmutableArray<string> Near(string text, IReadOnlyCollection<Entry> entries)
     {
         var address = ModelAddress.Of(text);
         if (address.Revision.Length > 0 && Find(address.Name, entries) is { IsEmpty: false } others)
             return [.. others.Select(Brief).Distinct().Take(MaxNear)];
-        // "ORG/MODEL:Q4_K_M" is how some programs name one file of a repository.
+        // Some programs name one file of a repository as "ORG/MODEL:Q4_K_M".
         var wanted = address.Name.Split(':')[0];
         var hasSlash = wanted.Contains('/', StringComparison.Ordinal);
         return Nearness.Of(wanted, entries.Select(entry => entry.Model), name => DistanceOf(name, wanted, hasSlash));
     }
 
-    /// <summary>NAME@REVISION, of which a commit is cut short; finds the entry again.</summary>
+    /// <summary>
+    /// Formats an entry as NAME@REVISION with an abbreviated commit. The result is a valid search text.
+    /// </summary>
     public static string Brief(Entry entry) =>
         $"{entry.Model}@{(ModelName.IsCommit(entry.Revision) ? entry.Revision[..12] : entry.Revision)}";
 
     /// <summary>
-    /// Several entries by what tells them apart: NAME@REVISION, or the beginning of the info-hash where several have
-    /// the same, as parts of one repository do.
+    /// Labels entries so they can be told apart: by NAME@REVISION, or by info-hash prefix where that is shared, as it
+    /// is for parts of one repository.
     /// </summary>
     public static IEnumerable<string> Apart(IReadOnlyCollection<Entry> entries) => entries.Select(entry =>
         entries.Count(other => Brief(other) == Brief(entry)) == 1 ? Brief(entry)
@@ -69,17 +70,17 @@ public static class ModelSearch
 
     private static ImmutableArray<Entry> OfRevision(List<Entry> entries, string revision)
     {
-        // "main" is where a hub's page stands today, which no entry records.
+        // "main" is a moving branch, which no entry records.
         if (revision.Length == 0 || revision is "main" or "HEAD" && entries.TrueForAll(e => e.Revision != revision))
             return [.. entries];
         var same = entries.Where(entry => IsSame(entry.Revision, revision)).ToImmutableArray();
         if (!same.IsEmpty || revision.Length < MinRevision) return same;
-        // Tables show a long revision cut short.
+        // Tables truncate long revisions.
         var start = revision.TrimEnd('…', '.');
         return [.. entries.Where(entry => entry.Revision.StartsWith(start, StringComparison.OrdinalIgnoreCase))];
     }
 
-    // Somebody who gives no organisation, or a wrong one, still knows the model's own name.
+    // Also compares the model name alone, in case the organisation is missing or wrong.
     private static int DistanceOf(string name, string wanted, bool hasSlash)
     {
         var last = LastPart(name);

@@ -3,8 +3,7 @@ namespace WeightSwarm.Core.Content.Models;
 /// <summary>A local model that the owner wants in the catalogue. It outlives the proposals that announce it.</summary>
 /// <param name="Entry">The entry to propose or to catalogue.</param>
 /// <param name="OfferedMs">When the owner offered it, Unix milliseconds.</param>
-/// <param name="OverridesMs">
-/// Refusals and withdrawals dated up to this time (Unix milliseconds) were known to the owner and do not apply.
-/// </param>
-/// <param name="Refusal">A curator's reason for refusing it; null while it is open.</param>
+/// <param name="OverridesMs">Rejections and withdrawals up to this time (Unix milliseconds) were known to the owner and
+/// do not apply.</param>
+/// <param name="Refusal">A curator's reason for rejecting it; null while it is pending.</param>
 public sealed record Offer(Entry Entry, long OfferedMs, long OverridesMs = 0, string? Refusal = null);
