@@ -3,7 +3,7 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>The one thread that reads libtorrent's alerts and turns them into events and replies.</summary>
+/// <summary>Reads libtorrent's alerts on a dedicated thread and turns them into events and replies.</summary>
 internal sealed class AlertReader
 {
     private const int NoSpace = 28; // ENOSPC
@@ -49,7 +49,7 @@ internal sealed class AlertReader
         }
         catch (Exception error)
         {
-            // Whoever reads events must learn that there will be no more.
+            // Notify event readers that no more events will arrive.
             var fatal = new TorrentEngineException(
                 "The torrent engine's alert reader failed; restart the daemon.", error);
             _events.Writer.TryComplete(fatal);
@@ -117,7 +117,7 @@ internal sealed class AlertReader
                 break;
             case NativeAlertType.ResumeDataFailed:
                 torrent.ResumeData.Refuse(new TorrentEngineException(
-                    $"Torrent {torrent.Key} cannot give resume data: {alert.Message.Text}"));
+                    $"Torrent {torrent.Key} cannot save resume data: {alert.Message.Text}"));
                 break;
         }
     }
@@ -135,7 +135,7 @@ internal sealed class AlertReader
         }, torrent);
     }
 
-    // libtorrent reports one cause twice: as an error of a file, then of the torrent.
+    // libtorrent reports each failure twice: as a file error, then as a torrent error.
     private void ReportError(EngineTorrent torrent, in NativeAlert alert)
     {
         var file = alert.Text.Text;
@@ -143,7 +143,7 @@ internal sealed class AlertReader
         var message = alert.Message.Text;
         if (!torrent.Stop(file.Length == 0 ? message : $"{file}: {message}"))
             return;
-        // The code is the system's where A is 1.
+        // The code is an errno value if A is 1.
         var code = alert.A == 1 ? alert.Code : 0;
         Publish(torrent, new TorrentFileError(torrent.Key, file, message, code is NoSpace or QuotaExceeded)
         {
@@ -151,7 +151,7 @@ internal sealed class AlertReader
         });
     }
 
-    // libtorrent stops requesting when a write fails, but goes on serving when a read fails.
+    // libtorrent stops requesting when a write fails, but keeps serving when a read fails.
     private static void StopIfItGoesOn(EngineTorrent torrent)
     {
         if (!torrent.Native.Status().IsStopped(torrent.ReadOnly))
@@ -168,7 +168,7 @@ internal sealed class AlertReader
             }, torrent);
     }
 
-    // Another thread may remove the torrent between an alert and the call that it leads to.
+    // Another thread may remove the torrent between an alert and the resulting call.
     private static void IfStillThere(Action call, EngineTorrent torrent)
     {
         try

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>A look-up under way: peers arrive node by node, and nothing says that the last has answered.</summary>
+/// <summary>A DHT lookup in progress. Peers arrive from one node at a time, with no signal of completion.</summary>
 internal sealed class DhtLookup(byte[] key)
 {
     private readonly HashSet<IPEndPoint> _peers = [];
@@ -10,7 +10,7 @@ internal sealed class DhtLookup(byte[] key)
 
     public ReadOnlySpan<byte> Key => key;
 
-    /// <summary>Ends with the first peers.</summary>
+    /// <summary>Completes when the first peers arrive.</summary>
     public Task First => _first.Task;
 
     public void Add(IReadOnlyCollection<IPEndPoint> peers)

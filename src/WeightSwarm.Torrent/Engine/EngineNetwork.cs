@@ -6,7 +6,7 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>The engine's dealings with the DHT and with routers, which answer late or never.</summary>
+/// <summary>Handles the engine's DHT lookups and port mappings, whose replies may arrive late or never.</summary>
 internal sealed class EngineNetwork(NativeSession session, SessionReplies replies, TorrentEngineOptions options)
 {
     private const int DhtKeySize = 20;
@@ -14,13 +14,13 @@ internal sealed class EngineNetwork(NativeSession session, SessionReplies replie
     private readonly Lock _mapping = new();
     private HashSet<string> _mappedFor = [];
 
-    /// <summary>After the first nodes that answer a look-up, slower ones are worth waiting for so long.</summary>
+    /// <summary>How long to wait for slower nodes after the first reply to a lookup.</summary>
     private static readonly TimeSpan MorePeersWait = TimeSpan.FromSeconds(1);
 
     /// <inheritdoc cref="ITorrentEngine.EnterDhtAsync" />
     public void EnterDht()
     {
-        // libtorrent resolves the names when the setting changes, and only then.
+        // libtorrent resolves the names only when the setting changes.
         session.Apply(EngineSettings.DhtEntrances(""));
         session.Apply(EngineSettings.DhtEntrances(EngineSettings.EntrancesOf(options)));
     }
@@ -55,8 +55,8 @@ internal sealed class EngineNetwork(NativeSession session, SessionReplies replie
                 session.UnmapPort(mapping);
             _mappedFor = Addresses();
             var others = session.MapPort(port);
-            // libtorrent takes the outside port that it hears of last for its own, whatever it was asked for, and tells
-            // it to trackers and peers. So its own is asked for once more, and each time behind the other.
+            // libtorrent treats the most recently mapped external port as its own, and advertises it to trackers and
+            // peers. So always map the engine's port again after the other port.
             replies.Ports.Ask(port, others, session.MapPort(enginePort));
         }
     }
@@ -67,19 +67,19 @@ internal sealed class EngineNetwork(NativeSession session, SessionReplies replie
         session.ListenAgain();
         var addresses = Addresses();
         replies.Ports.Keep(addresses);
-        // Sockets on new addresses know nothing of the other port. Asking anew may change ports, so it is done for
-        // these alone.
+        // Sockets on new addresses have no mapping for the other port. Remapping may change the external ports, so do
+        // it only when needed.
         if (replies.Ports.OtherPort is > 0 and var port &&
             (replies.Ports.Of(isOther: true) is null || !addresses.IsSubsetOf(_mappedFor)))
             MapPort(port, enginePort);
     }
 
-    /// <exception cref="ArgumentException">It has not 20 bytes.</exception>
+    /// <exception cref="ArgumentException">The key is not 20 bytes long.</exception>
     public static void CheckDhtKey(ReadOnlyMemory<byte> key)
     {
         if (key.Length != DhtKeySize)
             throw new ArgumentException(string.Create(CultureInfo.InvariantCulture,
-                $"A DHT key has {DhtKeySize} bytes; this one has {key.Length}."), nameof(key));
+                $"A DHT key must have {DhtKeySize} bytes; this one has {key.Length}."), nameof(key));
     }
 
     private static HashSet<string> Addresses() => [.. NetworkInterface.GetAllNetworkInterfaces()

@@ -4,19 +4,19 @@ using System.Text;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>Options as settings in libtorrent's own names, one name=value per line.</summary>
+/// <summary>Converts options to libtorrent settings, one name=value per line.</summary>
 internal static class EngineSettings
 {
-    // The long-lived entrances of the mainline DHT, run by the makers of its clients.
+    // Long-lived bootstrap nodes of the mainline DHT, run by the makers of BitTorrent clients.
     private const string BootstrapNodes =
         "dht.libtorrent.org:25401,router.bittorrent.com:6881,dht.transmissionbt.com:6881";
 
     private const int DiskThreadsEach = 4, DhtBytesPerSecond = 32_000;
 
-    // Shared out among all torrents: of four thousand, one has its turn every ten minutes.
+    // libtorrent spreads this interval over all torrents: with four thousand, one announces every ten minutes.
     private const int NeverSeconds = 30 * 24 * 3600;
 
-    /// <summary>The settings with which an engine starts.</summary>
+    /// <summary>Builds the engine's initial settings.</summary>
     public static string From(TorrentEngineOptions options)
     {
         var text = new StringBuilder();
@@ -25,12 +25,12 @@ internal static class EngineSettings
         AddNetwork(text, options);
         if (options.PrivateDht && !options.TouchesTheInternet)
             AddPrivateDht(text);
-        // Of two lines with one name the last one counts.
+        // If a name appears twice, the last line wins.
         text.AppendJoin('\n', options.Settings);
         return text.ToString();
     }
 
-    /// <summary>The settings of the two limits, bytes per second; 0 is unlimited.</summary>
+    /// <summary>Formats the two rate limits, in bytes per second; 0 is unlimited.</summary>
     public static string Limits(int upload, int download)
     {
         var text = new StringBuilder();
@@ -39,22 +39,25 @@ internal static class EngineSettings
         return text.ToString();
     }
 
-    /// <summary>The setting of where the DHT is entered.</summary>
+    /// <summary>Formats the setting for the DHT bootstrap nodes.</summary>
     public static string DhtEntrances(string nodes) => $"dht_bootstrap_nodes={nodes}\n";
 
-    /// <summary>HOST:PORT of each entrance, with commas between; empty where nothing may leave the machine.</summary>
+    /// <summary>
+    /// Returns the bootstrap nodes as comma-separated HOST:PORT; empty if no traffic may leave the machine.
+    /// </summary>
     public static string EntrancesOf(TorrentEngineOptions options) => !options.TouchesTheInternet ? ""
         : options.DhtNodes.Count > 0 ? string.Join(',', options.DhtNodes) : BootstrapNodes;
 
-    // The values are chosen by `tests/bench engine`; docs/measurements/engine-settings.md has the figures. Of models of
-    // several GiB the system makes writers wait for the disk: with threads to spare, reading and hashing go on then.
+    // The values were chosen with `tests/bench engine`; see docs/measurements/engine-settings.md. With models of
+    // several GiB the kernel blocks writers, and spare threads keep reading and hashing going.
     private static void AddDisk(StringBuilder text, TorrentEngineOptions options)
     {
         var threads = options.DiskThreads > 0 ? options.DiskThreads : DiskThreadsEach * Environment.ProcessorCount;
         Add(text, "aio_threads", threads);
         Add(text, "hashing_threads", 1);
-        // Plain reads and writes, never mapped files: a full volume and a truncated file are then errors of the call.
-        // With mapped files they are SIGBUS, for which libtorrent would replace the runtime's own signal handlers.
+        // Use plain reads and writes, never memory-mapped files, so that a full volume or a truncated file is an
+        // ordinary error. With mapped files it is SIGBUS, for which libtorrent would replace the runtime's signal
+        // handlers.
         Add(text, "mmap_file_size_cutoff", int.MaxValue);
         Add(text, "disk_write_mode", 0);
         Add(text, "max_queued_disk_bytes", 8 << 20);
@@ -69,11 +72,11 @@ internal static class EngineSettings
         Add(text, "allow_multiple_connections_per_ip", 1);
         Add(text, "no_connect_privileged_ports", 0);
         Add(text, "connections_limit", 800);
-        // Every interested peer is served: the planner, not the choker, decides who should have what.
+        // Serve every interested peer: the planner, not the choker, decides who gets what.
         Add(text, "unchoke_slots_limit", -1);
         Add(text, "connection_speed", near ? 500 : 50);
         Add(text, "smooth_connects", 0);
-        // Peers are connected by the tick: half a second is long between neighbours.
+        // Peers are connected once per tick, and half a second is too long for local peers.
         Add(text, "tick_interval", near ? 100 : 500);
         Add(text, "torrent_connect_boost", 255);
         Add(text, "min_reconnect_time", near ? 1 : 30);
@@ -84,8 +87,8 @@ internal static class EngineSettings
         AddWebSeeds(text, near);
     }
 
-    // A web seed is the daemon's own server on loopback: it holds a request while the origin behind it is slow, and
-    // hangs up when the request had better be made again later.
+    // A web seed is the daemon's own server on loopback. It holds a request open while the origin is slow, and closes
+    // the connection when the request should be retried later.
     private static void AddWebSeeds(StringBuilder text, bool near)
     {
         Add(text, "urlseed_timeout", 120);
@@ -98,24 +101,24 @@ internal static class EngineSettings
     {
         var internet = options.TouchesTheInternet;
         Add(text, "listen_interfaces", Interfaces(options.Listen));
-        // A taken port is an error that names it, not a reason to listen somewhere else.
+        // Fail if the port is in use, rather than listen on another one.
         Add(text, "max_retry_port_bind", 0);
         Add(text, "listen_system_port_fallback", 0);
         Add(text, "enable_dht", internet || options.PrivateDht);
         Add(text, "enable_lsd", internet);
         Add(text, "enable_upnp", internet);
         Add(text, "enable_natpmp", internet);
-        // uTP stalls over loopback's large packets.
+        // uTP stalls with loopback's large packets.
         Add(text, "enable_outgoing_utp", internet);
         Add(text, "enable_incoming_utp", internet);
         Add(text, "mixed_mode_algorithm", 0);
         if (options.AnnouncesWhenAsked) Add(text, "dht_announce_interval", NeverSeconds);
-        // Where the queries of a large node's announces use up the limit, it answers nobody's any more.
+        // If a large node's announces exhaust this limit, it stops responding to other nodes' queries.
         Add(text, "dht_upload_rate_limit", DhtBytesPerSecond);
         text.Append(DhtEntrances(EntrancesOf(options)));
     }
 
-    // By default libtorrent keeps DHT nodes of one network apart, distrusts unverified ids and limits its own rate.
+    // By default libtorrent restricts DHT nodes from the same subnet, distrusts unverified ids and limits its rate.
     private static void AddPrivateDht(StringBuilder text)
     {
         Add(text, "dht_restrict_routing_ips", 0);
@@ -126,7 +129,7 @@ internal static class EngineSettings
         Add(text, "dht_upload_rate_limit", 1_000_000);
     }
 
-    // Its sockets of IPv6 take no IPv4: on all addresses it needs both.
+    // libtorrent's IPv6 sockets are IPv6-only, so listening on all addresses needs both families.
     private static string Interfaces(IPEndPoint listen) =>
         listen.Address.Equals(IPAddress.IPv6Any) ? $"{IPAddress.Any}:{listen.Port},{listen}" : $"{listen}";
 

@@ -2,7 +2,7 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>One torrent: libtorrent's, and what the engine knows of it beside what libtorrent knows.</summary>
+/// <summary>A libtorrent torrent together with the engine's own state for it.</summary>
 internal sealed class EngineTorrent
 {
     private readonly Lock _lock = new();
@@ -31,10 +31,10 @@ internal sealed class EngineTorrent
     public ReplyLine<byte[]> ResumeData { get; } = new();
     public TaskCompletionSource Removed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Somebody removes it: calls on it may be refused, and that means nothing.</summary>
+    /// <summary>Whether the torrent is being removed, in which case failing calls are expected.</summary>
     public bool Leaving => _leaving;
 
-    /// <summary>Why it stopped; empty while it did not.</summary>
+    /// <summary>The error that stopped the torrent; empty if there is none.</summary>
     public string Error
     {
         get
@@ -44,10 +44,10 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>It is about to be removed.</summary>
+    /// <summary>Marks the torrent as being removed.</summary>
     public void Leave() => _leaving = true;
 
-    /// <summary>All pieces are to be verified anew: what was announced no longer counts.</summary>
+    /// <summary>Starts a full recheck, after which all pieces are announced again.</summary>
     public void BeginCheck()
     {
         lock (_lock)
@@ -59,7 +59,7 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>The check is over: the pieces to announce, and whether finishing was held back until now.</summary>
+    /// <summary>Ends a check. Returns the pieces to announce and whether a finished event was deferred.</summary>
     public (List<int> Pieces, bool Finished) EndCheck(bool[] have)
     {
         lock (_lock)
@@ -69,7 +69,9 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>True when the piece is to be announced now. During a check its end announces.</summary>
+    /// <summary>
+    /// Returns true if the piece should be announced now. During a check, announcements wait until it ends.
+    /// </summary>
     public bool Announce(int piece)
     {
         lock (_lock)
@@ -80,14 +82,14 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>Pieces that are here and were not announced, after alerts were lost.</summary>
+    /// <summary>Returns the pieces that are present but unannounced because alerts were dropped.</summary>
     public List<int> CatchUp(bool[] have)
     {
         lock (_lock)
             return _checking ? [] : TakeNew(have);
     }
 
-    /// <summary>True when finishing is to be announced now.</summary>
+    /// <summary>Returns true if the finished event should be published now.</summary>
     public bool Finish()
     {
         lock (_lock)
@@ -97,7 +99,7 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>The torrent stopped. True for the first report of it.</summary>
+    /// <summary>Records that the torrent has stopped. Returns true for the first report.</summary>
     public bool Stop(string error)
     {
         lock (_lock)
@@ -108,14 +110,14 @@ internal sealed class EngineTorrent
         }
     }
 
-    /// <summary>Nobody waits any longer.</summary>
+    /// <summary>Fails all pending and future waiters.</summary>
     public void Fail(Exception error)
     {
         Flushes.Fail(error);
         ResumeData.Fail(error);
     }
 
-    /// <summary>The state now.</summary>
+    /// <summary>Returns the current status.</summary>
     public TorrentStatus Status()
     {
         var native = Native.Status();
@@ -145,7 +147,7 @@ internal sealed class EngineTorrent
         return await reply.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
-    // After a file error, what was verified may not be in the files.
+    // After a file error, verified pieces may not have reached the files.
     private void ThrowIfStopped()
     {
         if (Error is { Length: > 0 } error)

@@ -1,9 +1,9 @@
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Matches libtorrent's flush reports with those who wait for them. libtorrent flushes a torrent in the order in which
-/// it was asked, and also of its own accord when a torrent finishes or pauses, with the same report. So a waiter waits
-/// for as many reports as are due, itself included.
+/// Matches libtorrent's flush reports to waiters. libtorrent flushes in request order, and also by itself when a
+/// torrent finishes or pauses, with an identical report. Each waiter therefore waits for all outstanding reports,
+/// including its own.
 /// </summary>
 internal sealed class FlushLine
 {
@@ -11,7 +11,7 @@ internal sealed class FlushLine
     private int _due;
     private Exception? _failure;
 
-    /// <summary>A new flush is about to be asked for; the task ends when it is done.</summary>
+    /// <summary>Registers a flush that is about to be requested. The task completes when it is done.</summary>
     public Task Join()
     {
         lock (_waiters)
@@ -25,7 +25,7 @@ internal sealed class FlushLine
         }
     }
 
-    /// <summary>libtorrent flushes of its own accord, at a moment that is not known.</summary>
+    /// <summary>Accounts for a flush that libtorrent starts by itself at an unknown time.</summary>
     public void Expect()
     {
         lock (_waiters)
@@ -36,7 +36,10 @@ internal sealed class FlushLine
         }
     }
 
-    /// <summary>A report came. True: somebody still waits though no report need come; ask for one more flush.</summary>
+    /// <summary>
+    /// Handles a report. Returns true if the caller must request another flush, because waiters remain and no further
+    /// report is guaranteed.
+    /// </summary>
     public bool Report()
     {
         lock (_waiters)
@@ -53,7 +56,7 @@ internal sealed class FlushLine
         }
     }
 
-    /// <summary>No report will come any more, to these or to later waiters.</summary>
+    /// <summary>Fails all current and future waiters.</summary>
     public void Fail(Exception error)
     {
         lock (_waiters)

@@ -3,12 +3,12 @@ using System.Net.Sockets;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>Where to listen.</summary>
+/// <summary>Chooses the engine's listen endpoint.</summary>
 internal static class ListenAddress
 {
     /// <summary>
-    /// The same, with a port that is free now where libtorrent would take another one for each interface: on all
-    /// addresses (0.0.0.0, ::) with port 0.
+    /// Replaces port 0 on a wildcard address (0.0.0.0 or ::) with a currently free port. Otherwise libtorrent would
+    /// pick a different port for each interface.
     /// </summary>
     public static IPEndPoint WithOnePort(IPEndPoint listen)
     {

@@ -1,8 +1,8 @@
 namespace WeightSwarm.Torrent.Engine;
 
 /// <summary>
-/// Which TCP ports of routers lead to this machine, as the routers said last: one to the engine, and one to a port that
-/// the engine asked for on behalf of another part of the program.
+/// Tracks the external TCP ports that routers last reported forwarding to this machine: one to the engine, and one to
+/// another port that the engine maps on behalf of another component.
 /// </summary>
 internal sealed class OutsidePorts
 {
@@ -12,13 +12,13 @@ internal sealed class OutsidePorts
     private HashSet<int> _others = [], _own = [];
     private long _order;
 
-    /// <summary>A number means something to one protocol at one address of this machine only.</summary>
+    /// <summary>Identifies a mapping. Its number is unique only for one protocol and local address.</summary>
     /// <param name="Protocol">0 NAT-PMP, 1 UPnP.</param>
-    /// <param name="Address">This machine's.</param>
-    /// <param name="Number">Given by libtorrent.</param>
+    /// <param name="Address">The local address.</param>
+    /// <param name="Number">The number assigned by libtorrent.</param>
     public readonly record struct Mapping(ulong Protocol, string Address, int Number);
 
-    /// <summary>The other port that was asked for; 0: none.</summary>
+    /// <summary>The other local port for which a mapping was requested; 0 if there is none.</summary>
     public int OtherPort
     {
         get
@@ -27,16 +27,16 @@ internal sealed class OutsidePorts
         }
     }
 
-    /// <summary>Another port is asked for.</summary>
-    /// <param name="port">Of this machine.</param>
-    /// <param name="others">The numbers of its mappings.</param>
-    /// <param name="own">Those of the engine's own port, which was asked for once more.</param>
+    /// <summary>Records a mapping request for the other port.</summary>
+    /// <param name="port">The local port.</param>
+    /// <param name="others">The mapping numbers for that port.</param>
+    /// <param name="own">The mapping numbers for the engine's own port, which was requested again.</param>
     public void Ask(int port, IEnumerable<int> others, IEnumerable<int> own)
     {
         lock (_lock) (_otherPort, _others, _own) = (port, [.. others], [.. own]);
     }
 
-    /// <summary>All that was asked for is given up; answers the numbers of those mappings.</summary>
+    /// <summary>Clears all requested mappings and returns their numbers.</summary>
     public IReadOnlyList<int> GiveUp()
     {
         lock (_lock)
@@ -49,19 +49,19 @@ internal sealed class OutsidePorts
         }
     }
 
-    /// <summary>A router leads a port of its own here.</summary>
+    /// <summary>Records that a router forwards an external port to this machine.</summary>
     public void Mapped(Mapping mapping, int port)
     {
         lock (_lock) _mapped[mapping] = (port, ++_order);
     }
 
-    /// <summary>A router refuses, or does so no longer.</summary>
+    /// <summary>Records that a mapping failed or was lost.</summary>
     public void NotMapped(Mapping mapping)
     {
         lock (_lock) _mapped.Remove(mapping);
     }
 
-    /// <summary>The machine has these addresses now: what led to others leads nowhere.</summary>
+    /// <summary>Drops the mappings to addresses that this machine no longer has.</summary>
     public void Keep(IReadOnlySet<string> addresses)
     {
         lock (_lock)
@@ -69,7 +69,10 @@ internal sealed class OutsidePorts
                 _mapped.Remove(mapping);
     }
 
-    /// <summary>The port that leads to the engine (<paramref name="isOther"/>: to the other port), or null.</summary>
+    /// <summary>
+    /// Returns the external port for the engine, or for the other port if <paramref name="isOther"/> is set; null if
+    /// there is none.
+    /// </summary>
     public int? Of(bool isOther)
     {
         lock (_lock)

@@ -1,13 +1,13 @@
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>Those who wait for replies that come in the order of the questions.</summary>
-/// <typeparam name="T">What a reply holds.</typeparam>
+/// <summary>A queue of waiters for replies that arrive in request order.</summary>
+/// <typeparam name="T">The type of a reply.</typeparam>
 internal sealed class ReplyLine<T>
 {
     private readonly Queue<TaskCompletionSource<T>> _waiters = [];
     private Exception? _failure;
 
-    /// <summary>A question is about to be asked; the task ends with its reply.</summary>
+    /// <summary>Registers a request that is about to be sent. The task completes with its reply.</summary>
     public Task<T> Join()
     {
         var waiter = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -21,13 +21,13 @@ internal sealed class ReplyLine<T>
         return waiter.Task;
     }
 
-    /// <summary>The next reply.</summary>
+    /// <summary>Completes the oldest waiter.</summary>
     public void Reply(T value) => Next()?.TrySetResult(value);
 
-    /// <summary>The next reply is a refusal.</summary>
+    /// <summary>Fails the oldest waiter.</summary>
     public void Refuse(Exception error) => Next()?.TrySetException(error);
 
-    /// <summary>No reply will come any more, to these or to later questions.</summary>
+    /// <summary>Fails all current and future waiters.</summary>
     public void Fail(Exception error)
     {
         lock (_waiters)

@@ -4,7 +4,7 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>Replies that belong to the session and to no torrent: ports, counters, the DHT.</summary>
+/// <summary>Handles session-level replies: ports, counters and DHT lookups.</summary>
 internal sealed class SessionReplies
 {
     private const int DhtKeySize = 20;
@@ -19,7 +19,7 @@ internal sealed class SessionReplies
 
     public OutsidePorts Ports { get; } = new();
 
-    /// <summary>The port for TCP and for UDP, once both are open.</summary>
+    /// <summary>Waits until both the TCP and UDP sockets are open, and returns their port.</summary>
     public async Task<int> ListeningAsync()
     {
         var port = await _tcp.Task.ConfigureAwait(false);

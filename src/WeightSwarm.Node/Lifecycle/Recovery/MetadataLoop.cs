@@ -29,7 +29,7 @@ internal sealed class MetadataLoop(
     private readonly ConcurrentDictionary<Guid, SemaphoreSlim> _locks = new();
     private readonly ConcurrentDictionary<ModelCustody, Attempt> _attempts = new();
 
-    /// <summary>Everything whose change makes a model's metadata due. Epoch counts the daily checks.</summary>
+    /// <summary>The inputs whose change triggers a metadata update. Epoch counts the daily checks.</summary>
     private sealed record Inputs(ModelContent Content, SignedEntry? Signed, bool HasProof, long Epoch);
 
     private sealed record Outcome(long MissingBytes, string? Error);

@@ -13,13 +13,13 @@ internal sealed class MetadataWriter(NodeStore store, DonationLedger ledger)
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
     /// <summary>Writes the files that differ, each atomically. Does nothing if the model's folder is gone.</summary>
-    /// <returns>0, or the bytes that the files need for which there was no room.</returns>
-    /// <exception cref="IOException">The donation is away, or its disk fails.</exception>
+    /// <returns>The bytes needed by the files that did not fit; 0 if all were written.</returns>
+    /// <exception cref="IOException">The donation is unavailable, or its disk fails.</exception>
     /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
     public long Write(ModelContent content, Guid donation, string saveFolder, SignedEntry? signed)
     {
         if (ledger.Look(donation) is not { State: not DonationState.Away } status)
-            throw new IOException("its donation is away");
+            throw new IOException("its donation is unavailable");
         if (FileFacts.Of(saveFolder) is not { Kind: FileKind.Folder } parent) return 0;
         var folder = DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         // A small folder takes one block, which is 128 KiB or more on exFAT.

@@ -2,9 +2,9 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>Consecutive bytes of one file that no disk has.</summary>
+/// <summary>A range of one file that no disk has.</summary>
 /// <param name="Path">The file, as in the manifest.</param>
-/// <param name="Offset">The first missing byte, from 0.</param>
+/// <param name="Offset">The zero-based offset of the first missing byte.</param>
 /// <param name="Bytes">The length; at least 1.</param>
 /// <param name="FirstSlice">The slice of the first byte.</param>
 /// <param name="LastSlice">The slice of the last byte.</param>

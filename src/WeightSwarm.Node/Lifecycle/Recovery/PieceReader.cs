@@ -4,7 +4,7 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>Reads each piece from the first disk on which it has the right hash. Holds one piece in memory.</summary>
+/// <summary>Reads each piece from the first disk on which it matches its hash. Holds one piece in memory.</summary>
 internal sealed class PieceReader(Metainfo metainfo, DiskModel model) : IDisposable
 {
     private readonly List<PieceSource> _sources = [.. model.Folders.Select(f => PieceSource.Open(metainfo, f, model))];
@@ -21,22 +21,22 @@ internal sealed class PieceReader(Metainfo metainfo, DiskModel model) : IDisposa
     /// <summary>Whether any disk has data where the piece belongs; it is not verified.</summary>
     public bool HasData(int piece) => _sources.Exists(source => source.HasData(piece));
 
-    /// <summary>Whether some other folder has the piece with the right hash.</summary>
+    /// <summary>Whether the given source has the piece with the correct hash.</summary>
     public bool IsIntactIn(PieceSource source, int piece) =>
         source.TryRead(piece, GetBuffer(piece)) && ComputeHash(piece) == metainfo.PieceHashV2(piece);
 
-    /// <summary>The verified piece, valid until the next call; empty if no disk has it intact.</summary>
+    /// <summary>Returns the verified piece, valid until the next call; empty if no disk has it intact.</summary>
     public ReadOnlySpan<byte> Read(int piece)
     {
         var buffer = GetBuffer(piece);
         foreach (var source in _sources)
         {
-            // Zeros are a hole that a copy has filled in, not damage.
+            // All zeros means a hole that was filled in when the file was copied, not damage.
             if (!source.TryRead(piece, buffer) || !buffer.ContainsAnyExcept((byte)0)) continue;
             if (ComputeHash(piece) == metainfo.PieceHashV2(piece)) return buffer;
             _damaged[source] = _damaged.GetValueOrDefault(source) + 1;
         }
-        // A piece that really consists of zeros cannot be told from a hole, except by its hash.
+        // Only the hash distinguishes a genuine all-zero piece from a hole.
         buffer.Clear();
         var shape = (buffer.Length, IsWholeFile(piece));
         if (!_zeroHashes.TryGetValue(shape, out var zeros)) _zeroHashes[shape] = zeros = ComputeHash(piece);

@@ -6,10 +6,10 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Lifecycle.Recovery;
 
-/// <summary>Reads unverified pieces from one save folder, whether its files are sparse or cut into slices.</summary>
+/// <summary>Reads unverified pieces from one save folder, whether its files are sparse or split into slices.</summary>
 /// <param name="metainfo">The model.</param>
 /// <param name="folder">The save folder.</param>
-/// <param name="slicePieces">Pieces per slice in files that are cut; at least 1.</param>
+/// <param name="slicePieces">Pieces per slice in split files; at least 1.</param>
 internal sealed class PieceSource(Metainfo metainfo, string folder, int slicePieces) : IDisposable
 {
     private (MetainfoFile? File, int Slice) _position;
@@ -22,7 +22,7 @@ internal sealed class PieceSource(Metainfo metainfo, string folder, int slicePie
     /// <summary>The first I/O error; null if there was none.</summary>
     public string? Error { get; private set; }
 
-    /// <summary>Opens one of a model's folders, which may have been sliced by another network than the rest.</summary>
+    /// <summary>Opens one of a model's folders, whose slice size may differ from that of the others.</summary>
     public static PieceSource Open(Metainfo metainfo, string folder, DiskModel model) =>
         new(metainfo, folder, CutDetector.Detect(metainfo, folder, model) ?? metainfo.Pieces);
 

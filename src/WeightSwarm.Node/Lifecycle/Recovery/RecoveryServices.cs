@@ -7,7 +7,9 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 internal static class RecoveryServices
 {
-    /// <summary>Registers the services that write and import recovery metadata. Must follow custody.</summary>
+    /// <summary>
+    /// Registers the services that write and import recovery metadata. Call after registering the replica services.
+    /// </summary>
     public static IServiceCollection AddRecovery(this IServiceCollection services) => services
         .AddSingleton<MetadataWriter>()
         .AddSingleton<MetadataImporter>()

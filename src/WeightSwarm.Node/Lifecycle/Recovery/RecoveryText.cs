@@ -26,7 +26,7 @@ internal static class RecoveryText
 
         """;
 
-    /// <summary>The provenance of one model, and the steps that recover it.</summary>
+    /// <summary>Formats a model's provenance and the steps to recover it.</summary>
     public static string DescribeModel(ModelContent content)
     {
         var entry = content.Entry;
@@ -77,7 +77,7 @@ internal static class RecoveryText
             """);
     }
 
-    // Entries are other people's text: they must not add lines to the instructions or control a terminal.
+    // Entries are untrusted text: they must not add lines to the instructions or control a terminal.
     private static string Sanitise(string text) => text.Length == 0 ? "-" : string.Concat(text.Select(c =>
         char.GetUnicodeCategory(c) is UnicodeCategory.Control or UnicodeCategory.Format
             or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator ? '?' : c));
