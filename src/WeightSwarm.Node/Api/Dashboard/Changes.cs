@@ -9,7 +9,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
-/// <summary>What the buttons do, under /do/: the same verbs as on the command line.</summary>
+/// <summary>Handles the dashboard's buttons, under /do/, with the same handlers as the CLI commands.</summary>
 internal sealed class Changes(
     OwnerPass pass, PauseVerbs pausing, DonationVerbs donations, NetworkVerbs network, TrialRestore trial) : IWebPart
 {
@@ -44,17 +44,17 @@ internal sealed class Changes(
             await work(await context.Request.ReadFormAsync(cancellation), cancellation);
         }));
 
-    /// <summary>Refuses whoever was not let in, and what another page sent.</summary>
+    /// <summary>Rejects requests that are cross-origin or not signed in.</summary>
     private void Check(HttpRequest request)
     {
         var own = $"{request.Scheme}://{request.Host}";
         if (request.Headers.Origin != own || !request.HasFormContentType
             || request.ContentLength is not <= MaxFormBytes)
             throw new ControlException(ControlExit.Refused, "not-this-page",
-                "only the buttons of these pages change something here");
+                "changes can be made only with the buttons on this dashboard");
         if (!pass.IsOwner(request))
             throw new ControlException(ControlExit.Refused, "not-let-in",
-                "you were not let in, or that was half a day ago: `weightswarm open` lets you in");
+                "you are not signed in, or your 12-hour session has expired: run `weightswarm open` to sign in");
     }
 
     private static ulong Number(IFormCollection form, string name) =>
@@ -64,7 +64,7 @@ internal sealed class Changes(
     {
         var text = form[name].ToString().Trim();
         if (ByteSize.TryParseUnsigned(text, out var bytes) && bytes > 0) return bytes;
-        throw ControlException.Usage("bad-size", $"'{text}' is not a size: write such as 500 GB or 1.5 TB");
+        throw ControlException.Usage("bad-size", $"'{text}' is not a valid size: use a value such as 500 GB or 1.5 TB");
     }
 
     private static Page InvitePage(InviteReply reply) => new("Invite", Html.Of($"""
@@ -72,9 +72,9 @@ internal sealed class Changes(
         <p class="lead">{(reply.Secret
             ? "This invite is a secret: whoever has it can join your private network and fetch every model, and it "
                 + "cannot be revoked. Send it privately, and only to people you trust."
-            : "Send it to somebody who lives elsewhere. Your network is public, so the invite is no secret.")}</p>
+            : "Send it to someone at another location. Your network is public, so the invite is not a secret.")}</p>
         <textarea class="invite" readonly rows="5" aria-label="The invite">{reply.Invite}</textarea>
-        <p>They type {Commands.In("`weightswarm network join '…'`")}, with the invite between the quotes.</p>
+        <p>They run {Commands.In("`weightswarm network join '…'`")}, with the invite between the quotes.</p>
         <p><a href="/">Back to the overview</a></p></section>
         """));
 }

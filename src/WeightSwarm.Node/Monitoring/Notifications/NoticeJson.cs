@@ -6,17 +6,14 @@ using WeightSwarm.Node.Monitoring.Diagnostics;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>A message as programs get it; chat tools show its <c>text</c>.</summary>
+/// <summary>Serialises a notification for webhooks. Chat tools display its <c>text</c> field.</summary>
 internal static partial class NoticeJson
 {
-    // Relaxed: people read it too, and it is never put into HTML.
+    // Relaxed escaping keeps the JSON readable; it is never embedded in HTML.
     private static readonly JsonWriterOptions _options =
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>One object, in UTF-8.</summary>
-    /// <param name="notice">The message.</param>
-    /// <param name="node">The node's id.</param>
-    /// <param name="nowMs">Unix milliseconds.</param>
+    /// <summary>Returns one JSON object in UTF-8, with the node's id and the time given in Unix milliseconds.</summary>
     public static byte[] Of(Notice notice, string node, long nowMs)
     {
         using var buffer = new MemoryStream();
@@ -64,8 +61,7 @@ internal static partial class NoticeJson
         name, DateTimeOffset.FromUnixTimeMilliseconds(unixMs)
             .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
 
-    /// <summary>Without what chat tools take for links and calls: a name from elsewhere must not ring for
-    /// a whole team.</summary>
+    /// <summary>Defuses chat links and mentions, so that an untrusted name cannot notify a whole team.</summary>
     private static string Quiet(string text) => Call().Replace(text, "").Replace('<', '‹').Replace('>', '›');
 
     [GeneratedRegex("@(?=everyone|here|channel|all\\b)", RegexOptions.IgnoreCase)]

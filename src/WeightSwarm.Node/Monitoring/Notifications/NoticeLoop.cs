@@ -8,7 +8,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>Tells each receiver what is new to it, after each look at the troubles.</summary>
+/// <summary>Notifies each receiver of changes after every diagnostic check.</summary>
 internal sealed partial class NoticeLoop : BackgroundLoop
 {
     private readonly Channel<IReadOnlyList<Trouble>> _looks = Channel.CreateBounded<IReadOnlyList<Trouble>>(
@@ -45,7 +45,7 @@ internal sealed partial class NoticeLoop : BackgroundLoop
             _seen.Forget(now.MonotonicMs, times.WeekMs);
             try
             {
-                // Side by side: one that does not answer must not keep the others waiting.
+                // Send concurrently, so that an unresponsive receiver does not delay the others.
                 await Task.WhenAll(_receivers.All().Select(receiver => receiver.IsForLife
                     ? LiveAsync(receiver, times, stopping) : TellAsync(receiver, matters, times, stopping)));
             }
@@ -62,7 +62,7 @@ internal sealed partial class NoticeLoop : BackgroundLoop
         var (address, now) = (receiver.Address, _clock.Now);
         if (_deliveries.IsBackingOff(address, times, now.UnixMs)) return;
         var told = _store.Notices.ToldTo(address);
-        // That it cannot be told is no news to itself.
+        // Do not notify a receiver of its own delivery failure.
         var others = matters.Where(matter => matter.Key != (TroubleKinds.NotTold.Name, receiver.Name)).ToList();
         if (NoticeRule.Due(told, others, _seen, times, now.MonotonicMs, now.UnixMs) is not { } news) return;
         if (await SendAsync(receiver, Notice.Of(news, Environment.MachineName), times, stopping))
@@ -90,9 +90,9 @@ internal sealed partial class NoticeLoop : BackgroundLoop
         return delivery.IsDone;
     }
 
-    [LoggerMessage(2410, LogLevel.Warning, "A message does not reach {Receiver}, and is tried again: {Problem}")]
+    [LoggerMessage(2410, LogLevel.Warning, "Could not deliver a notification to {Receiver}; will retry: {Problem}")]
     private partial void LogNotDelivered(string receiver, string problem);
 
-    [LoggerMessage(2411, LogLevel.Warning, "Nobody can be told now: {Problem}")]
+    [LoggerMessage(2411, LogLevel.Warning, "Could not send notifications: {Problem}")]
     private partial void LogNotTold(string problem);
 }

@@ -4,18 +4,18 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
 /// <summary>
-/// What a receiver is told, and when. There is no queue: each message is the difference between what it was told and
-/// what is so now. So a storm becomes one message, a restart repeats nothing, and what could not be delivered is in the
-/// next try, unless it is over by then. Pure.
+/// Decides what to send to a receiver, and when. There is no queue: each message is the difference between what was
+/// last sent and the current state. A burst therefore becomes one message, a restart repeats nothing, and an
+/// undelivered alert is included in the next attempt unless it has been resolved. Pure.
 /// </summary>
 internal static class NoticeRule
 {
-    /// <summary>What is to be told now; null for nothing.</summary>
-    /// <param name="told">What the receiver was told.</param>
-    /// <param name="present">All that is wrong now.</param>
-    /// <param name="seen">Since when.</param>
-    /// <param name="times">How patient it is.</param>
-    /// <param name="monotonicMs">The clock of <paramref name="seen"/>.</param>
+    /// <summary>Returns the changes to send now; null if there are none.</summary>
+    /// <param name="told">What has already been sent to the receiver.</param>
+    /// <param name="present">All current alerts.</param>
+    /// <param name="seen">When each alert was first and last seen.</param>
+    /// <param name="times">The notification timings.</param>
+    /// <param name="monotonicMs">The current time on the clock used by <paramref name="seen"/>.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
     public static News? Due(
         Told told, IReadOnlyList<Matter> present, Sightings seen, NoticeTimes times, long monotonicMs, long nowMs)
@@ -29,12 +29,12 @@ internal static class NoticeRule
         if (begun.Count + over.Count == 0) return null;
         var gap = begun.Exists(matter => matter.Trouble.Kind.Gravity == Gravity.Danger)
             ? Math.Min(told.GapMs, times.PatienceMs) : told.GapMs;
-        // A clock that was put back must not silence it.
+        // A clock that was set back must not suppress notifications.
         if (nowMs >= told.SentMs && nowMs - told.SentMs < gap) return null;
         return new News([.. begun], [.. over], present.Count(matter => !begun.Contains(matter)));
     }
 
-    /// <summary>What the receiver has been told once the news were delivered.</summary>
+    /// <summary>Returns the receiver's history after the changes have been delivered.</summary>
     public static Told After(Told told, News news, NoticeTimes times, long nowMs)
     {
         var troubles = told.Troubles.Where(trouble => trouble.OverMs == 0 || nowMs - trouble.OverMs < times.WeekMs)
@@ -56,7 +56,7 @@ internal static class NoticeRule
         before is null || before.OverMs > 0
             || matter.Trouble.Kind.Gravity == Gravity.Danger && Math.Abs(nowMs - before.ToldMs) >= times.WeekMs;
 
-    /// <summary>The more often it came back, the longer it must be gone.</summary>
+    /// <summary>Returns how long an alert must be absent to count as resolved; longer each time it recurs.</summary>
     private static long CalmMs(int timesTold, NoticeTimes times) =>
         Math.Min(times.GapMs << Math.Min(2 * (timesTold - 1), 20), times.DayMs);
 }

@@ -2,24 +2,27 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>When a receiver is told, all in milliseconds.</summary>
-/// <param name="SettleMs">What is wrong for less than this is not told.</param>
-/// <param name="GapMs">Between two messages at least; more, up to sixteen times this, while they follow each other. And
-/// for so long something must be gone to be over.</param>
-/// <param name="DayMs">What keeps coming back must be gone for up to this to be over.</param>
+/// <summary>Notification timings, in milliseconds.</summary>
+/// <param name="SettleMs">Problems that last less than this are not reported.</param>
+/// <param name="GapMs">Minimum gap between messages; it grows up to sixteenfold while messages keep coming. Also how
+/// long a problem must be absent to count as resolved.</param>
+/// <param name="DayMs">Maximum time a recurring problem must be absent to count as resolved.</param>
 internal sealed record NoticeTimes(long SettleMs, long GapMs, long DayMs)
 {
-    /// <summary>While messages follow each other, the gap grows to this.</summary>
+    /// <summary>Maximum gap between consecutive messages.</summary>
     public long LongestGapMs => 16 * GapMs;
 
-    /// <summary>But what puts copies in danger waits no longer than this; and after so long without an answer a
-    /// receiver counts as one that cannot be told.</summary>
+    /// <summary>
+    /// Maximum delay for an alert that puts copies in danger. Also how long deliveries must fail before the receiver is
+    /// reported as unreachable.
+    /// </summary>
     public long PatienceMs => 4 * GapMs;
 
-    /// <summary>What puts copies in danger is told again this often. After this time nobody remembers that something
-    /// was wrong.</summary>
+    /// <summary>
+    /// Interval at which danger alerts are repeated, and after which resolved problems are forgotten.
+    /// </summary>
     public long WeekMs => 7 * DayMs;
 
-    /// <summary>Of a network: in a real one 5 minutes, 15 minutes and a day.</summary>
+    /// <summary>Derives the timings from a timing profile: 5 minutes, 15 minutes and a day in a real network.</summary>
     public static NoticeTimes Of(Pace pace) => new(pace.StartupQuietMs, pace.OnlineMs, pace.LeaseRenewMs);
 }

@@ -3,15 +3,14 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>Who is told: those that a command added, and those of the configuration. May be used from any
-/// thread.</summary>
+/// <summary>The notification receivers, added by commands or in the configuration. Thread-safe.</summary>
 internal sealed class Receivers(NodeStore store, LiveSettings settings)
 {
-    /// <summary>All of them, each address once; what the configuration says of one holds.</summary>
+    /// <summary>Returns all receivers, one per address; the configuration takes precedence.</summary>
     public IReadOnlyList<Receiver> All() =>
         [.. Configured().Concat(store.Notices.Receivers()).DistinctBy(receiver => receiver.Address)];
 
-    /// <summary>Those of the configuration.</summary>
+    /// <summary>Returns the receivers from the configuration.</summary>
     public IEnumerable<Receiver> Configured() =>
     [
         .. settings.Latest.GetAll<Receiver>(SettingTable.NotifyTo),

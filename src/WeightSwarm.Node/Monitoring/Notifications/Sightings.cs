@@ -1,18 +1,18 @@
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
 /// <summary>
-/// Since when each matter is there, and for how long it has been gone. What comes and goes is there all the while: only
-/// after a calm time is it taken to be gone. Not for several threads.
+/// Tracks when each alert was first and last seen. A flapping alert counts as continuously present until it has been
+/// absent for a quiet period. Not thread-safe.
 /// </summary>
 internal sealed class Sightings
 {
     private readonly Dictionary<(string Name, string About), (long FirstMs, long LastMs)> _seen = [];
     private long? _begunMs;
 
-    /// <summary>Takes down what is there now.</summary>
-    /// <param name="present">All of it.</param>
-    /// <param name="nowMs">On a clock that never goes back.</param>
-    /// <param name="calmMs">After so long without it, a matter that comes again is a new one.</param>
+    /// <summary>Records the current alerts.</summary>
+    /// <param name="present">All current alerts.</param>
+    /// <param name="nowMs">Monotonic time.</param>
+    /// <param name="calmMs">An alert that recurs after this long counts as new.</param>
     public void Look(IEnumerable<Matter> present, long nowMs, long calmMs)
     {
         _begunMs ??= nowMs;
@@ -21,16 +21,17 @@ internal sealed class Sightings
                 ? (seen.FirstMs, nowMs) : (nowMs, nowMs);
     }
 
-    /// <summary>For how long it has been there, milliseconds.</summary>
+    /// <summary>Returns the milliseconds since an alert was first seen.</summary>
     public long LastedMs((string Name, string About) matter, long nowMs) =>
         _seen.TryGetValue(matter, out var seen) ? nowMs - seen.FirstMs : 0;
 
-    /// <summary>For how long nobody has seen it, milliseconds; of one that was never seen: since the first
-    /// look.</summary>
+    /// <summary>
+    /// Returns the milliseconds since an alert was last seen, or since the first check if it never was.
+    /// </summary>
     public long GoneMs((string Name, string About) matter, long nowMs) =>
         nowMs - (_seen.TryGetValue(matter, out var seen) ? seen.LastMs : _begunMs ?? nowMs);
 
-    /// <summary>Forgets what has been gone for so long that nobody asks for it any more.</summary>
+    /// <summary>Forgets alerts that have been absent for longer than the given time.</summary>
     public void Forget(long nowMs, long afterMs)
     {
         foreach (var (matter, seen) in _seen)

@@ -5,8 +5,10 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.Notifications;
 
-/// <summary>Posts messages as JSON. No cookies, no proxy, and no redirects: a message goes where the owner has said,
-/// and nowhere else.</summary>
+/// <summary>
+/// Posts notifications as JSON. Uses no cookies, proxy or redirects, so a message goes only to the address that the
+/// owner specified.
+/// </summary>
 internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
 {
     private const int MaxSaid = 200;
@@ -18,18 +20,18 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
         UseProxy = false,
         ActivityHeadersPropagator = null,
         ConnectTimeout = TimeSpan.FromSeconds(15),
-        // It is called seldom: a connection that was kept is mostly a dead one.
+        // Calls are rare, so a pooled connection would usually be dead.
         PooledConnectionLifetime = TimeSpan.Zero,
         MaxResponseHeadersLength = 32,
         MaxResponseDrainSize = 0,
     });
 
-    /// <summary>Null for an address that this daemon may call; else why not.</summary>
+    /// <summary>Returns null if this daemon may call the address; otherwise the reason.</summary>
     public string? Fault(string address) =>
         !options.StaysOnLoopback || new Uri(address).IsLoopback ? null
-            : $"this daemon listens on {options.Listen} only, and calls no other machine";
+            : $"this daemon listens only on {options.Listen}, so it does not contact other machines";
 
-    /// <summary>Posts it, and answers with what the other side says.</summary>
+    /// <summary>Posts a notification and returns the outcome.</summary>
     public async Task<Delivery> CallAsync(string address, byte[] json, CancellationToken cancellation)
     {
         if (Fault(address) is { } fault) return new Delivery(false, fault);
@@ -39,23 +41,23 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
         try
         {
             using var response = await _http.SendAsync(request, cancellation);
-            var said = $"answered {(int)response.StatusCode} {response.ReasonPhrase}".TrimEnd();
+            var said = $"returned {(int)response.StatusCode} {response.ReasonPhrase}".TrimEnd();
             if (response.StatusCode is >= HttpStatusCode.MultipleChoices and < HttpStatusCode.BadRequest)
                 return new Delivery(
-                    false, $"{said}: it leads to {response.Headers.Location}, and messages follow nowhere: add that " +
-                    "address, if it is yours");
+                    false, $"{said}: the server redirects to {response.Headers.Location}, and redirects are not " +
+                    $"followed: add that address instead, if it is yours");
             return new Delivery(response.IsSuccessStatusCode, said + await BodyAsync(response, cancellation));
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
-            return new Delivery(false, $"there is no answer: {e.InnerException?.Message ?? e.Message}".TrimEnd('.'));
+            return new Delivery(false, $"no response: {e.InnerException?.Message ?? e.Message}".TrimEnd('.'));
         }
     }
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    /// <summary>The beginning of what it says: enough to see why it refuses.</summary>
+    /// <summary>Reads the start of the response body, which is enough to explain a rejection.</summary>
     private static async Task<string> BodyAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
         var bytes = new byte[MaxSaid];

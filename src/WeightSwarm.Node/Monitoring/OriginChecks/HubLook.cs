@@ -8,10 +8,10 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
-/// <summary>Asks a hub, as a stranger without a token, what a model's name leads to today.</summary>
+/// <summary>Checks anonymously, without a token, what a hub currently serves under a model's name.</summary>
 internal sealed class HubLook(OriginBook origins, Clock clock)
 {
-    /// <summary>The gravest of what has become of the model.</summary>
+    /// <summary>Returns the most severe change to the model.</summary>
     public async Task<OriginSight> LookAsync(HubPlace place, ModelContent content, CancellationToken cancellation)
     {
         try
@@ -33,11 +33,11 @@ internal sealed class HubLook(OriginBook origins, Clock clock)
         }
     }
 
-    /// <summary>Compares what is preserved with the hub's main branch.</summary>
-    /// <param name="name">Under which the hub had it.</param>
-    /// <param name="licence">As it is catalogued.</param>
-    /// <param name="files">What is preserved.</param>
-    /// <param name="then">The preserved commit; null where the hub has it no more.</param>
+    /// <summary>Compares the preserved model with the hub's main branch.</summary>
+    /// <param name="name">The model's original name on the hub.</param>
+    /// <param name="licence">The licence in the catalogue.</param>
+    /// <param name="files">The preserved files.</param>
+    /// <param name="then">The preserved commit; null if the hub no longer has it.</param>
     /// <param name="today">The main branch.</param>
     internal static OriginSight Compare(
         string name, string licence, IEnumerable<ManifestFile> files, HubModel? then, HubModel today)
@@ -48,11 +48,11 @@ internal sealed class HubLook(OriginBook origins, Clock clock)
         {
             var there = byPath[file.Path].FirstOrDefault();
             if (there is null && then is null) return new OriginSight(OriginState.Gone);
-            // Of a file that git keeps itself the hub tells the size, and no SHA-256.
+            // For files stored directly in git, the hub reports a size but no SHA-256.
             if (there is not { Sha256.Length: 0 } || there.Bytes != file.Bytes)
                 return new OriginSight(OriginState.Replaced, file.Path);
         }
-        // The hub's own word of then goes first: a curator may have named the licence better than the card did.
+        // Prefer the hub's licence at the preserved commit, since a curator may have corrected the card's.
         var (before, now) = (then is null ? licence : LicenceOf(then), LicenceOf(today));
         if (before.Length > 0 && (then is not null || now.Length > 0) && !AddPlan.IsSame(before, now))
             return new OriginSight(OriginState.LicenceChanged, now);
@@ -60,8 +60,10 @@ internal sealed class HubLook(OriginBook origins, Clock clock)
             ? new OriginSight(OriginState.There) : new OriginSight(OriginState.Moved, today.Name);
     }
 
-    /// <summary>The largest first. Cards, settings and tokenizers are mended all the time, and are a hundred times
-    /// smaller.</summary>
+    /// <summary>
+    /// Returns the weight files, largest first. Cards, configuration and tokenizers change often and are a hundred
+    /// times smaller, so they are excluded.
+    /// </summary>
     private static IEnumerable<ManifestFile> Weights(IEnumerable<ManifestFile> files)
     {
         var all = files.OrderByDescending(file => file.Bytes).ToList();

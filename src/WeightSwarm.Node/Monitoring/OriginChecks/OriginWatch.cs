@@ -14,14 +14,14 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
 /// <summary>
-/// Looks whether the models that this node holds can still be had where they came from, and tells the network. One
-/// report in each planning period: that is the rate at which every version of the daemon passes them on.
+/// Checks whether this node's models are still available at their origins, and reports to the network. Sends one report
+/// per planning period, the rate at which every daemon version relays them.
 /// </summary>
 internal sealed partial class OriginWatch(
     SwarmInbox inbox, CustodyTable held, HubLook hubs, WebLook web, LiveSettings settings, WorkGate gate, Clock clock,
     HostFailure failure, ILogger<OriginWatch> log) : BackgroundLoop(failure)
 {
-    // A server that trickles must not keep the other reports from being renewed.
+    // A very slow server must not prevent the other reports from being renewed.
     private const int MaxPeriodsOfALook = 15;
 
     private readonly OriginDuty _duty = new();
@@ -34,7 +34,7 @@ internal sealed partial class OriginWatch(
             var view = await inbox.AskAsync(core => core?.View, stopping);
             if (view is not null && settings.Latest.Get<bool>(SettingTable.WatchOrigins))
                 await DoNextAsync(view, stopping);
-            // Until the network has told its pace there is nothing to do, and soon there may be.
+            // Poll quickly until the network's timing profile is known.
             await Task.Delay(TimeSpan.FromMilliseconds((view?.Policy.Pace ?? Pace.Drill).PlanMs), clock.Time, stopping);
         }
     }
@@ -65,7 +65,7 @@ internal sealed partial class OriginWatch(
             if (place.Hub is null) return await web.LookAsync(place.Files, content.Metainfo, either.Token);
             var sight = await hubs.LookAsync(place.Hub, content, either.Token);
             if (sight.State is not (OriginState.Gone or OriginState.Unreachable)) return sight;
-            // A mirror may have a hub's paths, and nothing else of it.
+            // A mirror may serve a hub's file paths without its API.
             var file = await web.LookAsync(place.Files, content.Metainfo, either.Token);
             return file.State == OriginState.There ? file : sight;
         }

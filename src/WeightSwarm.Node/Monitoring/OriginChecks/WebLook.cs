@@ -5,12 +5,12 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Monitoring.OriginChecks;
 
-/// <summary>Asks a plain web server for the first piece of a model's largest file, and compares its hash.</summary>
+/// <summary>Fetches the first piece of a model's largest file from a plain web server and verifies its hash.</summary>
 internal sealed class WebLook(OriginBook origins, Clock clock)
 {
     private const int BufferBytes = 64 << 10;
 
-    /// <summary>What has become of the model, as far as one piece tells.</summary>
+    /// <summary>Returns the origin's state, as far as one piece can show it.</summary>
     public async Task<OriginSight> LookAsync(Origin origin, Metainfo metainfo, CancellationToken cancellation)
     {
         var file = metainfo.Files.MaxBy(file => file.Bytes)!;
@@ -43,7 +43,8 @@ internal sealed class WebLook(OriginBook origins, Clock clock)
                 if (trouble is not null) return trouble;
                 witness.See(buffer.AsSpan(0, read));
             }
-            return witness.Bad is null ? null : new OriginTrouble(OriginFault.WrongBytes, "it gives other bytes");
+            return witness.Bad is null
+                ? null : new OriginTrouble(OriginFault.WrongBytes, "the server returned different data");
         }
     }
 }

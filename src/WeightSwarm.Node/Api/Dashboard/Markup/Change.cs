@@ -1,33 +1,29 @@
 namespace WeightSwarm.Node.Api.Dashboard.Markup;
 
 /// <summary>
-/// What the owner may change. Who was let in by <c>weightswarm open</c> gets buttons, everybody else the commands that
-/// do the same.
+/// Renders controls for changing the node: buttons for users signed in through <c>weightswarm open</c>, and the
+/// equivalent commands for everyone else.
 /// </summary>
-/// <param name="IsOwner">Whether the reader was let in.</param>
+/// <param name="IsOwner">Whether the user is signed in.</param>
 internal readonly record struct Change(bool IsOwner)
 {
-    /// <summary>One button without anything to fill in.</summary>
-    /// <param name="action">The last part of its address.</param>
-    /// <param name="label">What it says.</param>
-    /// <param name="command">The command that does the same.</param>
+    /// <summary>Renders a button without fields.</summary>
+    /// <param name="action">The last segment of the form's URL.</param>
+    /// <param name="label">The button's text.</param>
+    /// <param name="command">The equivalent command.</param>
     public Html Button(string action, string label, string command) => Form(action, label, command, Html.None);
 
-    /// <summary>A button below fields.</summary>
+    /// <summary>Renders fields followed by a button.</summary>
     public Html Form(string action, string label, string command, Html fields) => !IsOwner ? Commands.Line(command)
         : Html.Of($"""
             <form method="post" action="/do/{action}">{fields}<button>{label}</button></form>
             """);
 
-    /// <summary>A value that goes with a button.</summary>
+    /// <summary>Renders a hidden form value.</summary>
     public static Html Hidden(string name, string value) =>
         Html.Of($"""<input type="hidden" name="{name}" value="{value}">""");
 
-    /// <summary>A field to type into.</summary>
-    /// <param name="name">Of the value.</param>
-    /// <param name="label">What to type.</param>
-    /// <param name="value">What stands in it at first.</param>
-    /// <param name="example">What may stand there.</param>
+    /// <summary>Renders a labelled text field with an initial value and an example as its placeholder.</summary>
     public static Html Field(string name, string label, string value = "", string example = "") => Html.Of($"""
         <label>{label}<input name="{name}" value="{value}" placeholder="{example}" autocomplete="off"
             spellcheck="false" required></label>

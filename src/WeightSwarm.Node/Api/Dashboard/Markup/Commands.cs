@@ -1,9 +1,9 @@
 namespace WeightSwarm.Node.Api.Dashboard.Markup;
 
-/// <summary>Commands for the terminal.</summary>
+/// <summary>Renders terminal commands.</summary>
 internal static class Commands
 {
-    /// <summary>A sentence, with what stands in backticks as code that can be copied.</summary>
+    /// <summary>Renders a sentence, turning text in backticks into copyable code.</summary>
     public static Html In(string sentence)
     {
         var isCode = true;
@@ -11,10 +11,10 @@ internal static class Commands
             ? Code(part) : Html.Of($"{part}"));
     }
 
-    /// <summary>One command on a line of its own.</summary>
+    /// <summary>Renders a command on its own line.</summary>
     public static Html Line(string command) => Html.Of($"""<p class="command">{Code(command)}</p>""");
 
-    /// <summary>The button shows where there is a script that copies.</summary>
+    /// <summary>Renders copyable code. The button is visible only if the copy script runs.</summary>
     private static Html Code(string command) => Html.Of($"""
         <span class="code"><code>{command}</code><button type="button" class="copy" aria-label="Copy"><svg width="14"
             height="14" aria-hidden="true"><path d="M5 5h7.5v7.5H5zM3 9H1.5V1.5H9V3"/></svg></button></span>

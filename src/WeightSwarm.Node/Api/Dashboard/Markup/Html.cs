@@ -1,8 +1,8 @@
 namespace WeightSwarm.Node.Api.Dashboard.Markup;
 
 /// <summary>
-/// Finished markup. It is only made of interpolated strings, <c>Html.Of($"&lt;b&gt;{name}&lt;/b&gt;")</c>, in which
-/// everything between braces stays text, whoever wrote it, unless it is finished markup itself.
+/// Safe markup. It can be created only from an interpolated string, <c>Html.Of($"&lt;b&gt;{name}&lt;/b&gt;")</c>, in
+/// which every value is escaped unless it is already safe markup.
 /// </summary>
 internal sealed class Html
 {
@@ -10,17 +10,17 @@ internal sealed class Html
 
     private Html(string markup) => _markup = markup;
 
-    /// <summary>Nothing.</summary>
+    /// <summary>Empty markup.</summary>
     public static Html None { get; } = new("");
 
     public bool IsEmpty => _markup.Length == 0;
 
     public static Html Of(HtmlWriter writer) => new(writer.Written());
 
-    /// <summary>One for each item, one after the other.</summary>
+    /// <summary>Renders each item and concatenates the results.</summary>
     public static Html Each<T>(IEnumerable<T> items, Func<T, Html> part) =>
         new(string.Concat(items.Select(item => part(item)._markup)));
 
-    /// <summary>The markup, for the browser.</summary>
+    /// <summary>Returns the markup.</summary>
     public override string ToString() => _markup;
 }

@@ -6,7 +6,7 @@ using System.Text.Unicode;
 
 namespace WeightSwarm.Node.Api.Dashboard.Markup;
 
-/// <summary>What the compiler makes of an interpolated string that becomes markup: see <see cref="Html"/>.</summary>
+/// <summary>The interpolated string handler that builds an <see cref="Html"/>.</summary>
 [InterpolatedStringHandler]
 internal ref struct HtmlWriter(int literalLength, int formattedCount)
 {
@@ -16,7 +16,7 @@ internal ref struct HtmlWriter(int literalLength, int formattedCount)
 
     private readonly StringBuilder _page = new(literalLength + UsualLength * formattedCount);
 
-    // Without quotes around it a value could go on as another attribute.
+    // An unquoted value could inject another attribute.
     private bool _isUnquoted;
 
     public void AppendLiteral(string literal)
@@ -29,7 +29,7 @@ internal ref struct HtmlWriter(int literalLength, int formattedCount)
 
     public readonly void AppendFormatted(string? text)
     {
-        if (_isUnquoted) throw new InvalidOperationException("an attribute's value stands in quotes");
+        if (_isUnquoted) throw new InvalidOperationException("attribute values must be quoted");
         _page.Append(_encoder.Encode(Printable(text ?? "")));
     }
 
@@ -41,7 +41,7 @@ internal ref struct HtmlWriter(int literalLength, int formattedCount)
 
     public readonly string Written() => _page.ToString();
 
-    /// <summary>As on the terminal: control characters of others are shown, not followed.</summary>
+    /// <summary>Replaces control characters in untrusted text, as the terminal output does.</summary>
     private static string Printable(string text) =>
         text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? '\uFFFD' : c)) : text;
 }

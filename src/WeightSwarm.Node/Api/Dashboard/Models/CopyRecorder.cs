@@ -7,7 +7,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>Takes down how many copies each model has, so that a model's page can show how it fared.</summary>
+/// <summary>Records each model's copy count for the history chart on its page.</summary>
 internal sealed partial class CopyRecorder(
     SwarmInbox inbox, Clock clock, NodeStore store, HostFailure failure, ILogger<CopyRecorder> log)
     : BackgroundLoop(failure)
@@ -17,7 +17,7 @@ internal sealed partial class CopyRecorder(
     {
         while (true)
         {
-            // A node that has just started judges nobody: it has not heard of all that the others hold.
+            // A node that has just started has not yet learned what the others hold.
             var pace = await inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping);
             var wait = TimeSpan.FromMilliseconds(pace?.StartupQuietMs ?? Pace.Real.PlanMs);
             await Task.Delay(wait, clock.Time, stopping);
@@ -25,7 +25,7 @@ internal sealed partial class CopyRecorder(
             // A row dated by a clock that is ahead would expire the whole history.
             var view = await inbox.AskAsync(core => core is { WhyClockSuspect: null } ? core.View : null, stopping);
             if (view is null) continue;
-            // A large catalogue takes a while to count: not on the core's thread.
+            // Counting a large catalogue is slow, so do it off the core's thread.
             var now = clock.Now;
             try
             {
@@ -41,6 +41,6 @@ internal sealed partial class CopyRecorder(
         }
     }
 
-    [LoggerMessage(2120, LogLevel.Warning, "How many copies the models have cannot be noted now: {Problem}")]
+    [LoggerMessage(2120, LogLevel.Warning, "Could not record copy counts: {Problem}")]
     private partial void LogNotNoted(string problem);
 }

@@ -5,24 +5,24 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>How many copies a model had, day by day.</summary>
+/// <summary>Renders the history of a model's copy count.</summary>
 internal static class HistorySection
 {
-    // In the units of the drawing, which is stretched to the width of the page.
+    // In SVG units; the drawing is stretched to the page width.
     private const double Width = 1000, Height = 100;
     private const int MaxRows = 50;
 
-    /// <summary>So long a row speaks for what came after it: there is one a month at least.</summary>
+    /// <summary>How long a row stays valid. A running node writes at least one a month.</summary>
     private const long SpeaksMs = CopyHistoryStore.MonthMs + 24 * CopyHistoryStore.HourMs;
 
-    /// <param name="past">What was taken down, the oldest first.</param>
-    /// <param name="copies">How many there are now.</param>
-    /// <param name="target">How many are wanted.</param>
+    /// <param name="past">The recorded counts, oldest first.</param>
+    /// <param name="copies">The current number of copies.</param>
+    /// <param name="target">The target number of copies.</param>
     /// <param name="now">The local time.</param>
     public static Html Of(IReadOnlyList<PastCopies> past, int copies, int target, DateTimeOffset now) => Html.Of($"""
         <section class="card history" aria-labelledby="history">
-        <h2 id="history">Its copies over time</h2>
-        {(past.Count == 0 ? Html.Of($"<p>This node has only just begun to count: come back in an hour.</p>")
+        <h2 id="history">Copies over time</h2>
+        {(past.Count == 0 ? Html.Of($"<p>This node has only just started recording. Check back in an hour.</p>")
             : Whole(past, copies, target, now))}
         </section>
         """);
@@ -33,9 +33,9 @@ internal static class HistorySection
         var first = Math.Min(past[0].SinceMs, nowMs - 1);
         var most = Math.Max(target, Math.Max(copies, past.Max(row => row.Copies)));
         var worst = past.Reverse().MinBy(row => row.Copies)!;
-        var words = worst.Copies < copies ? $"{copies} now; at the worst {worst.Copies}, {Day(worst.SinceMs, now)}."
+        var words = worst.Copies < copies ? $"{copies} now; the lowest was {worst.Copies} ({Day(worst.SinceMs, now)})."
             : past.Any(row => row.Copies > copies) ? $"{copies} now, fewer than before."
-            : $"{copies} all the time.";
+            : $"Steady at {copies}.";
         return Html.Of($"""
             <p class="small">{words}</p>
             <div class="chart"><svg role="img" aria-label="{words}" width="100%"
@@ -43,7 +43,7 @@ internal static class HistorySection
             <path class="wanted" d="M0 {Y(target)}H{Width}"/>
             <path class="line" d="{Line()}"/></svg>
             <span class="most" aria-hidden="true">{most}</span><span class="least" aria-hidden="true">0</span></div>
-            <p class="ends small" aria-hidden="true"><span>{Day(first, now)}</span><span>dotted: {target} wanted</span>
+            <p class="ends small" aria-hidden="true"><span>{Day(first, now)}</span><span>dotted: target of {target}</span>
             <span>now</span></p>
             <details id="changes"><summary>All changes</summary>
             <table><thead><tr><th scope="col">Since</th><th scope="col">Copies</th></tr></thead><tbody>{Html.Each(
@@ -58,7 +58,7 @@ internal static class HistorySection
             for (var row = 0; row < past.Count; row++)
             {
                 var end = row + 1 < past.Count ? past[row + 1].SinceMs : nowMs;
-                // Nobody looked: the line ends, and begins again.
+                // Break the line where nothing was recorded.
                 var isCut = row > 0 && past[row].SinceMs - past[row - 1].SinceMs > SpeaksMs;
                 line.Append(row == 0 || isCut ? 'M' : 'L').Append(
                     CultureInfo.InvariantCulture, $"{X(past[row].SinceMs):0.#} {Y(past[row].Copies):0.#}");

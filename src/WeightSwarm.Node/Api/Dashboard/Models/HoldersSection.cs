@@ -5,20 +5,20 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>Who holds which part of a model, drawn by place.</summary>
+/// <summary>Renders which nodes hold each slice of a model, grouped by location.</summary>
 internal static class HoldersSection
 {
     private const int MaxAlone = 60, MaxNodes = 60;
 
-    /// <param name="why">What <c>why</c> says.</param>
-    /// <param name="show">What <c>show</c> says.</param>
-    /// <param name="places">All who hold or fetch it.</param>
-    /// <param name="self">This node.</param>
+    /// <param name="why">The result of <c>why</c>.</param>
+    /// <param name="show">The result of <c>show</c>.</param>
+    /// <param name="places">All nodes that hold or are fetching the model.</param>
+    /// <param name="self">This node's id.</param>
     public static Html Of(WhyReply why, ShowReply show, IReadOnlyList<Place> places, string self) => Html.Of($"""
         <section class="card holders" aria-labelledby="holders">
         <h2 id="holders">Who holds which part</h2>
         {(why.NotWatched.Length > 0 ? Html.Of($"<p>{Sentence.Of(why.NotWatched)}.</p>") : Html.Of($"""
-            <p class="small">{Parts(why)} Copies in one place count as one.</p>
+            <p class="small">{Parts(why)} Copies at one location count as one.</p>
             <ul class="places">{Html.Each(Shown(places), place => Of(place, why, show, self))}</ul>
             {All(why)}
             {Legend()}
@@ -26,8 +26,8 @@ internal static class HoldersSection
         </section>
         """);
 
-    private static string Parts(WhyReply why) => why.Slices.Count == 1 ? "The model is kept in one piece."
-        : $"The model is kept in {Plural.Format(why.Slices.Count, "part")}, from left to right.";
+    private static string Parts(WhyReply why) => why.Slices.Count == 1 ? "The model is stored as a single part."
+        : $"The model is stored in {Plural.Format(why.Slices.Count, "part")}, shown from left to right.";
 
     private static IEnumerable<Place> Shown(IReadOnlyList<Place> places)
     {
@@ -54,20 +54,20 @@ internal static class HoldersSection
         })}</ul></li>
         """);
 
-    /// <summary>What a drawing of parts cannot say.</summary>
+    /// <summary>Describes a holder's status, which the drawing cannot show.</summary>
     private static string Standing(PartRow row, HolderInfo? holder, WhyReply why, string node)
     {
-        var has = row.Held == row.Kinds.Length ? "all of it"
+        var has = row.Held == row.Kinds.Length ? "all parts"
             : $"{row.Held} of {Plural.Format(row.Kinds.Length, "part")}";
         var reason = why.Slices.SelectMany(slice => slice.Copies)
             .FirstOrDefault(copy => copy.NodeId == node && copy is { Counted: false, Claim: false })?.Reason;
         if (holder is { Online: false })
-            return $"{has}; away for {DurationText.Format(TimeSpan.FromSeconds(holder.AbsentS))}, "
+            return $"{has}; offline for {DurationText.Format(TimeSpan.FromSeconds(holder.AbsentS))}, "
                 + (reason is null ? "still counted" : "no longer counted");
         return reason is null ? has : $"{has}; not counted: {reason}";
     }
 
-    /// <summary>What the places come to.</summary>
+    /// <summary>Renders the row that totals all locations.</summary>
     private static Html All(WhyReply why)
     {
         if (why.Slices.Count < 2) return Html.None;
@@ -76,8 +76,8 @@ internal static class HoldersSection
         var (fewest, most) = (why.Slices.Min(slice => slice.Durable), why.Slices.Max(slice => slice.Durable));
         var words = fewest == most ? $"{Copies(fewest)} of each part" : $"{fewest} to {Copies(most)} of each part";
         return Html.Of($"""
-            <p class="holder all"><span class="who">together</span>{Strip(row, words)}
-            <span class="small">{words}, {target} wanted</span></p>
+            <p class="holder all"><span class="who">total</span>{Strip(row, words)}
+            <span class="small">{words}, target {target}</span></p>
             """);
     }
 

@@ -5,11 +5,11 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>How one model is, in a sentence.</summary>
+/// <summary>Renders the one-sentence status at the top of a model's page.</summary>
 internal static class ModelAnswer
 {
-    /// <param name="show">What <c>show</c> says.</param>
-    /// <param name="health">What <c>health</c> says; null: others watch the model.</param>
+    /// <param name="show">The result of <c>show</c>.</param>
+    /// <param name="health">The result of <c>health</c>; null if only other nodes monitor the model.</param>
     public static Html Of(ShowReply show, ModelHealth? health)
     {
         var slash = show.Model.Name.IndexOf('/', StringComparison.Ordinal) + 1;
@@ -17,7 +17,7 @@ internal static class ModelAnswer
             <section class="answer model-answer {Mood(health?.Risk)}" aria-labelledby="answer">
             <p class="small"><a href="/">All models</a></p>
             <h1 id="answer"><bdi><span>{show.Model.Name[..slash]}</span><wbr>{show.Model.Name[slash..]}</bdi></h1>
-            {(health is null ? Html.Of($"<p class=\"lead\">Other nodes look after this model.</p>") : Html.Of($"""
+            {(health is null ? Html.Of($"<p class=\"lead\">Other nodes monitor this model.</p>") : Html.Of($"""
                 <p class="lead">{Words(health)}</p>
                 {CopyDrawing.Of(CopyCount.Of(health, show.Read))}
                 """))}
@@ -38,14 +38,14 @@ internal static class ModelAnswer
         var (there, wanted) = (health.Counted, health.TargetCopies);
         var state = health.Risk switch
         {
-            "lost" => "Of some of its parts there is no copy left that counts.",
-            "critical" => "There is one copy left.",
-            "safe" => wanted == 1 ? "The one wanted copy is there." : $"All {wanted} wanted copies are there.",
-            _ => $"{there} of {wanted} wanted copies are there.",
+            "lost" => "Some parts have no copy left that counts.",
+            "critical" => "Only one copy is left.",
+            "safe" => wanted == 1 ? "The one required copy exists." : $"All {wanted} required copies exist.",
+            _ => $"{there} of {wanted} required copies exist.",
         };
-        var next = health.Fetching == 1 ? " Another is on its way." : health.Fetching > 1 ? " Others are on their way."
+        var next = health.Fetching == 1 ? " Another is being made." : health.Fetching > 1 ? " More are being made."
             : there >= wanted || health.WantedByNobody.Length == 0 ? ""
-            : $" Nobody takes another: {health.WantedByNobody}.";
+            : $" No node is making another: {health.WantedByNobody}.";
         return (health.Origin is { ExtraCopies: > 0 } origin ? $"It {origin.Words}. " : "") + state + next;
     }
 

@@ -10,17 +10,17 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>The page of one model, at /models/ and its info-hash.</summary>
+/// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
     ModelVerbs models, PlanVerbs planning, HealthReader health, ProofLook proofs, NodeStore store, SwarmInbox inbox,
     OwnerPass pass, Clock clock) : IWebPart
 {
-    /// <summary>What only the core knows.</summary>
+    /// <summary>The data that must be read on the core's thread.</summary>
     /// <param name="Id">Info-hash.</param>
     /// <param name="Name">ORG/MODEL.</param>
-    /// <param name="Handle">What commands find it by: the name, where only one has it.</param>
-    /// <param name="Self">This node.</param>
-    /// <param name="Places">All who hold or fetch it.</param>
+    /// <param name="Handle">How commands refer to the model: its name if unique, otherwise an id prefix.</param>
+    /// <param name="Self">This node's id.</param>
+    /// <param name="Places">All nodes that hold or are fetching the model.</param>
     private sealed record FromCore(
         Hash256 Id, string Name, string Handle, string Self, IReadOnlyList<Place> Places);
 

@@ -7,13 +7,13 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>What a model is, and what it needs to run.</summary>
+/// <summary>Renders a model's properties and dependencies.</summary>
 internal static class NeedsSection
 {
-    /// <param name="show">What <c>show</c> says.</param>
+    /// <param name="show">The result of <c>show</c>.</param>
     public static Html Of(ShowReply show) => Html.Of($"""
         <section class="card" aria-labelledby="needs">
-        <h2 id="needs">What it needs to run</h2>
+        <h2 id="needs">Requirements</h2>
         {(show.Needed.Count == 0 ? Html.Of($"<p>{Alone(show)}</p>")
             : Html.Of($"<ul class=\"needed\">{Html.Each(show.Needed, Of)}</ul>"))}
         {(show.Facts is { } facts ? Of(facts) : Html.None)}
@@ -21,7 +21,7 @@ internal static class NeedsSection
         """);
 
     private static string Alone(ShowReply show) => show.Facts is null
-        ? "Nobody has looked into its files." : "No other model.";
+        ? "Its files have not been inspected." : "It needs no other model.";
 
     private static Html Of(NeededInfo needed) => Html.Of($"""
         <li><bdi>{needed.Model}</bdi> <span class="small">({Parts(needed)}): {State(needed.State)}</span>
@@ -34,34 +34,34 @@ internal static class NeedsSection
 
     private static string State(string state) => state switch
     {
-        "none" => "nobody here keeps it",
-        "lost" => "every copy of it is lost",
-        "unwatched" => "kept by others",
-        "partial" => "only some of its files are kept",
+        "none" => "not preserved in this network",
+        "lost" => "all copies are lost",
+        "unwatched" => "preserved by other nodes",
+        "partial" => "only some of its files are preserved",
         "proposed" => "proposed",
-        "fetching" => "on its way",
-        "safe" => "kept",
-        _ => "kept, with too few copies",
+        "fetching" => "being downloaded",
+        "safe" => "preserved",
+        _ => "preserved, but with too few copies",
     };
 
     private static Html Of(ModelFactsInfo facts) => Html.Of($"""
         <dl class="facts">
-        {OriginSection.Fact("Kind", facts.Architecture)}
+        {OriginSection.Fact("Architecture", facts.Architecture)}
         {OriginSection.Fact("Size", facts.Parameters == 0 ? ""
             : string.Create(CultureInfo.InvariantCulture, $"{facts.Parameters:N0} parameters"))}
-        {OriginSection.Fact("Made from", string.Join(", ", facts.MadeFrom))}
-        {OriginSection.Fact("Lacks", facts.ShardsPresent == facts.ShardsExpected ? Html.None
+        {OriginSection.Fact("Based on", string.Join(", ", facts.MadeFrom))}
+        {OriginSection.Fact("Missing", facts.ShardsPresent == facts.ShardsExpected ? Html.None
             : Html.Of($"""
-                {Plural.Format(facts.ShardsExpected - facts.ShardsPresent, "weight file")} that nobody has added:
+                {Plural.Format(facts.ShardsExpected - facts.ShardsPresent, "weight file")} never added:
                 <bdi>{Sentence.Some(facts.MissingShards)}</bdi>
                 """))}
-        {OriginSection.Fact("Careful", Careful(facts))}
+        {OriginSection.Fact("Warning", Careful(facts))}
         </dl>
         """);
 
     private static string Careful(ModelFactsInfo facts) =>
         facts.Hazards.Contains("dangerous-pickle")
-            ? "Loading its files can run programs on your machine, and some look as if they would."
-        : facts.Hazards.Contains("contains-pickle") ? "Loading some of its files can run programs on your machine."
-        : facts.Hazards.Contains("contains-code") ? "It comes with programs of its own." : "";
+            ? "Loading its files can run code on your machine, and some of them appear to do so."
+        : facts.Hazards.Contains("contains-pickle") ? "Loading some of its files can run code on your machine."
+        : facts.Hazards.Contains("contains-code") ? "It includes its own code." : "";
 }

@@ -3,30 +3,29 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>How one node, or all together, stand with each part of a model.</summary>
-/// <param name="Kinds">
-/// A word for each part: "here", "checked", "unchecked", "coming", "idle" (there, and counts for nothing) or "missing".
-/// </param>
+/// <summary>The state of each slice of a model, for one node or for all nodes combined.</summary>
+/// <param name="Kinds">One state per slice: "here", "checked", "unchecked", "coming", "idle" (held but not counted) or
+/// "missing".</param>
 internal sealed record PartRow(string[] Kinds)
 {
-    /// <summary>Every kind, with its words.</summary>
+    /// <summary>Every state with its label.</summary>
     public static IReadOnlyList<(string Kind, string Words)> AllKinds { get; } =
     [
-        ("here", "here"), ("checked", "checked"), ("unchecked", "not checked yet"), ("coming", "on the way"),
-        ("idle", "not counted"), ("missing", "not there"),
+        ("here", "here"), ("checked", "audited"), ("unchecked", "unaudited"), ("coming", "downloading"),
+        ("idle", "not counted"), ("missing", "not held"),
     ];
 
-    /// <summary>Parts that stand alike and lie side by side.</summary>
+    /// <summary>Adjacent slices in the same state.</summary>
     internal readonly record struct Run(string Kind, int First, int Count);
 
-    /// <summary>How many parts are there, whether they count or not.</summary>
+    /// <summary>Number of slices held, whether or not they count.</summary>
     public int Held => Kinds.Count(kind => kind is not ("missing" or "coming"));
 
-    /// <summary>What a node has, as <c>why</c> tells it.</summary>
+    /// <summary>Builds a node's row from the result of <c>why</c>.</summary>
     public static PartRow Of(WhyReply why, string node, bool isHere) => new(
         [.. why.Slices.Select(slice => KindOf(slice.Copies.FirstOrDefault(copy => copy.NodeId == node), isHere))]);
 
-    /// <summary>From left to right; with few parts each is a run of its own.</summary>
+    /// <summary>Groups the slices into runs, left to right. With few slices, each is its own run.</summary>
     public List<Run> Runs(int mostAlone)
     {
         var runs = new List<Run>();
@@ -39,7 +38,7 @@ internal sealed record PartRow(string[] Kinds)
         return runs;
     }
 
-    /// <summary>"3 parts checked, 1 part on the way": for those who do not see the drawing.</summary>
+    /// <summary>Returns the drawing's text alternative, such as "3 parts audited, 1 part downloading".</summary>
     public string Words() => string.Join(", ", AllKinds
         .Select(kind => (Count: Kinds.Count(k => k == kind.Kind), kind.Words)).Where(kind => kind.Count > 0)
         .Select(kind => $"{Plural.Format(kind.Count, "part")} {kind.Words}"));

@@ -6,12 +6,12 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
-/// <summary>Nodes that share a home, a provider or an owner: what happens to one can happen to all.</summary>
-/// <param name="Name">As the owner of this node would call it.</param>
-/// <param name="Nodes">This one first, then by id.</param>
+/// <summary>Nodes that share a home, provider or owner, and so can fail together.</summary>
+/// <param name="Name">The display name, from this node's point of view.</param>
+/// <param name="Nodes">This node first, then ordered by id.</param>
 internal sealed record Place(string Name, ImmutableArray<NodeId> Nodes)
 {
-    /// <summary>Parts nodes into places: by the same rule by which copies in one place count as one.</summary>
+    /// <summary>Groups nodes by the same failure domain rule that is used to count copies.</summary>
     public static IReadOnlyList<Place> Of(SwarmView view, IEnumerable<NodeId> nodes)
     {
         var groups = new List<(HashSet<string> Shared, List<NodeId> Nodes)>();
@@ -19,7 +19,7 @@ internal sealed record Place(string Name, ImmutableArray<NodeId> Nodes)
         {
             string[] shared = view.Policy.Domains == DomainRule.Subnet && view.Nodes.TryGetValue(node, out var known)
                 ? [.. FailureDomains.Of(known)] : [];
-            // A node may join two places of which nobody knew that they are one.
+            // A node can link two groups that seemed separate until now.
             var same = groups.FindAll(group => group.Shared.Overlaps(shared));
             groups.RemoveAll(same.Contains);
             groups.Add(([.. same.SelectMany(group => group.Shared), .. shared],
@@ -38,7 +38,7 @@ internal sealed record Place(string Name, ImmutableArray<NodeId> Nodes)
         var labels = known.SelectMany(node => new[] { node.Operator, node.Site, node.Country })
             .Where(label => label.Length > 0).Distinct(StringComparer.Ordinal).ToList();
         return labels.Count > 0 ? string.Join(", ", labels)
-            : known.Count == 0 ? "Nobody knows where"
+            : known.Count == 0 ? "Unknown location"
             : isByMachine ? "Another machine" : "Another home or provider";
     }
 }
