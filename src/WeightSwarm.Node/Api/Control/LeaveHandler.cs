@@ -65,6 +65,6 @@ internal sealed class LeaveHandler(
         if (offered.Count > 0) yield return $"This node stops proposing {Sentence.Some(offered)}.";
         if (jobs.Fetching.ToList() is { Count: > 0 } fetching)
             yield return $"This node stops downloading {Sentence.Some(fetching)}; the same 'add' resumes it.";
-        if (store.Drain.Get() is not null) yield return "The drain ends, and what is still here stays.";
+        if (store.Drain.Get() is not null) yield return "The drain ends, and the remaining data stays on this node.";
     }
 }

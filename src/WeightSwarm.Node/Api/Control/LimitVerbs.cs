@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>limits, limits set and limits clear.</summary>
+/// <summary>Handles <c>limits</c>, <c>limits set</c> and <c>limits clear</c>.</summary>
 internal sealed class LimitVerbs(Clock clock, Bandwidth bandwidth)
 {
     private const ulong LeastRate = SettingKind.LeastRate;
@@ -20,7 +20,7 @@ internal sealed class LimitVerbs(Clock clock, Bandwidth bandwidth)
     public async Task<LimitsReply> SetLimitsAsync(SetLimitsRequest request, CancellationToken cancellation)
     {
         if (!request.HasUp && !request.HasDown)
-            throw ControlException.Usage("no-rate", "no rate is given: say --up RATE, --down RATE, or both");
+            throw ControlException.Usage("no-rate", "no rate given: use --up RATE, --down RATE, or both");
         var rule = new LimitRule(
             [.. request.When.Select(ReadWindow).Distinct()],
             request.HasUp ? ReadRate(request.Up, "up") : null,
@@ -28,7 +28,7 @@ internal sealed class LimitVerbs(Clock clock, Bandwidth bandwidth)
         var schedule = bandwidth.Commanded.With(rule);
         if (schedule.Rules.Length > MaxRules)
             throw ControlException.Usage(
-                "too-many-rules", $"there are {MaxRules} rules already: clear some with `limits clear`");
+                "too-many-rules", $"there are already {MaxRules} rules: remove some with `limits clear`");
         await bandwidth.SetAsync(schedule, cancellation);
         return LimitsNow();
     }
@@ -45,8 +45,8 @@ internal sealed class LimitVerbs(Clock clock, Bandwidth bandwidth)
                 throw new ControlException(
                     ControlExit.NotFound, "no-such-rule",
                     bandwidth.Configured.Rules.Any(r => r.When == when)
-                        ? $"the rule for '{when}' comes from the configuration: change it there, or set another for "
-                            + "these times; `weightswarm config show` says where it stands"
+                        ? $"the rule for '{when}' comes from the configuration: change it there, or set another rule " +
+                            $"for these times; `weightswarm config show` shows where it is defined"
                         : $"there is no rule for '{when}'; `weightswarm limits` lists them");
         }
         else kept = [];
@@ -67,7 +67,7 @@ internal sealed class LimitVerbs(Clock clock, Bandwidth bandwidth)
         return reply;
     }
 
-    /// <summary>What holds at this moment.</summary>
+    /// <summary>Returns the limits currently in force.</summary>
     public LimitsInForce InForce()
     {
         var decision = bandwidth.Decide();
@@ -93,14 +93,14 @@ internal sealed class LimitVerbs(Clock clock, Bandwidth bandwidth)
     private static WeekWindow ReadWindow(string text) => WeekWindow.Parse(text)
         ?? throw ControlException.Usage(
             "bad-when",
-            $"'{text}' is no time of the week: write such as 'mon-fri 08:00-18:00', 'sat,sun' or '22:00-06:00'");
+            $"'{text}' is not a valid time window; examples: 'mon-fri 08:00-18:00', 'sat,sun' or '22:00-06:00'");
 
     private static int ReadRate(ulong rate, string direction)
     {
         if (rate == 0 || rate is >= LeastRate and <= int.MaxValue) return (int)rate;
         throw ControlException.Usage(
             "bad-rate",
-            $"--{direction} {rate} bytes per second is out of range: {ByteSize.Format((long)LeastRate)} to " +
-            $"{ByteSize.Format(int.MaxValue)} are accepted, or unlimited");
+            $"--{direction} {rate} bytes per second is out of range: use {ByteSize.Format((long)LeastRate)} to " +
+            $"{ByteSize.Format(int.MaxValue)}, or unlimited");
     }
 }

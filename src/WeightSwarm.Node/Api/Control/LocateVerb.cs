@@ -11,7 +11,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Where the files of a model lie, for <c>export</c> to give them to other programs.</summary>
+/// <summary>Locates a model's files on disk, so that <c>export</c> can link them for other programs.</summary>
 internal sealed class LocateVerb(
     SwarmInbox inbox, NodeStore store, CustodyTable custody, ModelLibrary library, IHeldModels held)
 {
@@ -28,8 +28,8 @@ internal sealed class LocateVerb(
         reply.Architecture = entry.Facts?.Architecture ?? "";
         var content = custody.ContentOf(entry.ModelId) ?? throw new ControlException(
             ControlExit.Incomplete, "not-here",
-            $"nothing of {entry.Model} is on this node: `weightswarm restore {ShellText.Word(entry.Model)} DIR` "
-                + "fetches it into a folder, from which programs load it, too");
+            $"this node has no part of {entry.Model}: `weightswarm restore {ShellText.Word(entry.Model)} DIR` " +
+            $"downloads it to a folder that programs can load it from");
         var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), cancellation);
         var placeOf = HeldFiles.Of(held, entry.ModelId);
         var isDonated = custody.Models.GetValueOrDefault(entry.ModelId) is { InPlace: false };
@@ -46,7 +46,7 @@ internal sealed class LocateVerb(
         return reply;
     }
 
-    /// <summary>A hard link is made to a file itself, never to a symbolic link that leads to it.</summary>
+    /// <summary>Resolves symbolic links, because a hard link must be made to the file itself.</summary>
     private static string RealPath(string? path)
     {
         try
@@ -55,7 +55,7 @@ internal sealed class LocateVerb(
         }
         catch (IOException)
         {
-            // Gone since it was last looked at.
+            // Deleted since it was last checked.
             return "";
         }
     }

@@ -14,10 +14,10 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>Finds the model that a command names.</summary>
 internal static class ModelLookup
 {
-    /// <summary>The catalogued models that are known; none before the network's charter is.</summary>
+    /// <summary>Returns the known catalogued models; empty until the charter is known.</summary>
     public static ImmutableArray<ModelView> Models(SwarmCore core) => core.View?.Models ?? [];
 
-    /// <summary>The one model that is meant; see <see cref="ModelSearch"/>.</summary>
+    /// <summary>Finds the single catalogued model that matches a name; see <see cref="ModelSearch"/>.</summary>
     public static ModelView Find(SwarmCore? core, string name)
     {
         var entries = Known(core).Select(m => m.Entry).ToList();
@@ -27,9 +27,9 @@ internal static class ModelLookup
 
     /// <summary>Finds a model in the catalogue or among the local models, which need no network.</summary>
     /// <param name="core">Null without a network.</param>
-    /// <param name="store">Has the entries of the local models.</param>
+    /// <param name="store">Provides the entries of local models.</param>
     /// <param name="name">See <see cref="ModelSearch"/>.</param>
-    /// <param name="prefersCatalogue">Whether a catalogued match wins over unlisted ones, and a whole commit over
+    /// <param name="prefersCatalogue">Whether a catalogued match wins over unlisted ones, and a complete commit over
     /// its selections.</param>
     public static Entry FindEntry(SwarmCore? core, NodeStore store, string name, bool prefersCatalogue = true)
     {
@@ -65,21 +65,21 @@ internal static class ModelLookup
         if (found.IsEmpty)
             throw new ControlException(
                 ControlExit.NotFound, "no-such-model",
-                $"no model '{name}' is catalogued here; {Nearness.Question(ModelSearch.Near(name, entries))}"
-                    + "`weightswarm ls` lists them");
+                $"no model '{name}' in the catalogue; " +
+                $"{Nearness.Question(ModelSearch.Near(name, entries))}`weightswarm ls` lists the models");
         var candidates = string.Join(", ", ModelSearch.Apart(found));
         throw new ControlException(
-            ControlExit.Usage, "ambiguous", $"'{name}' may mean {candidates}; name one of these");
+            ControlExit.Usage, "ambiguous", $"'{name}' may mean {candidates}; specify one of these");
     }
 
-    /// <summary>Every catalogued model, from a node that can know.</summary>
+    /// <summary>Returns all catalogued models; throws if the node has no network or no charter yet.</summary>
     public static ImmutableArray<ModelView> Known(SwarmCore? core)
     {
         if (core is null) throw SwarmInbox.NoNetwork();
         if (core.Charter is not null) return Models(core);
         throw new ControlException(
             ControlExit.Incomplete, "no-charter",
-            "this node has not heard its network's rules yet, so it knows no models: see `weightswarm peers`, and " +
-            "try again once it has met another node");
+            "this node has not received the network rules yet, so it knows no models: check `weightswarm peers`, and " +
+            "try again once it has connected to another node");
     }
 }

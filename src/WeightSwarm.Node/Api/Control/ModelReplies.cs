@@ -10,10 +10,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Models as the CLI gets them.</summary>
+/// <summary>Maps models to control API replies.</summary>
 internal static class ModelReplies
 {
-    /// <summary>Describes a model that may be unlisted; the core does not know what is held of those.</summary>
+    /// <summary>
+    /// Describes a model that may be unlisted, in which case the core does not know which slices are held.
+    /// </summary>
     public static ModelInfo Describe(SwarmCore? core, Core.Content.Models.Entry entry, CustodyTable table)
     {
         var info = Of(core, entry);
@@ -26,7 +28,7 @@ internal static class ModelReplies
         return info;
     }
 
-    /// <summary>The value of <see cref="ModelInfo.State"/>.</summary>
+    /// <summary>Returns the value for <see cref="ModelInfo.State"/>.</summary>
     public static string FormatState(ListingState state) => state switch
     {
         ListingState.Catalogued => "active",
@@ -35,7 +37,7 @@ internal static class ModelReplies
         _ => "withdrawn",
     };
 
-    /// <summary>The value of <see cref="ModelInfo.Extent"/>.</summary>
+    /// <summary>Returns the value for <see cref="ModelInfo.Extent"/>.</summary>
     public static string FormatExtent(Core.Content.Models.Entry entry) => entry.Extent switch
     {
         Core.Content.Models.Extent.Commit => "commit",
@@ -47,7 +49,7 @@ internal static class ModelReplies
 
     public static ModelInfo Of(SwarmCore? core, Core.Content.Models.Entry entry)
     {
-        // For a moment after a change of the slice size, the core still has the old numbers.
+        // Just after the slice size changes, the core still has the old slice numbers.
         var held = SliceSet.FromBitmap(core?.Held.GetValueOrDefault(entry.ModelId)?.ToBitmap(), entry.Slices);
         var view = core?.View?.Find(entry.ModelId);
         var listing = Listing.Find(core, entry.ModelId);

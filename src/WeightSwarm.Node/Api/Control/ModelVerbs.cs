@@ -15,7 +15,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>add, ls and show.</summary>
+/// <summary>Handles <c>add</c> for local files, <c>ls</c> and <c>show</c>.</summary>
 internal sealed class ModelVerbs(
     SwarmInbox inbox, Clock clock, ModelAdder adder, ModelContents contents, IHeldModels held, ScrubProgress scrub,
     ClientLinks links, HubJobs jobs, CommitProofs proofs, NodeStore store, CustodyTable table)

@@ -6,11 +6,11 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>What moves now: the traffic, and every model that is on its way to this node.</summary>
+/// <summary>Reports current transfers: the traffic rates and every model being downloaded to this node.</summary>
 internal sealed class Movement(
     CustodyTable custody, HubJobs jobs, EngineHost engine, Traffic traffic, Clock clock)
 {
-    // Slower than this, the end is anybody's guess.
+    // Below this rate, no completion time is estimated.
     private const long LeastBytesPerSecond = 1000;
 
     public async Task AddToAsync(StatusReply reply, CancellationToken cancellation)

@@ -8,22 +8,23 @@ using NeededModel = WeightSwarm.Core.Content.Formats.NeededModel;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>How the models stand that others need, as the CLI gets it.</summary>
+/// <summary>Maps the state of a model's dependencies to control API replies.</summary>
 internal sealed class NeededReplies
 {
     private readonly Dictionary<string, string> _states;
 
-    /// <param name="core">Knows the catalogue.</param>
-    /// <param name="fetching">ORG/MODEL of what this node fetches now.</param>
-    /// <param name="now">For counting copies.</param>
-    /// <param name="asked">What is known of all models that will be asked about.</param>
+    /// <param name="core">Provides the catalogue.</param>
+    /// <param name="fetching">Names (ORG/MODEL) of the models this node is downloading.</param>
+    /// <param name="now">The time at which replicas are counted.</param>
+    /// <param name="asked">The related models of every model that will be mapped.</param>
     public NeededReplies(
         SwarmCore core, IEnumerable<string> fetching, Instant now, params IEnumerable<RelatedModels?> asked)
     {
         _states = asked.SelectMany(NeededBy).Select(needed => needed.Model).Distinct(StringComparer.OrdinalIgnoreCase)
             .ToDictionary(name => name, _ => "none", StringComparer.OrdinalIgnoreCase);
         if (_states.Count == 0) return;
-        // The last word counts: a model that is kept may be proposed or fetched in another revision as well.
+        // Later states override earlier ones: a catalogued model may also be proposed or downloading in another
+        // revision.
         foreach (var proposal in core.Proposals.Where(proposal => proposal.Refusal is null))
             Set(proposal.Entry.Model, "proposed");
         foreach (var name in fetching) Set(name, "fetching");
@@ -35,8 +36,7 @@ internal sealed class NeededReplies
                 Set(health.Entry.Model, IsPart(health) ? "partial" : HealthReport.Word(health.Risk));
     }
 
-    /// <summary>One for each model that is needed; none where nobody looked.</summary>
-    /// <param name="related">Null where nobody looked.</param>
+    /// <summary>Maps each required model; empty if <paramref name="related"/> is null (never inspected).</summary>
     public IEnumerable<NeededInfo> Of(RelatedModels? related) => NeededBy(related).Select(needed => new NeededInfo
     {
         Model = needed.Model,
@@ -51,11 +51,13 @@ internal sealed class NeededReplies
         if (_states.ContainsKey(model)) _states[model] = state;
     }
 
-    /// <summary>Whole models after parts of them, and of each the best kept last.</summary>
+    /// <summary>
+    /// Ranks entries so that, in descending order, complete models follow partial ones and the safest comes last.
+    /// </summary>
     private static int RankOf(ModelHealth health) =>
         (int)health.Risk + (health.Risk == Risk.Lost ? 100 : IsPart(health) ? 10 : 0);
 
-    /// <summary>A choice of a repository's files has a mark behind its commit.</summary>
+    /// <summary>A selection of a repository's files has a suffix after its commit.</summary>
     private static bool IsPart(ModelHealth health) => health.Risk != Risk.Lost
         && health.Entry.Revision.Contains('+', StringComparison.Ordinal);
 }

@@ -12,7 +12,7 @@ using Policy = WeightSwarm.Core.Common.Policies.Policy;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>network create, join, set and show; invite.</summary>
+/// <summary>Handles <c>network</c> (create, join, set, show) and <c>invite</c>.</summary>
 internal sealed class NetworkVerbs(
     SwarmInbox inbox, Clock clock, NodeKey key, NodeStore store, NetworkService network, NetworkSwitch membership,
     RuleChanges rules, OfferHandler offers)
@@ -21,7 +21,7 @@ internal sealed class NetworkVerbs(
     {
         if (request.Name.Length is 0 or > 64 || request.Name.Any(char.IsControl))
             throw ControlException.Usage("bad-name",
-                $"the network's name has {request.Name.Length} characters; 1 to 64 are accepted");
+                $"the network's name has {request.Name.Length} characters; it must have 1 to 64");
         await membership.CreateAsync(request.Name, request.FromCurrent, basis => Apply(request, basis), cancellation);
         return await GetEnteredReplyAsync(cancellation);
     }
@@ -85,7 +85,7 @@ internal sealed class NetworkVerbs(
     private static Policy Apply(CreateNetworkRequest request, Policy standard)
     {
         var pace = request.Pace.Length == 0 ? standard.Pace : Pace.Named(request.Pace)
-            ?? throw ControlException.Usage("bad-pace", $"--pace {request.Pace} is unknown; say real or drill");
+            ?? throw ControlException.Usage("bad-pace", $"--pace {request.Pace} is unknown; use real or drill");
         var slice = request.SliceBytes == 0 ? standard.SliceBytes : (long)request.SliceBytes;
         if (slice is < 1 << 20 or > 1L << 40)
             throw ControlException.Usage("bad-slice", $"--slice {request.SliceBytes} is outside 1 MiB to 1 TiB");
@@ -105,7 +105,7 @@ internal sealed class NetworkVerbs(
             "" => policy.Domains,
             "subnet" => DomainRule.Subnet,
             "node" => DomainRule.Node,
-            _ => throw ControlException.Usage("bad-domains", $"--domains {domains} is unknown; say subnet or node"),
+            _ => throw ControlException.Usage("bad-domains", $"--domains {domains} is unknown; use subnet or node"),
         },
     };
 
@@ -128,7 +128,7 @@ internal sealed class NetworkVerbs(
         Notes = { await inbox.AskAsync(core => CompanyNotes.Of(core?.View), cancellation) },
     };
 
-    /// <summary>The network that this node belongs to; null without one.</summary>
+    /// <summary>Describes this node's network; null if it has none.</summary>
     public async Task<NetworkInfo?> InfoAsync(CancellationToken cancellation)
     {
         if (network.Network is not { } id) return null;

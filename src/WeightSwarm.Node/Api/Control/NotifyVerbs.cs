@@ -6,23 +6,24 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>notify: who is told when something needs the owner.</summary>
+/// <summary>Handles <c>notify</c>, which manages the recipients of notifications.</summary>
 internal sealed class NotifyVerbs(NodeStore store, Receivers receivers, Messenger messenger, Deliveries deliveries)
 {
     private const int MaxReceivers = 32;
 
     public ReceiversReply Show() => Reply(receivers.All().Select(Of));
 
-    /// <param name="request">Whom to add.</param>
-    /// <param name="user">The number of the user who asks.</param>
+    /// <param name="request">The recipient to add.</param>
+    /// <param name="user">The requesting user's ID.</param>
     public ReceiversReply Add(AddReceiverRequest request, uint? user)
     {
         var receiver = Receiver.Parse(request.Address, request.ForLife) ?? throw ControlException.Usage(
             "bad-receiver",
-            $"'{request.Address}' cannot be told: name a mail address, a webhook that begins with https://, or a " +
-            "program by its whole path");
+            $"cannot send notifications to '{request.Address}': give a mail address, a webhook that starts with " +
+            $"https://, or the absolute path of a program");
         if (request.ForLife && receiver.Kind != ReceiverKind.Webhook)
-            throw ControlException.Usage("bad-receiver", "signs of life go to webhooks: name one with https://");
+            throw ControlException.Usage(
+                "bad-receiver", "heartbeats can only be sent to webhooks: give a URL that starts with https://");
         if (receiver.Kind == ReceiverKind.Command && user is not 0 && user != FileOwner.OwnUser)
             throw new ControlException(
                 ControlExit.Refused, "not-permitted",
@@ -31,7 +32,7 @@ internal sealed class NotifyVerbs(NodeStore store, Receivers receivers, Messenge
         if (store.Notices.Receivers().Count(r => r.Address != receiver.Address) >= MaxReceivers)
             throw new ControlException(
                 ControlExit.Refused, "too-many-receivers",
-                $"{MaxReceivers} are told already: `weightswarm notify remove ADDRESS` ends it for one");
+                $"there are already {MaxReceivers} recipients: remove one with `weightswarm notify remove ADDRESS`");
         store.Notices.Add(receiver);
         return Show();
     }
@@ -42,8 +43,8 @@ internal sealed class NotifyVerbs(NodeStore store, Receivers receivers, Messenge
         if (receivers.Configured().Any(r => r.Address == receiver.Address))
             throw new ControlException(
                 ControlExit.Refused, "is-configured",
-                $"{receiver.Address} comes from the configuration: take it out there; `weightswarm config` names the " +
-                "place");
+                $"{receiver.Address} comes from the configuration: remove it there; `weightswarm config` shows where " +
+                $"it is defined");
         store.Notices.Remove(receiver.Address);
         deliveries.Forget(receiver.Address);
         return Show();
@@ -57,7 +58,7 @@ internal sealed class NotifyVerbs(NodeStore store, Receivers receivers, Messenge
             var notice = receiver.IsForLife
                 ? Notice.Life(Environment.MachineName) : Notice.Test(Environment.MachineName);
             var delivery = await messenger.SendAsync(receiver, notice, cancellation);
-            // What was held back for its sake goes out with the next look.
+            // Clear the backoff, so that pending notifications go out at the next check.
             if (delivery.IsDone) deliveries.Forget(receiver.Address);
             var info = Of(receiver);
             info.Answer = delivery.Answer;
@@ -74,8 +75,8 @@ internal sealed class NotifyVerbs(NodeStore store, Receivers receivers, Messenge
             found = [.. all.Where(r => r.Address.Contains(text, StringComparison.OrdinalIgnoreCase))];
         return found.Count == 1 ? found[0] : throw new ControlException(
             ControlExit.NotFound, "no-such-receiver",
-            $"{(found.Count == 0 ? "nobody" : "more than one")} is told at '{text}': `weightswarm notify` lists " +
-            "the addresses");
+            $"{(found.Count == 0 ? "no" : "more than one")} recipient matches '{text}': `weightswarm notify` lists " +
+            $"the addresses");
     }
 
     private ReceiverInfo Of(Receiver receiver) => new()

@@ -20,7 +20,7 @@ internal sealed class OfferHandler(
     NetworkService network, OfferQueue queue, FetchQueue custody, SwarmInbox inbox, NodeStore store,
     CustodyTable table, Clock clock)
 {
-    /// <summary>Queues the selected models, and lists them with those that could still be offered.</summary>
+    /// <summary>Queues the selected models, and lists them together with those that could still be offered.</summary>
     /// <exception cref="ControlException">A named model cannot be offered; nothing was queued.</exception>
     public async Task<OffersReply> OfferAsync(OfferSelection selection, CancellationToken cancellation)
     {
@@ -28,7 +28,7 @@ internal sealed class OfferHandler(
         var models = LocalInventory.Load(store, table);
         var offers = LoadOffers();
         var named = LocalInventory.SelectNamed(models, selection);
-        // Only naming a model asks again after a refusal.
+        // A refused model is offered again only if it is named explicitly.
         var others = LocalInventory.SelectAll(models, selection)
             .Where(entry => !offers.ContainsKey(entry.ModelId)).Except(named).ToList();
         var added = await inbox.AskNetworkAsync(core => CreateOffers(core, named, others), cancellation);
@@ -39,7 +39,7 @@ internal sealed class OfferHandler(
             offers = LoadOffers();
         }
         var (selected, isFounder) = (added.Select(offer => offer.Entry.ModelId).ToHashSet(), network.IsFounder);
-        // HasReconciled depends on the core's time, which stands still while the core is idle.
+        // HasReconciled depends on the core's time, which does not advance while the core is idle.
         inbox.Post(new CoreInput.Tick());
         return await inbox.AskNetworkAsync(core => new OffersReply
         {

@@ -5,10 +5,10 @@ using WeightSwarm.Core.Replication.OriginChecks;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>What has become of a model where it came from, as the CLI gets it.</summary>
+/// <summary>Maps the state of a model's origin to control API replies.</summary>
 internal static class OriginReplies
 {
-    /// <summary>Null while nobody can tell.</summary>
+    /// <summary>Returns null while the state is unknown.</summary>
     public static V1.OriginInfo? Of(ModelView model, Policy policy)
     {
         if (model.Origin.Verdict is not { } verdict) return null;
@@ -34,8 +34,8 @@ internal static class OriginReplies
         {
             OriginState.There => ("there", $"is still on {host}"),
             OriginState.Unreachable => ("unreachable", $"cannot be reached on {host}"),
-            OriginState.Moved => ("moved", $"has moved to another name on {host}{detail}"),
-            OriginState.LicenceChanged => ("licence-changed", $"has another licence on {host} now{detail}"),
+            OriginState.Moved => ("moved", $"has been renamed on {host}{detail}"),
+            OriginState.LicenceChanged => ("licence-changed", $"now has a different licence on {host}{detail}"),
             OriginState.Replaced => ("replaced", $"was replaced by other files on {host}{detail}"),
             OriginState.Gated => ("gated", $"is gated on {host}"),
             OriginState.Disabled => ("disabled", $"was disabled by {host}"),

@@ -2,13 +2,17 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>The troubles that ask something of the owner, as the things that he or she has to do: the terminal and the
-/// browser count them alike.</summary>
+/// <summary>
+/// Groups the problems that need the owner's attention into action items, so that the CLI and the dashboard count them
+/// the same way.
+/// </summary>
 public static class OwnersNeeds
 {
     private const string Note = "note";
 
-    /// <summary>The gravest first. Troubles of the node itself that one step mends are one thing.</summary>
+    /// <summary>
+    /// Groups problems, most severe first. Problems of the node itself that share a remedy form one item.
+    /// </summary>
     public static IReadOnlyList<IReadOnlyList<TroubleInfo>> Of(IEnumerable<TroubleInfo> troubles)
     {
         var needs = new List<List<TroubleInfo>>();

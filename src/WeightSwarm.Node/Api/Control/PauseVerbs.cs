@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>pause and resume: the owner has the node rest, and go on.</summary>
+/// <summary>Handles <c>pause</c> and <c>resume</c>.</summary>
 internal sealed class PauseVerbs(OwnersPause owner, WorkGate gate, PauseLoop loop, SwarmInbox inbox, Clock clock)
 {
     private const ulong MaxSeconds = 366 * 86_400;
@@ -17,14 +17,14 @@ internal sealed class PauseVerbs(OwnersPause owner, WorkGate gate, PauseLoop loo
         if (request.Seconds > MaxSeconds)
             throw ControlException.Usage(
                 "bad-duration",
-                "a pause lasts 366 days at most; without a duration it lasts until `weightswarm resume`");
+                "a timed pause can last at most 366 days; without a duration it lasts until `weightswarm resume`");
         long? until = request.Seconds == 0 ? null : clock.Now.UnixMs + (long)request.Seconds * 1000;
         return SetAsync(new PauseOrder(until), cancellation);
     }
 
     public Task<PauseReply> ResumeAsync(CancellationToken cancellation) => SetAsync(null, cancellation);
 
-    /// <summary>Why nothing moves at this moment; nothing where it does.</summary>
+    /// <summary>Lists the reasons why the node is paused; empty if it is not.</summary>
     public IEnumerable<PauseReasonInfo> Look() => gate.Reasons.Select(reason => new PauseReasonInfo
     {
         Name = reason.Name,
@@ -42,7 +42,7 @@ internal sealed class PauseVerbs(OwnersPause owner, WorkGate gate, PauseLoop loo
         return reply;
     }
 
-    /// <summary>Models of which this node holds a slice that nobody else has who is online.</summary>
+    /// <summary>Counts the models with a local slice that no other online node holds.</summary>
     private static uint OnlyHere(SwarmCore? core) => core?.View is not { } view ? 0 : (uint)view.Models.Count(model =>
         core.Held.TryGetValue(model.Entry.ModelId, out var held) && held.Slices.Any(slice => !model.Holders.Any(h =>
             h.Node != core.Self && h.Verified.Contains(slice) && view.Nodes.TryGetValue(h.Node, out var node)

@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>The other nodes as the CLI gets them.</summary>
+/// <summary>Maps peers to control API replies.</summary>
 internal static class PeerReplies
 {
     public static PeersReply Of(SwarmCore core, Instant now)
@@ -31,7 +31,7 @@ internal static class PeerReplies
     private static PeerInfo Of(SwarmCore core, NodeId id, V1.Node record, PeerSession? session, Instant now)
     {
         var seen = core.View?.Nodes.GetValueOrDefault(id);
-        // A node that is cut off takes nobody for absent, since the fault may be its own. But it sees nobody online.
+        // An isolated node marks no peer as absent, since the fault may be its own, but it must not show any as online.
         var absentMs = core.Peers.Any() ? seen?.AbsentMs(now) ?? 0
             : Math.Max(0, now.MonotonicMs - core.UnheardSinceMs(id));
         return new PeerInfo
@@ -62,7 +62,7 @@ internal static class PeerReplies
         return session?.Remote.ToString() ?? (own.Count > 0 ? own[0].ToString() : "");
     }
 
-    /// <summary>How long a node has been silent, in a word; the network's pace sets the limits.</summary>
+    /// <summary>Classifies a node's absence using the thresholds of the network's timing profile.</summary>
     private static string Liveness(SwarmCore core, long absentMs)
     {
         var pace = core.Charter?.Policy.Pace;

@@ -12,7 +12,7 @@ internal static class PeerUser
     private const int SocketLevel = 1, PeerCredentials = 17, PeerGroups = 59; // SOL_SOCKET, SO_PEERCRED, SO_PEERGROUPS
     private const int MaxGroups = 65536;
 
-    /// <summary>The calling process's user and groups; null if the kernel does not report them.</summary>
+    /// <summary>Returns the calling process's user and groups; null if the kernel does not report them.</summary>
     public static LocalUser? Of(ServerCallContext context)
     {
         var socket = context.GetHttpContext().Features.Get<IConnectionSocketFeature>()?.Socket;

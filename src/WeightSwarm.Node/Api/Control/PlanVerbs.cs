@@ -8,7 +8,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>plan and why: what the planner decides, and what it rests on.</summary>
+/// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
 internal sealed class PlanVerbs(SwarmInbox inbox, Clock clock, OriginBook origins)
 {
     public Task<PlanReply> PlanAsync(PlanRequest request, CancellationToken cancellation) =>

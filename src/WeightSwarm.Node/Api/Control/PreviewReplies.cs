@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>What adding would do, as the CLI gets it.</summary>
+/// <summary>Maps previews of an <c>add</c> to control API replies.</summary>
 internal static class PreviewReplies
 {
     private const int MaxFiles = 100, MaxLeftOut = 1000;
@@ -21,7 +21,7 @@ internal static class PreviewReplies
         return reply;
     }
 
-    /// <summary>What would be fetched from a hub.</summary>
+    /// <summary>Maps the preview of a hub download.</summary>
     public static PreviewInfo Of(HubPlan plan)
     {
         var model = plan.Model;
@@ -41,7 +41,7 @@ internal static class PreviewReplies
         return info;
     }
 
-    /// <summary>What would be fetched by BitTorrent.</summary>
+    /// <summary>Maps the preview of a torrent download.</summary>
     public static PreviewInfo Of(TorrentPlan plan)
     {
         var info = new PreviewInfo

@@ -3,8 +3,8 @@ using Grpc.Core;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>
-/// Progress towards a client: offered from any thread, sent a few times a second, one write at a time; what comes too
-/// soon is dropped, since the next says more. The result is sent after the last of it.
+/// Streams throttled progress to a client. Updates can be offered from any thread and are sent one at a time, a few
+/// times a second; those that arrive sooner are dropped. The result follows the last update.
 /// </summary>
 internal sealed class ProgressStream<T>(IServerStreamWriter<T> writer, TimeProvider time)
     where T : class
