@@ -6,15 +6,17 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// Keeps the bytes that were found where others should be, in the donation that they lay in, for whoever wants to know
-/// what happened. Bounded: at most 256 MiB and a tenth of the donation, the oldest go first; never more than the
-/// owner's quota and reserve leave. What cannot be kept is only logged: to mend matters more.
+/// Keeps corrupt bytes in their donation for later analysis. Limited to 256 MiB and a tenth of the donation, evicting
+/// the oldest first, and always within the owner's quota and reserve. A failure is only logged, because the repair
+/// matters more.
 /// </summary>
 internal sealed partial class Quarantine(DonationLedger ledger, TimeProvider time, ILogger<Quarantine> log)
 {
     private const long MaxBytes = 256L << 20;
 
-    /// <summary>Copies the bad bytes aside; moves what is no file out of the way.</summary>
+    /// <summary>
+    /// Copies corrupt bytes to the quarantine folder, and moves there any entry that is not a regular file.
+    /// </summary>
     public void Keep(HeldModel model, IEnumerable<BadPiece> bad)
     {
         if (model.Donation is not { } id || ledger.Look(id) is not { State: not DonationState.Away } status) return;
@@ -42,15 +44,15 @@ internal sealed partial class Quarantine(DonationLedger ledger, TimeProvider tim
             if (Path.Exists(path) || new FileInfo(path).LinkTarget is not null) Directory.Move(path, kept);
             return;
         }
-        // A hole has no bytes of its own, and what is missing or unreadable has none either.
+        // Holes and missing or unreadable pieces have no bytes to keep.
         if (bad.Fault is not (PieceFault.Wrong or PieceFault.Cut)) return;
         using var source = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         var metainfo = model.Content.Metainfo;
         var offset = (bad.Piece - model.Files.Of(bad.Piece).FirstPiece) * metainfo.PieceLength;
         var bytes = Math.Min(metainfo.PieceBytes(bad.Piece), RandomAccess.GetLength(source) - offset);
-        // An engine that opens a file that is too short makes it longer, with zeros.
+        // The engine pads a truncated file with zeros when it opens it.
         if (bytes <= 0 || IsEmpty(source, offset, bytes)) return;
-        if (!MakeRoom(folder, bytes, status)) throw new IOException("the donation has no room for it");
+        if (!MakeRoom(folder, bytes, status)) throw new IOException("the donation has no space for it");
         using (var target = File.OpenHandle(kept, FileMode.Create, FileAccess.Write))
             ForEachBlock(source, offset, bytes, (block, at) =>
             {
@@ -97,9 +99,9 @@ internal sealed partial class Quarantine(DonationLedger ledger, TimeProvider tim
         }
     }
 
-    // Answers whether to go on.
+    // Returns whether to continue.
     private delegate bool BlockSeen(ReadOnlySpan<byte> block, long offset);
 
-    [LoggerMessage(2060, LogLevel.Warning, "The bytes of {What} are not kept: {Problem}")]
+    [LoggerMessage(2060, LogLevel.Warning, "Cannot quarantine a bad piece ({What}): {Problem}")]
     private partial void LogNotKept(string what, string problem);
 }

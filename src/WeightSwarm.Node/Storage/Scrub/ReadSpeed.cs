@@ -3,32 +3,29 @@ using System.Collections.Concurrent;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// How fast disks give what is read of them anyway, as the scrub and `verify` find it: no disk is woken for it. May be
-/// used from any thread.
+/// Disk read speeds, measured from the reads that the scrub and `verify` do anyway, so no disk is woken for it.
+/// Thread-safe.
 /// </summary>
 internal sealed class ReadSpeed
 {
-    // Small pieces measure how long a disk takes to find them. What was read long ago fades.
+    // Small pieces are ignored because they measure seek time. Old samples decay.
     private const long LeastBytes = 1 << 20, EnoughBytes = 16 << 20, FadeBytes = 256 << 20;
 
     private readonly ConcurrentDictionary<string, (long Bytes, long Ms)> _read = new(StringComparer.Ordinal);
 
-    /// <summary>Of each folder of which enough was read: its donation, or the owner's own.</summary>
+    /// <summary>The speed of each donation or owner's folder that has enough samples.</summary>
     public IEnumerable<(string Folder, long BytesPerSecond)> All => _read.Where(read => read.Value.Bytes >= EnoughBytes)
         .Select(read => (read.Key, read.Value.Bytes * 1000 / Math.Max(1, read.Value.Ms)));
 
-    /// <summary>A piece was read.</summary>
-    /// <param name="model">Whose it is.</param>
-    /// <param name="bytes">Of the piece.</param>
-    /// <param name="ms">How long that took.</param>
+    /// <summary>Records the size and duration of a piece read.</summary>
     public void Add(HeldModel model, long bytes, long ms)
     {
-        // A donation has a folder for each model in a folder for all of them.
+        // A model's folder is two levels below its donation.
         var donation = model.InPlace ? null : Path.GetDirectoryName(Path.GetDirectoryName(model.Key.Folder));
         Add(donation ?? model.Key.Folder, bytes, ms);
     }
 
-    /// <summary>The same, of whatever lies in a folder.</summary>
+    /// <summary>Records the size and duration of a read in a folder.</summary>
     internal void Add(string folder, long bytes, long ms)
     {
         if (bytes < LeastBytes) return;

@@ -2,14 +2,16 @@ using System.Collections.Concurrent;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>A thread of its own for reading: priorities belong to threads, and a slow disk blocks no other's.</summary>
+/// <summary>
+/// A dedicated reader thread, because I/O priority is per thread and a slow disk must not block others.
+/// </summary>
 internal sealed class ReadingThread : IDisposable
 {
     private readonly BlockingCollection<Action> _work = [];
 
-    /// <summary>Starts it.</summary>
-    /// <param name="name">As debuggers show it.</param>
-    /// <param name="idle">The disk serves it only when nobody else wants anything.</param>
+    /// <summary>
+    /// Starts the thread. If <paramref name="idle"/> is set, it gets disk time only when nothing else needs it.
+    /// </summary>
     public ReadingThread(string name, bool idle) => new Thread(() =>
     {
         ScrubCalls.BeModest(idle);
@@ -21,7 +23,7 @@ internal sealed class ReadingThread : IDisposable
         Name = name,
     }.Start();
 
-    /// <summary>Does the work on the thread; what it throws is the caller's.</summary>
+    /// <summary>Runs work on the thread, propagating its exceptions to the caller.</summary>
     public Task<T> RunAsync<T>(Func<T> work)
     {
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -39,6 +41,6 @@ internal sealed class ReadingThread : IDisposable
         return done.Task;
     }
 
-    /// <summary>The thread ends after what it has been given.</summary>
+    /// <summary>Stops the thread once its queued work is done.</summary>
     public void Dispose() => _work.CompleteAdding();
 }

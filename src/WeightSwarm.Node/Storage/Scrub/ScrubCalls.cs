@@ -4,7 +4,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>The calls of Linux that reading gently needs. See open(2), ioprio_set(2), setpriority(2).</summary>
+/// <summary>Linux system calls for low-priority reads. See open(2), ioprio_set(2) and setpriority(2).</summary>
 internal static class ScrubCalls
 {
     private const int ThisThread = 1;   // IOPRIO_WHO_PROCESS, which with id 0 is the calling thread
@@ -16,7 +16,9 @@ internal static class ScrubCalls
 
     private static int SetIoPriority => IsArm ? 30 : 251;
 
-    /// <summary>Opens for reading; null and the error number where the system says no.</summary>
+    /// <summary>
+    /// Opens a file for reading. On failure, returns null and sets <paramref name="error"/> to errno.
+    /// </summary>
     public static SafeFileHandle? Open(string path, bool followLinks, bool pastCache, out int error)
     {
         var flags = OpenFlags.CloseOnExec | OpenFlags.NonBlocking | (pastCache ? OpenFlags.Here.Direct : 0)
@@ -27,10 +29,9 @@ internal static class ScrubCalls
     }
 
     /// <summary>
-    /// From now on the disk serves this thread after everybody else, and so does the processor. Only a request: a
-    /// system that refuses it changes nothing.
+    /// Lowers the calling thread's I/O priority to the idle class (which also lowers its CPU priority) or to the lowest
+    /// best-effort level. Failure is ignored.
     /// </summary>
-    /// <param name="idle">Only when nobody else wants the disk; else the lowest of the normal ones.</param>
     public static void BeModest(bool idle)
     {
         _ = Libc.Syscall(SetIoPriority, ThisThread, 0, idle ? IdleClass : LowestOfNormal);

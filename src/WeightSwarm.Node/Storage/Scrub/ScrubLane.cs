@@ -2,24 +2,24 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>One volume: what of it is to be read, what is being read, and when it may be read on.</summary>
+/// <summary>The scrub state of one volume: its slices, the current read, and when the next read may start.</summary>
 internal sealed class ScrubLane
 {
     public Dictionary<(LocalModelKey Key, int Slice), HeldModel> Models { get; } = [];
     public List<ScrubItem> Items { get; } = [];
 
-    /// <summary>Of all of it.</summary>
+    /// <summary>The total size of its slices.</summary>
     public long Bytes => Items.Sum(item => item.Bytes);
 
-    /// <summary>It had faults lately.</summary>
+    /// <summary>Whether the volume had faults recently.</summary>
     public bool IsSuspect { get; set; }
 
     public SliceReading? Reading { get; set; }
 
-    /// <summary>When the slice that is being read was due, Unix milliseconds.</summary>
+    /// <summary>When the current slice was due, in Unix milliseconds.</summary>
     public long DueMs { get; set; }
 
-    /// <summary>On the monotonic clock, milliseconds: before that the disk is left alone.</summary>
+    /// <summary>The earliest time for the next read, in monotonic milliseconds.</summary>
     public long NotBeforeMs { get; set; }
 
     public void Add(HeldModel model, int slice, SliceReadTime? read)
@@ -31,7 +31,7 @@ internal sealed class ScrubLane
     }
 
     /// <summary>
-    /// Drops a reading of what is no longer here, or has come into doubt since; false: nothing is left.
+    /// Drops the current read if its slice is gone or has since become suspect. Returns false if the lane is empty.
     /// </summary>
     public bool Tidy()
     {
@@ -41,7 +41,7 @@ internal sealed class ScrubLane
         return Items.Count > 0;
     }
 
-    /// <summary>The slice was read to its end, and is right.</summary>
+    /// <summary>Records that a slice was read in full and is intact.</summary>
     public void Right(SliceReading reading)
     {
         var at = Items.FindIndex(item => item.Key == reading.Model.Key && item.Slice == reading.Slice);

@@ -8,12 +8,12 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Node.Storage.Scrub;
 
-/// <summary>Answers the network's pace; null while it is not known, or nothing may be read.</summary>
+/// <summary>Returns the network's timings; null while they are unknown or scrubbing is not allowed.</summary>
 internal delegate Task<Pace?> ScrubPace(CancellationToken cancellation);
 
 /// <summary>
-/// Reads everything that this node holds again and again, one piece of a volume at a time, as the schedule has it, and
-/// tells what is no longer right. One thread reads, when nobody else wants the disk; volumes take turns.
+/// Periodically re-reads all held data on schedule, one piece at a time, and reports corruption. A single thread reads
+/// at idle I/O priority, and volumes take turns.
 /// </summary>
 internal sealed partial class ScrubLoop(
     IHeldModels held, Func<IScrubReader> readers, ILoadGauge load, ScrubProgress progress, ReadSpeed speed,
@@ -63,7 +63,7 @@ internal sealed partial class ScrubLoop(
     }
 
     /// <summary>
-    /// Looks at what there is. A file that is gone or too short is told of at once: for that it need not be read.
+    /// Refreshes the list of slices. Missing and truncated files are reported immediately, since that needs no reads.
     /// </summary>
     private async Task SurveyAsync(ReadingThread thread, Pace pace)
     {
@@ -78,7 +78,7 @@ internal sealed partial class ScrubLoop(
         Sort(models, pace);
     }
 
-    /// <summary>What is on volumes that are there: of one that is away nothing is known, and nothing is said.</summary>
+    /// <summary>Lists the models on available volumes. Nothing is known or reported about the others.</summary>
     private List<(HeldModel Model, string Folder, string Volume)> Present()
     {
         var donations = ledger.Look().Where(d => d.State != DonationState.Away)
@@ -112,7 +112,7 @@ internal sealed partial class ScrubLoop(
                 _lanes.Remove(volume);
     }
 
-    /// <summary>Whether there is something to read now.</summary>
+    /// <summary>Starts the lane's next due slice if necessary. Returns whether there is something to read.</summary>
     private bool Begin(ScrubLane lane, Pace pace)
     {
         if (lane.Reading is not null) return true;
@@ -138,9 +138,9 @@ internal sealed partial class ScrubLoop(
         var started = clock.Now;
         var (bytes, bad) = await thread.RunAsync(reading.Next);
         var ended = clock.Now;
-        // What was withdrawn is not held back by any rate, only by the rest that the disk is given.
+        // Withdrawn slices are not rate-limited; only the pause after each read applies.
         var rate = isUrgent ? long.MaxValue : ScrubSchedule.Rate(lane.Bytes, pace.ScrubMs, isLate || lane.IsSuspect);
-        // A read of less than a millisecond counts as one, so that no number of them makes a fifth of the time.
+        // Round reads up to one millisecond, so that many fast ones cannot exceed a fifth of the disk's time.
         var busy = Math.Max(1, ended.Since(started));
         lane.NotBeforeMs = ended.MonotonicMs + ScrubSchedule.RestMs(bytes, busy, rate);
         speed.Add(reading.Model, bytes, busy);
@@ -152,7 +152,7 @@ internal sealed partial class ScrubLoop(
     private async Task GoOnAsync(SliceReading reading, bool isFirst)
     {
         progress.At(new ScrubCursor(reading.Model.Key, reading.Slice, reading.Piece, reading.StartedMs));
-        // The slice is withdrawn at once; what else is wrong with it is told at its end.
+        // Withdraw the slice immediately. Any further bad pieces are reported when it has been read in full.
         if (isFirst) await held.FoundAsync(reading.Finding);
     }
 

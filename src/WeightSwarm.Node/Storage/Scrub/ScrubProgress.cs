@@ -3,8 +3,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// When each slice was last read, and how far the readings are: kept in memory, and written down at most once a minute,
-/// so that a crash costs a minute of reading and the disk is spared. May be used from any thread.
+/// Tracks when each slice was last scrubbed and how far the current reads are. Saved at most once a minute to spare the
+/// disk, so a crash loses up to a minute of progress. Thread-safe.
 /// </summary>
 internal sealed class ScrubProgress(ScrubStore store, TimeProvider time)
 {
@@ -17,7 +17,7 @@ internal sealed class ScrubProgress(ScrubStore store, TimeProvider time)
     private long _saved = time.GetTimestamp();
     private bool _changed;
 
-    /// <summary>Every verified slice with its last reading.</summary>
+    /// <summary>Returns every verified slice with the time of its last read.</summary>
     public IReadOnlyList<SliceReadTime> Reads()
     {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -28,13 +28,13 @@ internal sealed class ScrubProgress(ScrubStore store, TimeProvider time)
                     ? read with { ReadMs = ms } : read)];
     }
 
-    /// <summary>Where an earlier reading of the slice stopped; null: at its beginning.</summary>
+    /// <summary>Returns where an earlier read of the slice stopped; null to start from its beginning.</summary>
     public ScrubCursor? CursorOf(LocalModelKey key, int slice)
     {
         lock (_lock) return _cursors.GetValueOrDefault(key) is { } cursor && cursor.Slice == slice ? cursor : null;
     }
 
-    /// <summary>Where a reading stands.</summary>
+    /// <summary>Records the position of a read.</summary>
     public void At(ScrubCursor cursor)
     {
         lock (_lock)
@@ -44,10 +44,10 @@ internal sealed class ScrubProgress(ScrubStore store, TimeProvider time)
         }
     }
 
-    /// <summary>A slice was read to its end.</summary>
-    /// <param name="key">Which model, and where.</param>
-    /// <param name="slice">Which slice.</param>
-    /// <param name="startedMs">When its first piece was read; null: something was wrong, so that says nothing.</param>
+    /// <summary>
+    /// Records that a slice was read in full. <paramref name="startedMs"/> is when its first piece was read, or null if
+    /// it was corrupt and the read does not count.
+    /// </summary>
     public void Ended(LocalModelKey key, int slice, long? startedMs)
     {
         lock (_lock)
@@ -59,8 +59,7 @@ internal sealed class ScrubProgress(ScrubStore store, TimeProvider time)
         }
     }
 
-    /// <summary>Writes down what has changed, if the last time is long enough ago.</summary>
-    /// <param name="now">Do not wait.</param>
+    /// <summary>Saves changes if the save interval has elapsed, or if <paramref name="now"/> is set.</summary>
     public void Save(bool now)
     {
         lock (_lock)

@@ -3,48 +3,49 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// When which slice of a volume is read again, and how fast. Pure. Every byte is read again 5/6 to 7/6 of the period
-/// after the last time (25 to 35 days), the oldest first, with a draw per slice and turn that keeps what was fetched
-/// on one day from coming due on one day. After a read the disk is left alone for four times as long, so that at most a
-/// fifth of its time goes into this.
+/// Pure functions that decide when each slice is scrubbed and how fast. Every byte is re-read 5/6 to 7/6 of a period
+/// (25 to 35 days) after its last read, oldest first. Jitter per slice and round keeps data fetched on one day from all
+/// falling due on one day. Each read is followed by a pause four times as long, so scrubbing takes at most a fifth of
+/// the disk's time.
 /// </summary>
 internal static class ScrubSchedule
 {
-    /// <summary>A volume is read at this rate at least, bytes per second, while something is due.</summary>
+    /// <summary>Minimum read rate while a slice is due, in bytes per second.</summary>
     public const long LeastRate = 1_000_000;
 
-    /// <summary>After a read the disk is left alone for so many times as long.</summary>
+    /// <summary>The pause after a read, as a multiple of its duration.</summary>
     public const int RestPerRead = 4;
 
-    /// <summary>A volume with faults is read so many times faster, and so many times as often.</summary>
+    /// <summary>The factor by which a volume with faults is read faster and more often.</summary>
     public const int SuspectFactor = 4;
 
-    /// <summary>No slice is read again sooner than this, milliseconds.</summary>
+    /// <summary>Returns the minimum time between two reads of a slice, in milliseconds.</summary>
     public static long EarliestMs(long periodMs) => periodMs / 6 * 5;
 
-    /// <summary>No slice is left unread for longer than this, milliseconds, on a disk that can keep up.</summary>
+    /// <summary>Returns the maximum time between two reads of a slice if the disk keeps up, in milliseconds.</summary>
     public static long LatestMs(long periodMs) => periodMs / 6 * 7;
 
-    /// <summary>For how long a volume with faults is read faster, milliseconds: a day of thirty.</summary>
+    /// <summary>
+    /// Returns how long a volume with faults is read faster, in milliseconds: one day of a 30-day period.
+    /// </summary>
     public static long SuspicionMs(long periodMs) => periodMs / 30;
 
-    /// <summary>When the slice is to be read, Unix milliseconds.</summary>
-    /// <param name="item">The slice.</param>
-    /// <param name="periodMs">The pace's period.</param>
-    /// <param name="nowMs">Unix milliseconds; a slice last read after this has an unknown age and is due.</param>
-    /// <param name="suspect">Its volume had faults lately.</param>
+    /// <summary>
+    /// Returns when a slice is due, in Unix milliseconds. A slice last read after <paramref name="nowMs"/> has an
+    /// unknown age and is due now. <paramref name="suspect"/> means that its volume had faults recently.
+    /// </summary>
     public static long DueMs(ScrubItem item, long periodMs, long nowMs, bool suspect)
     {
         if (item.ReadMs == 0) return 0;
         if ((item.ReadMs ?? item.VerifiedMs) > nowMs) return nowMs;
         var last = item.VerifiedMs > nowMs ? item.ReadMs!.Value : item.LastMs;
-        // A first turn falls anywhere into the period; later ones keep what that has spread apart.
+        // The first read falls anywhere in the period; later ones preserve that spread.
         var (from, width) = item.ReadMs is null ? (0, periodMs) : (EarliestMs(periodMs), periodMs / 4);
         var wait = from + Draw(item, width);
         return last + (suspect ? wait / SuspectFactor : wait);
     }
 
-    /// <summary>The slice that is due first, with when; null for none at all.</summary>
+    /// <summary>Returns the slice that is due first, and its due time; null if there are no slices.</summary>
     public static (ScrubItem Item, long DueMs)? First(
         IEnumerable<ScrubItem> items, long periodMs, long nowMs, bool suspect)
     {
@@ -57,20 +58,20 @@ internal static class ScrubSchedule
         return first;
     }
 
-    /// <summary>Whether what was due then is so late that it hurries, and no load pauses it any more.</summary>
+    /// <summary>Whether a slice is so overdue that it is read faster and no longer paused by load.</summary>
     public static bool IsLate(long dueMs, long periodMs, long nowMs) => dueMs > 0 && nowMs - dueMs > periodMs / 24;
 
-    /// <summary>Bytes per second for a volume with so many bytes to read again.</summary>
+    /// <summary>Returns the read rate for a volume of the given size, in bytes per second.</summary>
     public static long Rate(long volumeBytes, long periodMs, bool hurried)
     {
         var needed = (long)((Int128)volumeBytes * 1000 / Math.Max(1, EarliestMs(periodMs)));
         return Math.Max(LeastRate, needed) * (hurried ? SuspectFactor : 1);
     }
 
-    /// <summary>How long the volume is left alone after a read, milliseconds.</summary>
-    /// <param name="bytes">Read just now.</param>
-    /// <param name="busyMs">How long that took.</param>
-    /// <param name="rate">Bytes per second.</param>
+    /// <summary>
+    /// Returns the pause in milliseconds after a read of <paramref name="bytes"/> that took <paramref name="busyMs"/>,
+    /// for a <paramref name="rate"/> in bytes per second.
+    /// </summary>
     public static long RestMs(long bytes, long busyMs, long rate) =>
         Math.Max(busyMs * RestPerRead, bytes * 1000 / rate - busyMs);
 

@@ -6,8 +6,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>
-/// Reads one slice piece by piece and compares each with its BEP 52 hash. What is wrong is read a second time before it
-/// counts. Changes nothing.
+/// Reads a slice piece by piece and compares each with its BEP 52 hash. A bad piece is read a second time before it
+/// counts. Modifies nothing.
 /// </summary>
 internal sealed class SliceReading
 {
@@ -17,7 +17,7 @@ internal sealed class SliceReading
     private readonly List<BadPiece> _bad = [];
     private readonly byte[] _leaves;
 
-    /// <summary>From a piece on, which must be the slice's.</summary>
+    /// <summary>Starts at <paramref name="firstPiece"/>, which must be in the slice.</summary>
     public SliceReading(HeldModel model, int slice, int firstPiece, IScrubReader reader, long startedMs)
     {
         (_model, Slice, Piece, _reader, StartedMs) = (model, slice, firstPiece, reader, startedMs);
@@ -28,7 +28,7 @@ internal sealed class SliceReading
         _leaves = new byte[model.Content.Metainfo.PieceLength / PieceLength.Leaf * Hash256.Size];
     }
 
-    /// <summary>Goes on where an earlier reading of the slice stopped, or begins anew.</summary>
+    /// <summary>Resumes at the cursor of an earlier read, or starts at the beginning of the slice.</summary>
     public static SliceReading From(
         HeldModel model, int slice, ScrubCursor? cursor, IScrubReader reader, long nowMs)
     {
@@ -38,17 +38,14 @@ internal sealed class SliceReading
             : new SliceReading(model, slice, first, reader, nowMs);
     }
 
-    /// <summary>The model.</summary>
     public HeldModel Model => _model;
-    /// <summary>The slice.</summary>
     public int Slice { get; }
     /// <summary>The next piece to read.</summary>
     public int Piece { get; private set; }
-    /// <summary>Unix milliseconds of the first read.</summary>
+    /// <summary>The time of the first read, in Unix milliseconds.</summary>
     public long StartedMs { get; }
-    /// <summary>Nothing is left to read.</summary>
     public bool IsDone => Piece == _end;
-    /// <summary>What was found so far.</summary>
+    /// <summary>The findings so far.</summary>
     public SliceFinding Finding => new(_model.Key, Slice, [.. _bad], IsDone)
     {
         Repairs = _model.Repairs,
@@ -57,7 +54,7 @@ internal sealed class SliceReading
 
     private Metainfo Metainfo => _model.Content.Metainfo;
 
-    /// <summary>Reads the next piece; answers how many bytes that were, and what is wrong with it.</summary>
+    /// <summary>Reads the next piece. Returns its size and, if it is bad, the fault.</summary>
     public (long Bytes, BadPiece? Bad) Next()
     {
         var piece = Piece;
@@ -85,7 +82,7 @@ internal sealed class SliceReading
         try
         {
             var (content, bytes) = _reader.Look(PathOf(piece), _model.InPlace);
-            if (content == PathContent.Nothing) return Bad(piece, PieceFault.Missing, "is not there");
+            if (content == PathContent.Nothing) return Bad(piece, PieceFault.Missing, "is missing");
             if (content == PathContent.Other) return Bad(piece, PieceFault.NotAFile, "is not a regular file");
             var needed = OffsetOf(piece) + Metainfo.PieceBytes(piece);
             return bytes < needed ? Bad(piece, PieceFault.Cut, $"ends after {bytes} bytes") : null;
@@ -114,7 +111,8 @@ internal sealed class SliceReading
             }
         }
         if (RootOf(piece, _leaves.AsSpan(0, leaves * Hash256.Size)) == Metainfo.PieceHashV2(piece)) return null;
-        return zeros ? Bad(piece, PieceFault.Hole, "has a hole") : Bad(piece, PieceFault.Wrong, "has other bytes");
+        return zeros ? Bad(piece, PieceFault.Hole, "has a hole")
+            : Bad(piece, PieceFault.Wrong, "does not match its hash");
     }
 
     private Hash256 RootOf(int piece, ReadOnlySpan<byte> leaves) =>
