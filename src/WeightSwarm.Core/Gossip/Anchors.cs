@@ -3,14 +3,14 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// The two neighbours of this node's own choice that have lasted longest. The next run dials them first, so that nobody
-/// can shut this node in by being there when it starts.
+/// Tracks the two longest-lived neighbours that this node chose itself. The next run dials them first, so an attacker
+/// cannot eclipse the node by being first to connect after a restart.
 /// </summary>
 internal sealed class Anchors(Sessions sessions, Overlay overlay, Outbox outbox)
 {
     private List<Anchor> _anchors = [];
 
-    /// <summary>Tells when they are others than before.</summary>
+    /// <summary>Emits the anchors if they have changed.</summary>
     public void Update()
     {
         Session? eldest = null, second = null;
@@ -21,7 +21,7 @@ internal sealed class Anchors(Sessions sessions, Overlay overlay, Outbox outbox)
                 else if (second is null || session.OpenedMs < second.OpenedMs) second = session;
             }
         var found = second is not null ? 2 : eldest is not null ? 1 : 0;
-        // Those of before are better than fewer.
+        // Keep the previous anchors rather than replace them with fewer.
         if (found < _anchors.Count) return;
         if (found == _anchors.Count && IsAnchor(0, eldest) && IsAnchor(1, second)) return;
         _anchors = [.. new[] { eldest, second }.OfType<Session>().Select(s => new Anchor(s.Peer, s.Remote))];

@@ -8,14 +8,14 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// Broadcast by Plumtree (Leitão, Pereira, Rodrigues: Epidemic Broadcast Trees, SRDS 2007). New records go whole over
-/// eager links and by id over lazy ones. A duplicate makes its link lazy; an announced record that does not come makes
-/// the link that announced it eager. What remains is a tree, mended where it breaks.
+/// Broadcasts records using Plumtree (Leitão, Pereira and Rodrigues, Epidemic Broadcast Trees, SRDS 2007). Eager links
+/// carry complete records, and lazy links carry ids. A duplicate makes its link lazy; an announced record that fails to
+/// arrive makes the announcing link eager. The eager links form a self-repairing tree.
 /// </summary>
 internal sealed class Broadcast(
     Sessions sessions, RecordSet records, BucketBook? buckets, RecordSender sender, Outbox outbox)
 {
-    /// <summary>Records in one push, or ids in one message.</summary>
+    /// <summary>Maximum number of records in a push, or of ids in a message.</summary>
     public const int MaxIds = 1024;
 
     private const int MaxMissing = 1 << 14, MaxAnnouncers = 8;
@@ -23,25 +23,24 @@ internal sealed class Broadcast(
     private readonly SortedDictionary<ulong, Missing> _missing = [];
     private long _announceDueMs = long.MaxValue, _announcedMs = long.MinValue, _graftDueMs = long.MaxValue;
 
-    /// <summary>A record that was announced and has not come: when to ask, and whom.</summary>
+    /// <summary>An announced record that has not arrived: when to request it, and from whom.</summary>
     private sealed class Missing(long dueMs)
     {
         public long DueMs { get; set; } = dueMs;
         public List<SessionId> From { get; } = [];
-        /// <summary>Who was asked last.</summary>
+        /// <summary>The session from which it was last requested.</summary>
         public SessionId? Asked { get; set; }
     }
 
     /// <summary>
-    /// When (monotonic) broadcast has something to do by itself: what it collected is to be announced, or somebody is
-    /// to be asked for what has not come. It may be early, never late; <see cref="long.MaxValue"/> for never.
+    /// Monotonic time of the next batched announcement or request for a missing record. May be early but never late;
+    /// <see cref="long.MaxValue"/> if nothing is pending.
     /// </summary>
     public long NextDueMs => Math.Min(_announceDueMs, _graftDueMs);
 
     private Pace Pace => records.Pace;
 
-    /// <summary>Spreads a record that the set has accepted; <paramref name="from"/> null for one of this node's
-    /// own.</summary>
+    /// <summary>Forwards an accepted record. <paramref name="from"/> is null for this node's own records.</summary>
     public void Spread(Record record, SessionId? from, Instant now)
     {
         var bucket = buckets is { IsNeeded: true } ? buckets.Of(record) : Bucket.None;
@@ -50,9 +49,8 @@ internal sealed class Broadcast(
             if (!session.Active || session.Id == from) continue;
             if (!session.KeepsCatalogue && LeasedIndex.HasLapsed(record, records.GetLeaseCutoffMs(now))) continue;
             if (bucket != Bucket.None && !buckets!.Wants(session.Peer, bucket)) continue;
-            // Own records go to every neighbour: one that would starve this node of a voice does not suffice. Such a
-            // link is eager again until it is pruned, for whoever hears it there first prunes the link that comes
-            // second.
+            // Push own records to every neighbour, so that a single peer cannot censor this node. The link stays eager
+            // until it is pruned, because a peer that receives the record here first prunes its other link.
             session.Tree.Eager |= from is null;
             if (from is not null && IsOldNews(record, now)) AnnounceOld(session, record, now);
             else if (session.Tree.Eager) outbox.Push(session.Id, record);
@@ -61,15 +59,15 @@ internal sealed class Broadcast(
     }
 
     /// <summary>
-    /// Older than clocks may differ: it came by reconciliation, and neighbours may well have it. They are told its id
-    /// and ask for it if not; pushed, all that a newcomer learns would go to all of its neighbours.
+    /// Whether a record is older than the allowed clock skew, and so presumably came through reconciliation. Such
+    /// records are only announced; otherwise a new node would push everything it learns to all of its neighbours.
     /// </summary>
     public bool IsOldNews(Record record, Instant now) => record.IssuedMs + Pace.ClockSkewMs < now.UnixMs;
 
-    /// <summary>A record came, new or not: nobody need be asked for it.</summary>
+    /// <summary>Cancels any pending request for a record that has arrived, new or not.</summary>
     public void Came(Record record) => _missing.Remove(record.Id.Prefix);
 
-    /// <summary>A peer announces records by id.</summary>
+    /// <summary>Handles a peer's announcement of record ids.</summary>
     public Complaint? OnIHave(Session session, V1.IHave have, Instant now)
     {
         if (Complaint.AboutLength("list of announced ids", have.Ids.Count, MaxIds) is { } tooLong) return tooLong;
@@ -78,7 +76,7 @@ internal sealed class Broadcast(
             if (records.FindShort(id) is not null) continue;
             if (!_missing.TryGetValue(id, out var missing))
             {
-                // What does not fit is left to anti-entropy.
+                // Leave the overflow to reconciliation.
                 if (_missing.Count >= MaxMissing) return null;
                 _missing.Add(id, missing = new Missing(now.MonotonicMs + Pace.GraftMs));
                 _graftDueMs = Math.Min(_graftDueMs, missing.DueMs);
@@ -88,7 +86,7 @@ internal sealed class Broadcast(
         return null;
     }
 
-    /// <summary>A peer asks for announced records, and wants news pushed from now on.</summary>
+    /// <summary>Handles a graft: sends the requested records and makes the link eager.</summary>
     public Complaint? OnGraft(Session session, V1.Graft graft, Instant now)
     {
         if (Complaint.AboutLength("list of grafted ids", graft.Ids.Count, MaxIds) is { } tooLong) return tooLong;
@@ -98,8 +96,8 @@ internal sealed class Broadcast(
     }
 
     /// <summary>
-    /// A duplicate came over this link. If it is lazy here already, the other end has not heard so yet, or is of
-    /// another mind since: a prune and a graft that cross leave each end with what the other one wanted.
+    /// Prunes a link that delivered a duplicate. If it is already lazy here, the other end either has not received the
+    /// prune yet or has changed state since: a prune and a graft that cross leave the two ends in different states.
     /// </summary>
     public void Prune(Session session, Instant now)
     {
@@ -109,8 +107,8 @@ internal sealed class Broadcast(
     }
 
     /// <summary>
-    /// The other end has the news from elsewhere. Two records on their way at once can cut a node off from both of
-    /// those it has them from: then it asks for the nearest link again and does not wait until it misses something.
+    /// Handles a prune. Two records in flight concurrently can cause both of a node's eager links to be pruned. It then
+    /// grafts the link with the lowest latency, instead of waiting until it misses a record.
     /// </summary>
     public void OnPrune(Session session)
     {
@@ -128,9 +126,9 @@ internal sealed class Broadcast(
     }
 
     /// <summary>
-    /// News came over this link, or its other end asks for it: it belongs to the tree. If it is lazy here, its other
-    /// end has been told so or will be: it pushed, or asked, before it knew. With both ends of two minds nothing comes
-    /// over the link, and the next duplicate cuts the other one, too.
+    /// Makes a link eager, after it delivered a new record or a graft. If it was lazy, the peer may still act on an
+    /// earlier prune, so a graft is sent. Otherwise the two ends would disagree, the link would carry nothing, and the
+    /// next duplicate would prune the other link too.
     /// </summary>
     public void MakeEager(Session session)
     {
@@ -140,8 +138,8 @@ internal sealed class Broadcast(
     }
 
     /// <summary>
-    /// A link of the tree is gone. Rather than wait until a record is missed, all other links are made eager; the next
-    /// record prunes those that are not needed.
+    /// Makes all remaining links eager after an eager link is lost, instead of waiting for a missed record. The next
+    /// record prunes those that are redundant.
     /// </summary>
     public void Reroute()
     {
@@ -150,7 +148,7 @@ internal sealed class Broadcast(
                 MakeEager(session);
     }
 
-    /// <summary>Announces what was collected, if that is due.</summary>
+    /// <summary>Sends the batched announcements if they are due.</summary>
     public void SendAnnouncements(Instant now)
     {
         if (_announceDueMs > now.MonotonicMs) return;
@@ -168,9 +166,8 @@ internal sealed class Broadcast(
         }
     }
 
-    /// <summary>Asks those who announced a record for it, one after the other, until it comes or nobody is
-    /// left.</summary>
-    /// <returns>Who was asked before and did not send one, once for each.</returns>
+    /// <summary>Requests each missing record from its announcers in turn, until it arrives or none are left.</summary>
+    /// <returns>The sessions that failed to deliver a requested record, once per record.</returns>
     public IReadOnlyList<SessionId> GraftMissing(Instant now)
     {
         if (_graftDueMs > now.MonotonicMs) return [];
@@ -203,8 +200,9 @@ internal sealed class Broadcast(
         return broke;
     }
 
-    /// <summary>Of very much old news not even the ids are told: when it has come to an end, sets are
-    /// compared.</summary>
+    /// <summary>
+    /// Announces an old record. If there are too many, schedules a reconciliation for when they stop instead.
+    /// </summary>
     private void AnnounceOld(Session session, Record record, Instant now)
     {
         var isTooMuch = session.Comparison.AgainSoon || session.Tree.Announce.Count >= MaxIds;
@@ -212,8 +210,9 @@ internal sealed class Broadcast(
         else Announce(session, record, now);
     }
 
-    /// <summary>The first announcement after a quiet spell goes out with this input, and what follows soon is
-    /// collected.</summary>
+    /// <summary>
+    /// Queues an announcement. The first after an idle period is sent with this input; later ones are batched.
+    /// </summary>
     private void Announce(Session session, Record record, Instant now)
     {
         session.Tree.Announce.Add(record.Id.Prefix);
@@ -221,6 +220,6 @@ internal sealed class Broadcast(
             _announceDueMs = Math.Max(now.MonotonicMs, Timing.After(_announcedMs, Pace.AnnounceMs));
     }
 
-    /// <summary>Round trip, ms; whoever was never measured comes last.</summary>
+    /// <summary>Returns the round-trip time in milliseconds; unmeasured sessions sort last.</summary>
     private static long Nearness(Session session) => session.RttMs < 0 ? long.MaxValue : session.RttMs;
 }

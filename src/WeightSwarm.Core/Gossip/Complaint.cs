@@ -3,14 +3,12 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// What a peer did that no honest one does. Whoever notices it returns it; <see cref="GossipState"/> alone decides what
-/// follows for the stream.
+/// A protocol violation with a human-readable description. The code that detects one returns it, and only
+/// <see cref="GossipState"/> decides what happens to the stream.
 /// </summary>
-/// <param name="Offence">Which kind.</param>
-/// <param name="What">What it was, for people.</param>
 internal readonly record struct Complaint(Offence Offence, string What)
 {
-    /// <summary>The complaint about a list that is too long, to be made before it is read; else null.</summary>
+    /// <summary>Returns a violation if a list is too long, otherwise null. Call before reading the list.</summary>
     public static Complaint? AboutLength(string what, int length, int max) => length <= max ? null
-        : new Complaint(Offence.Oversized, $"a {what} of {length} is over the limit of {max}");
+        : new Complaint(Offence.Oversized, $"a {what} has {length} items, over the limit of {max}");
 }

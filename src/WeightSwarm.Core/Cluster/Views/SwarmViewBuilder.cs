@@ -9,11 +9,11 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Cluster.Views;
 
 /// <summary>
-/// Makes the view of the network from the records. Each record that is accepted or ends changes the part that it is
-/// about, and only parts that have changed are made anew when somebody asks for a view.
+/// Builds the network view incrementally. Each accepted or expired record invalidates the part that it affects, and
+/// only those parts are rebuilt when a view is requested.
 /// </summary>
-/// <param name="self">Whose view it is.</param>
-/// <param name="salt">Of its table; those who make keys must not know it.</param>
+/// <param name="self">This node.</param>
+/// <param name="salt">Salt for the hash table. Must be unknown to anyone generating node keys.</param>
 internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 {
     private readonly SortedDictionary<Hash256, ModelParts> _models = [];
@@ -25,10 +25,9 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     private IReadOnlySet<int>? _watched;
     private long _version;
 
-    /// <summary>Grows with every change.</summary>
+    /// <summary>Increases with every change.</summary>
     public long Version => _version;
 
-    /// <summary>The nodes of the network.</summary>
     public Members Members { get; } = new(self, salt);
 
     /// <summary>There are 2^BucketBits buckets.</summary>
@@ -36,8 +35,10 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 
     private Pace Pace => _charter?.Policy.Pace ?? Pace.Real;
 
-    /// <summary>Takes in a record that the set has accepted. One that says what the one before it said changes
-    /// nothing: a network at rest renews its leases and is not planned anew for it.</summary>
+    /// <summary>
+    /// Applies a record that the set has accepted. An unchanged record leaves the view as it is, so lease renewals in
+    /// an idle network do not trigger replanning.
+    /// </summary>
     public void Accepted(Record record, Instant now)
     {
         switch (record.Kind)
@@ -75,7 +76,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         }
     }
 
-    /// <summary>Takes out a record whose lease is over.</summary>
+    /// <summary>Removes an expired record.</summary>
     public void Ended(Record record, Instant now)
     {
         switch (record.Kind)
@@ -103,9 +104,9 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         }
     }
 
-    /// <summary>The view now; null while the charter is not known.</summary>
-    /// <param name="absentSinceMs">Since when (monotonic) a node is absent, or null.</param>
-    /// <param name="doubted">All others are present.</param>
+    /// <summary>Returns the current view; null until the charter is known.</summary>
+    /// <param name="absentSinceMs">Returns the monotonic time since which a node is offline, or null.</param>
+    /// <param name="doubted">The nodes that may be offline. All others are online.</param>
     public SwarmView? Build(Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> doubted)
     {
         if (_charter is null) return null;
@@ -124,46 +125,48 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         };
     }
 
-    /// <summary>Other copies than before have failed this node's audits.</summary>
+    /// <summary>Replaces the set of replicas that failed this node's audits.</summary>
     public void Failed(ImmutableSortedDictionary<CopyKey, long> copies)
     {
         _failedAudits = copies;
         _version++;
     }
 
-    /// <summary>Only models of these buckets are watched from now on; null: all are.</summary>
+    /// <summary>Restricts tracking to the models in these buckets; null means all models.</summary>
     internal void Watch(IReadOnlySet<int>? buckets)
     {
         _watched = buckets;
         _version++;
     }
 
-    /// <summary>What this node knows of a claim; null for nothing.</summary>
+    /// <summary>Finds this node's history of a claim; null if there is none.</summary>
     internal ClaimTry? TryOf(CopyKey claim) => PartsOf(claim) is { } parts &&
         parts.Tries.TryGetValue((claim.Slice, claim.Holder), out var once) ? once : null;
 
-    /// <summary>From now on a claim is believed only as far as it is proven.</summary>
+    /// <summary>Marks a claim as suspect, so that only proven progress counts.</summary>
     internal void Doubt(CopyKey claim, long ttlMs, Instant now)
     {
         if (PartsOf(claim) is { } parts && ClaimBook.Doubt(parts, claim, ttlMs, now)) Changed(parts);
     }
 
-    /// <summary>A claimant has shown a leaf of some parts, and so proved what it had said by a moment.</summary>
+    /// <summary>
+    /// Records that a claimant proved a leaf of some parts, confirming the progress it had reported by that time.
+    /// </summary>
     internal void Shown(CopyKey claim, PartMap shown, long saidAtMs, Instant now)
     {
         if (_claims.Shown(PartsOf(claim), claim, shown, saidAtMs, now)) Changed(PartsOf(claim)!);
     }
 
-    /// <summary>A claimant was asked for proof and gave no clear answer.</summary>
+    /// <summary>Records that a claimant gave no conclusive answer to a challenge.</summary>
     internal void NotShown(CopyKey claim) => _claims.NotShown(claim);
 
-    /// <summary>A claim was found to be false.</summary>
+    /// <summary>Records that a claim was disproved.</summary>
     internal void Disproved(CopyKey claim)
     {
         if (_claims.Disproved(PartsOf(claim), claim)) Changed(PartsOf(claim)!);
     }
 
-    /// <summary>What each curator has added and may add.</summary>
+    /// <summary>Each curator's entries and remaining budget.</summary>
     public Curation Curation => _curation ??=
         Curation.Of(_charter, _models.Values.SelectMany(m => m.Entries.Values));
 
@@ -180,14 +183,14 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         return entries.GetValueOrDefault(_founder) ?? entries.Values.FirstOrDefault(e => !e.Entry.Active);
     }
 
-    /// <summary>One entry more or less may decide about others of its curator.</summary>
+    /// <summary>Adding or removing an entry can change which other entries fit in its curator's budget.</summary>
     private void MindBudgets()
     {
         _curation = null;
         if (_charter is { } charter && charter.Curators.Any(c => c.BudgetBytes > 0)) Reconsider();
     }
 
-    /// <summary>Who may add what has changed, or how much: every model's entry is chosen anew.</summary>
+    /// <summary>Invalidates every model's effective entry, after a change to the curators or their budgets.</summary>
     private void Reconsider()
     {
         _curation = null;
@@ -210,7 +213,7 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
         _version++;
     }
 
-    /// <summary>The parts of the model that a record is about, to be changed.</summary>
+    /// <summary>Returns the state of a record's model for modification, and invalidates its view.</summary>
     private ModelParts Parts(Record record)
     {
         var model = RecordBodies.ModelOf(record);

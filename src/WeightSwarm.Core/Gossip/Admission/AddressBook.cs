@@ -5,30 +5,26 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 
-/// <summary>Where an address stands in the book.</summary>
-/// <param name="IsTried">In the table of those that have answered.</param>
-/// <param name="Bucket">Which bucket of it.</param>
-/// <param name="Slot">Which place there.</param>
+/// <summary>The table (tried or new), bucket and slot of an address in the address book.</summary>
 internal readonly record struct BookPlace(bool IsTried, int Bucket, int Slot);
 
-/// <summary>An address as the book sees it.</summary>
+/// <summary>An entry in the address book.</summary>
 internal interface IBookEntry
 {
-    /// <summary>The address.</summary>
     IPEndPoint EndPoint { get; }
-    /// <summary>Its place; null while it is not in the book.</summary>
+    /// <summary>The entry's position; null while it is not in the book.</summary>
     BookPlace? Place { get; set; }
-    /// <summary>It has not answered lately, and makes room for another.</summary>
+    /// <summary>Whether the address has failed recently and may be evicted.</summary>
     bool IsBad { get; }
 }
 
 /// <summary>
-/// The addresses that neighbours are drawn from, in two tables, after Bitcoin's addrman (Heilman, Kendler, Zohar and
-/// Goldberg, 2015): new ones, 1,024 buckets of 64, of which one source of addresses fills 64 at most; and those that
-/// have answered this node, 256 buckets of 64, of which one network of addresses fills 8 at most. Which bucket and
-/// which place an address has depends on a secret, so that nobody can aim at one; who is there stays, unless it does
-/// not answer. A draw takes a table, then a bucket, then an address: a thousand addresses of one owner that share
-/// buckets weigh as few. Rows are made when something comes into them.
+/// The addresses from which neighbours are chosen, modelled on Bitcoin's addrman (Heilman, Kendler, Zohar and Goldberg,
+/// 2015). The new table has 1,024 buckets of 64 slots, and one source can fill at most 64 buckets. The tried table, for
+/// addresses that have responded, has 256 buckets of 64, and one address range can fill at most 8. A secret determines
+/// each address's bucket and slot, so an attacker cannot target one, and an occupant is evicted only if it fails to
+/// respond. Selection picks a table, then a bucket, then an address, so many addresses from one owner carry little
+/// weight. Buckets are allocated on first use.
 /// </summary>
 internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
     where T : class, IBookEntry
@@ -45,15 +41,14 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
         public int Count { get; set; }
     }
 
-    /// <summary>Addresses in it.</summary>
     public int Count => _new.Count + _tried.Count;
 
-    /// <summary>Addresses that have answered.</summary>
+    /// <summary>Number of addresses that have responded.</summary>
     public int Tried => _tried.Count;
 
-    /// <summary>Puts an address among the new ones; false when its place is taken.</summary>
-    /// <param name="entry">Not in the book.</param>
-    /// <param name="source">Who named it; null for itself.</param>
+    /// <summary>Adds an address to the new table; returns false if its slot is occupied.</summary>
+    /// <param name="entry">An entry that is not yet in the book.</param>
+    /// <param name="source">The peer that supplied the address; null if it is its own source.</param>
     public bool Add(T entry, IPAddress? source)
     {
         var group = GroupOf(entry.EndPoint.Address);
@@ -63,8 +58,9 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
         return Put(_new, entry, new BookPlace(false, bucket, SlotOf("new", bucket, entry)));
     }
 
-    /// <summary>The address has answered: it moves to the tried ones, unless one that answers too has the
-    /// place.</summary>
+    /// <summary>
+    /// Moves an address that responded to the tried table, unless a responsive address occupies its slot.
+    /// </summary>
     public void Answered(T entry)
     {
         if (entry.Place is { IsTried: true }) return;
@@ -83,7 +79,6 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
         Put(_tried, entry, place);
     }
 
-    /// <summary>Takes an address out.</summary>
     public void Remove(T entry)
     {
         if (entry.Place is not { } place) return;
@@ -93,7 +88,7 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
         entry.Place = null;
     }
 
-    /// <summary>An address drawn at random that fits, or null when none does.</summary>
+    /// <summary>Picks a random address that satisfies the predicate; null if there is none.</summary>
     public T? Draw(SplitMix64 random, Predicate<T> fits)
     {
         for (var draw = 0; draw < MaxDraws && Count > 0; draw++)
@@ -133,7 +128,7 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
     private int SlotOf(string table, int bucket, T entry) => (int)(Draw(
         table + " slot", (ulong)bucket << 16 | (uint)entry.EndPoint.Port, HostOf(entry.EndPoint.Address)) % Slots);
 
-    /// <summary>A wide network as a number; a private address is a network of its own.</summary>
+    /// <summary>Returns the wide range of an address as a number. Each private address is its own range.</summary>
     private static ulong GroupOf(IPAddress address) => AddressGroup.WideOf(address) is { } wide
         ? wide.Prefix << 1 | (wide.IsV6 ? 1UL : 0) : HostOf(address);
 

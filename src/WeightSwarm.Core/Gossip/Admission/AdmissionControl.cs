@@ -10,17 +10,16 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
-/// What is let in: which streams, how much on each, and how many records of one author. Every frame is measured and
-/// paid for before anything is done with it. What no honest node does costs points, and too few points cost first the
-/// links, then the ear, then the streams.
+/// Admission control: which streams are accepted, how much each may send, and how many records each author may publish.
+/// Every frame is size-checked and charged to a rate limit before it is processed. Violations lower a peer's score; as
+/// it falls, the peer loses its overlay links, is then ignored, and is finally banned.
 /// </summary>
 internal sealed class AdmissionControl(
     RecordSet records, Sessions sessions, IMembers members, Outbox outbox, ReadOnlyMemory<byte> secret)
 {
     private const int MaxStreamsOfPeer = 4;
 
-    /// <summary>When so many streams are open, another one that a peer opens takes the place of one; that of a monitor
-    /// comes in anyway.</summary>
+    /// <summary>At this many open streams, a new incoming stream must evict another. Monitors are exempt.</summary>
     private const int MaxStreams = 80;
 
     private readonly PeerBook _book = new();
@@ -31,19 +30,17 @@ internal sealed class AdmissionControl(
     private AdmissionLimits _limits = AdmissionLimits.Of(Pace.Real);
     private Pace _limitsOf = Pace.Real;
 
-    /// <summary>Offences of all peers since the start.</summary>
+    /// <summary>Violation counts for all peers since startup.</summary>
     public IReadOnlyDictionary<Offence, long> Offences => _book.Offences;
 
-    /// <summary>The bans in force.</summary>
     public IEnumerable<Ban> Bans(Instant now) => _bans.InForce(now.MonotonicMs);
 
-    /// <summary>Points of a peer.</summary>
     public int ScoreOf(NodeId peer, Instant now) => _book.PointsOf(peer, now.MonotonicMs);
 
-    /// <summary>Peers with a score below zero, and it.</summary>
+    /// <summary>Returns the peers with a negative score.</summary>
     public IEnumerable<(NodeId Peer, int Points)> BadScores(Instant now) => _book.Bad(now.MonotonicMs);
 
-    /// <summary>Takes over the bans and scores of an earlier run.</summary>
+    /// <summary>Restores the bans and scores of the previous run.</summary>
     public void Remember(IReadOnlyList<Ban> bans, IReadOnlyList<(NodeId Peer, int Points)> scores, Instant now)
     {
         foreach (var ban in bans)
@@ -54,28 +51,26 @@ internal sealed class AdmissionControl(
         foreach (var (peer, points) in scores) _book.Recall(peer, points, now.MonotonicMs);
     }
 
-    /// <summary>Why a stream is not to be opened, or null.</summary>
+    /// <summary>Returns the reason to reject a stream, or null to accept it.</summary>
     public string? WhyRefused(NodeId peer, IPAddress remote, Instant now)
     {
         if (_bans.Of(peer, now.MonotonicMs) is { } ban)
-            return $"banned for {(ban.UntilMs - now.MonotonicMs) / 1000 + 1} s more: {ban.Reason}";
+            return $"banned for another {(ban.UntilMs - now.MonotonicMs) / 1000 + 1} s: {ban.Reason}";
         if (_bans.Refuses(remote, now.MonotonicMs)) return "banned: others at this address misbehaved";
-        return sessions.CountOf(peer) >= MaxStreamsOfPeer ? $"more than {MaxStreamsOfPeer} streams of one node" : null;
+        return sessions.CountOf(peer) >= MaxStreamsOfPeer ? $"more than {MaxStreamsOfPeer} streams from one node"
+            : null;
     }
 
-    /// <summary>Whether an address is not to be dialled.</summary>
-    /// <param name="peer">Who is there; null while that is not known.</param>
-    /// <param name="address">Where.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Whether an address, or the peer at it if known, must not be dialled.</summary>
     public bool IsRefused(NodeId? peer, IPAddress address, Instant now) =>
         peer is { } known && IsBanned(known, now) || _bans.Refuses(address, now.MonotonicMs);
 
     public bool IsBanned(NodeId peer, Instant now) => _bans.Of(peer, now.MonotonicMs) is not null;
 
-    /// <summary>Whether another stream that a peer opened has room without one going for it.</summary>
+    /// <summary>Whether an incoming stream can be accepted without evicting another.</summary>
     public bool HasRoomFor(NodeId peer) => sessions.Count < MaxStreams || members.IsTied(peer);
 
-    /// <summary>The stream that is to go for another one, or null when all are worth keeping.</summary>
+    /// <summary>Selects a stream to evict; null if all are protected.</summary>
     public Session? ToEvict()
     {
         var guests = sessions.All.Where(s => !s.Outbound && !s.Active && !members.IsTied(s.Peer)).Select(s => new Guest(
@@ -83,29 +78,27 @@ internal sealed class AdmissionControl(
         return Eviction.Choose(guests, _evictionSecret) is { } one ? sessions.Find(one) : null;
     }
 
-    /// <summary>Measures a frame and lets its sender pay for it.</summary>
-    /// <param name="session">The stream that it came on.</param>
-    /// <param name="frame">The frame.</param>
-    /// <param name="now">The time.</param>
-    /// <param name="complaint">What is wrong with it; null also for news of a peer that is not listened to.</param>
-    /// <returns>Whether it may be read.</returns>
+    /// <summary>
+    /// Checks a frame's size, charges it to the sender's rate limit and returns whether it may be processed.
+    /// <paramref name="complaint"/> is the violation, if any; frames dropped from an ignored peer have none.
+    /// </summary>
     public bool Admits(Session session, V1.Frame frame, Instant now, out Complaint? complaint)
     {
         var (bytes, max) = (frame.CalculateSize(), SessionBudget.MaxBytes(frame.KindCase));
         complaint = bytes > max
-            ? new Complaint(Offence.Oversized, $"a frame {frame.KindCase} of {bytes} bytes is over the limit of {max}")
+            ? new Complaint(Offence.Oversized, $"a {frame.KindCase} frame of {bytes} bytes is over the limit of {max}")
             : !session.Budget.TryPay(frame, bytes, session.Active, Limits(), now.MonotonicMs)
-            ? new Complaint(Offence.OverBudget, $"more {frame.KindCase} than its budget") : null;
+            ? new Complaint(Offence.OverBudget, $"exceeded the rate limit for {frame.KindCase} frames") : null;
         if (complaint is not null) return false;
         return frame.KindCase is not (V1.Frame.KindOneofCase.Push or V1.Frame.KindOneofCase.IHave) ||
             _book.StandingOf(session.Peer, now.MonotonicMs) < Standing.Ignored;
     }
 
-    /// <summary>Whether a record may be looked at, by what its author has said lately.</summary>
+    /// <summary>Whether a record is within its author's rate limit.</summary>
     public bool Allows(Record record, Instant now) =>
         _authors.Allows(record, members.IsMember(record.Author), Limits(), now.MonotonicMs);
 
-    /// <summary>A peer was the first to bring a record: that is to its credit, and at its author's cost.</summary>
+    /// <summary>Credits the peer that first delivered a record, and charges the record's author.</summary>
     public void Credit(Session session, Record record, Instant now)
     {
         _authors.Charge(record, members.IsMember(record.Author), Limits(), now.MonotonicMs);
@@ -113,11 +106,11 @@ internal sealed class AdmissionControl(
         session.BroughtMs = now.MonotonicMs;
     }
 
-    /// <summary>Whether a peer may be a neighbour, by its points.</summary>
+    /// <summary>Whether a peer's score allows it to be a neighbour.</summary>
     public bool MayLink(NodeId peer, Instant now) => _book.StandingOf(peer, now.MonotonicMs) < Standing.Unlinked;
 
-    /// <summary>Takes points from a peer.</summary>
-    /// <returns>The ban, when it has too few left.</returns>
+    /// <summary>Lowers a peer's score for a violation.</summary>
+    /// <returns>The resulting ban, if the score fell far enough.</returns>
     public Ban? Punish(NodeId peer, IPAddress remote, Complaint complaint, Instant now)
     {
         if (_book.Blame(peer, complaint.Offence, now.MonotonicMs) < Standing.Banned) return null;
@@ -127,8 +120,10 @@ internal sealed class AdmissionControl(
         return ban;
     }
 
-    /// <summary>A peer announced a record and did not send it. Some were replaced meanwhile: a few are
-    /// forgiven.</summary>
+    /// <summary>
+    /// Returns the violation for an announced record that was not delivered. Some are tolerated, because a record may
+    /// have been replaced in the meantime.
+    /// </summary>
     public Complaint? AboutBrokenPromise(Session session, Instant now) =>
         session.Budget.Forgives(Limits(), now.MonotonicMs) ? null
         : new Complaint(Offence.BrokenPromise, "announces records that it does not have");

@@ -4,52 +4,55 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
-/// What one peer may send without having been asked, and what one author may say. Bursts are wide enough for honest
-/// storms: a third of the network gone at once, or a node that renews what it says of thousands of models. A hurried
-/// network speaks more often by rule, so rates follow its pace.
+/// Rate limits for each peer's unrequested traffic and each author's records. Bursts allow for legitimate spikes, such
+/// as a third of the network failing together or a node renewing its holdings for thousands of models. Rates scale with
+/// the timing profile, because faster timers produce more traffic.
 /// </summary>
 internal sealed record AdmissionLimits
 {
-    /// <summary>The largest frame, bytes.</summary>
+    /// <summary>Maximum frame size in bytes.</summary>
     public const int FrameBytes = 64 * 1024;
-    /// <summary>The largest frame that carries content or proofs, bytes.</summary>
+    /// <summary>Maximum size in bytes of a frame that carries content or proofs.</summary>
     public const int BulkFrameBytes = 256 * 1024;
-    /// <summary>A peer that is asked for a record may answer with so many bytes, counted over many.</summary>
+    /// <summary>Average number of bytes allowed per requested record.</summary>
     public const int BytesPerAskedRecord = 2048;
-    /// <summary>At most so many records are on order from one peer.</summary>
+    /// <summary>Maximum number of outstanding requested records per peer.</summary>
     public const int MaxOnOrder = 16 * ReconcileLimits.MaxPushPerStep;
 
     private const long One = 1_000, Rounds = 4 * ReconcileLimits.MaxRounds;
 
-    /// <summary>Records on a link of the overlay.</summary>
+    /// <summary>Records on an overlay link.</summary>
     public required TokenRate Records { get; init; }
-    /// <summary>Records on any other stream, which needs none but those on order.</summary>
+    /// <summary>Records on any other stream, which normally carries only requested records.</summary>
     public required TokenRate StrayRecords { get; init; }
     /// <summary>Bytes of records.</summary>
     public required TokenRate RecordBytes { get; init; }
-    /// <summary>Ids announced; prunes, which are as frequent.</summary>
+    /// <summary>Announced ids, and prunes, which are about as frequent.</summary>
     public required TokenRate Announced { get; init; }
-    /// <summary>Ids asked for.</summary>
+    /// <summary>Requested ids.</summary>
     public required TokenRate Asked { get; init; }
-    /// <summary>Messages of reconciliation.</summary>
+    /// <summary>Reconciliation messages.</summary>
     public required TokenRate Reconciled { get; init; }
-    /// <summary>Messages of reconciliation about one bucket, of which two nodes may share 64.</summary>
+    /// <summary>Reconciliation messages with a bucket scope. Two nodes may share up to 64 buckets.</summary>
     public required TokenRate ReconciledBuckets { get; init; }
-    /// <summary>Parts of content and proofs asked for.</summary>
+    /// <summary>Requests for content and proofs.</summary>
     public required TokenRate Contents { get; init; }
-    /// <summary>Everything else: pings, hellos, kinds of later versions.</summary>
+    /// <summary>All other frames: pings, hellos and unknown kinds.</summary>
     public required TokenRate Control { get; init; }
-    /// <summary>Announcements that nothing came of: the record may have been replaced meanwhile.</summary>
+    /// <summary>
+    /// Announced records that were not delivered, perhaps because they were replaced in the meantime.
+    /// </summary>
     public required TokenRate Promises { get; init; }
-    /// <summary>Records of one author of a kind that has a register for each model, slice or node.</summary>
+    /// <summary>Records per author, for kinds with one register per model, slice or node.</summary>
     public required TokenRate WideKind { get; init; }
-    /// <summary>Records of one author of any other kind.</summary>
+    /// <summary>Records per author, for all other kinds.</summary>
     public required TokenRate NarrowKind { get; init; }
-    /// <summary>Records of all authors that no node record is known of: each costs a signature, and a key costs
-    /// nothing.</summary>
+    /// <summary>
+    /// Shared by all authors without a node record, because keys are free and each record costs a signature check.
+    /// </summary>
     public required TokenRate Strangers { get; init; }
 
-    /// <summary>The limits of a network with this pace.</summary>
+    /// <summary>Creates the limits for a timing profile.</summary>
     public static AdmissionLimits Of(Pace pace)
     {
         var hurry = Math.Max(1, Pace.Real.TickMs / pace.TickMs);

@@ -5,9 +5,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
-/// How often authors may change what they say, by kind. Only records that were accepted are charged: nobody can use up
-/// an author's budget, nor that of newcomers, with forgeries. The catalogue is not limited here; the charter says who
-/// may write it.
+/// Rate-limits records per author and kind. Only accepted records are charged, so forgeries cannot exhaust the budget
+/// of an author or of new nodes. Charters and entries are not limited; the charter controls who may publish them.
 /// </summary>
 internal sealed class AuthorBudget
 {
@@ -16,11 +15,10 @@ internal sealed class AuthorBudget
     private readonly FlatMap<(NodeId Author, RecordKind Kind), TokenBucket> _spent = new(salt: 0);
     private TokenBucket _strangers;
 
-    /// <summary>Whether a record may be looked at; what is over is dropped, and anti-entropy brings it later.</summary>
-    /// <param name="record">Not checked yet.</param>
-    /// <param name="known">Whether a node record of its author is known.</param>
-    /// <param name="limits">Of the network's pace.</param>
-    /// <param name="nowMs">Monotonic.</param>
+    /// <summary>
+    /// Whether a record, not yet validated, is within the limit. Others are dropped and arrive later through
+    /// reconciliation. <paramref name="known"/> is true if the author has a node record.
+    /// </summary>
     public bool Allows(Record record, bool known, AdmissionLimits limits, long nowMs)
     {
         if (IsCatalogue(record.Kind)) return true;
@@ -29,7 +27,7 @@ internal sealed class AuthorBudget
             bucket.Has(RateOf(record.Kind, limits), 1, nowMs);
     }
 
-    /// <summary>Charges its author for a record that was accepted.</summary>
+    /// <summary>Charges an accepted record to its author.</summary>
     public void Charge(Record record, bool known, AdmissionLimits limits, long nowMs)
     {
         if (IsCatalogue(record.Kind)) return;
@@ -42,7 +40,7 @@ internal sealed class AuthorBudget
     private void Sweep(AdmissionLimits limits, long nowMs)
     {
         _spent.RemoveWhere((key, bucket) => bucket.IsFull(RateOf(key.Kind, limits), nowMs));
-        // All are in use: none can be told from another cheaply, and a fresh start errs on the kind side.
+        // All buckets are in use and there is no cheap way to rank them. Clearing them errs on the lenient side.
         if (_spent.Count >= MaxBuckets) _spent.RemoveWhere((_, _) => true);
     }
 

@@ -6,9 +6,9 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
-/// Who is refused, and until when: a peer by its id, its host too where that is a public address, and a whole network
-/// of addresses once three of its hosts are. A ban lasts a minute, and twice as long each time; it is remembered for a
-/// day after its end. Not for use from several threads.
+/// Tracks bans: of a peer by id, of its host if the address is public, and of a whole address range once three of its
+/// hosts are banned. The first ban lasts a minute and each further one twice as long. A ban is remembered for a day
+/// after it ends. Not thread-safe.
 /// </summary>
 public sealed class BanList
 {
@@ -18,10 +18,10 @@ public sealed class BanList
     private readonly SortedDictionary<NodeId, Ban> _bans = [];
     private readonly SortedDictionary<AddressGroup, List<(AddressGroup Host, long UntilMs)>> _networks = [];
 
-    /// <summary>The bans in force.</summary>
+    /// <summary>Returns the active bans.</summary>
     public IEnumerable<Ban> InForce(long nowMs) => _bans.Values.Where(b => b.UntilMs > nowMs);
 
-    /// <summary>Bans a peer, for longer than the last time.</summary>
+    /// <summary>Bans a peer, for longer than its previous ban.</summary>
     public Ban Add(NodeId peer, IPAddress remote, string reason, long nowMs)
     {
         var times = (_bans.GetValueOrDefault(peer)?.Times ?? 0) + 1;
@@ -31,7 +31,7 @@ public sealed class BanList
         return ban;
     }
 
-    /// <summary>Takes over a ban that another list gave.</summary>
+    /// <summary>Adds an existing ban, such as one from another list.</summary>
     public void Put(Ban ban, long nowMs)
     {
         Forget(nowMs);
@@ -43,11 +43,11 @@ public sealed class BanList
         hosts.Add((host, ban.UntilMs));
     }
 
-    /// <summary>The ban of a peer that is in force, or null.</summary>
+    /// <summary>Finds a peer's active ban; null if there is none.</summary>
     public Ban? Of(NodeId peer, long nowMs) =>
         _bans.TryGetValue(peer, out var ban) && ban.UntilMs > nowMs ? ban : null;
 
-    /// <summary>Whether whoever is at that address is refused.</summary>
+    /// <summary>Whether an address is banned.</summary>
     public bool Refuses(IPAddress address, long nowMs)
     {
         if (_networks.Count == 0 || AddressGroup.NetworkOf(address) is not { } network ||

@@ -4,28 +4,28 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 
-/// <summary>A stream that somebody else opened, and that nothing needs for certain.</summary>
-/// <param name="Session">Which.</param>
-/// <param name="Network">The wide network that it comes from; null for a private address.</param>
-/// <param name="OpenedMs">Since when, monotonic.</param>
-/// <param name="RttMs">Its last round trip; -1 while unknown.</param>
-/// <param name="BroughtMs">When it last brought a record that was new; <see cref="long.MinValue"/> for never.</param>
+/// <summary>An incoming stream that may be evicted.</summary>
+/// <param name="Session">The stream's id.</param>
+/// <param name="Network">The wide address range of the peer; null for a private address.</param>
+/// <param name="OpenedMs">When the stream opened, on the monotonic clock.</param>
+/// <param name="RttMs">The latest round-trip time; -1 if unknown.</param>
+/// <param name="BroughtMs">When it last delivered a new record; <see cref="long.MinValue"/> for never.</param>
 internal readonly record struct Guest(
     SessionId Session, AddressGroup? Network, long OpenedMs, long RttMs, long BroughtMs);
 
 /// <summary>
-/// Who goes when another stream wants in, after Bitcoin Core's eviction (Heilman, Kendler, Zohar and Goldberg, 2015,
-/// countermeasures): some are kept from networks that nobody can aim at, the nearest, those that brought something
-/// last, and of the rest the half that lasted longest. An attacker is seldom all of these. Of whom is left the newest
-/// goes that comes from the network with the most.
+/// Selects the stream to evict for a new one, as in Bitcoin Core (Heilman, Kendler, Zohar and Goldberg, 2015). It
+/// protects streams from a few unpredictable address ranges, those with the lowest latency, those that most recently
+/// delivered a new record, and the older half of the rest. An attacker can rarely win in all of these. It then evicts
+/// the newest stream from the range with the most remaining streams.
 /// </summary>
 internal static class Eviction
 {
     private const int FromNetworks = 4, Nearest = 8, Useful = 4;
 
-    /// <summary>The stream to end, or null when all are worth keeping.</summary>
-    /// <param name="guests">In any order.</param>
-    /// <param name="secret">Draws the networks that are kept.</param>
+    /// <summary>
+    /// Returns the stream to close, or null if all are protected. The secret selects the protected ranges.
+    /// </summary>
     public static SessionId? Choose(IReadOnlyCollection<Guest> guests, ulong secret)
     {
         var left = guests.OrderBy(g => g.Session).ToList();

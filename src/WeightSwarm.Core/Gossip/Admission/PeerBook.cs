@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip.Admission;
 
-/// <summary>The scores of peers, kept after they have left: for a day, and for 4,096 of them.</summary>
+/// <summary>Stores the scores of up to 4,096 peers, and keeps them for a day after a peer disconnects.</summary>
 internal sealed class PeerBook
 {
     private const int MaxPeers = 4096;
@@ -18,27 +18,26 @@ internal sealed class PeerBook
         public long SeenMs { get; set; }
     }
 
-    /// <summary>Offences of all peers since the start.</summary>
+    /// <summary>Violation counts for all peers since startup.</summary>
     public IReadOnlyDictionary<Offence, long> Offences => _offences;
 
-    /// <summary>Points of a peer; 0 for one that is not in the book.</summary>
+    /// <summary>Returns a peer's score; 0 for an unknown peer.</summary>
     public int PointsOf(NodeId peer, long nowMs) =>
         _peers.TryGetValue(peer, out var known) ? known.Score.At(nowMs) : 0;
 
-    /// <summary>How a peer is treated.</summary>
     public Standing StandingOf(NodeId peer, long nowMs) => PeerScore.StandingOf(PointsOf(peer, nowMs));
 
-    /// <summary>Takes over what an earlier run thought of a peer.</summary>
+    /// <summary>Restores a peer's score from the previous run.</summary>
     public void Recall(NodeId peer, int points, long nowMs) => Open(peer, nowMs).Recall(points, nowMs);
 
-    /// <summary>Peers with a score below zero, and it.</summary>
+    /// <summary>Returns the peers with a negative score.</summary>
     public IEnumerable<(NodeId Peer, int Points)> Bad(long nowMs) =>
         _peers.Select(p => (p.Key, p.Value.Score.At(nowMs))).Where(p => p.Item2 < 0);
 
-    /// <summary>The peer was the first to bring a record.</summary>
+    /// <summary>Credits a peer for being the first to deliver a record.</summary>
     public void Commend(NodeId peer, long nowMs) => Open(peer, nowMs).Delivered(nowMs);
 
-    /// <summary>The peer did what it must not; answers how it is treated from now on.</summary>
+    /// <summary>Records a violation and returns the peer's new status.</summary>
     public Standing Blame(NodeId peer, Offence offence, long nowMs)
     {
         _offences[offence] = _offences.GetValueOrDefault(offence) + 1;
@@ -47,7 +46,7 @@ internal sealed class PeerBook
         return PeerScore.StandingOf(score.At(nowMs));
     }
 
-    /// <summary>The peer has been banned for what it did.</summary>
+    /// <summary>Resets a peer's score after it has been banned.</summary>
     public void Settle(NodeId peer, long nowMs) => Open(peer, nowMs).Settle(nowMs);
 
     private PeerScore Open(NodeId peer, long nowMs)
@@ -61,7 +60,7 @@ internal sealed class PeerBook
         return known.Score;
     }
 
-    /// <summary>Those not seen for long go, else those with the least to remember.</summary>
+    /// <summary>Evicts peers not seen for a day or, if there are none, those with the best scores.</summary>
     private void MakeRoom(long nowMs)
     {
         var old = _peers.Where(p => nowMs - p.Value.SeenMs > KeptMs).Select(p => p.Key).ToList();

@@ -3,9 +3,9 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
-/// What this node thinks of one peer, from its own experience alone and told to nobody (after gossipsub 1.1's peer
-/// score): first deliveries count for it up to a cap, invalid messages against it by their square, lapses one by one.
-/// All of it fades by half in eleven minutes.
+/// This node's private score for a peer, based only on its own observations, as in gossipsub 1.1. First deliveries add
+/// points up to a cap. Invalid messages subtract points quadratically, and minor violations linearly. All components
+/// decay by half every eleven minutes.
 /// </summary>
 internal sealed class PeerScore
 {
@@ -19,51 +19,50 @@ internal sealed class PeerScore
     private long _merit, _invalid, _lapses, _future;
     private long _atMs;
 
-    /// <summary>Points, down to about -100,000 and up to 20.</summary>
+    /// <summary>Returns the score, from about -100,000 to 20.</summary>
     public int At(long nowMs)
     {
         Fade(nowMs);
-        // Rounded, or what has faded by a hair would not count at all.
+        // Round, or a count that has decayed only slightly would be truncated.
         var invalid = Math.Min((_invalid + Point / 2) / Point, MaxInvalid);
         return (int)((_merit - _lapses - _future) / Point - InvalidWeight * invalid * invalid);
     }
 
-    /// <summary>How a peer with so many points is treated.</summary>
+    /// <summary>Maps a score to a status.</summary>
     public static Standing StandingOf(int points) =>
         points <= BannedAt ? Standing.Banned
         : points <= IgnoredAt ? Standing.Ignored
         : points <= UnlinkedAt ? Standing.Unlinked : Standing.Welcome;
 
-    /// <summary>Whether the offence alone ends the stream.</summary>
+    /// <summary>Whether a single violation of this kind ends the stream.</summary>
     public static bool IsInvalid(Offence offence) =>
         offence is Offence.Malformed or Offence.BadSignature or Offence.Oversized or Offence.OutOfTurn
             or Offence.Equivocation;
 
-    /// <summary>It was the first to bring a record.</summary>
+    /// <summary>Records a first delivery.</summary>
     public void Delivered(long nowMs)
     {
         Fade(nowMs);
         _merit = Math.Min(_merit + Delivery, MaxMerit);
     }
 
-    /// <summary>It did what it must not.</summary>
     public void Did(Offence offence, long nowMs)
     {
         Fade(nowMs);
         if (IsInvalid(offence)) _invalid += Point;
-        // A wrong clock is no malice: it costs the links, and never leads to a ban.
+        // A wrong clock is not malicious: it can cost the peer its links, but never leads to a ban.
         else if (offence == Offence.Future) _future = Math.Min(_future + Point, MaxFuture);
         else _lapses = Math.Min(_lapses + Point, MaxLapses);
     }
 
-    /// <summary>It had so many points below zero in an earlier run; they count as lapses.</summary>
+    /// <summary>Restores a negative score from the previous run as minor violations.</summary>
     public void Recall(int points, long nowMs)
     {
         Fade(nowMs);
         _lapses = Math.Clamp(-(long)points, 0, -BannedAt - 1) * Point;
     }
 
-    /// <summary>A ban is the price of what was before it; one invalid message stays on the account.</summary>
+    /// <summary>Clears the score after a ban, except for one invalid message.</summary>
     public void Settle(long nowMs)
     {
         Fade(nowMs);

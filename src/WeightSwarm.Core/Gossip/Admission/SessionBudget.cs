@@ -3,8 +3,8 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>
-/// What one peer may still send on one stream. Every frame is paid for by its size before anything is done with it, so
-/// that padding costs as much as content. Records that this side asked for are free up to what it asked.
+/// The rate limits of one stream. Every frame is charged by size before it is processed, so padding costs as much as
+/// content. Requested records are free, up to the amount requested.
 /// </summary>
 internal sealed class SessionBudget
 {
@@ -14,24 +14,24 @@ internal sealed class SessionBudget
     private TokenBucket _reconciled, _reconciledBuckets;
     private long _recordsOnOrder, _bytesOnOrder;
 
-    /// <summary>The largest frame of a kind, bytes.</summary>
+    /// <summary>Returns the maximum size of a kind of frame, in bytes.</summary>
     public static int MaxBytes(V1.Frame.KindOneofCase kind) =>
         kind is V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer
             ? AdmissionLimits.BulkFrameBytes : AdmissionLimits.FrameBytes;
 
-    /// <summary>This side asked for so many records by id: each may come behind the renewal that keeps it.</summary>
+    /// <summary>
+    /// Extends the allowance for records requested by id, each of which may be preceded by a renewal.
+    /// </summary>
     public void Ordered(int records) => Order(_recordsOnOrder + 2L * records);
 
-    /// <summary>This side sent a message of reconciliation: the peer may push what it finds missing here, with
-    /// renewals.</summary>
+    /// <summary>
+    /// Extends the allowance for a sent reconciliation message, which the peer may answer with records and renewals.
+    /// </summary>
     public void Reconciles() => Order(Math.Max(_recordsOnOrder, 2 * ReconcileLimits.MaxPushPerStep));
 
-    /// <summary>Pays for a frame; false when it must be dropped.</summary>
-    /// <param name="frame">The frame.</param>
-    /// <param name="bytes">Its size.</param>
-    /// <param name="linked">Whether the stream is a link of the overlay.</param>
-    /// <param name="limits">Of the network's pace.</param>
-    /// <param name="nowMs">Monotonic.</param>
+    /// <summary>
+    /// Charges a frame; returns false if it must be dropped. <paramref name="linked"/> means an overlay link.
+    /// </summary>
     public bool TryPay(V1.Frame frame, int bytes, bool linked, AdmissionLimits limits, long nowMs) =>
         frame.KindCase switch
         {
@@ -45,12 +45,12 @@ internal sealed class SessionBudget
             V1.Frame.KindOneofCase.Reconcile => _reconciled.TryTake(limits.Reconciled, 1, nowMs),
             V1.Frame.KindOneofCase.ContentGet or V1.Frame.KindOneofCase.Challenge or V1.Frame.KindOneofCase.Call =>
                 _contents.TryTake(limits.Contents, Units(bytes, ControlBytes), nowMs),
-            // Only whoever asked for these knows whether they were asked for.
+            // Only the requester knows whether these were requested.
             V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer => true,
             _ => _control.TryTake(limits.Control, Units(bytes, ControlBytes), nowMs),
         };
 
-    /// <summary>Forgives an announcement that nothing came of; false when there were too many.</summary>
+    /// <summary>Charges an announced record that was not delivered; returns false if there were too many.</summary>
     public bool Forgives(AdmissionLimits limits, long nowMs) => _promises.TryTake(limits.Promises, 1, nowMs);
 
     private bool TryPush(int records, int bytes, bool linked, AdmissionLimits limits, long nowMs)

@@ -1,14 +1,16 @@
 namespace WeightSwarm.Core.Gossip.Admission;
 
-/// <summary>How a peer is treated, from its score; each includes what stands above it.</summary>
+/// <summary>
+/// How a peer is treated, based on its score. Each level includes the restrictions of the earlier ones.
+/// </summary>
 public enum Standing
 {
-    /// <summary>As any.</summary>
+    /// <summary>No restrictions.</summary>
     Welcome,
-    /// <summary>It is no neighbour in the overlay.</summary>
+    /// <summary>The peer cannot be a neighbour in the overlay.</summary>
     Unlinked,
-    /// <summary>What it pushes and announces is dropped unread.</summary>
+    /// <summary>The peer's pushes and announcements are dropped unread.</summary>
     Ignored,
-    /// <summary>Its streams are refused for a time.</summary>
+    /// <summary>The peer's streams are temporarily rejected.</summary>
     Banned,
 }

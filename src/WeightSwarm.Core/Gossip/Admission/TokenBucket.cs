@@ -1,17 +1,17 @@
 namespace WeightSwarm.Core.Gossip.Admission;
 
-/// <summary>What a bucket allows.</summary>
-/// <param name="Burst">Tokens at once.</param>
-/// <param name="MilliPerSecond">Thousandths of a token that flow back each second.</param>
+/// <summary>The parameters of a token bucket.</summary>
+/// <param name="Burst">The capacity, in tokens.</param>
+/// <param name="MilliPerSecond">The refill rate, in thousandths of a token per second.</param>
 public readonly record struct TokenRate(long Burst, long MilliPerSecond)
 {
-    /// <summary>The same burst, so many times as fast afterwards.</summary>
+    /// <summary>Multiplies the refill rate, keeping the burst.</summary>
     public TokenRate Times(long factor) => this with { MilliPerSecond = MilliPerSecond * factor };
 }
 
 /// <summary>
-/// A token bucket in integers. It keeps what was spent, not what is left, so that a new one is full and its rate may
-/// change under it.
+/// A token bucket in integer arithmetic. It stores the tokens spent rather than those left, so a default instance is
+/// full and the rate can change between calls.
 /// </summary>
 public struct TokenBucket
 {
@@ -20,10 +20,10 @@ public struct TokenBucket
     private long _spentMicro;
     private long _atMs;
 
-    /// <summary>Takes tokens if there are as many.</summary>
-    /// <param name="rate">What the bucket allows now.</param>
+    /// <summary>Takes tokens if enough are available.</summary>
+    /// <param name="rate">The current limits.</param>
     /// <param name="tokens">At least 0.</param>
-    /// <param name="nowMs">Monotonic; not before that of the last call.</param>
+    /// <param name="nowMs">Monotonic time, no earlier than in the previous call.</param>
     public bool TryTake(TokenRate rate, long tokens, long nowMs)
     {
         if (!Has(rate, tokens, nowMs)) return false;
@@ -31,14 +31,14 @@ public struct TokenBucket
         return true;
     }
 
-    /// <summary>Whether there are so many tokens.</summary>
+    /// <summary>Whether the given number of tokens is available.</summary>
     public bool Has(TokenRate rate, long tokens, long nowMs)
     {
         Refill(rate, nowMs);
         return tokens <= rate.Burst && _spentMicro + tokens * Micro <= rate.Burst * Micro;
     }
 
-    /// <summary>Whether nothing is spent: such a bucket need not be kept.</summary>
+    /// <summary>Whether the bucket is full, and can therefore be discarded.</summary>
     public bool IsFull(TokenRate rate, long nowMs)
     {
         Refill(rate, nowMs);

@@ -4,26 +4,27 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Buckets;
 
-/// <summary>Who subscribes to what: this node by its own choice, the others by their node records.</summary>
+/// <summary>Tracks bucket subscriptions: this node's own, and other nodes' as listed in their node records.</summary>
 internal sealed class BucketBook(Subscriptions own, SwarmViewBuilder views)
 {
     public Subscriptions Own => own;
 
-    /// <summary>Whether records must be told apart at all.</summary>
+    /// <summary>Whether any node is sharded, so that records must be filtered by bucket.</summary>
     public bool IsNeeded => own.IsParted || views.Members.OfSomeBuckets > 0;
 
     public int Of(Record record) => Bucket.Of(record, own.Rules.Bits);
 
-    /// <summary>Whether a node wants the records of a bucket; one that names none, or is not known, wants
-    /// all.</summary>
+    /// <summary>
+    /// Whether a node wants a bucket's records. Unknown nodes and nodes that list no buckets want all.
+    /// </summary>
     public bool Wants(NodeId node, int bucket) =>
         bucket == Bucket.None || views.Members.BodyOf(node) is not { Buckets.Count: > 0 } body ||
         body.Buckets.Contains((uint)bucket);
 
-    /// <summary>Whether a node is known to have the records of a bucket.</summary>
+    /// <summary>Whether a node is known to subscribe to a bucket.</summary>
     public bool Has(NodeId node, int bucket) => views.Members.BodyOf(node) is not null && Wants(node, bucket);
 
-    /// <summary>Those who name one of these buckets, by bucket, each in order of their ids.</summary>
+    /// <summary>Returns the nodes that list each of these buckets, ordered by id.</summary>
     public SortedDictionary<int, List<NodeId>> SubscribersOf(IEnumerable<int> buckets)
     {
         var found = new SortedDictionary<int, List<NodeId>>();

@@ -8,8 +8,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Anti-entropy of other records than those that this node compares with everybody: in a network that is parted, of one
-/// bucket after the other with peers who have it; before that, of whatever part a peer asks about.
+/// Reconciles scopes other than this node's main one. A sharded node reconciles each of its buckets with peers that
+/// subscribe to it; an unsharded node answers for whichever scope a peer asks about.
 /// </summary>
 internal sealed class BucketComparisons(
     RecordSet records, Sessions sessions, BucketBook? buckets, Comparisons comparisons)
@@ -19,13 +19,12 @@ internal sealed class BucketComparisons(
 
     private long _askedMs = long.MinValue;
 
-    /// <summary>When (monotonic) nobody has asked about parts of the records for so long that they need not be told
-    /// apart any more.</summary>
+    /// <summary>Monotonic time at which the scoped indexes can be dropped if no peer uses them before then.</summary>
     public long EndMs => _askedMs == long.MinValue ? long.MaxValue : _askedMs + 4 * Pace.ReconcileMs;
 
     private Pace Pace => records.Pace;
 
-    /// <summary>Below the threshold records are told apart only while others ask for it.</summary>
+    /// <summary>Drops unused scoped indexes. An unsharded node keeps them only while peers ask for them.</summary>
     public void ForgetScopes(Instant now)
     {
         if (now.MonotonicMs < EndMs) return;
@@ -33,7 +32,7 @@ internal sealed class BucketComparisons(
         records.Indexes.ForgetScopes();
     }
 
-    /// <summary>Compares the own buckets in turn with the neighbours who have them.</summary>
+    /// <summary>Reconciles each subscribed bucket in turn with the neighbours that share it.</summary>
     public void Update(Instant now)
     {
         foreach (var session in sessions.All)
@@ -41,17 +40,17 @@ internal sealed class BucketComparisons(
                 Compare(session, now);
     }
 
-    /// <summary>A message about other records than those that this node compares with everybody.</summary>
+    /// <summary>Handles a message whose scope is not this node's main one.</summary>
     public Complaint? OnReconcile(Session session, V1.Reconcile message, Instant now)
     {
         session.UsedMs = now.MonotonicMs;
         if (message.Scope > ReconcileLimits.MaxScope)
-            return new Complaint(Offence.Malformed, $"a reconciliation was refused: scope {message.Scope}");
+            return new Complaint(Offence.Malformed, $"a reconciliation message was rejected: scope {message.Scope}");
         if (message.Answer)
             return message.Scope >= FirstBucketScope ? OnAnswer(session, message, now) : null;
         if (IndexFor(session, message.Scope, now) is not { } index)
         {
-            // Who hears of all is told so, and is compared with scope by scope.
+            // Answer an unsharded peer with no ranges, then reconcile with it scope by scope.
             var known = session.Comparison;
             if (message.Scope == AntiEntropy.AllScope && !known.AgainSoon &&
                 Timing.IsDue(known.LastMs, Pace.ReconcileMs / 10, now)) known.RepeatSoon(Pace, now);

@@ -6,8 +6,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// In a network that is parted, links to others who have this node's buckets: three for each. Whoever has very many
-/// buckets gets one link for most of them. They are not counted among the six neighbours.
+/// Keeps three links per subscribed bucket in sharded mode, in addition to the six neighbours. A node with very many
+/// buckets gets only one link for most of them.
 /// </summary>
 internal sealed class BucketLinks(
     NodeId self, RecordSet records, Sessions sessions, BucketBook? buckets, Overlay overlay, Addresses addresses,
@@ -15,9 +15,10 @@ internal sealed class BucketLinks(
 {
     private const int LinksOfBucket = 3, MaxBucketLinks = 48;
 
-    /// <summary>Gives up links that serve no own bucket any more, and looks for those that are missing: of the buckets
-    /// first that have the fewest.</summary>
-    /// <returns>Whether there are too few of these.</returns>
+    /// <summary>
+    /// Drops links that no longer serve a bucket and adds missing ones, for buckets with the fewest links first.
+    /// </summary>
+    /// <returns>Whether links are still missing.</returns>
     public bool Update(Instant now)
     {
         foreach (var session in sessions.All)
@@ -29,7 +30,7 @@ internal sealed class BucketLinks(
         return lacking.Count > 0 && Dial(lacking, now);
     }
 
-    /// <summary>All has been heard of again: links that there were for buckets are given up.</summary>
+    /// <summary>Drops all bucket links after leaving sharded mode.</summary>
     public void UnlinkAll()
     {
         foreach (var session in sessions.All)
@@ -39,7 +40,7 @@ internal sealed class BucketLinks(
         }
     }
 
-    /// <summary>A stream that was opened for a bucket becomes a link as soon as it is greeted.</summary>
+    /// <summary>Requests a link on a stream that has completed its handshake, if a bucket needs one.</summary>
     public void Greeted(Session session, Instant now)
     {
         if (records.IsParted && !session.WeAskedActive) Ask(session, FindLacking(), now);
@@ -66,7 +67,7 @@ internal sealed class BucketLinks(
         return isLacking;
     }
 
-    /// <summary>The own buckets with too few links, those with the fewest first.</summary>
+    /// <summary>Returns the subscribed buckets that have too few links, fewest first.</summary>
     private List<(int Links, int Bucket)> FindLacking()
     {
         if (sessions.CountWhere(static s => s.ForBucket && s.WeAskedActive) >= MaxBucketLinks) return [];

@@ -6,17 +6,14 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// Buckets that have too few takers: of present, established subscribers with room for a slice each should have twice
-/// as many as copies are wanted, or a large model in it, or a few nodes that go, would leave nobody who could take
-/// what is missing. Where they are fewer, those join of all nodes with room that come first in the order of duty for
-/// this bucket. Each node finds that out for itself, about as the others do.
+/// Decides whether this node should join buckets that have too few candidates. A bucket needs twice the replica target
+/// in online, established subscribers with space for a slice; otherwise a large model or a few departures could leave
+/// no node able to take missing slices. The nodes with space that score lowest for the bucket fill the shortfall. Each
+/// node decides for itself, with approximately the same result.
 /// </summary>
 internal static class Relief
 {
-    /// <summary>The buckets in which this node has to help, or helps and is still needed.</summary>
-    /// <param name="view">Newest view.</param>
-    /// <param name="own">What it subscribes to now.</param>
-    /// <param name="now">The moment of the view.</param>
+    /// <summary>Returns the buckets that this node should join, or has joined and is still needed in.</summary>
     public static IReadOnlyList<int> Of(SwarmView view, Subscriptions own, Instant now)
     {
         if (!view.Nodes.TryGetValue(view.Self, out var self) || !CanTake(self, view)) return [];

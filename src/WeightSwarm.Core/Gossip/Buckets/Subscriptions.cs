@@ -6,8 +6,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Buckets;
 
 /// <summary>
-/// To which buckets this node subscribes, and which of them it watches: of a bucket that it has just begun to hear of
-/// it does not know yet who holds what, and judges nothing. Below the threshold it subscribes to all, and watches all.
+/// The buckets that this node subscribes to, and those that it watches. A newly subscribed bucket is not watched until
+/// its holdings have arrived, so no decisions are made from incomplete data. An unsharded node subscribes to and
+/// watches all buckets.
 /// </summary>
 internal sealed class Subscriptions(NodeId self, BucketRules rules, long startedMs)
 {
@@ -19,48 +20,49 @@ internal sealed class Subscriptions(NodeId self, BucketRules rules, long started
     {
         public long SinceMs { get; } = sinceMs;
         public long ReasonMs { get; set; }
-        /// <summary>A comparison with another subscriber came to its end.</summary>
+        /// <summary>Whether a reconciliation with another subscriber has completed.</summary>
         public bool Compared { get; set; } = compared;
         public bool Watched { get; set; } = compared;
     }
 
     public BucketRules Rules => rules;
 
-    /// <summary>The bucket that this node watches whatever it holds.</summary>
+    /// <summary>The assigned bucket, to which this node subscribes regardless of what it holds.</summary>
     public int Duty { get; } = Bucket.DutyOf(self, rules.Bits);
 
-    /// <summary>Whether this node subscribes to some buckets only.</summary>
+    /// <summary>Whether this node is in sharded mode.</summary>
     public bool IsParted { get; private set; }
 
-    /// <summary>Whether there is anything to tend: it subscribes to some only, or has just begun to hear of
-    /// all.</summary>
+    /// <summary>Whether the node is sharded or has only just left sharded mode.</summary>
     public bool IsBusy => IsParted || _leftMs is not null;
 
-    /// <summary>Those to which it subscribes while it does not to all, ascending.</summary>
+    /// <summary>The subscribed buckets in sharded mode, ascending.</summary>
     public IReadOnlyCollection<int> Own => _of.Keys;
 
     public bool Has(int bucket) => !IsParted || _of.ContainsKey(bucket);
 
-    /// <summary>Whether the node knows enough of a bucket to judge how its models do.</summary>
+    /// <summary>Whether the node has enough of a bucket's records to assess its models.</summary>
     public bool IsWatched(int bucket) => !IsBusy || _of.TryGetValue(bucket, out var one) && one.Watched;
 
-    /// <summary>The buckets that it watches; null: all.</summary>
+    /// <summary>The watched buckets; null means all.</summary>
     public IReadOnlySet<int>? Watched =>
         IsBusy ? new SortedSet<int>(_of.Where(s => s.Value.Watched).Select(s => s.Key)) : null;
 
     /// <summary>
-    /// Whether it is time to part. A node that joins does as most of those that it finds; one that went back to hearing
-    /// all waits for the threshold.
+    /// Whether to enter sharded mode. A joining node follows the majority; one that has left sharded mode waits for the
+    /// upper threshold.
     /// </summary>
-    /// <param name="members">Live node records.</param>
-    /// <param name="parted">Of these, those that name buckets.</param>
+    /// <param name="members">Number of live node records.</param>
+    /// <param name="parted">Number of those that list buckets.</param>
     public bool MustPart(int members, int parted) =>
         !IsParted && (members > rules.Above || !_hasLeft && members >= rules.Below && 2 * parted > members);
 
-    /// <summary>Whether it is time to hear of all again.</summary>
+    /// <summary>Whether to leave sharded mode.</summary>
     public bool MustJoin(int members) => IsParted && members < rules.Below;
 
-    /// <summary>From now on only these, most important first. What was known before is known still.</summary>
+    /// <summary>
+    /// Enters sharded mode with the given buckets, most important first. Those already watched stay watched.
+    /// </summary>
     public void Part(IEnumerable<int> wanted, Pace pace, Instant now)
     {
         var knewAll = _leftMs is null && now.MonotonicMs - startedMs >= SettleMs(pace);
@@ -72,11 +74,11 @@ internal sealed class Subscriptions(NodeId self, BucketRules rules, long started
                 _of.Remove(bucket);
     }
 
-    /// <summary>From now on all. Of those that are new to it nothing is judged for a while.</summary>
+    /// <summary>Leaves sharded mode. The newly added buckets are not watched for a while.</summary>
     public void Join(Instant now) => (IsParted, _hasLeft, _leftMs) = (false, true, now.MonotonicMs);
 
-    /// <summary>Takes up what there is a reason for now, and drops what there was none for long.</summary>
-    /// <returns>Whether it subscribes to others than before.</returns>
+    /// <summary>Subscribes to the buckets that are wanted now, and drops those that have long been unwanted.</summary>
+    /// <returns>Whether the subscriptions changed.</returns>
     public bool Renew(IEnumerable<int> wanted, Pace pace, Instant now)
     {
         if (!IsParted) return false;
@@ -86,13 +88,13 @@ internal sealed class Subscriptions(NodeId self, BucketRules rules, long started
         return added || dropped.Count > 0;
     }
 
-    /// <summary>A comparison of this bucket with another subscriber came to its end.</summary>
+    /// <summary>Records that a reconciliation of the bucket with another subscriber has completed.</summary>
     public void Compared(int bucket)
     {
         if (_of.TryGetValue(bucket, out var one)) one.Compared = true;
     }
 
-    /// <summary>Looks which buckets are known well enough by now; true when others are watched than before.</summary>
+    /// <summary>Starts watching the buckets that have settled; returns whether the watched set changed.</summary>
     public bool Watch(Pace pace, Instant now)
     {
         var changed = false;
@@ -106,7 +108,7 @@ internal sealed class Subscriptions(NodeId self, BucketRules rules, long started
         {
             if (one.Watched) continue;
             var age = now.MonotonicMs - one.SinceMs;
-            // If there is nobody to compare with, what came by itself must do.
+            // Without a peer to reconcile with, rely on what broadcast has delivered.
             one.Watched = age >= (one.Compared ? SettleMs(pace) : AloneMs(pace));
             changed |= one.Watched;
         }
@@ -135,11 +137,11 @@ internal sealed class Subscriptions(NodeId self, BucketRules rules, long started
         return idle.Count > 0 && _of.Remove(idle[0].Key);
     }
 
-    /// <summary>What a new bucket brings has come after two rounds of comparisons.</summary>
+    /// <summary>A new bucket's records have arrived after two rounds of reconciliation.</summary>
     private static long SettleMs(Pace pace) => 2 * pace.ReconcileMs;
 
     private static long AloneMs(Pace pace) => 6 * SettleMs(pace);
 
-    /// <summary>An hour: a bucket is not taken up and dropped with every fetch.</summary>
+    /// <summary>An hour, so that a bucket is not added and dropped with every fetch.</summary>
     private static long KeepMs(Pace pace) => 12 * pace.ReconcileMs;
 }

@@ -4,20 +4,20 @@ using WeightSwarm.Core.Gossip.Admission;
 
 namespace WeightSwarm.Core.Gossip.Dialling;
 
-/// <summary>What speaks for the one behind an address.</summary>
+/// <summary>How far the node at an address is trusted.</summary>
 internal enum Trust
 {
-    /// <summary>Nothing: nobody knows who is there, or it is on probation.</summary>
+    /// <summary>The node is unknown or on probation.</summary>
     None,
-    /// <summary>A node record names it.</summary>
+    /// <summary>A node record lists the address.</summary>
     Known,
-    /// <summary>It answered in an earlier run.</summary>
+    /// <summary>The address responded in a previous run.</summary>
     Reached,
-    /// <summary>It was among the oldest neighbours of an earlier run.</summary>
+    /// <summary>The node was one of the longest-lived neighbours in a previous run.</summary>
     Anchor,
 }
 
-/// <summary>An address that may be dialled, and how that went so far.</summary>
+/// <summary>An address that can be dialled, and its dial history.</summary>
 internal sealed class Address(IPEndPoint endPoint, bool invited) : IBookEntry
 {
     private const int MaxFailuresUnproved = 2;
@@ -25,23 +25,27 @@ internal sealed class Address(IPEndPoint endPoint, bool invited) : IBookEntry
     public IPEndPoint EndPoint { get; } = endPoint;
     public BookPlace? Place { get; set; }
     public Trust Trust { get; set; }
-    /// <summary>Who is there; null while that is not known.</summary>
+    /// <summary>The node at the address; null if unknown.</summary>
     public NodeId? Peer { get; set; }
-    /// <summary>From an invite or an earlier run: kept whatever node records say.</summary>
+    /// <summary>
+    /// Whether the address came from an invite or a previous run. It is then kept regardless of node records.
+    /// </summary>
     public bool Invited { get; } = invited;
-    /// <summary>From the DHT, where anybody may write; until a node answers there, or its record names it.</summary>
+    /// <summary>
+    /// Whether the address came from the untrusted DHT, and no response or node record has confirmed it yet.
+    /// </summary>
     public bool Unproved { get; set; }
-    /// <summary>It is being dialled, or the stream has not been greeted yet.</summary>
+    /// <summary>Whether a dial or its handshake is in progress.</summary>
     public bool Dialling { get; set; }
-    /// <summary>Dials in a row of which nothing came.</summary>
+    /// <summary>Number of consecutive failed dials.</summary>
     public int Failures { get; set; }
-    /// <summary>Not to be dialled before then, monotonic.</summary>
+    /// <summary>Earliest time for the next dial, on the monotonic clock.</summary>
     public long NotBeforeMs { get; set; } = long.MinValue;
-    /// <summary>When it was last named or worked.</summary>
+    /// <summary>When the address was last advertised or last worked.</summary>
     public long KnownMs { get; set; }
 
     public bool IsBad => Failures > 1;
 
-    /// <summary>Nobody vouches for it, and nobody answers there.</summary>
+    /// <summary>Whether the address is unconfirmed and has failed repeatedly.</summary>
     public bool IsFalse => Unproved && Failures >= MaxFailuresUnproved;
 }
