@@ -4,12 +4,12 @@ using WeightSwarm.Cli;
 using WeightSwarm.Cli.Service;
 using WeightSwarm.Node.Hosting;
 
-// A second signal ends the process at once: the first one only asks.
+// The first signal requests cancellation; a second one ends the process immediately.
 using var stop = new CancellationTokenSource();
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 
-// Plain streams: those of Console first read what this kind of terminal can do, which takes longer than a command.
+// Use raw streams: Console's writers first load terminal capabilities, which takes longer than a command.
 var utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
 var terminal = new Terminal
 {

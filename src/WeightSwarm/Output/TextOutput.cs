@@ -2,24 +2,24 @@ using Spectre.Console;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>Text for people: lines and tables that fit the terminal, coloured only where that was asked for.</summary>
+/// <summary>Writes human-readable lines and tables that fit the terminal, with optional colour.</summary>
 internal sealed class TextOutput
 {
     private const string Indent = "  ";
 
-    // Even where there is hardly any room, a word is not parted into single letters.
+    // Minimum wrap width, so that words are not split into single letters.
     private const int MinText = 10;
 
     private readonly List<string> _leftOut = [];
     private readonly TextWriter _destination;
     private readonly int _width;
 
-    // Only what has a colour goes through it: to set it up takes longer than to print a page of text.
+    // Used only for coloured text: creating the console takes longer than printing a page.
     private readonly Lazy<IAnsiConsole>? _coloured;
 
-    /// <param name="destination">Where it goes.</param>
-    /// <param name="colour">Whether to colour it.</param>
-    /// <param name="width">Columns of the terminal; the greatest number: there is none, and nothing is folded.</param>
+    /// <param name="destination">The writer to print to.</param>
+    /// <param name="colour">Whether to use colour.</param>
+    /// <param name="width">Terminal width in columns; <see cref="int.MaxValue"/> disables wrapping.</param>
     public TextOutput(TextWriter destination, bool colour, int width = int.MaxValue)
     {
         _destination = destination;
@@ -27,10 +27,10 @@ internal sealed class TextOutput
         if (colour) _coloured = new Lazy<IAnsiConsole>(() => Coloured(destination));
     }
 
-    /// <summary>Tables show all their columns, however wide that is.</summary>
+    /// <summary>Whether tables show all columns regardless of the terminal width.</summary>
     public bool IsWide { get; init; }
 
-    /// <summary>A sentence, perhaps behind spaces; where it is folded, the further lines are set in.</summary>
+    /// <summary>Writes a line, keeping its leading spaces and indenting any wrapped lines further.</summary>
     public void Line(string text = "", Style? style = null)
     {
         var content = text.TrimStart(' ');
@@ -39,14 +39,14 @@ internal sealed class TextOutput
         else Fold(start, content, start + Indent, style);
     }
 
-    /// <summary>A line to be copied, such as an invite: as it is, however long.</summary>
+    /// <summary>Writes a line without wrapping, for text that will be copied, such as an invite.</summary>
     public void Whole(string text) => Write([new Cell(text)]);
 
-    /// <summary>A label and its value, aligned with others of their kind.</summary>
+    /// <summary>Writes a label and its value, aligned with other such lines.</summary>
     public void Fact(string label, string value)
     {
         var start = $"{label + ":",-12} ";
-        // An id or a path that does not fit beside its label stands below it, whole.
+        // An id or path that does not fit beside its label goes on the next line.
         if (value.Split(' ').All(word => Folding.WidthOf(word) <= _width - start.Length))
         {
             Hanging(start, value);
@@ -56,7 +56,7 @@ internal sealed class TextOutput
         Fold(Indent, value, Indent);
     }
 
-    /// <summary>What the daemon notes, with warnings marked as such.</summary>
+    /// <summary>Writes the daemon's notes, labelling warnings as such.</summary>
     public void Notes(IEnumerable<string> notes)
     {
         const string Warning = "warning: ";
@@ -65,13 +65,13 @@ internal sealed class TextOutput
             else Fact("Note", note);
     }
 
-    /// <summary>A sentence, folded where it is long.</summary>
+    /// <summary>Writes a sentence, wrapping it if necessary.</summary>
     public void Sentence(string text) => Line(text);
 
-    /// <summary>Something short, and behind it a text whose further lines begin below its first.</summary>
+    /// <summary>Writes a prefix followed by text with a hanging indent.</summary>
     public void Hanging(string start, string text) => Fold(start, text, new string(' ', Folding.WidthOf(start)));
 
-    /// <summary>A line of cells as they are.</summary>
+    /// <summary>Writes a line of cells without wrapping.</summary>
     public void Write(IEnumerable<Cell> cells)
     {
         foreach (var cell in cells)
@@ -91,10 +91,10 @@ internal sealed class TextOutput
         _leftOut.AddRange(layout.LeftOut.Except(_leftOut));
     }
 
-    /// <summary>Says which columns of its tables the terminal had no room for.</summary>
+    /// <summary>Lists the table columns that were dropped to fit the terminal.</summary>
     public void End()
     {
-        if (_leftOut.Count > 0) Line($"(--wide shows {string.Join(", ", _leftOut)} as well)");
+        if (_leftOut.Count > 0) Line($"(--wide also shows {string.Join(", ", _leftOut)})");
     }
 
     private void Fold(string start, string text, string indent, Style? style = null)
@@ -115,7 +115,7 @@ internal sealed class TextOutput
             Interactive = InteractionSupport.No,
             Out = new AnsiConsoleOutput(destination),
         });
-        // The console folds nothing by itself: what is to be folded comes here in lines.
+        // Disable the console's own wrapping; text arrives already wrapped.
         console.Profile.Width = short.MaxValue;
         return console;
     }

@@ -6,25 +6,24 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What is wrong, and what mends it, with the answer first.</summary>
+/// <summary>Prints diagnostics and their remedies, starting with a one-line summary.</summary>
 internal static class TroubleReport
 {
     private const string Note = "note";
 
-    /// <summary>How many things the owner has to do: what one step mends is one thing.</summary>
+    /// <summary>Counts the problems that need the owner's attention. Those with the same remedy count as one.</summary>
     public static int NeedOwner(IEnumerable<TroubleInfo> troubles) => OwnersNeeds.Of(troubles).Count;
 
-    /// <summary>"All well.", or how many things need the owner; of a single one also what it is, and what to
-    /// do.</summary>
+    /// <summary>Returns the summary line. For a single problem, it includes the problem and the next step.</summary>
     public static string Answer(IEnumerable<TroubleInfo> troubles) => OwnersNeeds.Of(troubles) switch
     {
-        [] => "All well.",
-        [[{ Brief.Length: > 0 } only, ..]] => $"1 thing needs you: {only.Brief}. Next: {Next(only)}",
-        [_] => "1 thing needs you.",
-        var needs => FormattableString.Invariant($"{needs.Count} things need you."),
+        [] => "No problems.",
+        [[{ Brief.Length: > 0 } only, ..]] => $"1 problem needs attention: {only.Brief}. Next: {Next(only)}",
+        [_] => "1 problem needs attention.",
+        var needs => FormattableString.Invariant($"{needs.Count} problems need attention."),
     };
 
-    /// <summary>The answer as the first line, in a colour that can be told from afar.</summary>
+    /// <summary>Writes the summary line, coloured by the highest severity.</summary>
     public static void WriteAnswer(TextOutput text, IReadOnlyCollection<TroubleInfo> troubles)
     {
         var style = new Style(
@@ -33,8 +32,9 @@ internal static class TroubleReport
         text.Line(Answer(troubles), style);
     }
 
-    /// <summary>The same with commands that mean the daemon that this one meant: one that <c>--state</c> named has to
-    /// be named again.</summary>
+    /// <summary>
+    /// Adds <c>--state</c> to the suggested commands if the user passed it, so they reach the same daemon.
+    /// </summary>
     public static TroubleInfo For(Session session, TroubleInfo trouble)
     {
         const string program = "weightswarm ";
@@ -62,10 +62,10 @@ internal static class TroubleReport
             item.WriteOptional("brief", trouble.Brief);
         });
 
-    /// <summary>Each thing that needs the owner, with what mends it; numbered where there are several.</summary>
-    /// <param name="text">Where it goes.</param>
-    /// <param name="troubles">All of them.</param>
-    /// <param name="now">To say since when; null: it is not said, nor the name that the manual lists it by.</param>
+    /// <summary>Writes each problem that needs attention with its remedy, numbered if there are several.</summary>
+    /// <param name="text">The output.</param>
+    /// <param name="troubles">All diagnostics.</param>
+    /// <param name="now">The current time; null omits each diagnostic's name and age.</param>
     public static void WriteNeeds(TextOutput text, IEnumerable<TroubleInfo> troubles, DateTimeOffset? now)
     {
         var needs = OwnersNeeds.Of(troubles);
@@ -73,13 +73,13 @@ internal static class TroubleReport
             Write(text, needs.Count == 1 ? "" : FormattableString.Invariant($"{i + 1}. "), needs[i], now);
     }
 
-    /// <summary>What is good to know, and asks nothing of the owner.</summary>
+    /// <summary>Writes the informational diagnostics, which need no action.</summary>
     public static void WriteNotes(TextOutput text, IEnumerable<TroubleInfo> troubles, DateTimeOffset now)
     {
         var notes = troubles.Where(t => t.Gravity == Note).ToList();
         if (notes.Count == 0) return;
         text.Line();
-        text.Line("Good to know:");
+        text.Line("Notes:");
         foreach (var trouble in notes) Write(text, "-  ", [trouble], now);
     }
 
@@ -87,7 +87,7 @@ internal static class TroubleReport
     {
         text.Line();
         var indent = new string(' ', start.Length);
-        // A single thing has its name in the answer.
+        // A single problem is already named in the summary line.
         if (start.Length > 0 && need[0].Brief.Length > 0)
         {
             text.Hanging(start, Named(need[0].Brief));
@@ -105,7 +105,7 @@ internal static class TroubleReport
 
     private static string Named(string brief) => char.ToUpperInvariant(brief[0]) + brief[1..];
 
-    /// <summary>The command that mends it; where none does, the first sentence on what does.</summary>
+    /// <summary>Returns the command that fixes the problem, or else the first sentence of the remedy.</summary>
     private static string Next(TroubleInfo trouble) =>
         trouble.Command.Length > 0 ? $"`{trouble.Command}`" : $"{trouble.Remedy.Split(". ")[0]}.";
 }

@@ -7,7 +7,7 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Text about the models on this node that the catalogue does not list.</summary>
 internal static class UnlistedText
 {
-    /// <summary>Returns a sentence about that many models.</summary>
+    /// <summary>Returns a sentence about the given number of uncatalogued models.</summary>
     public static string Summarise(uint count) =>
         $"{Plural.Format(count, "model")} on this node {(count == 1 ? "is" : "are")} not in the catalogue, so no "
         + "copies are tracked or repaired: `weightswarm ls`";

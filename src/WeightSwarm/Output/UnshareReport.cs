@@ -30,29 +30,28 @@ internal static class UnshareReport
         text.Line(preview switch
         {
             { HasOtherCopies: false } =>
-                "This node cannot tell whether others have it. If this is the last copy, the model is lost.",
+                "This node cannot tell whether other nodes have it. If this is the last copy, the model will be lost.",
             { OtherCopies: 0 } =>
-                $"Yours is the last copy online of {Plural.Format(preview.SlicesOnlyHere, "part")}. "
-                + "Unless another turns up, the model is lost to the network.",
-            _ => $"Every part is also on at least {Plural.Format(preview.OtherCopies, "other node")}, "
-                + "by their last reports.",
+                $"This node has the last online copy of {Plural.Format(preview.SlicesOnlyHere, "part")}. Unless " +
+                $"another copy appears, the network loses the model.",
+            _ => $"Every part was last reported on at least {Plural.Format(preview.OtherCopies, "other node")}.",
         });
     }
 
     public static void Write(TextOutput text, UnshareReply reply)
     {
-        text.Line($"{reply.Name}@{reply.Revision} is not shared by this node any more");
-        foreach (var folder in reply.Folders) text.Line($"Your files stay as they are in {folder}");
+        text.Line($"{reply.Name}@{reply.Revision} is no longer shared by this node");
+        foreach (var folder in reply.Folders) text.Line($"Your files in {folder} are unchanged");
         if (reply.Deletes) WriteDeleted(text, reply);
         else WriteWaiting(text, reply);
-        text.Line($"No copy of it{(reply.RuleCoversName ? ", in any revision," : "")} is taken again. "
-            + $"To allow that: weightswarm accept {reply.Rule}");
+        text.Line($"This node will not fetch {(reply.RuleCoversName ? "any revision of it" : "it")} again. To undo " +
+            $"that: weightswarm accept {reply.Rule}");
     }
 
     private static void WriteDeleted(TextOutput text, UnshareReply reply)
     {
         foreach (var folder in reply.PendingFolders)
-            text.Line($"{folder} is deleted as soon as its disk is present and writable: see `weightswarm status`");
+            text.Line($"{folder} will be deleted once its disk is available and writable: see `weightswarm status`");
         if (reply.InDonation && reply.PendingFolders.Count == 0)
             text.Line($"Deleted {FormatAmount(reply)} from donated folders");
     }
@@ -64,8 +63,8 @@ internal static class UnshareReport
                 $"{ByteSize.FormatCompact(reply.BytesLeft)}, "
                 + (reply.State is "local" or "proposed"
                     ? "will stay: no node copies a model that is not in the catalogue, and this may be the last copy"
-                    : "will go once other nodes have proved their copies: `weightswarm donations` shows how far "
-                        + "that is"));
+                    : "will be deleted once other nodes' copies are audited: `weightswarm donations` shows the " +
+                        "progress"));
         if (reply.InDonation)
             text.Line($"To free the space without waiting: `weightswarm unshare {reply.InfoHashV2[..12]} --now`");
     }

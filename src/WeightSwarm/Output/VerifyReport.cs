@@ -3,12 +3,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>What <c>restore --verify</c> found.</summary>
+/// <summary>Prints the result of <c>restore --verify</c>.</summary>
 internal static class VerifyReport
 {
     private static readonly string[] _states = ["intact", "corrupt", "missing", "wrong-size", "unreadable"];
 
-    /// <summary>Prints it; the exit code says whether every file is intact.</summary>
+    /// <summary>Prints the result and returns success only if every file is intact.</summary>
     public static ExitCode Print(Session session, RestoreResult result)
     {
         session.Print("restore-verify",
@@ -41,7 +41,7 @@ internal static class VerifyReport
         text.Line($"{result.Model.Name}@{result.Model.Revision} in {result.Folder}: "
             + string.Join(", ", _states.Where(state => Count(result, state) > 0)
                 .Select(state => $"{Plural.Format((ulong)Count(result, state), "file")} {state}")));
-        if (ProofReport.Sentence("The intact ones", result.Proof) is { Length: > 0 } proof) text.Line(proof);
+        if (ProofReport.Sentence("The intact files", result.Proof) is { Length: > 0 } proof) text.Line(proof);
     }
 
     private static int Count(RestoreResult result, string state) => result.Verdicts.Count(file => file.State == state);

@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Cli.Output;
 
-/// <summary>The answer to <c>plan --what-if</c>.</summary>
+/// <summary>Prints the result of <c>plan --what-if</c>.</summary>
 internal static class WhatIfText
 {
     public static void Print(Session session, WhatIfReply reply) => session.Print(
@@ -64,7 +64,8 @@ internal static class WhatIfText
         text.Line((reply.Draws > 1 ? "median: " : "") + Total(reply.Median));
         if (reply.Draws == 1) return;
         text.Line("worst:  " + Total(reply.Worst));
-        text.Line($"{reply.Draws} draws with seed {reply.Seed}; each model's median and worst are of its own draws");
+        text.Line($"{reply.Draws} random draws with seed {reply.Seed}; median and worst are computed separately for " +
+            $"each model");
     }
 
     private static void WriteOne(TextOutput text, WhatIfReply reply)
@@ -98,8 +99,8 @@ internal static class WhatIfText
         $"{totals.Thin} thin, {totals.Endangered} endangered, {totals.Critical} critical, {totals.Lost} lost; "
         + (totals.BytesToCopy == 0 ? "nothing to copy" : $"{ByteSize.FormatCompact(totals.BytesToCopy)} to copy")
         + (totals.BytesUnplaced > 0
-            ? $"; {ByteSize.FormatCompact(totals.BytesUnplaced)} wanted that nobody can take or give"
-            : totals.BytesToCopy > 0 ? ", for which there is room" : "");
+            ? $"; {ByteSize.FormatCompact(totals.BytesUnplaced)} needed that no node can store or supply"
+            : totals.BytesToCopy > 0 ? ", with enough free space for it" : "");
 
     private static string Size(ulong bytes) => bytes == 0 ? "-" : ByteSize.FormatCompact(bytes);
 }

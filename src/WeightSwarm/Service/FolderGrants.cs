@@ -1,17 +1,17 @@
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>
-/// Which of the owner's folders the service may use: the text of a drop-in beside the unit. It outlives upgrades;
-/// lines are only added to it, and those that the owner wrote or changed stay as they are.
+/// The systemd drop-in that grants the service access to the owner's folders. It survives upgrades: lines are only
+/// added, and the owner's edits are kept.
 /// </summary>
 internal sealed class FolderGrants
 {
-    /// <summary>Where the drop-in lies, wherever the unit came from.</summary>
+    /// <summary>Path of the drop-in, regardless of how the unit was installed.</summary>
     public const string Path = "/etc/systemd/system/" + ServiceUnit.Name + ".d/folders.conf";
 
     private const string Header = """
-        # Folders that the WeightSwarm daemon may use beside its own, as `weightswarm service install` was told with
-        # --folder and --read. A folder that is not there when the service starts is left out ('-'). To take one back,
+        # Folders that the WeightSwarm daemon may use besides its own, added by `weightswarm service install` with
+        # --folder and --read. A folder that is missing when the service starts is skipped ('-'). To revoke access,
         # delete its line, and run: systemctl daemon-reload && systemctl restart weightswarm
         [Service]
         """;
@@ -20,20 +20,20 @@ internal sealed class FolderGrants
 
     private FolderGrants(List<string> lines) => _lines = lines;
 
-    /// <summary>Whether no folder is named.</summary>
+    /// <summary>Whether no folders are granted.</summary>
     public bool IsEmpty => _lines.Count == 0;
 
-    /// <summary>From the text of the drop-in; empty text is one without folders.</summary>
+    /// <summary>Parses the drop-in; empty text grants no folders.</summary>
     public static FolderGrants Parse(string text) => new([.. text.TrimEnd().Split('\n').Where(l => l.Length > 0)]);
 
-    /// <summary>The line that lets the service write to a folder, as far as the folder's own mode allows.</summary>
+    /// <summary>Returns the directive that grants write access, subject to the folder's own permissions.</summary>
     public static string Writable(string path) =>
         (OwnerPaths.IsHome(path) ? "BindPaths=" : "ReadWritePaths=") + UnitText.Quote("-" + path);
 
-    /// <summary>The line that shows the service a folder, or a file, below a home folder.</summary>
+    /// <summary>Returns the directive that grants read access to a folder or file inside a home folder.</summary>
     public static string Readable(string path) => "BindReadOnlyPaths=" + UnitText.Quote("-" + path);
 
-    /// <summary>Adds a line, unless it is there.</summary>
+    /// <summary>Adds a line unless it is already present.</summary>
     public void Add(string line)
     {
         if (IsEmpty) _lines.AddRange(Header.Split('\n'));
@@ -41,8 +41,8 @@ internal sealed class FolderGrants
     }
 
     /// <summary>
-    /// Takes over the folders that an older unit names itself, without '-': its service did not start at all where one
-    /// of them was missing.
+    /// Migrates the folders listed in an older unit. They lacked the '-' prefix, so a missing folder stopped the
+    /// service from starting.
     /// </summary>
     public void AddFromUnit(string unit)
     {

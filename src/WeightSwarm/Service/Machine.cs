@@ -3,15 +3,15 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>How a program that was run ended.</summary>
-/// <param name="Code">Its exit code.</param>
-/// <param name="Output">What it printed, stdout and then stderr, trimmed.</param>
+/// <summary>The result of running a program.</summary>
+/// <param name="Code">The exit code.</param>
+/// <param name="Output">Stdout followed by stderr, trimmed.</param>
 internal sealed record ProgramResult(int Code, string Output);
 
-/// <summary>The machine that the service is installed on; tests give one of their own.</summary>
+/// <summary>The machine that the service is installed on. Tests substitute their own.</summary>
 internal sealed record Machine
 {
-    /// <summary>Put before every absolute path that is read or written; empty on the real machine.</summary>
+    /// <summary>Prefix for every absolute path that is read or written; empty on the real machine.</summary>
     public required string Root { get; init; }
 
     public required bool IsRoot { get; init; }
@@ -19,13 +19,13 @@ internal sealed record Machine
     /// <summary>The folder that this program was built or installed into.</summary>
     public required string ProgramFolder { get; init; }
 
-    /// <summary>The folder of the .NET installation that this program runs on; null when it brings its own.</summary>
+    /// <summary>The folder of the .NET installation in use; null for a self-contained build.</summary>
     public required string? DotnetFolder { get; init; }
 
     /// <summary>Runs a program with its arguments.</summary>
     public required Func<string, IReadOnlyList<string>, CancellationToken, Task<ProgramResult>> Run { get; init; }
 
-    /// <summary>Where this process runs.</summary>
+    /// <summary>The machine that this process runs on.</summary>
     public static Machine This { get; } = new()
     {
         Root = "",
@@ -35,15 +35,15 @@ internal sealed record Machine
         Run = RunProgramAsync,
     };
 
-    /// <summary>The place of an absolute path on this machine.</summary>
+    /// <summary>Prefixes an absolute path with the machine's root.</summary>
     public string At(string path) => Root + path;
 
-    /// <summary>Whether systemd is the first process: the test that sd_booted(3) makes.</summary>
+    /// <summary>Whether systemd is the init system, using the same test as sd_booted(3).</summary>
     public bool HasSystemd => Directory.Exists(At("/run/systemd/system"));
 
-    /// <param name="runtime">Where the runtime lies, such as .../dotnet/shared/Microsoft.NETCore.App/10.0.0/</param>
-    /// <param name="program">Where the program lies.</param>
-    /// <returns>As <see cref="DotnetFolder"/>.</returns>
+    /// <param name="runtime">The runtime folder, such as .../dotnet/shared/Microsoft.NETCore.App/10.0.0/</param>
+    /// <param name="program">The program's folder.</param>
+    /// <returns>See <see cref="DotnetFolder"/>.</returns>
     internal static string? FindDotnet(string runtime, string program) =>
         Path.TrimEndingDirectorySeparator(runtime) == Path.TrimEndingDirectorySeparator(program)
             ? null

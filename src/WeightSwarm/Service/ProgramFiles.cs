@@ -1,29 +1,28 @@
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>
-/// The program on the machine: what a package installed, or a copy of what was built, with the command
-/// <c>weightswarm</c>.
+/// The installed program: either a package's files, or a copy of the build with a <c>weightswarm</c> command.
 /// </summary>
 internal sealed class ProgramFiles(Machine machine, Action<string> say)
 {
-    /// <summary>Where the copy lies.</summary>
+    /// <summary>Location of the copy.</summary>
     public const string CopiedFolder = "/usr/local/lib/weightswarm";
 
     private const string PackagedFolder = "/usr/lib/weightswarm";
     private const string Command = "/usr/local/bin/weightswarm";
 
-    // Where .NET's launcher looks by itself.
+    // Locations that the .NET launcher searches by default.
     private static readonly string[] _knownDotnetFolders = ["/usr/share/dotnet", "/usr/lib/dotnet"];
 
-    /// <summary>Whether a package brought the program that runs.</summary>
+    /// <summary>Whether the running program was installed by a package.</summary>
     public bool IsPackaged => machine.ProgramFolder == PackagedFolder;
 
-    /// <summary>What the unit starts.</summary>
+    /// <summary>The executable that the unit starts.</summary>
     public string ToStart => IsPackaged ? PackagedFolder + "/weightswarm" : Command;
 
     /// <summary>
-    /// Copies the program, unless it runs from where it is to be, and with it a .NET that the launcher would not find
-    /// or the service's user not read, such as one in a home folder.
+    /// Copies the program unless it is already installed. Also copies .NET if the launcher would not find it or the
+    /// service's user could not read it, as in a home folder.
     /// </summary>
     public void Copy()
     {
@@ -36,19 +35,19 @@ internal sealed class ProgramFiles(Machine machine, Action<string> say)
         if (bringsDotnet)
             foreach (var part in new[] { "host", "shared" })
                 PublicFiles.CopyFolder($"{machine.DotnetFolder}/{part}", $"{fresh}/dotnet/{part}");
-        // A running program keeps the files that it has open when others take their names.
+        // A running program keeps its open files when they are replaced by renaming.
         Remove(old);
         if (Directory.Exists(target)) Directory.Move(target, old);
         Directory.Move(fresh, target);
         Remove(old);
         MakeCommand(bringsDotnet);
-        var beside = bringsDotnet ? $", with the .NET of {machine.DotnetFolder}" : "";
+        var beside = bringsDotnet ? $", with .NET from {machine.DotnetFolder}" : "";
         say($"copied the program to {CopiedFolder}{beside}; the command is {Command}");
     }
 
     /// <summary>
-    /// Removes the copy and its command. To be done last: when it is this program's own folder, nothing more of it can
-    /// be loaded afterwards.
+    /// Removes the copy and its command. Call this last: if the program runs from that folder, it cannot load further
+    /// assemblies afterwards.
     /// </summary>
     public void RemoveCopy()
     {
@@ -61,7 +60,7 @@ internal sealed class ProgramFiles(Machine machine, Action<string> say)
         var command = machine.At(Command);
         var program = CopiedFolder + "/weightswarm";
         PublicFiles.MakeFolder(Path.GetDirectoryName(command)!);
-        // Never written through a link.
+        // Delete first, so as never to write through a symbolic link.
         File.Delete(command);
         if (bringsDotnet)
             PublicFiles.Write(
@@ -70,7 +69,7 @@ internal sealed class ProgramFiles(Machine machine, Action<string> say)
             File.CreateSymbolicLink(command, machine.At(program));
     }
 
-    /// <summary>A command of that name that leads elsewhere is somebody else's.</summary>
+    /// <summary>Whether the command points to our copy. Any other command of that name is left alone.</summary>
     private bool IsOurs(FileInfo command)
     {
         if (command.LinkTarget is { } target)

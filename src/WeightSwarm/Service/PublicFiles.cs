@@ -1,8 +1,8 @@
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>
-/// Writes files that every user of the machine may read, and its programs run, whatever umask the installer has: with
-/// umask 077 the service's own user could not even start the program.
+/// Writes world-readable files and executables regardless of the umask. With umask 077, the service's user could not
+/// even start the program.
 /// </summary>
 internal static class PublicFiles
 {
@@ -12,7 +12,7 @@ internal static class PublicFiles
     private const UnixFileMode MayRun =
         UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
-    /// <summary>Makes a folder and those above it that are missing; leaves what exists as it is.</summary>
+    /// <summary>Creates a folder and any missing parents. Existing folders are unchanged.</summary>
     public static void MakeFolder(string path)
     {
         if (Directory.Exists(path)) return;
@@ -21,10 +21,7 @@ internal static class PublicFiles
         File.SetUnixFileMode(path, Mode0644 | MayRun);
     }
 
-    /// <summary>Writes a text file, and its folder if need be.</summary>
-    /// <param name="path">Absolute; what has that name is replaced.</param>
-    /// <param name="text">All of it.</param>
-    /// <param name="isProgram">Whether it can be run.</param>
+    /// <summary>Writes or replaces a text file at an absolute path, creating its folder if necessary.</summary>
     public static void Write(string path, string text, bool isProgram = false)
     {
         MakeFolder(Path.GetDirectoryName(path)!);
@@ -34,9 +31,9 @@ internal static class PublicFiles
         File.Move(fresh, path, overwrite: true);
     }
 
-    /// <summary>Copies a folder with all that is in it; links are followed.</summary>
-    /// <param name="from">Absolute.</param>
-    /// <param name="to">Absolute; is not there yet.</param>
+    /// <summary>Copies a folder recursively, following links.</summary>
+    /// <param name="from">Absolute source path.</param>
+    /// <param name="to">Absolute target path, which must not exist yet.</param>
     public static void CopyFolder(string from, string to)
     {
         MakeFolder(to);

@@ -5,8 +5,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Cli.Service;
 
 /// <summary>
-/// Installs the system service, and takes it off again. Never touches state, donated data, or the owner and mode of a
-/// folder that exists.
+/// Installs and removes the system service. Never changes state, donated data, or the owner and mode of an existing
+/// folder.
 /// </summary>
 internal sealed class ServiceInstaller(Machine machine, Action<string> say, CancellationToken cancellation)
 {
@@ -16,18 +16,18 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
     private readonly ProgramFiles _program = new(machine, say);
     private readonly OwnerFolders _folders = new(machine, say, cancellation);
 
-    /// <summary>The unit in force: the one that `service install` wrote, else that of a package.</summary>
+    /// <summary>The effective unit: the one written by <c>service install</c>, or else the package's.</summary>
     public string UnitPath => !IsThere(ServiceUnit.Path) && IsThere(ServiceUnit.PackagedPath)
         ? ServiceUnit.PackagedPath
         : ServiceUnit.Path;
 
-    /// <summary>Whether there is a unit.</summary>
+    /// <summary>Whether a unit file exists.</summary>
     public bool IsInstalled => IsThere(UnitPath);
 
-    /// <summary>What would be installed; changes nothing.</summary>
-    /// <param name="writable">As for <see cref="InstallAsync"/>, like the next.</param>
-    /// <param name="readable">Absolute paths.</param>
-    /// <returns>The unit, and the drop-in with the folders, which is empty when there are none.</returns>
+    /// <summary>Returns what would be installed, without changing anything.</summary>
+    /// <param name="writable">Absolute paths to grant write access to, as for <see cref="InstallAsync"/>.</param>
+    /// <param name="readable">Absolute paths to grant read access to.</param>
+    /// <returns>The unit and the folder drop-in, which is empty if no folders are granted.</returns>
     public async Task<(string Unit, string Folders)> PreviewAsync(
         IReadOnlyCollection<string> writable, IReadOnlyCollection<string> readable)
     {
@@ -37,10 +37,10 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
         return (await UnitAsync(), grants.ToString());
     }
 
-    /// <summary>Puts the program in place, makes the user, opens the folders, writes the unit, and starts it.</summary>
-    /// <param name="writable">Absolute paths where the service gets a folder that it may write to.</param>
-    /// <param name="readable">Absolute paths of folders, or files, that it may read.</param>
-    /// <param name="start">Whether to enable and start it; else it stays as it is.</param>
+    /// <summary>Installs the program, creates the user, grants the folders, writes the unit and starts it.</summary>
+    /// <param name="writable">Absolute paths at which the service gets a writable folder.</param>
+    /// <param name="readable">Absolute paths of folders or files that the service may read.</param>
+    /// <param name="start">Whether to enable and start the service.</param>
     public async Task InstallAsync(
         IReadOnlyCollection<string> writable, IReadOnlyCollection<string> readable, bool start)
     {
@@ -64,13 +64,13 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
         await SystemctlAsync("daemon-reload");
         if (!start) return;
         await SystemctlAsync("enable", ServiceUnit.Name);
-        // Restart, and not start: installing over a running service puts the new program to work.
+        // Restart rather than start, so that reinstalling over a running service uses the new program.
         await SystemctlAsync("restart", ServiceUnit.Name);
     }
 
     /// <summary>
-    /// Stops the service and removes the unit; state, donated folders, what was said of them, and the user stay.
-    /// <see cref="RemoveProgram"/> is to follow.
+    /// Stops the service and removes the unit. Keeps the state, donated folders, folder grants and user. Call
+    /// <see cref="RemoveProgram"/> afterwards.
     /// </summary>
     public async Task RemoveServiceAsync()
     {
@@ -90,21 +90,21 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
     }
 
     /// <summary>
-    /// Removes the copy of the program that <see cref="InstallAsync"/> made. The last thing to be done: this program
-    /// may run from there, and could not load another part of itself afterwards.
+    /// Removes the copy made by <see cref="InstallAsync"/>. Call this last: the program may be running from that copy
+    /// and cannot load further assemblies afterwards.
     /// </summary>
     public void RemoveProgram() => _program.RemoveCopy();
 
-    /// <summary>systemd's word on the unit, as <c>is-active</c> has it; <c>unknown</c> without systemd.</summary>
+    /// <summary>Runs a systemctl query such as <c>is-active</c>; returns <c>unknown</c> without systemd.</summary>
     public async Task<string> AskAsync(string question)
     {
         if (!machine.HasSystemd) return "unknown";
         var answer = await machine.Run("systemctl", [question, ServiceUnit.Name], cancellation);
-        // One word, or a sentence on what is wrong.
+        // The output is a single word, or an error message.
         return answer.Output.Length == 0 || answer.Output.Contains(' ') ? "unknown" : answer.Output.Split('\n')[0];
     }
 
-    /// <summary>A program that a package brought is started by the package's unit, when there is one.</summary>
+    /// <summary>A packaged program is started by the package's unit, if it has one.</summary>
     private bool UsesPackagedUnit => _program.IsPackaged && IsThere(ServiceUnit.PackagedPath);
 
     private bool IsThere(string path) => File.Exists(machine.At(path));
@@ -113,12 +113,12 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
         ? File.ReadAllTextAsync(machine.At(ServiceUnit.PackagedPath), cancellation)
         : Task.FromResult(ServiceUnit.Render(_program.ToStart));
 
-    /// <summary>A file to begin with, which sets nothing; the owner's stays as it is.</summary>
+    /// <summary>Writes a sample configuration file unless one exists.</summary>
     private void WriteSettings()
     {
         if (IsThere(SettingInput.FileOfSystem)) return;
         PublicFiles.Write(machine.At(SettingInput.FileOfSystem), SampleFile.Text());
-        say($"wrote {SettingInput.FileOfSystem}, where every setting is explained");
+        say($"wrote {SettingInput.FileOfSystem}, which documents every setting");
     }
 
     private async Task WriteUnitAsync()
@@ -130,14 +130,14 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
         }
         else if (IsThere(ServiceUnit.Path))
         {
-            // It would hide the package's, with every upgrade of that; and so would its program.
+            // It would override the package's unit and program, including future upgrades.
             File.Delete(machine.At(ServiceUnit.Path));
             _program.RemoveCopy();
             say($"removed {ServiceUnit.Path}: the package's unit takes its place");
         }
     }
 
-    /// <summary>The folders that the service may use already.</summary>
+    /// <summary>Reads the folders already granted to the service.</summary>
     private async Task<FolderGrants> GrantedAsync()
     {
         var grants = FolderGrants.Parse(IsThere(FolderGrants.Path)
@@ -151,7 +151,7 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
     {
         if (machine.IsRoot) return;
         throw new CliException(ExitCode.Refused, "needs-root",
-            $"'service {verb}' changes the system and needs root: run 'sudo weightswarm service {verb}'");
+            $"'service {verb}' requires root: run 'sudo weightswarm service {verb}'");
     }
 
     private async Task MakeUserAsync()
@@ -159,14 +159,14 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
         if ((await machine.Run("getent", ["passwd", User], cancellation)).Code == 0) return;
         await RunAsync("useradd", "--system", "--user-group", "--no-create-home",
             "--home-dir", ServiceUnit.StateFolder, "--shell", "/usr/sbin/nologin", User);
-        say($"made the system user '{User}'; members of its group may use the daemon");
+        say($"created the system user '{User}'; members of its group can control the daemon");
     }
 
     private async Task SystemctlAsync(params string[] arguments)
     {
         if (!machine.HasSystemd)
         {
-            say($"skipped 'systemctl {string.Join(' ', arguments)}': systemd does not run this machine");
+            say($"skipped 'systemctl {string.Join(' ', arguments)}': systemd is not running on this machine");
             return;
         }
         await RunAsync("systemctl", arguments);
@@ -177,6 +177,6 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
         var result = await machine.Run(program, arguments, cancellation);
         if (result.Code == 0) return;
         throw new CliException(ExitCode.Failure, "program-failed",
-            $"'{program} {string.Join(' ', arguments)}' ended with {result.Code}: {result.Output}");
+            $"'{program} {string.Join(' ', arguments)}' exited with code {result.Code}: {result.Output}");
     }
 }

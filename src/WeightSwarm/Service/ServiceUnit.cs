@@ -2,23 +2,25 @@ using System.Text;
 
 namespace WeightSwarm.Cli.Service;
 
-/// <summary>The systemd unit: the one that packages ship, with the place of the program put in.</summary>
+/// <summary>The systemd unit that packages ship, with the program's path substituted.</summary>
 internal static class ServiceUnit
 {
     public const string Name = "weightswarm.service";
 
-    /// <summary>Where `service install` writes it: the administrator's folder wins over that of packages.</summary>
+    /// <summary>Where <c>service install</c> writes the unit. It takes precedence over a packaged one.</summary>
     public const string Path = "/etc/systemd/system/" + Name;
 
-    /// <summary>Where a package puts it.</summary>
+    /// <summary>Where a package installs the unit.</summary>
     public const string PackagedPath = "/usr/lib/systemd/system/" + Name;
 
-    /// <summary>Where the service keeps its state; also root's default, so that root's commands find it.</summary>
+    /// <summary>
+    /// The service's state folder. It is also root's default, so that root's commands find the service.
+    /// </summary>
     public const string StateFolder = Node.State.Store.StateFolder.OfSystem;
 
     private const string PackagedProgram = "/usr/bin/weightswarm";
 
-    /// <summary>The unit that starts the program at an absolute path.</summary>
+    /// <summary>Returns the unit for a program at an absolute path.</summary>
     public static string Render(string program) => Template().Replace(
         $"={PackagedProgram} ", $"={UnitText.Quote(program)} ", StringComparison.Ordinal);
 
