@@ -3,27 +3,28 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>What a core is made of.</summary>
-/// <param name="Network">Which network.</param>
+/// <summary>The dependencies of a core.</summary>
+/// <param name="Network">The network id.</param>
 /// <param name="Signer">The node's key.</param>
-/// <param name="Verifier">Checks everybody's signatures.</param>
-/// <param name="Sequence">Numbers of the node's own records.</param>
-/// <param name="Seed">Of all choices that need not be secret.</param>
-/// <param name="Secret">32 bytes that nobody else knows, new for each run: the salts of reconciliation come from
-/// it.</param>
+/// <param name="Verifier">Verifies the signatures of all records.</param>
+/// <param name="Sequence">Source of sequence numbers for the node's own records.</param>
+/// <param name="Seed">Seed for all random choices that need not be secret.</param>
+/// <param name="Secret">32 secret bytes, new for each run, from which the reconciliation salts are derived.</param>
 public sealed record CoreParts(
     NetworkId Network, ISigner Signer, ISignatureVerifier Verifier, ISequence Sequence, ulong Seed,
     ReadOnlyMemory<byte> Secret)
 {
-    /// <summary>What other cores in this process have read and checked; null where there are none.</summary>
+    /// <summary>
+    /// Records already parsed and verified by other cores in this process, or null if there are none.
+    /// </summary>
     public IKnownRecords? Known { get; init; }
 
     /// <summary>
-    /// All peers run in this process and are trusted, as in a simulation: reconciliation takes its fingerprints from
-    /// sums, which an enemy could forge. Either all of them do or none.
+    /// Whether all peers are trusted and run in this process, as in a simulation. Reconciliation then uses sums as
+    /// fingerprints, which an attacker could forge. Must be the same on all peers.
     /// </summary>
     public bool TrustsPeers { get; init; }
 
-    /// <summary>From which size on the network is parted; the same for all its nodes.</summary>
+    /// <summary>The size at which the network becomes sharded. Must be the same on all nodes.</summary>
     public BucketRules Buckets { get; init; } = BucketRules.Default;
 }

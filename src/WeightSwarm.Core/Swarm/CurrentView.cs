@@ -5,14 +5,15 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>The view of now. It is made when somebody looks, not with every record: the planner looks each
-/// minute.</summary>
+/// <summary>
+/// Builds the current view on demand rather than for every record, since the planner reads it once a minute.
+/// </summary>
 internal sealed class CurrentView(SwarmViewBuilder views, LivenessState liveness, Watch watch)
 {
     private SwarmView? _view;
     private long _liveness = -1;
 
-    /// <summary>The view; to be asked for only once the charter is known.</summary>
+    /// <summary>Returns the view. The charter must be known.</summary>
     public SwarmView Get()
     {
         if (_view?.Version == views.Version && _liveness == liveness.Version) return _view;
@@ -20,7 +21,7 @@ internal sealed class CurrentView(SwarmViewBuilder views, LivenessState liveness
         return _view = views.Build(AbsentSinceMs, liveness.Doubted)!;
     }
 
-    /// <summary>Since when (monotonic) a node is absent, or null while it is present.</summary>
+    /// <summary>Returns when (monotonic) a node became absent, or null if it is present.</summary>
     public long? AbsentSinceMs(NodeId node) =>
         liveness.Doubted.Contains(node) ? liveness.AbsentSinceMs(node, watch.MonitorsOf(node)) : null;
 }

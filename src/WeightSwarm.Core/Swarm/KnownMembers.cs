@@ -6,7 +6,7 @@ using WeightSwarm.Core.Gossip;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>Answers what gossip asks about the nodes of the network, from their records.</summary>
+/// <summary>Provides gossip with membership information from the node records.</summary>
 internal sealed class KnownMembers(NodeId self, Members members, Watch watch, CoreTime time) : IMembers
 {
     public IReadOnlyList<NodeId> OwnMonitors => watch.MonitorsOf(self);

@@ -13,8 +13,8 @@ using WeightSwarm.Core.Replication.Holdings;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// In a network of more nodes than <see cref="BucketRules.Above"/> a node hears only of the models of some buckets:
-/// those that it has to do with, and one that is its duty. The network is then parted. Below that none of this shows.
+/// Manages bucket subscriptions. A network with more than <see cref="BucketRules.Above"/> nodes is sharded: each node
+/// follows only the buckets of the models relevant to it, plus one assigned bucket. Smaller networks are unaffected.
 /// </summary>
 internal sealed class ModelBuckets(
     NodeId self, Subscriptions subscriptions, RecordSet records, SwarmViewBuilder views, ViewUpdater updater,
@@ -24,44 +24,45 @@ internal sealed class ModelBuckets(
     private IReadOnlyList<int> _relieved = [];
     private long _reliefMs;
 
-    /// <summary>When (monotonic) there is something to do; <see cref="long.MaxValue"/> for never.</summary>
+    /// <summary>Time (monotonic) of the next update, or <see cref="long.MaxValue"/> for never.</summary>
     public long NextDueMs { get; private set; } = long.MaxValue;
 
-    /// <summary>The buckets that this node subscribes to, ascending; null: to all.</summary>
+    /// <summary>The buckets that this node subscribes to, ascending, or null for all.</summary>
     public IReadOnlyCollection<int>? Own => subscriptions.IsParted ? [.. subscriptions.Own] : null;
 
     private Pace Pace => records.Pace;
 
-    /// <summary>The bucket of a model in this network.</summary>
+    /// <summary>Returns a model's bucket in this network.</summary>
     public int Of(Hash256 model) => Bucket.Of(model, subscriptions.Rules.Bits);
 
-    /// <summary>The models that this node is to keep, whoever else has them.</summary>
+    /// <summary>Sets the models that this node must keep regardless of other replicas.</summary>
     public void Want(ImmutableSortedSet<Hash256> models) => _wanted = models;
 
-    /// <summary>The node may have to do with other models than before: it subscribes to their buckets at the next
-    /// tick.</summary>
+    /// <summary>
+    /// Schedules a subscription update for the next tick if an input may have changed the relevant models.
+    /// </summary>
     public void Note(CoreInput input, Instant now)
     {
         if (subscriptions.IsParted && input is CoreInput.SlicesHeld or CoreInput.TrashHeld or CoreInput.ModelsWanted)
             NextDueMs = now.MonotonicMs;
     }
 
-    /// <summary>Why this node cannot tell how a model does, in words; null when it can.</summary>
+    /// <summary>Explains why this node does not know a model's health, or returns null if it does.</summary>
     public string? WhyNotWatched(Hash256 model)
     {
         var bucket = Of(model);
         if (subscriptions.IsWatched(bucket)) return null;
         if (subscriptions.Has(bucket))
-            return "this node has just begun to hear of it, and does not know yet who holds it";
+            return "this node has only just started to track this model and does not know yet who holds it";
         var others = views.Members.Nodes.Values.Count(n => n.Buckets.Count == 0 || n.Buckets.Contains((uint)bucket));
-        return "others watch it: the network has more nodes than all can hear of, and this model is in bucket " +
-            $"{bucket}, of which {Plural.Format(others, "node hears", "nodes hear")}";
+        return $"tracked by other nodes: the network is too large for every node to track every model, and this " +
+            $"model is in bucket {bucket}, which {Plural.Format(others, "node tracks", "nodes track")}";
     }
 
-    /// <summary>Subscribes to what there is a reason for, and looks for others who do.</summary>
+    /// <summary>Subscribes to the buckets that are needed and connects to their other subscribers.</summary>
     public void Update(Instant now)
     {
-        // Whoever makes thousands of keys in a few networks must not part the network.
+        // Creating thousands of keys in a few subnets must not be enough to shard the network.
         var members = views.Members.Nodes.Count - views.Members.Census.Over;
         if (subscriptions.MustPart(members, views.Members.OfSomeBuckets)) Part(now);
         else if (subscriptions.MustJoin(members)) Join(now);
@@ -76,12 +77,14 @@ internal sealed class ModelBuckets(
             ? now.MonotonicMs + Pace.ReconcileMs / (lacksLinks ? 50 : 10) : long.MaxValue;
     }
 
-    /// <summary>What the node holds comes before what it would like to have, and that before what others
-    /// need.</summary>
+    /// <summary>
+    /// Returns buckets by priority: those of held models, of wanted models, then those short of candidates.
+    /// </summary>
     private IEnumerable<int> Wanted() => replication.Concerns.Concat(_wanted).Select(Of).Concat(_relieved);
 
-    /// <summary>Looks where takers are missing, once the others have had the time to say what they subscribe
-    /// to.</summary>
+    /// <summary>
+    /// Finds buckets that lack candidates, once other nodes have had time to publish their subscriptions.
+    /// </summary>
     private void Relieve(Instant now)
     {
         if (!subscriptions.IsParted || trust.IsQuiet(now) || now.MonotonicMs - _reliefMs < Pace.ReconcileMs) return;

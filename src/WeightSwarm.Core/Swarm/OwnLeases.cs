@@ -7,8 +7,8 @@ using WeightSwarm.Core.Replication.Holdings;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// What keeps this node's own node record and holdings: as long as they say what is so, none is written anew for its
-/// lease, but all are listed in one renewal (more than 1,024 of them in several).
+/// Renews the leases of this node's node record and holdings. Unchanged records are not rewritten, but listed in one
+/// renewal, or in several if there are more than 1,024.
 /// </summary>
 internal sealed class OwnLeases(
     NodeId self, RecordSet records, Publisher publisher, OwnNode node, ReplicationState replication,
@@ -17,7 +17,9 @@ internal sealed class OwnLeases(
     private long _renewedMs = long.MinValue;
     private bool _renewsAgain;
 
-    /// <summary>When (monotonic) the oldest of this node's leases is so old that all are renewed.</summary>
+    /// <summary>
+    /// Returns the time (monotonic) at which the oldest lease, and with it all others, is due for renewal.
+    /// </summary>
     public long NextDueMs()
     {
         if (_renewsAgain) return long.MinValue;
@@ -25,17 +27,17 @@ internal sealed class OwnLeases(
         return oldestMs == long.MaxValue ? oldestMs : Math.Max(_renewedMs, oldestMs) + records.Pace.LeaseRenewMs;
     }
 
-    /// <summary>Renews at the next tick, if others may have renewals of this node.</summary>
+    /// <summary>Schedules a renewal for the next tick if other nodes may hold renewals from this node.</summary>
     public void PublishAgain() =>
         _renewsAgain |= Enumerable.Range(0, Renewals.MaxPages).Any(page => Find(page) is not null);
 
-    /// <summary>Renews if that is due.</summary>
+    /// <summary>Renews the leases if they are due.</summary>
     public void Update(Instant now)
     {
         if (now.MonotonicMs < NextDueMs()) return;
         if (clones.IsCloned(now))
         {
-            // Two that share a key would take each other's renewals away, and with them what only those keep.
+            // Clones would overwrite each other's renewals, expiring the records that depend on them.
             _renewsAgain = false;
             node.PublishAgain();
             replication.PublishAgain();
@@ -43,7 +45,7 @@ internal sealed class OwnLeases(
         }
         (_renewedMs, _renewsAgain) = (now.MonotonicMs, false);
         List<Record> standing = [];
-        // Only what this run has said: it vouches for nothing else, unless it has yet to speak.
+        // Renew only records published by this run, or earlier ones that it has not replaced yet.
         if (node.Standing() is { } own) standing.Add(own);
         standing.AddRange(replication.Standing(
             Renewals.MaxPages * Renewals.MaxListed - standing.Count, trust.TakesUp(now)));
@@ -55,7 +57,7 @@ internal sealed class OwnLeases(
         var pages = standing.Select(r => r.Id.Prefix).Chunk(Renewals.MaxListed).ToList();
         for (var page = 0; page < Renewals.MaxPages; page++)
             if (page < pages.Count) Publish(page, pages[page]);
-            // What an earlier renewal lists and this one does not is to end.
+            // Clear the page, so that records which are no longer listed expire.
             else if (Find(page) is { } old && !Renewals.Listed(old).IsEmpty)
                 Publish(page, []);
     }

@@ -10,24 +10,26 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>What this node says of itself in its node record.</summary>
+/// <summary>Builds and publishes this node's node record.</summary>
 internal sealed class OwnNode(
     RecordSet records, Publisher publisher, Reachability reachability, Subscriptions subscriptions, CloneWatch clones)
 {
     private SelfDescription? _self;
     private long _freeBytes, _donatedBytes;
-    // What it would say now; null when that has to be written anew. Then what went into it.
+    // The cached record body, or null if it must be rebuilt, followed by the inputs it was built from.
     private V1.Node? _body;
     private (Way IPv4, Way IPv6) _ways;
     private bool _isPrivate;
-    // What it has said last; null when it is to speak again.
+    // The last published body, or null if it must be republished.
     private V1.Node? _published;
     private Hash256 _publishedId;
     private long _publishedMs = long.MinValue;
     private bool _refutes;
     private long _latestStartMs = long.MaxValue;
 
-    /// <summary>When (monotonic) it last spoke; <see cref="long.MaxValue"/> when it is to speak again anyway.</summary>
+    /// <summary>
+    /// Time (monotonic) of the last publication, or <see cref="long.MaxValue"/> if one is pending anyway.
+    /// </summary>
     public long PublishedMs => _published is null ? long.MaxValue : _publishedMs;
 
     public void Describe(SelfDescription self) => (_self, _body) = (self, null);
@@ -38,16 +40,16 @@ internal sealed class OwnNode(
     /// <summary>Keeps a start time that was read from a wrong clock from staying in the future.</summary>
     public void OnClockSet(Instant now) => (_latestStartMs, _body) = (now.UnixMs, null);
 
-    /// <summary>It subscribes to other buckets than before.</summary>
+    /// <summary>Invalidates the record after a change of subscriptions.</summary>
     public void BucketsChanged() => _body = null;
 
-    /// <summary>Somebody takes it for silent: a newer word of its own is proof to everybody that it is not.</summary>
+    /// <summary>Refutes a report that this node is down. A newer record proves to all nodes that it is alive.</summary>
     public void Refute() => _refutes = true;
 
-    /// <summary>It says the same once more.</summary>
+    /// <summary>Republishes the record even if it is unchanged.</summary>
     public void PublishAgain() => _published = null;
 
-    /// <summary>Publishes the node record if there is anything new to say.</summary>
+    /// <summary>Publishes the node record if it has changed.</summary>
     public void Update(Instant now)
     {
         if (_self is null) return;
@@ -59,7 +61,7 @@ internal sealed class OwnNode(
         _publishedId = publisher.Publish(RecordKind.Node, [], body, records.Pace.LeaseTtlMs).Id;
     }
 
-    /// <summary>When (monotonic) the node record is to be published next.</summary>
+    /// <summary>Returns the time (monotonic) at which the node record is next due.</summary>
     public long NextDueMs()
     {
         if (_self is null) return long.MaxValue;
@@ -69,8 +71,8 @@ internal sealed class OwnNode(
     }
 
     /// <summary>
-    /// The node record, if this run stands by it: what it said itself or, until it has spoken, what an earlier run did.
-    /// Null for none; then it speaks again.
+    /// Returns the node record if this run published it or, before this run has a description, an earlier run did.
+    /// Otherwise returns null and schedules a republication.
     /// </summary>
     public Record? Standing()
     {
@@ -92,7 +94,7 @@ internal sealed class OwnNode(
     {
         var node = new V1.Node
         {
-            // It changes only when the owner types another size, and is shown to people.
+            // Not quantised: it changes only when the owner sets another size, and is shown to users.
             DonatedBytes = (ulong)Math.Max(0, _donatedBytes),
             FreeBytes = (ulong)Quantity.Quantise(_freeBytes),
             Operator = self.Operator,
@@ -107,14 +109,14 @@ internal sealed class OwnNode(
         if (subscriptions.IsParted) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));
         node.Declines.AddRange(self.Declines.Select(DeclineBodies.Decline));
         node.Endpoints.AddRange(self.Endpoints.Select(Endpoint).OfType<V1.Endpoint>());
-        // Not everybody has IPv6, and a monitor is one whom everybody can dial.
+        // A monitor must be dialable by every node, and not every node has IPv6.
         if (HasIPv4(self))
             foreach (var endpoint in node.Endpoints.Where(e => e.Ip.Length == 16))
                 (endpoint.GossipPort, endpoint.Ipv6GossipPort) = (0, endpoint.GossipPort);
         return node;
     }
 
-    /// <summary>Taken for given until peers have seen it, and over IPv6 alone.</summary>
+    /// <summary>Assumes IPv4 connectivity unless peers have seen this node over IPv6 only.</summary>
     private bool HasIPv4(SelfDescription self) =>
         self.Endpoints.Any(e => e.Ip.AddressFamily == AddressFamily.InterNetwork) &&
         (reachability.IPv4.Seen is not null || reachability.IPv6.Seen is null);
@@ -122,12 +124,12 @@ internal sealed class OwnNode(
     private V1.Endpoint? Endpoint((IPAddress Ip, int GossipPort, int TorrentPort) own)
     {
         var way = reachability.Of(own.Ip);
-        // A node that listens on every address learns from its peers which one is seen.
+        // A node that listens on all addresses learns its visible address from its peers.
         var seen = own.Ip.Equals(IPAddress.Any) || own.Ip.Equals(IPAddress.IPv6Any) ? way.Seen : own.Ip;
         return seen is null ? null : new V1.Endpoint
         {
             Ip = ByteString.CopyFrom(seen.GetAddressBytes()),
-            // A node that nobody can dial is no monitor, and is dialled by nobody.
+            // Port 0 tells other nodes not to dial a node behind NAT or choose it as a monitor.
             GossipPort = way.IsHidden ? 0 : (uint)own.GossipPort,
             TorrentPort = (uint)own.TorrentPort,
         };

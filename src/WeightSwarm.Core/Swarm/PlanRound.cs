@@ -9,8 +9,8 @@ using WeightSwarm.Core.Replication.Planning;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// When this node plans what to fetch, and what to give up. A plan follows from the view, the node's own situation and
-/// the time: as long as these are as they were, it stands, and is not made again.
+/// Decides when to run the planner and the release logic. A plan depends only on the view, the local situation and the
+/// time, so it is not recomputed until one of them could change it.
 /// </summary>
 internal sealed class PlanRound(SwarmParts parts)
 {
@@ -18,28 +18,30 @@ internal sealed class PlanRound(SwarmParts parts)
     private int _seen;
     private long? _seenMs;
 
-    // What the newest plan was made from.
+    // The inputs of the latest plan.
     private bool _ownChanged = true, _wasQuiet, _wasSick;
     private long _version = -1, _plannedLiveness = -1, _standsUntilMs = long.MinValue;
     private long _livenessSeen = -1;
 
-    /// <summary>Somebody was heard again, or is missed, since the last tick.</summary>
+    /// <summary>Whether any node's liveness has changed since the last tick.</summary>
     public bool IsLivenessNew => _livenessSeen != parts.Liveness.Version;
 
     private Pace Pace => parts.Records.Pace;
 
-    /// <summary>What the node itself holds, fetches and has room for comes with inputs that are not gossip.</summary>
+    /// <summary>
+    /// Marks the local situation as changed by any input that can affect holdings, fetches or free space.
+    /// </summary>
     public void Note(CoreInput input) => _ownChanged |= input is not (CoreInput.Tick
         or CoreInput.FrameArrived or CoreInput.SessionOpened or CoreInput.SessionClosed or CoreInput.DialFailed
         or CoreInput.Bootstrap or CoreInput.Remembered or CoreInput.Found or CoreInput.Knocked
         or CoreInput.BroadcastDue or CoreInput.AuditEnded or CoreInput.AuditsRemembered or CoreInput.ModelsWanted
         or CoreInput.TimedEnded or CoreInput.ProgressEnded or CoreInput.OriginSeen);
 
-    /// <summary>Plans if that is due and may give another plan than the last one; moves releases on.</summary>
+    /// <summary>Runs the planner if a pass is due and could give a different plan, and advances releases.</summary>
     /// <returns>Whether there is a new plan.</returns>
     public bool Update(Instant now)
     {
-        // Who is silent depends on whom this node watches.
+        // Liveness verdicts depend on which nodes this node monitors.
         parts.Watch.NoteMembership();
         _livenessSeen = parts.Liveness.Version;
         var isDue = parts.Replication.IsPlanDue(now) && MayDiffer(now);
@@ -48,11 +50,11 @@ internal sealed class PlanRound(SwarmParts parts)
         return isDue;
     }
 
-    /// <summary>When (monotonic) the next plan is due.</summary>
+    /// <summary>Returns the time (monotonic) at which the next pass is due.</summary>
     public long NextDueMs(Instant now) =>
         Math.Max(parts.Replication.PlanDueMs, MayDiffer(now) ? long.MinValue : _standsUntilMs);
 
-    /// <summary>What this node knows of itself when it releases.</summary>
+    /// <summary>Returns the local conditions that affect releases.</summary>
     public ReleaseCircumstances Circumstances(Instant now)
     {
         var clock = parts.Trust.WhyClockSuspect(now);
@@ -60,11 +62,11 @@ internal sealed class PlanRound(SwarmParts parts)
         var reached = monitors.Count(parts.Gossip.HasSessionWith);
         var health = parts.Replication.Health;
         return new ReleaseCircumstances(
-            Forbidden: parts.Trust.TakesUp(now) ? "just started: first looks who is there"
-                : parts.Replication.StormBreakerOpen ? "the storm breaker is open"
-                : health >= LocalHealth.Sick ? $"local health is {health} of 8"
-                : parts.Clones.IsCloned(now) ? "another node runs with this node's key"
-                : clock is not null ? $"releases nothing: {clock}"
+            Forbidden: parts.Trust.TakesUp(now) ? "just started: still discovering peers"
+                : parts.Replication.StormBreakerOpen ? "the circuit breaker for mass outages is open"
+                : health >= LocalHealth.Sick ? $"this node is degraded (local health score {health} of 8)"
+                : parts.Clones.IsCloned(now) ? "another node is using this node's key"
+                : clock is not null ? $"releases are suspended: {clock}"
                 : null,
             ClockSuspect: clock is not null,
             MonitorsCut: 2 * reached < monitors.Count,
@@ -81,7 +83,8 @@ internal sealed class PlanRound(SwarmParts parts)
     {
         MindStorms(view, now);
         parts.Replication.IsCloned = parts.Clones.IsCloned(now);
-        // What earlier runs held may lie in any folder: until all of it is found, it would be fetched a second time.
+        // Stay quiet until startup recovery has searched every folder, or slices already on disk would be fetched
+        // again.
         (_ownChanged, _wasQuiet, _wasSick) = (false, parts.Trust.TakesUp(now), parts.Trust.IsSick(now));
         (_version, _plannedLiveness) = (view.Version, _livenessSeen);
         parts.Replication.DoPlan(view, _wasQuiet, now);
@@ -90,10 +93,10 @@ internal sealed class PlanRound(SwarmParts parts)
 
     private void MindStorms(SwarmView view, Instant now)
     {
-        // The first reading counts for a week: it must not be that of a node which has yet to hear of the others.
+        // The first reading seeds the average, so wait until this node has discovered the others.
         if (parts.Trust.IsQuiet(now)) return;
         _breaker ??= new StormBreaker(view.Policy.Pace);
-        // While nothing was planned anew, the reading before this one stood.
+        // The previous reading applied for as long as passes were skipped.
         if (_seenMs is { } at && now.MonotonicMs - at > Pace.PlanMs)
             _breaker.Observe(_seen, 0, 0, now.Plus(-Pace.PlanMs));
         var (reached, watched) = parts.Watch.Reach(now, Pace);

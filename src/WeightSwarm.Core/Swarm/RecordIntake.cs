@@ -7,15 +7,14 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>What a record that the set has accepted means for each part of this node.</summary>
+/// <summary>Applies accepted records to the components of this node.</summary>
 internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
 {
-    // Stored entries of curators, on a node whose charter a 0.1 daemon dropped when its lease ended.
+    // Stored curator entries on a node whose charter was dropped by a 0.1 daemon when its lease expired.
     private readonly List<Record> _awaitingCharter = [];
 
-    /// <summary>A peer brought a new record.</summary>
-    /// <returns>Whether this node must publish all of its own records again: it found that the network knows newer ones
-    /// of it than it does itself.</returns>
+    /// <summary>Applies a new record from a peer.</summary>
+    /// <returns>Whether this node must republish all its records, because the network has newer ones from it.</returns>
     public bool Take(NewRecord news, Instant now)
     {
         var record = news.Record;
@@ -28,19 +27,19 @@ internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
             parts.Gossip.CharterChanged(now);
         }
         if (record.Author != parts.Self) return false;
-        // It is ours and we did not make it: number above it, and speak again; but to a clone that would be the
-        // beginning of an endless quarrel.
+        // This run did not create the record: advance the sequence past it and republish. Do not republish against a
+        // known clone, since the two would overwrite each other endlessly.
         parts.Publisher.JumpAbove(record);
         var knewOfClone = parts.Clones.IsCloned(now);
         parts.Clones.Came(record, now);
         return !knewOfClone;
     }
 
-    /// <summary>Takes in what an earlier run had kept.</summary>
+    /// <summary>Loads the records stored by an earlier run.</summary>
     public void Restore(IReadOnlyList<ReadOnlyMemory<byte>> envelopes, Instant now)
     {
-        // The charter first: it says who may have written the rest; then what keeps others. Of a crowd those known
-        // longest.
+        // Load the charter first, since it authorises the rest, then the renewals that keep other records alive. Within
+        // a kind, the longest-known authors come first.
         var records = envelopes.Select(e => EnvelopeCodec.Read(e, parts.Records.Network)).OfType<Record>();
         foreach (var record in records.OrderBy(r => r.Kind != RecordKind.Charter)
             .ThenBy(r => r.Kind != RecordKind.Renewal)
@@ -61,7 +60,8 @@ internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
             case Acceptance.NotAuthorised when parts.Records.Charter is null:
                 _awaitingCharter.Add(record);
                 break;
-            // Nothing else deletes what expired during downtime, and a future-dated statement would come true one day.
+            // Nothing else deletes records that expired during downtime, and a future-dated one would take effect
+            // later.
             case Acceptance.Expired:
             case Acceptance.Future when record.Author == parts.Self:
                 parts.Outbox.Add(new CoreOutput.Forget(record));
@@ -80,7 +80,7 @@ internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
         if (record.Author == parts.Self) Recall(record);
     }
 
-    /// <summary>A renewal is its author's word: what its node record says is so still.</summary>
+    /// <summary>Treats a renewal that lists its author's node record as a fresh copy of that record.</summary>
     private void TakeRenewal(Record renewal, IPAddress? source, Instant now)
     {
         if (parts.Records.Find(RecordKey.Of(renewal.Author, RecordKind.Node, [])) is not { } node) return;
@@ -89,7 +89,7 @@ internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
         parts.Gossip.Addresses.Learn(node, source, now);
     }
 
-    /// <summary>A record of this node from an earlier run: what it said then must be kept up or taken back.</summary>
+    /// <summary>Handles this node's record from an earlier run, which must be either maintained or retracted.</summary>
     private void Recall(Record record)
     {
         if (record.Kind == RecordKind.Claim && !RecordBodies.Claim(record).Cancelled)
@@ -106,11 +106,11 @@ internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
     private void Observe(Record record, long castMs, Instant now)
     {
         var body = RecordBodies.Observation(record);
-        // The observer's own clock measured how long ago: only the difference counts here.
+        // Both times come from the observer's clock, so only their difference is used.
         var agoMs = record.IssuedMs - (long)Math.Min(body.SinceMs, (ulong)record.IssuedMs);
         var subject = new NodeId(RecordBodies.ModelOf(record));
         if (subject == parts.Self && body.Down) parts.Node.Refute();
-        // Its clock may be behind ours or the subject's; until it takes its word back it stands by it.
+        // The observer's clock may be behind ours or the subject's. Its report holds until it retracts it.
         var standsMs = Math.Min(now.MonotonicMs, castMs + parts.Records.ClockSkewMs);
         if (IsRefuted(record, subject))
             standsMs = Math.Min(standsMs, parts.Liveness.LastHeardMs(subject) ?? standsMs);
@@ -118,8 +118,8 @@ internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
     }
 
     /// <summary>
-    /// The subject's denial of what an observer says may overtake it on the way here. Further apart than half a probe
-    /// period they were not under way together: then it is a clock that is wrong, and who is silent stays so.
+    /// Whether the subject's refutation overtook an observation in transit. If they are more than half a probe period
+    /// apart, a clock is wrong instead, and the observation stands.
     /// </summary>
     private bool IsRefuted(Record observation, NodeId subject) =>
         parts.Records.Find(RecordKey.Of(subject, RecordKind.Node, [])) is { } node &&

@@ -6,20 +6,24 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>Whether this node may believe what it sees: it may have just started, or slept, or be too slow.</summary>
+/// <summary>
+/// Decides whether this node can trust its own view. It cannot just after a start or a sleep, or when degraded.
+/// </summary>
 internal sealed class SelfTrust(RecordSet records, ClockWatch clocks, Watch watch, Instant start)
 {
     private readonly LocalHealth _health = new();
 
-    /// <summary>What earlier runs held has all been found again, or given up.</summary>
+    /// <summary>
+    /// Whether startup recovery has finished: every replica from earlier runs was found or abandoned.
+    /// </summary>
     public bool HasTakenUp { get; set; }
 
-    /// <summary>It hears too few: whatever it hears next may change that.</summary>
+    /// <summary>Whether too few peers are heard. Any incoming frame may change this.</summary>
     public bool IsDeaf => _health.IsDeaf;
 
     /// <summary>
-    /// Until when (monotonic) this node judges nobody: for a while after its start, and after its wall clock went on
-    /// without it, as it does when a machine sleeps.
+    /// End (monotonic) of the quiet period, during which this node reports no peer as down. One follows the start and
+    /// each jump of the wall clock, as after a sleep.
     /// </summary>
     public long QuietUntilMs =>
         Math.Max(start.MonotonicMs, clocks.JumpedMs ?? start.MonotonicMs) + Pace.StartupQuietMs;
@@ -28,34 +32,38 @@ internal sealed class SelfTrust(RecordSet records, ClockWatch clocks, Watch watc
 
     public bool IsQuiet(Instant now) => now.MonotonicMs < QuietUntilMs;
 
-    /// <summary>What earlier runs held is still being looked for: of that nothing is taken back yet.</summary>
+    /// <summary>
+    /// Whether startup recovery or the quiet period is still running. Earlier holdings are not retracted yet.
+    /// </summary>
     public bool TakesUp(Instant now) => !HasTakenUp || IsQuiet(now);
 
-    /// <summary>Local health, 0 (well) to 8.</summary>
+    /// <summary>Returns the local health score, from 0 (healthy) to 8.</summary>
     public int HealthAt(Instant now) => _health.At(now, Pace);
 
     public bool IsSick(Instant now) => HealthAt(now) >= LocalHealth.Sick;
 
-    /// <summary>Why this node doubts itself, in words; null while it does not.</summary>
+    /// <summary>Explains why this node is degraded, or returns null if it is not.</summary>
     public string? WhySick(Instant now) => !IsSick(now) ? null
-        : $"local health is {HealthAt(now)} of 8, for {_health.Reason}: " +
-            "it accuses nobody, takes nothing and gives nothing up";
+        : $"local health score is {HealthAt(now)} of 8 ({_health.Reason}): this node reports no peer as offline, " +
+            $"accepts no new parts and releases none";
 
-    /// <summary>Why the wall clock is suspect, in words; null while it is not.</summary>
+    /// <summary>Explains why the wall clock is suspect, or returns null if it is not.</summary>
     public string? WhyClockSuspect(Instant now) => clocks.WhySuspect(now, Pace);
 
-    /// <summary>The loop that drives this node was so late.</summary>
+    /// <summary>Records that the node's event loop ran late.</summary>
     public void Lagged(long byMs, Instant now) => _health.Lagged(byMs, now, Pace);
 
-    /// <summary>Counts how many it hears of those that it ought to hear.</summary>
+    /// <summary>Updates local health from the share of monitored nodes that are heard.</summary>
     public void Listen(Instant now)
     {
         var (reached, watched) = watch.Reach(now, Pace);
         _health.Heard(reached, watched, now, Pace);
     }
 
-    /// <summary>When (monotonic) its health changes next by itself; now when its patience with others does not fit its
-    /// health.</summary>
+    /// <summary>
+    /// Returns when (monotonic) the health score next changes by itself, or now if the liveness timeouts do not reflect
+    /// the current score yet.
+    /// </summary>
     public long NextDueMs(Instant now) =>
         watch.Health == HealthAt(now) ? _health.NextDueMs(now, Pace) : now.MonotonicMs;
 }

@@ -15,10 +15,10 @@ using WeightSwarm.Core.Replication.Planning;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>
-/// One node, without I/O: a frame becomes a gossip input, the records that it brings build the view, the view becomes a
-/// plan, the plan becomes fetches, and what they end in becomes records again. The daemon and the simulator drive the
-/// same object: one thread calls <see cref="Handle"/>, carries out what it answers and reports back with new inputs.
-/// This class only says which part of the node an input, or a tick, is for.
+/// One node's logic, without I/O. Frames carry records, records build the view, the view yields a plan, the plan starts
+/// fetches, and their results become records again. The daemon and the simulator drive it in the same way: one thread
+/// calls <see cref="Handle"/>, performs the returned outputs and reports the results as new inputs. This class only
+/// routes inputs and ticks to the components.
 /// </summary>
 public sealed class SwarmCore
 {
@@ -29,7 +29,7 @@ public sealed class SwarmCore
     private readonly AuditRound _audits;
     private readonly WakeTimes _wake;
 
-    /// <summary>A core that has heard nothing yet.</summary>
+    /// <summary>Creates a core without any records.</summary>
     public SwarmCore(CoreParts parts, Instant now)
     {
         _parts = new SwarmParts(parts, now);
@@ -40,7 +40,7 @@ public sealed class SwarmCore
         _wake = new WakeTimes(_parts, _plan, _audits);
     }
 
-    /// <summary>Handles one input and answers what is to be done, in order.</summary>
+    /// <summary>Handles one input and returns the outputs to perform, in order.</summary>
     public IReadOnlyList<CoreOutput> Handle(CoreInput input, Instant now)
     {
         _parts.Time.Now = now;
@@ -127,7 +127,7 @@ public sealed class SwarmCore
         _audits.Update(planned, now);
     }
 
-    /// <summary>Looks who has fallen silent, as patiently as this node's own health asks for.</summary>
+    /// <summary>Detects unresponsive peers, with timeouts scaled by the local health score.</summary>
     private void Watch(Instant now)
     {
         _parts.Trust.Listen(now);
@@ -164,130 +164,135 @@ public sealed class SwarmCore
         _parts.Gossip.Admission.Remember(run.Bans, run.Scores, now);
     }
 
-    // What follows is for the driver and for people to read; nothing of it changes the core.
+    // The remaining members are read-only queries for the driver and for display.
 
-    /// <summary>The node.</summary>
+    /// <summary>This node's id.</summary>
     public NodeId Self => _parts.Self;
-    /// <summary>The network.</summary>
+    /// <summary>The network id.</summary>
     public NetworkId Network => _parts.Records.Network;
     /// <summary>The time of the input being handled.</summary>
     public Instant Now => _parts.Time.Now;
-    /// <summary>The rules, or null until the charter is known.</summary>
+    /// <summary>The charter, or null until it is known.</summary>
     public Charter? Charter => _parts.Records.Charter;
-    /// <summary>The newest view, or null until the charter is known.</summary>
+    /// <summary>The current view, or null until the charter is known.</summary>
     public SwarmView? View => Charter is null ? null : _parts.View.Get();
-    /// <summary>The newest plan.</summary>
+    /// <summary>The latest plan.</summary>
     public Plan Plan => _parts.Replication.Plan;
 
     /// <summary>
-    /// When (monotonic) this core wants its next <see cref="CoreInput.Tick"/>; until then a tick would do nothing.
-    /// A driver that cannot know reads it after every input and ticks at the first of its moments, one every
-    /// <see cref="Pace.TickMs"/>, that is not earlier. One that ticks always loses only time. That the wall clock is
-    /// set no core can foresee: it notices with the next input, at the latest with the next probe.
+    /// Time (monotonic) at which the core needs its next <see cref="CoreInput.Tick"/>; an earlier tick would do
+    /// nothing. A driver reads it after every input and ticks at the first multiple of <see cref="Pace.TickMs"/> that
+    /// is not earlier. Ticking more often only costs time. A change of the wall clock cannot be foreseen: the core
+    /// detects it at the next input, and at the next probe at the latest.
     /// </summary>
     public long NextWakeMs => _wake.NextMs;
 
     /// <summary>
-    /// When (monotonic) this core wants a <see cref="CoreInput.BroadcastDue"/>, at that very moment and not at the
-    /// next tick: news that waits at every hop is late. <see cref="long.MaxValue"/> for never. A tick does the same
-    /// work when it comes later.
+    /// Time (monotonic) at which the core needs a <see cref="CoreInput.BroadcastDue"/>, or <see cref="long.MaxValue"/>
+    /// for never. Deliver it on time rather than at the next tick, because the delay adds up at every hop. A later tick
+    /// does the same work.
     /// </summary>
     public long NextBroadcastMs => _parts.Gossip.NextBroadcastMs;
 
     /// <summary>
-    /// Whether a tick would do something now. What <see cref="NextWakeMs"/> was for may have been put off by frames
-    /// since, as a probe is by that of the peer; then <see cref="NextWakeMs"/> is later now. A driver need not ask.
+    /// Whether a tick would do anything now. Frames may have postponed the work behind <see cref="NextWakeMs"/>, as a
+    /// peer's probe postpones this node's, in which case <see cref="NextWakeMs"/> moves later. Calling this is
+    /// optional.
     /// </summary>
-    /// <param name="now">Not before the time of the last input.</param>
+    /// <param name="now">The current time, not earlier than that of the last input.</param>
     public bool IsDue(Instant now) => _wake.IsDue(now);
 
     /// <summary>The slices that this node holds.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Held => _parts.Replication.HeldSlices;
     /// <summary>The slices that this node is fetching.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Fetching => _parts.Replication.FetchingSlices;
-    /// <summary>What this node has given up and not deleted yet.</summary>
+    /// <summary>The slices that this node has released but not yet deleted.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Trashed => _parts.Replication.TrashedSlices;
-    /// <summary>How every release of this node stands.</summary>
+    /// <summary>The status of each of this node's releases.</summary>
     public ImmutableArray<ReleaseReport> Releases => _parts.Releases.Report(View, Now);
-    /// <summary>When this node's pending intent on a slice was announced, Unix milliseconds; 0 for none.</summary>
+    /// <summary>Returns the issue time of this node's pending intent for a slice in Unix milliseconds, or 0.</summary>
     public long ReleaseTicketMs(Hash256 model, int slice) => _parts.Releases.TicketOf(model, slice);
 
     /// <summary>Every live record.</summary>
     public IEnumerable<Record> Records => _parts.Records.Records;
-    /// <summary>The live record whose id begins with these eight bytes (big-endian), or null.</summary>
+    /// <summary>Returns the live record whose id starts with the given eight bytes (big-endian), or null.</summary>
     public Record? RecordOf(ulong shortId) => _parts.Records.FindShort(shortId);
     /// <summary>The owner's rules for models that this node must not store.</summary>
     public Declines Declines => _parts.Replication.Declines;
-    /// <summary>The live record in a register, or null.</summary>
+    /// <summary>Returns the live record in a register, or null.</summary>
     public Record? FindRecord(RecordKey key) => _parts.Records.Find(key);
-    /// <summary>Every live record of an author.</summary>
+    /// <summary>Returns all live records of an author.</summary>
     public IReadOnlyList<Record> ListRecords(NodeId author) => _parts.Records.ListByAuthor(author);
     /// <summary>The signed charter, or null until it is known.</summary>
     public Record? CharterRecord => FindRecord(RecordKey.Of(new NodeId(Network.Hash), RecordKind.Charter, []));
-    /// <summary>Every author's entry for a model, withdrawals included.</summary>
+    /// <summary>Returns every author's entry for a model, including withdrawals.</summary>
     public IReadOnlyList<CuratedEntry> GetEntries(Hash256 model) => [.. _parts.Views.GetEntries(model)];
-    /// <summary>The signed entry that catalogues or withdraws a model; null if there is none.</summary>
+    /// <summary>Returns the signed entry that catalogues or withdraws a model, or null.</summary>
     public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
         ? FindRecord(RecordKey.Of(entry.Author, RecordKind.Entry, model.ToArray())) : null;
-    /// <summary>The withdrawal of a model; null if the model is catalogued or was never withdrawn.</summary>
+    /// <summary>Returns a model's withdrawal, or null if it is catalogued or was never withdrawn.</summary>
     public Withdrawal? FindWithdrawal(Hash256 model) =>
         _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn
             ? new Withdrawal(withdrawn.Entry, withdrawn.Author.Hash == Network.Hash && !withdrawn.IsInherited) : null;
-    /// <summary>Every live proposal whose model is neither catalogued nor withdrawn since, the oldest first.</summary>
+    /// <summary>Live proposals whose model is not catalogued and has not been withdrawn since, oldest first.</summary>
     public IReadOnlyList<Proposal> Proposals =>
     [
         .. ProposalList.Of(Records, View).Where(
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
-    /// <summary>What each curator has added and may add.</summary>
+    /// <summary>Each curator's additions and remaining budget.</summary>
     public Curation Curation => _parts.Views.Curation;
     /// <summary>The node records by author.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _parts.Views.Members.Nodes;
-    /// <summary>The public key of a node of which a record is known, SubjectPublicKeyInfo (DER); else empty.</summary>
+    /// <summary>
+    /// Returns a node's public key as SubjectPublicKeyInfo (DER), or empty if no record of it is known.
+    /// </summary>
     public ImmutableArray<byte> KeyOf(NodeId node) =>
         _parts.Records.OfAuthor(node) is { } record ? [.. record.PublicKey] : [];
-    /// <summary>Since when (monotonic) a node is absent, or null while it is present.</summary>
+    /// <summary>Returns when (monotonic) a node became absent, or null if it is present.</summary>
     public long? AbsentSinceMs(NodeId node) => _parts.View.AbsentSinceMs(node);
 
-    /// <summary>Since when (monotonic) nothing has proved a node alive.</summary>
+    /// <summary>Returns the time (monotonic) since which there has been no evidence that a node is alive.</summary>
     public long UnheardSinceMs(NodeId node) => _parts.Liveness.UnheardSinceMs(node);
 
     /// <summary>Peers with an open stream.</summary>
     public IEnumerable<PeerSession> Peers => _parts.Gossip.Peers;
-    /// <summary>Streams that are open, greeted or not.</summary>
+    /// <summary>Number of open streams, including those still in the handshake.</summary>
     public int SessionCount => _parts.Gossip.SessionCount;
-    /// <summary>Peers have tried to dial this node, and none came through.</summary>
+    /// <summary>Whether this node is behind NAT: peers have tried to dial it and none succeeded.</summary>
     public bool IsHidden => _parts.Gossip.Reachability.IsHidden;
     /// <summary>This node's IPv4 address as peers see it, or null.</summary>
     public IPAddress? PublicIPv4 => _parts.Gossip.Reachability.IPv4.Seen;
-    /// <summary>Peers that are refused now.</summary>
+    /// <summary>Currently banned peers.</summary>
     public IEnumerable<Ban> Bans => _parts.Gossip.Admission.Bans(Now);
-    /// <summary>Peers with a score below zero, and it.</summary>
+    /// <summary>Peers with a negative score, and their scores.</summary>
     public IEnumerable<(NodeId Peer, int Points)> BadScores => _parts.Gossip.Admission.BadScores(Now);
-    /// <summary>What this node thinks of a peer: 0 for nothing, a ban at -40.</summary>
+    /// <summary>Returns a peer's score: 0 is neutral, and -40 causes a ban.</summary>
     public int ScoreOf(NodeId peer) => _parts.Gossip.Admission.ScoreOf(peer, Now);
-    /// <summary>What all peers did that they must not, since the start.</summary>
+    /// <summary>Number of protocol violations by all peers since startup, by kind.</summary>
     public IReadOnlyDictionary<Offence, long> Offences => _parts.Gossip.Admission.Offences;
 
-    /// <summary>The buckets that this node subscribes to, ascending; null: to all.</summary>
+    /// <summary>The buckets that this node subscribes to, ascending, or null for all.</summary>
     public IReadOnlyCollection<int>? Buckets => _parts.Buckets.Own;
-    /// <summary>The bucket of a model in this network.</summary>
+    /// <summary>Returns a model's bucket in this network.</summary>
     public int BucketOf(Hash256 model) => _parts.Buckets.Of(model);
-    /// <summary>Why this node cannot tell how a model does, in words; null when it can.</summary>
+    /// <summary>Explains why this node does not know a model's health, or returns null if it does.</summary>
     public string? WhyNotWatched(Hash256 model) => _parts.Buckets.WhyNotWatched(model);
 
-    /// <summary>Too many nodes are gone at once; only the most urgent work is done.</summary>
+    /// <summary>Whether the circuit breaker for mass outages is open, so that only urgent repairs run.</summary>
     public bool StormBreakerOpen => _parts.Replication.StormBreakerOpen;
-    /// <summary>Local health, 0 (well) to 8.</summary>
+    /// <summary>The local health score, from 0 (healthy) to 8.</summary>
     public int Health => _parts.Trust.HealthAt(Now);
-    /// <summary>Why this node doubts itself, in words; null while it does not.</summary>
+    /// <summary>Explains why this node is degraded; null if it is not.</summary>
     public string? WhySick => _parts.Trust.WhySick(Now);
-    /// <summary>Why the wall clock is suspect, in words; null while it is not.</summary>
+    /// <summary>Explains why the wall clock is suspect; null if it is not.</summary>
     public string? WhyClockSuspect => _parts.Trust.WhyClockSuspect(Now);
-    /// <summary>How far (ms) the clocks of most peers are ahead of the own one, below 0 behind it; 0 while they differ
-    /// by no more than clocks may, and just after the own one was set.</summary>
+    /// <summary>
+    /// How far most peers' clocks are ahead of this node's; negative if they are behind. It is 0 within the accepted
+    /// skew, and just after the local clock was set.
+    /// </summary>
     public long PeersAheadMs => _parts.Clocks.PeersAheadMs(Now, _parts.Records.Pace);
-    /// <summary>How far (ms) the clock is behind the stored records while no peer confirms it; else 0.</summary>
+    /// <summary>How far the clock is behind the stored records while no peer confirms it; otherwise 0.</summary>
     public long ClockBehindStoreMs => _clock.GetBehindMs(Now);
     /// <summary>Whether this node has reconciled with a peer, and so knows about as much as that peer.</summary>
     public bool HasReconciled => _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Pace.TickMs);
@@ -306,19 +311,23 @@ public sealed class SwarmCore
                 _parts.Gossip.HasReconciledBy(settledMs);
         }
     }
-    /// <summary>Why this node takes on nothing, in words: another one speaks with its key. Null while none does. It
-    /// stands for the lease of a record after the last sign.</summary>
+    /// <summary>
+    /// Explains that another node is using this node's key; null if none is. The condition lasts for one lease period
+    /// after the last evidence.
+    /// </summary>
     public string? WhyCloned => _parts.Clones.WhyCloned(Now);
 
-    /// <summary>What this node itself found of each copy that it has audited.</summary>
+    /// <summary>This node's own audit verdicts.</summary>
     public AuditBook Audits => _parts.Audits.Book;
-    /// <summary>What timed challenges have shown since the start.</summary>
+    /// <summary>Results of timed challenges since startup.</summary>
     public TimedBook TimedHashes => _parts.Timed.Book;
-    /// <summary>Challenges of audits since the start, and the leaves that they asked for.</summary>
+    /// <summary>Number of audit challenges and leaves requested since startup.</summary>
     public (long Challenges, long Leaves) AuditsAsked => _parts.Audits.Asked;
-    /// <summary>Challenges to claimants since the start, and those of them that were answered with a leaf.</summary>
+    /// <summary>
+    /// Number of progress challenges since startup, and how many were answered with the correct leaf.
+    /// </summary>
     public (long Challenges, long Shown) ProgressAsked => _parts.Progress.Count;
-    /// <summary>Which copies have been audited lately; null until the charter is known.</summary>
+    /// <summary>Determines which replicas were audited recently; null until the charter is known.</summary>
     public AuditFreshness? AuditFreshness => View is not { } view ? null
         : new AuditFreshness(view, Audits, auditor => AuditReports.Of(_parts.Records, auditor), Now);
 }

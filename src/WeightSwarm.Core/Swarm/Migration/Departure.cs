@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Swarm.Migration;
 /// <summary>Computes what a network loses when this node leaves, and the records that announce it.</summary>
 public static class Departure
 {
-    /// <summary>The models with a slice that this node holds and that no other online node can serve.</summary>
+    /// <summary>Returns the models with a slice that this node holds and that no other online node can serve.</summary>
     public static IReadOnlyList<Entry> FindLastCopies(SwarmCore core)
     {
         if (core.View is not { } view) return [];
@@ -19,7 +19,7 @@ public static class Departure
             .Select(model => model.Entry)];
     }
 
-    /// <summary>The records that take back this node's holdings, claims, proposals and addresses.</summary>
+    /// <summary>Drafts the records that retract this node's holdings, claims, proposals and addresses.</summary>
     public static IEnumerable<RecordDraft> DraftRetractions(SwarmCore core)
     {
         if (core.Charter?.Policy.Pace.LeaseTtlMs is not { } leaseMs) return [];

@@ -15,16 +15,16 @@ public sealed class OfferPlan
 
     /// <summary>Offers to remove, because the model is catalogued, withdrawn or no longer shared.</summary>
     public IReadOnlyList<Hash256> Finished => _finished;
-    /// <summary>Offers with a refusal that is not stored yet.</summary>
+    /// <summary>Offers with a rejection that is not stored yet.</summary>
     public IReadOnlyList<Offer> Refused => _refused;
     /// <summary>Entries that this node may sign itself.</summary>
     public IReadOnlyList<Entry> Catalogue => _catalogue;
     /// <summary>Proposals to sign, in this order.</summary>
     public IReadOnlyList<Entry> Propose => _propose;
-    /// <summary>Live proposals to end early, after those of <see cref="Propose"/> are signed.</summary>
+    /// <summary>Live proposals to retract, after those of <see cref="Propose"/> are signed.</summary>
     public IReadOnlyList<Entry> Retract => _retract;
 
-    /// <summary>Computes the plan. It signs nothing while the clock is suspect.</summary>
+    /// <summary>Computes the plan. Nothing is signed while the clock is suspect.</summary>
     /// <param name="core">A core that knows its charter.</param>
     /// <param name="offers">The queue, oldest first.</param>
     /// <param name="shared">The models that this node holds and that the owner has not unshared.</param>
@@ -54,10 +54,10 @@ public sealed class OfferPlan
             else if (refusals[model].MaxBy(r => r.IssuedMs) is { } refusal && refusal.IssuedMs > offer.OverridesMs)
             {
                 plan._refused.Add(offer with { Refusal = RecordBodies.Refusal(refusal).Reason });
-                // A renewal that crossed the refusal makes the proposal look open to curators.
+                // A renewal that crossed with the rejection makes the proposal look open to curators.
                 if (proposal?.IssuedMs >= refusal.IssuedMs) plan._retract.Add(entry);
             }
-            // Naming a curator does not accept the proposals that it has open.
+            // Becoming a curator does not automatically accept the node's own open proposals.
             else if (isFounder || proposal is null && entry.Bytes <= budget && MayCurate(core, entry))
             {
                 plan._catalogue.Add(entry);
@@ -73,7 +73,7 @@ public sealed class OfferPlan
     public static bool IsDecided(SwarmCore core, Offer offer) => core.View?.Find(offer.Entry.ModelId) is not null
         || GetWithdrawnMs(core, offer.Entry.ModelId) > offer.OverridesMs;
 
-    /// <summary>Creates offers that ask again despite the refusals and withdrawals known now.</summary>
+    /// <summary>Creates offers that override the currently known rejections and withdrawals.</summary>
     public static IReadOnlyList<Offer> CreateOverriding(SwarmCore core, IEnumerable<Entry> entries, long nowMs)
     {
         var refusedMs = core.Records.Where(r => IsRefusalForSelf(core, r))
@@ -82,8 +82,8 @@ public sealed class OfferPlan
             new Offer(entry, nowMs, refusedMs[entry.ModelId].Append(GetWithdrawnMs(core, entry.ModelId)).Max()))];
     }
 
-    // Every node keeps an author's newest 16 proposals, decided or not. So before a new one is signed, the open ones
-    // that are older than the decided one which it is to displace are signed again.
+    // Every node keeps an author's newest 16 proposals, decided or not. So that a new proposal displaces a decided one,
+    // any older open proposals are signed again first.
     private void ChooseProposals(List<Offer> open, List<Record> live, long nowMs)
     {
         var liveModels = new SortedSet<Hash256>(live.Select(RecordBodies.ModelOf));

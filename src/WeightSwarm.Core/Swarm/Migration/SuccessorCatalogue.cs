@@ -8,8 +8,8 @@ namespace WeightSwarm.Core.Swarm.Migration;
 public static class SuccessorCatalogue
 {
     /// <summary>
-    /// One entry for each catalogued or withdrawn model, with its dates. Entries over their curator's budget are left
-    /// out, and a curator's withdrawal keeps only a curator's force.
+    /// Drafts one entry, with its dates, for each catalogued or withdrawn model. Entries over their curator's budget
+    /// are omitted, and a curator's withdrawal keeps only a curator's authority.
     /// </summary>
     public static IReadOnlyList<RecordDraft> Draft(SwarmCore core)
     {
