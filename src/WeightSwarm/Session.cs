@@ -4,7 +4,7 @@ using WeightSwarm.Cli.Output;
 
 namespace WeightSwarm.Cli;
 
-/// <summary>One run of one verb: where it prints, in which form, and which daemon it talks to.</summary>
+/// <summary>The context of one command run: its terminal, output format and daemon.</summary>
 internal sealed class Session(
     Terminal terminal, bool json, bool isWide, string? stateOption, CancellationToken cancellation)
 {
@@ -12,31 +12,31 @@ internal sealed class Session(
 
     public bool Json => json;
 
-    /// <summary>Whether all is to be shown, however wide that is.</summary>
+    /// <summary>Whether to show everything regardless of the terminal width.</summary>
     public bool IsWide => isWide;
 
-    /// <summary>What <c>--state</c> said, if it was given.</summary>
+    /// <summary>The value of <c>--state</c>, if given.</summary>
     public string? StateOption => stateOption;
 
     public CancellationToken Cancellation => cancellation;
 
-    /// <summary>Whether somebody is there who can answer a question.</summary>
+    /// <summary>Whether the user can be prompted.</summary>
     public bool CanAsk => terminal is { InIsTerminal: true, ErrorIsTerminal: true } && !json;
 
-    /// <summary>Whether root runs it, as with sudo.</summary>
+    /// <summary>Whether the process runs as root.</summary>
     public static bool IsRoot => Environment.IsPrivilegedProcess;
 
-    /// <summary>Where a daemon that this user starts keeps its state; absolute.</summary>
+    /// <summary>Absolute path of the state folder for a daemon started by this user.</summary>
     public string StateFolder => StateFolderChoice.Of(stateOption, terminal.Environment, IsRoot);
 
-    /// <summary>The state folder of the daemon that is meant; absolute.</summary>
+    /// <summary>Absolute path of the state folder of the daemon to connect to.</summary>
     public string DaemonFolder =>
         StateFolderChoice.OfDaemon(stateOption, terminal.Environment, IsRoot, Directory.Exists);
 
-    /// <summary>The same run, printing elsewhere.</summary>
+    /// <summary>Returns a copy of this session that prints to another terminal.</summary>
     public Session On(Terminal other) => new(other, json, isWide, stateOption, cancellation);
 
-    /// <summary>What a person may do after Ctrl-C; empty: nothing is left to be done.</summary>
+    /// <summary>A hint to print after Ctrl-C; empty for none.</summary>
     public string AfterInterrupt { get; set; } = "";
 
     /// <summary>Makes Ctrl-C report that the request about to be sent may still take effect.</summary>
@@ -44,13 +44,13 @@ internal sealed class Session(
     public void BeginChange(string check) =>
         AfterInterrupt = $"the daemon may still apply the change; check with '{check}'";
 
-    /// <summary>Connects to the daemon that is meant.</summary>
-    /// <exception cref="CliException">None answers.</exception>
+    /// <summary>Connects to the selected daemon.</summary>
+    /// <exception cref="CliException">The daemon is unreachable.</exception>
     public Task<DaemonConnection> ConnectAsync() =>
         DaemonConnection.OpenAsync(DaemonFolder, terminal.Clock, cancellation);
 
-    /// <summary>Prints data on stdout: as one JSON object with <c>--json</c>, as text for people without.</summary>
-    /// <param name="schema">The verb in the name of the schema.</param>
+    /// <summary>Prints the result on stdout, as one JSON object with <c>--json</c> and as text otherwise.</summary>
+    /// <param name="schema">The command's part of the schema name.</param>
     /// <param name="fields">Writes the fields of the object.</param>
     /// <param name="text">Writes the text.</param>
     public void Print(string schema, Action<Utf8JsonWriter> fields, Action<TextOutput> text)
@@ -65,12 +65,12 @@ internal sealed class Session(
         terminal.Out.Flush();
     }
 
-    /// <summary>Says what a person may do next, on stderr; programs are not told.</summary>
+    /// <summary>Prints a hint on stderr, except with <c>--json</c>.</summary>
     public void Hint(string message)
     {
         if (!json) Say(message);
     }
 
-    /// <summary>Says something beside the data, on stderr.</summary>
+    /// <summary>Prints a message on stderr.</summary>
     public void Say(string message) => terminal.Aside().Line(message);
 }

@@ -3,12 +3,14 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Cli;
 
-/// <summary>Which state folder is meant: <c>--state</c>, else WEIGHTSWARM_STATE, else the user's own.</summary>
+/// <summary>Resolves the state folder: <c>--state</c>, then WEIGHTSWARM_STATE, then the user's default.</summary>
 internal static class StateFolderChoice
 {
-    /// <summary>The state folder of the daemon that a command talks to: where a user has none of their own, the
-    /// system's, if there is one.</summary>
-    /// <exception cref="CliException">As for <see cref="Of"/>.</exception>
+    /// <summary>
+    /// Returns the state folder of the daemon to connect to. Falls back to the system's, if it exists, when the user
+    /// has none.
+    /// </summary>
+    /// <exception cref="CliException">See <see cref="Of"/>.</exception>
     public static string OfDaemon(
         string? option, Func<string, string?> environment, bool isRoot, Func<string, bool> folderExists)
     {
@@ -17,8 +19,8 @@ internal static class StateFolderChoice
         return !isNamed && !folderExists(own) && folderExists(StateFolder.OfSystem) ? StateFolder.OfSystem : own;
     }
 
-    /// <summary>The absolute path of the state folder.</summary>
-    /// <exception cref="CliException">Nothing names one, and there is no home folder.</exception>
+    /// <summary>Returns the absolute path of the state folder.</summary>
+    /// <exception cref="CliException">No folder was specified and there is no home folder.</exception>
     public static string Of(string? option, Func<string, string?> environment, bool isRoot)
     {
         if (!string.IsNullOrEmpty(option)) return Path.GetFullPath(option);

@@ -2,14 +2,14 @@ using WeightSwarm.Cli.Output;
 
 namespace WeightSwarm.Cli;
 
-/// <summary>What a command sees of the process that it runs in; tests give their own.</summary>
+/// <summary>The process's streams, environment and clock. Tests substitute their own.</summary>
 internal sealed record Terminal
 {
     public required TextWriter Out { get; init; }
 
     public required TextWriter Error { get; init; }
 
-    /// <summary>Answers to questions; nothing is asked unless it is a terminal.</summary>
+    /// <summary>Input for prompts, which are shown only if it is a terminal.</summary>
     public TextReader In { get; init; } = TextReader.Null;
 
     public bool InIsTerminal { get; init; }
@@ -18,13 +18,13 @@ internal sealed record Terminal
 
     public bool ErrorIsTerminal { get; init; }
 
-    /// <summary>Lines that the terminal shows at the moment.</summary>
+    /// <summary>Current height in lines.</summary>
     public Func<int> Height { get; init; } = () => 24;
 
-    /// <summary>Letters that a line of the terminal has room for at the moment; 0: it does not say.</summary>
+    /// <summary>Current width in columns; 0 if unknown.</summary>
     public Func<int> Width { get; init; } = () => 80;
 
-    /// <summary>Letters that a line for people has; 80 where the terminal does not say.</summary>
+    /// <summary>Width to wrap text to; 80 if unknown.</summary>
     public int Columns => Width() is > 0 and var width ? width : 80;
 
     /// <summary>Reads an environment variable.</summary>
@@ -32,15 +32,15 @@ internal sealed record Terminal
 
     public required TimeProvider Clock { get; init; }
 
-    /// <summary>https://no-color.org: present and not empty means no colour, whatever the value.</summary>
+    /// <summary>Follows https://no-color.org: any non-empty value disables colour.</summary>
     public bool NoColour => !string.IsNullOrEmpty(Environment("NO_COLOR")) || Environment("TERM") == "dumb";
 
-    /// <summary>Text for people on stdout.</summary>
-    /// <param name="isWide">Tables show all their columns, however wide that is.</param>
+    /// <summary>Creates a text writer for stdout.</summary>
+    /// <param name="isWide">Whether tables show all columns regardless of the terminal width.</param>
     public TextOutput Text(bool isWide) =>
         new(Out, OutIsTerminal && !NoColour, WidthOf(OutIsTerminal)) { IsWide = isWide };
 
-    /// <summary>Text for people on stderr, beside the data.</summary>
+    /// <summary>Creates a text writer for stderr.</summary>
     public TextOutput Aside() => new(Error, colour: false, WidthOf(ErrorIsTerminal));
 
     private int WidthOf(bool isTerminal) => isTerminal ? Columns : int.MaxValue;

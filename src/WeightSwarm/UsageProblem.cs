@@ -4,15 +4,15 @@ using WeightSwarm.Core.Common.Names;
 
 namespace WeightSwarm.Cli;
 
-/// <summary>What is wrong with the words of a command line, with what was probably meant.</summary>
+/// <summary>Explains command-line parse errors and suggests corrections.</summary>
 internal static class UsageProblem
 {
-    /// <summary>A sentence that ends in where to read more; null: nothing is wrong.</summary>
+    /// <summary>Returns an error message that ends with a pointer to the help, or null if there is no error.</summary>
     public static string? Of(ParseResult parsed)
     {
         var command = parsed.CommandResult;
         var help = $"see '{string.Join(' ', Path(command).Prepend("weightswarm"))} --help'";
-        // An unknown verb is a missing one to the parser, and an unknown option may pass for an argument.
+        // The parser reports an unknown command as a missing one, and may take an unknown option for an argument.
         var unknown = parsed.UnmatchedTokens.Concat(parsed.Tokens
             .TakeWhile(token => token.Type != TokenType.DoubleDash)
             .Where(token => token.Type == TokenType.Argument && token.Value is ['-', _, ..])
@@ -30,7 +30,7 @@ internal static class UsageProblem
         if (at.Command.Subcommands.Count == 0) return [];
         var here = Verbs(at.Command, Path(at), isDeep: false).ToList();
         var everywhere = Verbs(Ancestry(at).Last().Command, [], isDeep: true).ToList();
-        // "join" is a verb of "network", and more likely meant than "jobs"; "status" is none of it.
+        // Prefer exact matches at any level: "join" more likely means "network join" than "jobs".
         return new[] { Same(typed, here), Same(typed, everywhere), here, everywhere }
             .Select(verbs => Meant(typed, verbs)).FirstOrDefault(near => near.Count > 0) ?? [];
     }
@@ -45,7 +45,7 @@ internal static class UsageProblem
         return [.. Nearness.Of(typed, byWord.Select(verb => verb.Key)).SelectMany(word => byWord[word]).Distinct()];
     }
 
-    /// <summary>Every word that a verb below a command answers to, and how that verb is typed in full.</summary>
+    /// <summary>Returns each subcommand's name and aliases, paired with its full command path.</summary>
     private static IEnumerable<(string Word, string Whole)> Verbs(Command command, string[] path, bool isDeep)
     {
         foreach (var verb in command.Subcommands)
@@ -61,7 +61,7 @@ internal static class UsageProblem
         .SelectMany(result => result.Command.Options.Where(option => result == at || option.Recursive))
         .Select(option => option.Name);
 
-    /// <summary>The verbs that lead to a command, without the program's name.</summary>
+    /// <summary>Returns the command path, without the program name.</summary>
     private static string[] Path(CommandResult at) =>
         [.. Ancestry(at).Select(result => result.Command.Name).SkipLast(1).Reverse()];
 

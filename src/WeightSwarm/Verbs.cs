@@ -5,12 +5,12 @@ using WeightSwarm.Cli.Service;
 namespace WeightSwarm.Cli;
 
 /// <summary>
-/// The verbs by name, in the order in which people read them. Each is made when it is asked for: a command that made
-/// all of them would take longer for that than for its work.
+/// Creates commands by name, in display order. Each is created on demand, because building all of them takes longer
+/// than running a typical command.
 /// </summary>
-/// <param name="commandLine">What the verbs run on.</param>
-/// <param name="machine">What <c>service</c> installs on.</param>
-/// <param name="daemon">Runs a daemon until it is stopped; null: there is no such verb.</param>
+/// <param name="commandLine">The command line that the commands are bound to.</param>
+/// <param name="machine">The machine that <c>service</c> installs on.</param>
+/// <param name="daemon">Runs the daemon until it is stopped; null omits the <c>daemon</c> command.</param>
 internal sealed class Verbs(CommandLine commandLine, Machine machine, DaemonRunner? daemon)
 {
     private static readonly string[] _names =
@@ -29,10 +29,9 @@ internal sealed class Verbs(CommandLine commandLine, Machine machine, DaemonRunn
         ["get"] = "restore",
     };
 
-    /// <summary>All of them.</summary>
     public IEnumerable<Command> All => _names.Select(Make).OfType<Command>();
 
-    /// <summary>Those whose names or aliases are among the words.</summary>
+    /// <summary>Creates the commands whose names or aliases appear among the arguments.</summary>
     public IEnumerable<Command> Named(string[] words) => words
         .Select(word => _aliases.GetValueOrDefault(word, word))
         .Intersect(_names).Select(Make).OfType<Command>();
@@ -78,6 +77,6 @@ internal sealed class Verbs(CommandLine commandLine, Machine machine, DaemonRunn
         "version" => VersionCommand.Create(commandLine),
         "completion" => CompletionCommand.Create(commandLine),
         "manual" => CompletionCommand.CreateManual(commandLine),
-        _ => throw new ArgumentOutOfRangeException(nameof(name), name, "no verb"),
+        _ => throw new ArgumentOutOfRangeException(nameof(name), name, "unknown command"),
     };
 }

@@ -2,71 +2,68 @@ using System.Text;
 
 namespace WeightSwarm.Cli.Usage;
 
-/// <summary>The manual page, weightswarm(1), in the language of man(7).</summary>
+/// <summary>Generates the manual page, weightswarm(1), in man(7) format.</summary>
 internal static class ManualPage
 {
     private const string End = """
         .SH EXIT STATUS
         .TP
         0
-        done
-        .TP
+                success
+                .TP
         1
-        failed for another reason; the message tells
+        any other failure; see the error message
         .TP
         2
-        the words of the command, or of the configuration, are wrong
+        invalid command line or configuration
         .TP
         3
         no such model, folder or node
         .TP
         4
-        no daemon answers
+        the daemon is unreachable
         .TP
         5
-        refused by a rule of the network, or of this node
+        refused by a network rule or a rule of this node
         .TP
         6
-        bytes are not what they must be
+        verification failed
         .TP
         7
-        incomplete, or out of time; the same command goes on where it stopped
+        incomplete or timed out; run the same command again to resume
         .TP
         8
-        no room
+        not enough free space
         .TP
         10
-        \fBhealth\fR answered, and a model is \fBendangered\fR, \fBcritical\fR or \fBlost\fR
+        \fBhealth\fR found a model that is \fBendangered\fR, \fBcritical\fR or \fBlost\fR
         .TP
         11
-        \fBdoctor\fR answered, and something needs you
+        \fBdoctor\fR found a problem that needs attention
         .TP
         130
         interrupted
         .SH ENVIRONMENT
         .TP
         .B WEIGHTSWARM_STATE
-        the daemon\(aqs state folder, where \fB\-\-state\fR does not name it
+        the daemon\(aqs state folder, unless \fB\-\-state\fR is given
         .SH FILES
         .TP
         .I /var/lib/weightswarm
-        the state of the system service, with the keys that nobody can make again: \fInode.key\fR is this
-        node\(aqs identity, \fIfounder\-*.key\fR the right to name a network\(aqs curators
+        state of the system service, including keys that cannot be recreated: \fInode.key\fR is this
+        node\(aqs identity, and \fIfounder\-*.key\fR is needed to appoint a network\(aqs curators
         .TP
         .I /etc/weightswarm/weightswarm.toml
-        the configuration; \fBweightswarm config sample\fR explains every setting
+        configuration file; \fBweightswarm config sample\fR documents every setting
         .TP
         .I /etc/default/weightswarm
-        options of the system service: \fBWEIGHTSWARM_OPTIONS="\-\-gossip\-port 7000"\fR
+        options for the system service, such as \fBWEIGHTSWARM_OPTIONS="\-\-gossip\-port 7000"\fR
         .SH SEE ALSO
         .BR systemctl (1),
         .BR journalctl (1)
 
         """;
 
-    /// <summary>The page.</summary>
-    /// <param name="program">The whole command line.</param>
-    /// <param name="version">Of this program.</param>
     public static string Write(VerbUsage program, string version)
     {
         var page = new StringBuilder($"""
@@ -75,21 +72,21 @@ internal static class ManualPage
             weightswarm \- {Text(char.ToLowerInvariant(program.Description[0]) + program.Description[1..])}
             .SH SYNOPSIS
             .B weightswarm
-            [\fIOPTION\fR]... \fIVERB\fR [\fIOPTION\fR]... [\fIARGUMENT\fR]...
+            [\fIOPTION\fR]... \fICOMMAND\fR [\fIOPTION\fR]... [\fIARGUMENT\fR]...
             .SH DESCRIPTION
-            Volunteers run the daemon, mostly as the system service
+            Each node runs a daemon, usually as the system service
             .BR weightswarm .
-            The other verbs talk to it. A node donates disk space with
+            The other commands talk to it. Donate disk space with
             .BR donate ,
-            takes part in a network with
+            join a network with
             .BR "network join" ,
-            and gives a model back with
+            and download a model with
             .BR restore .
             .SH OPTIONS
 
             """);
         foreach (var option in program.Options) Option(page, option);
-        page.Append(".SH VERBS\n");
+        page.Append(".SH COMMANDS\n");
         foreach (var verb in program.All.Skip(1).Where(verb => verb.Verbs.Count == 0 || verb.Arguments.Count > 0))
             Verb(page, verb);
         return page.Append(End).ToString();
@@ -117,7 +114,7 @@ internal static class ManualPage
         page.Append($".TP\n{names}{value}\n{Text(option.Description)}\n");
     }
 
-    /// <summary>Text that means what it says: no line of it is a request, and dashes can be copied.</summary>
+    /// <summary>Escapes text so that no line is read as a roff request and dashes can be copied.</summary>
     private static string Text(string text)
     {
         var safe = text.Replace("\\", "\\e", StringComparison.Ordinal).Replace("-", "\\-", StringComparison.Ordinal)

@@ -4,32 +4,32 @@ using System.CommandLine.Invocation;
 
 namespace WeightSwarm.Cli.Usage;
 
-/// <summary>The help of the program itself: its verbs, ordered by what somebody wants to do.</summary>
-/// <param name="terminal">Where it goes.</param>
-/// <param name="others">The help of each verb.</param>
+/// <summary>The top-level help, which lists the commands grouped by task.</summary>
+/// <param name="terminal">The terminal to print to.</param>
+/// <param name="others">The default help action, used for subcommands.</param>
 internal sealed class Overview(Terminal terminal, HelpAction others) : SynchronousCommandLineAction
 {
     private static readonly (string Heading, string[] Verbs)[] _groups =
     [
-        ("Begin", ["network", "invite", "donate", "add"]),
-        ("Look after it",
+        ("Get started", ["network", "invite", "donate", "add"]),
+        ("Monitor the node",
             ["open", "status", "doctor", "notify", "health", "ls", "show", "jobs", "peers", "donations"]),
-        ("Get models back, and check them", ["restore", "env", "export", "find", "verify"]),
-        ("Share more, or less",
+        ("Restore, use and verify models", ["restore", "env", "export", "find", "verify"]),
+        ("Control what this node shares",
             ["adopt", "unshare", "limits", "pause", "resume", "decline", "declined", "accept", "drain"]),
-        ("Decide what the network keeps", ["proposals", "withdraw"]),
-        ("Understand what it does", ["why", "plan", "labels"]),
-        ("Set this machine up", ["daemon", "service", "config", "completion", "manual", "version"]),
+        ("Curate the catalogue", ["proposals", "withdraw"]),
+        ("Inspect copy placement", ["why", "plan", "labels"]),
+        ("Set up this machine", ["daemon", "service", "config", "completion", "manual", "version"]),
     ];
 
-    /// <summary>Puts it in place of the list that the parser makes.</summary>
+    /// <summary>Replaces the parser's default top-level help.</summary>
     public static void Attach(RootCommand root, Terminal terminal)
     {
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new Overview(terminal, (HelpAction)help.Action!);
     }
 
-    /// <summary>Whoever asks for help need not give what the verb takes.</summary>
+    /// <summary>Lets help be shown even if required arguments are missing.</summary>
     public override bool ClearsParseErrors => true;
 
     /// <inheritdoc/>
@@ -40,13 +40,12 @@ internal sealed class Overview(Terminal terminal, HelpAction others) : Synchrono
         return (int)ExitCode.Ok;
     }
 
-    /// <summary>Prints it.</summary>
     public static void Write(RootCommand root, Terminal terminal)
     {
         var text = terminal.Text(isWide: false);
         text.Line(root.Description ?? "");
         var others = root.Subcommands.Select(verb => verb.Name).Except(_groups.SelectMany(group => group.Verbs));
-        foreach (var (heading, verbs) in _groups.Append(("More", [.. others])))
+        foreach (var (heading, verbs) in _groups.Append(("Other commands", [.. others])))
         {
             var known = root.Subcommands.Where(verb => verbs.Contains(verb.Name) && !verb.Hidden).ToList();
             if (known.Count == 0) continue;
@@ -56,14 +55,15 @@ internal sealed class Overview(Terminal terminal, HelpAction others) : Synchrono
                 text.Hanging($"  {string.Join(", ", verb.Aliases.Prepend(verb.Name)),-13} ", Brief(verb));
         }
         text.Line();
-        text.Line("With every verb:");
+        text.Line("Global options:");
         foreach (var option in root.Options.Where(option => option.Recursive || option is VersionOption))
             text.Hanging($"  {option.Name,-13} ", option.Description ?? "");
         text.Line();
-        text.Line("'weightswarm VERB --help' explains a verb. The manual: man weightswarm, or weightswarm manual");
+        text.Line("Run 'weightswarm COMMAND --help' for help on a command, or 'man weightswarm' or 'weightswarm " +
+            "manual' for the manual.");
         terminal.Out.Flush();
     }
 
-    /// <summary>What it does; the help of the verb itself says more behind a semicolon.</summary>
+    /// <summary>Returns the description up to the first semicolon; the command's own help shows the rest.</summary>
     private static string Brief(Command verb) => (verb.Description ?? "").Split("; ")[0];
 }

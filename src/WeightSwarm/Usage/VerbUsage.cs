@@ -4,25 +4,24 @@ using System.CommandLine.Help;
 
 namespace WeightSwarm.Cli.Usage;
 
-/// <summary>A verb, and what can follow it, as the command line itself has it: completions and manual are made of
-/// this.</summary>
-/// <param name="Words">The verbs that lead here, each with a space before it: <c> network create</c>; empty for the
-/// program.</param>
-/// <param name="Description">One sentence without its full stop.</param>
-/// <param name="Options">Those of this verb alone.</param>
-/// <param name="Arguments">In their order.</param>
-/// <param name="Verbs">The verbs below this one.</param>
+/// <summary>Describes a command and its syntax, as input for the completion scripts and the manual page.</summary>
+/// <param name="Words">The command path with a space before each word, such as <c> network create</c>; empty for the
+/// root.</param>
+/// <param name="Description">One sentence without a full stop.</param>
+/// <param name="Options">This command's own options.</param>
+/// <param name="Arguments">The arguments, in order.</param>
+/// <param name="Verbs">The subcommands.</param>
 internal sealed record VerbUsage(
     string Words, string Description, IReadOnlyList<OptionUsage> Options, IReadOnlyList<ValueUsage> Arguments,
     IReadOnlyList<VerbUsage> Verbs)
 {
-    /// <summary>The last word.</summary>
+    /// <summary>The last word of the command path.</summary>
     public string Name => Words[(Words.LastIndexOf(' ') + 1)..];
 
-    /// <summary>This verb and all below it.</summary>
+    /// <summary>This command and all its descendants.</summary>
     public IEnumerable<VerbUsage> All => Verbs.SelectMany(verb => verb.All).Prepend(this);
 
-    /// <summary>What a command line has; hidden verbs, options and arguments are left out.</summary>
+    /// <summary>Describes a command, omitting hidden subcommands, options and arguments.</summary>
     public static VerbUsage Of(Command command, string words = "") => new(
         words, Sentence(command.Description),
         [.. command.Options.Where(option => !option.Hidden).Select(OptionUsage.Of)],
@@ -32,37 +31,37 @@ internal sealed record VerbUsage(
     internal static string Sentence(string? description) => (description ?? "").TrimEnd('.');
 }
 
-/// <summary>An option.</summary>
-/// <param name="Names">The first is the long one.</param>
-/// <param name="Value">What follows it; null for a switch.</param>
-/// <param name="Description">One sentence without its full stop.</param>
-/// <param name="IsCommon">Whether every verb takes it.</param>
+/// <summary>Describes an option.</summary>
+/// <param name="Names">The names, longest first.</param>
+/// <param name="Value">The option's value; null for a switch.</param>
+/// <param name="Description">One sentence without a full stop.</param>
+/// <param name="IsCommon">Whether every command accepts it.</param>
 internal sealed record OptionUsage(IReadOnlyList<string> Names, ValueUsage? Value, string Description, bool IsCommon)
 {
     public static OptionUsage Of(Option option) => new(
-        // Names of other systems, such as /h and -?, are left to those who know them.
+        // Omit aliases from other platforms, such as /h and -?.
         [.. option.Aliases.Prepend(option.Name).Distinct().Where(name => name[0] == '-' && name != "-?")
             .OrderByDescending(name => name.Length)],
         option is HelpOption || option.ValueType == typeof(bool) ? null : ValueUsage.Of(option),
         VerbUsage.Sentence(option.Description), option.Recursive);
 }
 
-/// <summary>A word that people fill in.</summary>
-/// <param name="Name">As the help has it: <c>SIZE</c>.</param>
-/// <param name="Description">One sentence without its full stop.</param>
-/// <param name="Choices">All that it can be; empty when there is no such list.</param>
-/// <param name="IsOptional">Whether it may be left out.</param>
-/// <param name="Repeats">Whether several may follow each other.</param>
+/// <summary>Describes an argument or an option's value.</summary>
+/// <param name="Name">The placeholder shown in the help, such as <c>SIZE</c>.</param>
+/// <param name="Description">One sentence without a full stop.</param>
+/// <param name="Choices">The allowed values; empty if unrestricted.</param>
+/// <param name="IsOptional">Whether it may be omitted.</param>
+/// <param name="Repeats">Whether it may be repeated.</param>
 internal sealed record ValueUsage(
     string Name, string Description, IReadOnlyList<string> Choices, bool IsOptional, bool Repeats)
 {
     private static readonly string[] _paths = ["PATH", "DIR", "FILE"];
 
-    /// <summary>Whether it can be a path, by its name or its description.</summary>
+    /// <summary>Whether the value can be a path, judging by its name or description.</summary>
     public bool IsPath => _paths.Contains(Name)
         || Description.Split(' ', ',', ';', ':').Any(word => _paths.Contains(word));
 
-    /// <summary>Whether it is a model of the catalogue.</summary>
+    /// <summary>Whether the value is a catalogued model.</summary>
     public bool IsModel => Name == "MODEL" && !IsPath;
 
     public static ValueUsage Of(Argument argument) => new(
