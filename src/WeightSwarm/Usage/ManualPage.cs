@@ -9,8 +9,8 @@ internal static class ManualPage
         .SH EXIT STATUS
         .TP
         0
-                success
-                .TP
+        success
+        .TP
         1
         any other failure; see the error message
         .TP
