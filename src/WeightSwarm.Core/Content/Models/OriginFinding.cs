@@ -1,16 +1,16 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>What one node saw at a model's origin. Immutable.</summary>
-/// <param name="State">What has become of the model.</param>
+/// <summary>One node's immutable observation of a model's origin.</summary>
+/// <param name="State">The model's state at the origin.</param>
 /// <param name="Detail">The new name, the new licence, or a file that was replaced; may be empty.</param>
-/// <param name="SinceMs">When it was first seen so, Unix milliseconds.</param>
-/// <param name="LookedMs">When it was last seen so; not before <paramref name="SinceMs"/>.</param>
+/// <param name="SinceMs">When this state was first observed, in Unix milliseconds.</param>
+/// <param name="LookedMs">When it was last observed; not before <paramref name="SinceMs"/>.</param>
 public sealed record OriginFinding(OriginState State, string Detail, long SinceMs, long LookedMs)
 {
-    /// <summary>Longest detail in characters.</summary>
+    /// <summary>Maximum length of the detail, in characters.</summary>
     public const int MaxDetail = 256;
 
-    /// <summary>A stranger's text that is shown to owners: one word, or nothing where it is anything else.</summary>
+    /// <summary>Untrusted text shown to owners. Empty unless it is a single word of safe characters.</summary>
     public string Detail { get; } = Detail.Length <= MaxDetail
         && Detail.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-' or '+' or '/') ? Detail : "";
 }

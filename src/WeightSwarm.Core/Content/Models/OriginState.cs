@@ -1,24 +1,24 @@
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>What has become of a model where it came from. Values on the wire; greater is graver.</summary>
+/// <summary>A model's state at its origin. The values are sent on the wire; higher is more severe.</summary>
 public enum OriginState
 {
-    /// <summary>Nobody has looked.</summary>
+    /// <summary>Not checked yet.</summary>
     Unknown = 0,
-    /// <summary>Everybody can have the same weights there.</summary>
+    /// <summary>The same weights are publicly available.</summary>
     There = 1,
-    /// <summary>The server gives no answer that tells.</summary>
+    /// <summary>The server gave no conclusive response.</summary>
     Unreachable = 2,
-    /// <summary>It has another name.</summary>
+    /// <summary>The model was renamed.</summary>
     Moved = 3,
-    /// <summary>It has another licence.</summary>
+    /// <summary>The licence has changed.</summary>
     LicenceChanged = 4,
-    /// <summary>Its name leads to other weights.</summary>
+    /// <summary>The name now refers to different weights.</summary>
     Replaced = 5,
-    /// <summary>It is given only to those who accept terms, or log in.</summary>
+    /// <summary>Access requires accepting terms or logging in.</summary>
     Gated = 6,
-    /// <summary>The host has taken it down.</summary>
+    /// <summary>The host has taken the model down.</summary>
     Disabled = 7,
-    /// <summary>It was deleted, or made private.</summary>
+    /// <summary>The model was deleted or made private.</summary>
     Gone = 8,
 }

@@ -3,36 +3,35 @@ using System.Numerics;
 namespace WeightSwarm.Core.Content.Models;
 
 /// <summary>
-/// Which parts of a slice are on a disk and verified, as a claim says it: an immutable bitmap, least significant bit
-/// first. A part is a piece; of a slice with more than <see cref="Most"/> pieces it is as many consecutive ones as make
-/// that many parts, and the last one perhaps fewer. Pieces come in no order, so a map of larger parts would long show
-/// nothing of a fetch that gets on.
+/// An immutable bitmap, least significant bit first, of the parts of a slice that a claim reports as stored and
+/// verified. A part is one piece or, if the slice has more than <see cref="Most"/> pieces, a run of consecutive pieces;
+/// the last may be shorter. Pieces arrive in any order, so larger parts would hide a fetch's progress.
 /// </summary>
 public sealed class PartMap : IEquatable<PartMap>
 {
-    /// <summary>Parts of a slice.</summary>
+    /// <summary>Maximum number of parts per slice.</summary>
     public const int Most = 1024;
 
-    /// <summary>Bytes of a map.</summary>
+    /// <summary>Maximum size of the bitmap.</summary>
     public const int MaxBytes = Most / 8;
 
     private readonly byte[] _bits;
 
     private PartMap(byte[] bits) => _bits = bits;
 
-    /// <summary>No part.</summary>
+    /// <summary>The empty map.</summary>
     public static PartMap Empty { get; } = new([]);
 
-    /// <summary>True for no part.</summary>
+    /// <summary>Whether no part is set.</summary>
     public bool IsEmpty => _bits.Length == 0;
 
-    /// <summary>How many parts.</summary>
+    /// <summary>Number of parts set.</summary>
     public int Count => _bits.Sum(b => BitOperations.PopCount(b));
 
-    /// <summary>Pieces in a part of a slice of so many pieces, at least one.</summary>
+    /// <summary>Returns the pieces per part, at least one, for a slice with the given piece count.</summary>
     public static int PiecesPerPart(int pieces) => (pieces - 1) / Most + 1;
 
-    /// <summary>Of a slice, piece by piece: the parts of which every piece is here.</summary>
+    /// <summary>Creates a map from a slice's piece flags. A part is set if all its pieces are.</summary>
     public static PartMap Of(ReadOnlySpan<bool> pieces)
     {
         var bits = new byte[MaxBytes];
@@ -43,23 +42,23 @@ public sealed class PartMap : IEquatable<PartMap>
         return Read(bits);
     }
 
-    /// <summary>From the wire; what is beyond <see cref="MaxBytes"/> is dropped.</summary>
+    /// <summary>Reads a bitmap from the wire, dropping anything beyond <see cref="MaxBytes"/>.</summary>
     public static PartMap Read(ReadOnlySpan<byte> bitmap)
     {
         var used = bitmap[..Math.Min(bitmap.Length, MaxBytes)].TrimEnd((byte)0);
         return used.IsEmpty ? Empty : new PartMap(used.ToArray());
     }
 
-    /// <summary>The bitmap without zero bytes at its end.</summary>
+    /// <summary>Returns the bitmap without trailing zero bytes.</summary>
     public byte[] ToArray() => (byte[])_bits.Clone();
 
-    /// <summary>Whether the part is among them.</summary>
+    /// <summary>Whether the part is set.</summary>
     public bool Contains(int part) => part >> 3 < _bits.Length && (_bits[part >> 3] >> (part & 7) & 1) != 0;
 
-    /// <summary>These without those.</summary>
+    /// <summary>Returns the parts that are in this map but not the other.</summary>
     public PartMap Without(PartMap others) => Each(others, (mine, theirs) => (byte)(mine & ~theirs));
 
-    /// <summary>These and those.</summary>
+    /// <summary>Returns the parts that are in either map.</summary>
     public PartMap And(PartMap others) => Each(others, (mine, theirs) => (byte)(mine | theirs));
 
     /// <inheritdoc/>

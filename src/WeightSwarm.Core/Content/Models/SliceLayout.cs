@@ -3,18 +3,17 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>How a model's pieces are grouped into slices: what an entry says of it.</summary>
-/// <param name="PiecesPerSlice">Pieces in every slice but perhaps the last, at least 1.</param>
-/// <param name="SliceLeaves">File bytes of each slice in leaves of 16 KiB, rounded up; as long as there are
-/// slices.</param>
+/// <summary>The grouping of a model's pieces into slices, as recorded in its entry.</summary>
+/// <param name="PiecesPerSlice">Number of pieces per slice, at least 1. The last slice may have fewer.</param>
+/// <param name="SliceLeaves">File bytes of each slice, rounded up to 16 KiB leaves. Has one element per slice.</param>
 public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLeaves)
 {
-    /// <summary>Most slices of one model; larger models have larger slices.</summary>
+    /// <summary>Maximum number of slices per model. Larger models get larger slices.</summary>
     public const int MaxSlices = 4096;
 
     /// <summary>
-    /// The layout for slices of about <paramref name="sliceBytes"/> (the policy's): whole pieces, at least one, and
-    /// more of them where the model would else have more than <see cref="MaxSlices"/> slices.
+    /// Computes the layout for slices of about <paramref name="sliceBytes"/> (from the policy). A slice is one or more
+    /// whole pieces, enlarged if the model would otherwise exceed <see cref="MaxSlices"/> slices.
     /// </summary>
     public static SliceLayout For(Metainfo metainfo, long sliceBytes)
     {
@@ -22,7 +21,7 @@ public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLe
         return new SliceLayout(perSlice, Leaves(metainfo, perSlice));
     }
 
-    /// <summary>Whether an entry's numbers are those of this metainfo for its own pieces per slice.</summary>
+    /// <summary>Whether an entry's slice sizes match the metainfo, given its pieces per slice.</summary>
     public static bool Fits(Metainfo metainfo, int piecesPerSlice, ImmutableArray<int> sliceLeaves) =>
         piecesPerSlice >= 1 && (metainfo.Pieces - 1L) / piecesPerSlice + 1 == sliceLeaves.Length
         && Leaves(metainfo, piecesPerSlice).SequenceEqual(sliceLeaves);

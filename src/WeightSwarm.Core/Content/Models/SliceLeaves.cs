@@ -3,20 +3,22 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.Core.Content.Models;
 
-/// <summary>The part of one file that lies in a slice: whole leaves, since slices and files begin on pieces.</summary>
+/// <summary>
+/// The portion of a file within a slice. Always whole leaves, since slices and files start on piece boundaries.
+/// </summary>
 /// <param name="File">Index of the file in torrent order.</param>
-/// <param name="FirstLeaf">Its first leaf in the slice, counted from the file's beginning.</param>
-/// <param name="Leaves">How many leaves of it lie in the slice.</param>
+/// <param name="FirstLeaf">Index within the file of its first leaf in the slice.</param>
+/// <param name="Leaves">Number of the file's leaves in the slice.</param>
 public readonly record struct LeafRun(int File, long FirstLeaf, long Leaves);
 
 /// <summary>One leaf of a slice.</summary>
 /// <param name="File">Index of the file in torrent order.</param>
-/// <param name="Leaf">The leaf, counted from the file's beginning.</param>
+/// <param name="Leaf">Index of the leaf within the file.</param>
 public readonly record struct LeafPlace(int File, long Leaf);
 
 /// <summary>
-/// Where the leaves of a model's slices lie: what an auditor and a holder must agree on, made from the manifest (or the
-/// .torrent) and two numbers of the entry. Immutable.
+/// An immutable map from a model's slices to their leaves, on which challenger and prover must agree. Built from the
+/// manifest or .torrent and the entry's piece length and pieces per slice.
 /// </summary>
 public sealed class SliceLeaves
 {
@@ -33,7 +35,7 @@ public sealed class SliceLeaves
         PieceLength = pieceLength;
     }
 
-    /// <summary>From a manifest alone, which must be the entry's.</summary>
+    /// <summary>Builds the map from a manifest, which must belong to the entry.</summary>
     public static SliceLeaves Of(Manifest manifest, Entry entry)
     {
         var files = MetainfoLayout.Place(
@@ -41,20 +43,20 @@ public sealed class SliceLeaves
         return new SliceLeaves(files, entry.PieceLength, entry.PiecesPerSlice);
     }
 
-    /// <summary>From the .torrent.</summary>
+    /// <summary>Builds the map from a .torrent.</summary>
     public static SliceLeaves Of(Metainfo metainfo, int piecesPerSlice) =>
         new(metainfo.Files, metainfo.PieceLength, piecesPerSlice);
 
-    /// <summary>Bytes.</summary>
+    /// <summary>The piece length in bytes.</summary>
     public long PieceLength { get; }
 
     /// <summary>Number of slices.</summary>
     public int Slices => (_pieces - 1) / _piecesPerSlice + 1;
 
-    /// <summary>A file by its index.</summary>
+    /// <summary>Returns a file by its index.</summary>
     public MetainfoFile File(int index) => _files[index];
 
-    /// <summary>The leaves of a slice, file by file; empty for a slice that the model does not have.</summary>
+    /// <summary>Returns a slice's leaves, one run per file. Empty if the slice does not exist.</summary>
     public ImmutableArray<LeafRun> RunsOf(int slice)
     {
         if (slice < 0 || slice >= Slices) return [];
@@ -70,7 +72,7 @@ public sealed class SliceLeaves
         return runs.DrainToImmutable();
     }
 
-    /// <summary>The leaves of some parts of a slice, piece by piece; parts that it does not have are ignored.</summary>
+    /// <summary>Returns the leaves of some parts of a slice, one run per piece. Ignores nonexistent parts.</summary>
     public ImmutableArray<LeafRun> RunsOf(int slice, PartMap parts)
     {
         if (slice < 0 || slice >= Slices) return [];
@@ -80,17 +82,17 @@ public sealed class SliceLeaves
             .Where(piece => parts.Contains((piece - first) / perPart)).Select(RunOfPiece)];
     }
 
-    /// <summary>How many leaves a slice has.</summary>
+    /// <summary>Returns the number of leaves in a slice.</summary>
     public long CountOf(int slice) => RunsOf(slice).Sum(run => run.Leaves);
 
-    /// <summary>The piece that a leaf lies in.</summary>
+    /// <summary>Returns the piece that contains a leaf.</summary>
     public int PieceOf(LeafPlace place) => _files[place.File].FirstPiece + (int)(place.Leaf / LeavesPerPiece);
 
-    /// <summary>Bytes of a leaf: 16 KiB, or fewer at the end of its file.</summary>
+    /// <summary>Returns a leaf's size in bytes: 16 KiB, or less at the end of a file.</summary>
     public int BytesOf(LeafPlace place) =>
         (int)Math.Min(Torrents.PieceLength.Leaf, _files[place.File].Bytes - place.Leaf * Torrents.PieceLength.Leaf);
 
-    /// <summary>Hashes between a leaf and the pieces root of its file.</summary>
+    /// <summary>Returns the number of hashes between a leaf and its file's pieces root.</summary>
     public int HeightOf(int file) => _files[file].Pieces > 1
         ? MerkleTree.PieceHeight(PieceLength) + MerkleTree.Height(_files[file].Pieces)
         : MerkleTree.Height(MerkleTree.Leaves(_files[file].Bytes));

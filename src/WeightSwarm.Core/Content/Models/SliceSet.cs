@@ -10,13 +10,13 @@ public sealed class SliceSet : IEquatable<SliceSet>
 
     private SliceSet(byte[] bits) => _bits = bits;
 
-    /// <summary>No slice.</summary>
+    /// <summary>The empty set.</summary>
     public static SliceSet Empty { get; } = new([]);
 
-    /// <summary>Slices 0 to <paramref name="count"/> - 1.</summary>
+    /// <summary>Returns slices 0 to <paramref name="count"/> - 1.</summary>
     public static SliceSet All(int count) => Of(Enumerable.Range(0, count));
 
-    /// <summary>The given slices.</summary>
+    /// <summary>Creates a set of the given slices.</summary>
     public static SliceSet Of(IEnumerable<int> slices)
     {
         var bits = new List<byte>();
@@ -28,8 +28,9 @@ public sealed class SliceSet : IEquatable<SliceSet>
         return new SliceSet(bits.ToArray());
     }
 
-    /// <summary>Reads a bitmap; bits at or beyond <paramref name="slices"/> are dropped, so a liar gains
-    /// nothing.</summary>
+    /// <summary>
+    /// Reads a bitmap, dropping bits at or beyond <paramref name="slices"/> so they cannot inflate it.
+    /// </summary>
     public static SliceSet FromBitmap(ReadOnlySpan<byte> bitmap, int slices)
     {
         var bits = bitmap[..Math.Min(bitmap.Length, (slices + 7) / 8)].ToArray();
@@ -39,22 +40,22 @@ public sealed class SliceSet : IEquatable<SliceSet>
         return used == 0 ? Empty : new SliceSet(bits[..used]);
     }
 
-    /// <summary>The bitmap without trailing zero bytes.</summary>
+    /// <summary>Returns the bitmap without trailing zero bytes.</summary>
     public byte[] ToBitmap() => (byte[])_bits.Clone();
 
     /// <summary>Whether the slice is in the set.</summary>
     public bool Contains(int slice) => slice >> 3 < _bits.Length && (_bits[slice >> 3] >> (slice & 7) & 1) != 0;
 
-    /// <summary>How many slices are in the set.</summary>
+    /// <summary>Number of slices in the set.</summary>
     public int Count => _bits.Sum(b => BitOperations.PopCount(b));
 
-    /// <summary>True for no slice.</summary>
+    /// <summary>Whether the set is empty.</summary>
     public bool IsEmpty => _bits.Length == 0;
 
-    /// <summary>This set and one slice more.</summary>
+    /// <summary>Returns a copy with one slice added.</summary>
     public SliceSet With(int slice) => Of(Slices.Append(slice));
 
-    /// <summary>This set without one slice.</summary>
+    /// <summary>Returns a copy with one slice removed.</summary>
     public SliceSet Without(int slice) => Of(Slices.Where(s => s != slice));
 
     /// <summary>The slices in ascending order.</summary>

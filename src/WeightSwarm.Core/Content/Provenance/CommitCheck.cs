@@ -4,41 +4,38 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Core.Content.Provenance;
 
-/// <summary>A file of a model with what a commit says of it.</summary>
+/// <summary>A model file matched to its entry in a commit.</summary>
 /// <param name="File">The manifest's file.</param>
-/// <param name="Id">The git id under which the commit has it.</param>
-/// <param name="IsPointer">
-/// The commit names its SHA-256 and size, which are the manifest's. Else the id is that of its bytes, and shows whether
-/// they are the commit's only where they are here.
-/// </param>
+/// <param name="Id">The file's git object id in the commit.</param>
+/// <param name="IsPointer">Whether the commit holds an LFS pointer with the manifest's SHA-256 and size. Otherwise the
+/// id is a hash of the content, and can be checked only where the content is available.</param>
 public sealed record BoundFile(ManifestFile File, string Id, bool IsPointer);
 
-/// <summary>A commit that a model's files are bound to. Every hash on the way was computed.</summary>
+/// <summary>A commit that a model's files are bound to. Every hash in the chain has been recomputed.</summary>
 /// <param name="Id">The commit's id, 40 hexadecimal digits.</param>
-/// <param name="Commit">What it says.</param>
+/// <param name="Commit">The parsed commit.</param>
 /// <param name="Files">All files of the model, in the manifest's order.</param>
 public sealed record CommitChain(string Id, GitCommit Commit, ImmutableArray<BoundFile> Files);
 
-/// <summary>Follows a proof from the commit to each file of a model.</summary>
+/// <summary>Verifies a commit proof, from the commit down to each file of a model.</summary>
 public static class CommitCheck
 {
-    /// <summary>The commit that a revision names: all of it, or before the mark of a choice of files; else
-    /// null.</summary>
+    /// <summary>Returns the commit that a revision names, without any '+' selection tag, or null.</summary>
     public static string? CommitOf(string revision)
     {
         var commit = revision.Split('+')[0];
         return ModelName.IsCommit(commit) ? commit : null;
     }
 
-    /// <summary>The chain; null, and in words what is wrong.</summary>
-    /// <param name="proof">From anybody.</param>
-    /// <param name="revision">The model's; it has to name the commit.</param>
-    /// <param name="manifest">The model's.</param>
+    /// <summary>Verifies a proof. Returns the chain, or null and an error message.</summary>
+    /// <param name="proof">The untrusted proof.</param>
+    /// <param name="revision">The model's revision, which must name the commit.</param>
+    /// <param name="manifest">The model's manifest.</param>
     public static (CommitChain? Chain, string Problem) Run(CommitProof proof, string revision, Manifest manifest)
     {
         var id = GitObject.IdOf("commit", proof.Commit.Span);
-        if (CommitOf(revision) != id) return (null, $"it is of the commit {id}, and the revision is {revision}");
-        if (GitCommit.Parse(proof.Commit.Span) is not { } commit) return (null, $"{id} is no commit");
+        if (CommitOf(revision) != id) return (null, $"it is for the commit {id}, but the revision is {revision}");
+        if (GitCommit.Parse(proof.Commit.Span) is not { } commit) return (null, $"{id} is not a commit");
         var trees = ById("tree", proof.Trees);
         var links = ById("blob", proof.Links);
         var walk = new CommitWalk(tree => Of(trees, tree), link => Of(links, link));
@@ -49,7 +46,7 @@ public static class CommitCheck
             if (item is null) return (null, $"'{file.Path}' {problem}");
             var isPointer = GitObject.IdOf("blob", GitObject.PointerTo(file.Sha256, file.Bytes)) == item.Id;
             if (!isPointer && file.Bytes > GitObject.MaxBlobBytes)
-                return (null, $"'{file.Path}' is another file in the commit");
+                return (null, $"'{file.Path}' differs from the file in the commit");
             files.Add(new BoundFile(file, item.Id, isPointer));
         }
         return (new CommitChain(id, commit, files.MoveToImmutable()), "");
@@ -65,7 +62,7 @@ public static class CommitCheck
 
     private static ReadOnlyMemory<byte>? Of(SortedDictionary<string, ReadOnlyMemory<byte>> objects, string id)
     {
-        // In one expression with the bytes, null would become an empty object.
+        // In a conditional expression, null would be converted to an empty ReadOnlyMemory.
         if (objects.TryGetValue(id, out var bytes)) return bytes;
         return null;
     }

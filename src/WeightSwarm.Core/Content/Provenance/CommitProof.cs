@@ -5,23 +5,23 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Content.Provenance;
 
 /// <summary>
-/// The objects of a git repository that bind a model's files to a commit: the commit itself, the folders on the way to
-/// the files, and the links among them. Nothing in it is believed: <see cref="CommitCheck"/> computes every id again.
+/// The git objects that bind a model's files to a commit: the commit, and the trees and symbolic links that lead to the
+/// files. Nothing in it is trusted: <see cref="CommitCheck"/> recomputes every id.
 /// </summary>
 /// <param name="Commit">The commit object's bytes.</param>
-/// <param name="Trees">Those of the folders, in the order in which the files need them.</param>
-/// <param name="Links">The texts of symbolic links that lead to files.</param>
+/// <param name="Trees">The tree objects, in the order in which the files need them.</param>
+/// <param name="Links">The targets of symbolic links that lead to files.</param>
 public sealed record CommitProof(
     ReadOnlyMemory<byte> Commit, ImmutableArray<ReadOnlyMemory<byte>> Trees, ImmutableArray<ReadOnlyMemory<byte>> Links)
 {
-    /// <summary>Largest serialised proof that is read, bytes.</summary>
+    /// <summary>Maximum size of a serialised proof, in bytes.</summary>
     public const int MaxBytes = 16 << 20;
 
-    /// <summary>Takes from a repository what the files need, and nothing else.</summary>
+    /// <summary>Collects only the objects needed for the given files.</summary>
     /// <param name="commit">The commit object's bytes.</param>
     /// <param name="paths">The model's files.</param>
-    /// <param name="treeOf">The bytes of a tree by its id; null where it is not to be had.</param>
-    /// <param name="linkOf">The text of a link by its id; null where links are files of their own.</param>
+    /// <param name="treeOf">Returns a tree's bytes by id, or null if unavailable.</param>
+    /// <param name="linkOf">Returns a link's target by id, or null to treat the link as a plain file.</param>
     public static CommitProof Gather(
         ReadOnlyMemory<byte> commit, IEnumerable<string> paths, Func<string, ReadOnlyMemory<byte>?> treeOf,
         Func<string, ReadOnlyMemory<byte>?> linkOf)
@@ -30,7 +30,7 @@ public sealed record CommitProof(
         var links = new SortedDictionary<string, ReadOnlyMemory<byte>>(StringComparer.Ordinal);
         if (GitCommit.Parse(commit.Span) is { } parsed)
         {
-            // A walk asks once for each tree.
+            // The walk requests each tree only once.
             var walk = new CommitWalk(
                 id =>
                 {
@@ -49,7 +49,7 @@ public sealed record CommitProof(
         return new CommitProof(commit, trees.ToImmutable(), [.. links.Values]);
     }
 
-    /// <summary>As it is served and kept: weightswarm.v1.CommitProof.</summary>
+    /// <summary>Serialises the proof as weightswarm.v1.CommitProof, for storing and serving.</summary>
     public byte[] ToBytes()
     {
         var message = new V1.CommitProof { Commit = ByteString.CopyFrom(Commit.Span) };
@@ -58,7 +58,7 @@ public sealed record CommitProof(
         return message.ToByteArray();
     }
 
-    /// <summary>Reads one from anybody; null for bytes that are none, or too many.</summary>
+    /// <summary>Parses an untrusted proof. Returns null if it is malformed or too large.</summary>
     public static CommitProof? Parse(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length > MaxBytes) return null;

@@ -1,11 +1,11 @@
 namespace WeightSwarm.Core.Content.Provenance;
 
 /// <summary>
-/// Finds files in a commit, folder by folder. Symbolic links are followed where their text is known: who adds a folder
-/// adds the files that its links lead to.
+/// Resolves paths in a commit, tree by tree. Follows symbolic links whose target is known, because adding a folder adds
+/// the files that its links point to.
 /// </summary>
-/// <param name="treeOf">The bytes of a tree by its id; null where it is not to be had.</param>
-/// <param name="linkOf">The text of a link by its id; null for one that is a file of its own.</param>
+/// <param name="treeOf">Returns a tree's bytes by id, or null if unavailable.</param>
+/// <param name="linkOf">Returns a link's target by id, or null to treat the link as a plain file.</param>
 internal sealed class CommitWalk(
     Func<string, ReadOnlyMemory<byte>?> treeOf, Func<string, ReadOnlyMemory<byte>?> linkOf)
 {
@@ -13,10 +13,10 @@ internal sealed class CommitWalk(
 
     private readonly SortedDictionary<string, SortedDictionary<string, GitItem>?> _trees = new(StringComparer.Ordinal);
 
-    /// <summary>The file at a path; null, and why not in words that follow the path.</summary>
+    /// <summary>Returns the file at a path, or null and an error phrase to append to the path.</summary>
     public (GitItem? Item, string Problem) Find(string root, string path)
     {
-        if (Tree(root) is not { } top) return (null, "lies in a commit whose root folder lacks");
+        if (Tree(root) is not { } top) return (null, "is in a commit whose root folder is missing");
         var folders = new Stack<SortedDictionary<string, GitItem>>([top]);
         var left = new Stack<string>(path.Split('/').Reverse());
         var links = 0;
@@ -25,7 +25,7 @@ internal sealed class CommitWalk(
             if (name is "" or ".") continue;
             if (name == "..")
             {
-                if (folders.Count == 1) return (null, "is a link that leads out of the commit");
+                if (folders.Count == 1) return (null, "is a link that points outside the commit");
                 folders.Pop();
                 continue;
             }
@@ -33,17 +33,17 @@ internal sealed class CommitWalk(
             if (item.IsLink && linkOf(item.Id) is { } text)
             {
                 var target = System.Text.Encoding.UTF8.GetString(text.Span);
-                if (target.StartsWith('/')) return (null, "is a link that leads out of the commit");
-                if (++links > MaxLinks) return (null, "is a link to a link, again and again");
+                if (target.StartsWith('/')) return (null, "is a link that points outside the commit");
+                if (++links > MaxLinks) return (null, "has too many levels of symbolic links");
                 foreach (var part in target.Split('/').Reverse()) left.Push(part);
             }
             else if (left.Count == 0)
-                return item.IsFile || item.IsLink ? (item, "") : (null, "is no file in the commit");
-            else if (!item.IsFolder) return (null, "lies in what is no folder of the commit");
+                return item.IsFile || item.IsLink ? (item, "") : (null, "is not a file in the commit");
+            else if (!item.IsFolder) return (null, "has a parent that is not a folder in the commit");
             else if (Tree(item.Id) is { } folder) folders.Push(folder);
-            else return (null, $"lies in the folder {item.Id}, which lacks or is damaged");
+            else return (null, $"is in the folder {item.Id}, which is missing or damaged");
         }
-        return (null, "is no file in the commit");
+        return (null, "is not a file in the commit");
     }
 
     private SortedDictionary<string, GitItem>? Tree(string id)

@@ -3,29 +3,29 @@ using System.Text;
 
 namespace WeightSwarm.Core.Content.Provenance;
 
-/// <summary>Who did something, and when, by their own word.</summary>
-/// <param name="Name">With the mail address, as git writes it; may be empty.</param>
-/// <param name="UnixS">Seconds since 1970; 0 where it is not said.</param>
+/// <summary>A commit's self-declared author or committer, with a timestamp.</summary>
+/// <param name="Name">The name and email address, as git writes them; may be empty.</param>
+/// <param name="UnixS">Unix time in seconds; 0 if absent.</param>
 public sealed record GitPerson(string Name, long UnixS);
 
-/// <summary>What a commit says of itself. Immutable.</summary>
-/// <param name="Tree">Id of its root folder.</param>
-/// <param name="Parents">How many commits it follows; more than one: it merges them.</param>
-/// <param name="Author">Who made the change.</param>
-/// <param name="Committer">Who committed it.</param>
-/// <param name="IsSigned">It carries a signature, which is not checked here.</param>
+/// <summary>An immutable, parsed git commit.</summary>
+/// <param name="Tree">Id of the root tree.</param>
+/// <param name="Parents">Number of parents; more than one for a merge.</param>
+/// <param name="Author">The author of the change.</param>
+/// <param name="Committer">The committer.</param>
+/// <param name="IsSigned">Whether it has a signature. The signature is not verified.</param>
 /// <param name="Title">The first line of its message; may be empty.</param>
 public sealed record GitCommit(
     string Tree, int Parents, GitPerson Author, GitPerson Committer, bool IsSigned, string Title)
 {
     private const int IdLetters = 40;
 
-    // 9999-12-31: what no calendar can show is no time.
+    // 9999-12-31. Later times cannot be displayed and are treated as absent.
     private const long LastS = 253_402_300_799;
 
     private static readonly GitPerson _nobody = new("", 0);
 
-    /// <summary>Reads a commit object; null for bytes that are none.</summary>
+    /// <summary>Parses a commit object. Returns null if it is malformed.</summary>
     public static GitCommit? Parse(ReadOnlySpan<byte> bytes)
     {
         var text = Encoding.UTF8.GetString(bytes);
@@ -42,7 +42,7 @@ public sealed record GitCommit(
     private static IEnumerable<string> ValuesOf(string[] headers, string key) => headers
         .Where(line => line.StartsWith(key + " ", StringComparison.Ordinal)).Select(line => line[(key.Length + 1)..]);
 
-    /// <summary>"NAME &lt;MAIL> SECONDS ZONE".</summary>
+    /// <summary>Parses "NAME &lt;MAIL> SECONDS ZONE".</summary>
     private static GitPerson PersonOf(string[] headers, string key)
     {
         if (ValuesOf(headers, key).FirstOrDefault() is not { } line) return _nobody;

@@ -3,29 +3,29 @@ using System.Text;
 
 namespace WeightSwarm.Core.Content.Provenance;
 
-/// <summary>What a folder of a commit has under one name.</summary>
-/// <param name="Mode">Octal, as git writes it: what kind of thing it is.</param>
+/// <summary>One entry of a git tree.</summary>
+/// <param name="Mode">The git file mode, which gives the entry's type.</param>
 /// <param name="Id">The object's id.</param>
 internal sealed record GitItem(int Mode, string Id)
 {
     private const int Kind = 0xF000;
 
-    /// <summary>A folder, whose object is another tree.</summary>
+    /// <summary>Whether the entry is a folder, whose object is another tree.</summary>
     public bool IsFolder => (Mode & Kind) == 0x4000;
 
-    /// <summary>A file, executable or not.</summary>
+    /// <summary>Whether the entry is a regular or executable file.</summary>
     public bool IsFile => (Mode & Kind) == 0x8000;
 
-    /// <summary>A symbolic link, whose object is the path that it leads to.</summary>
+    /// <summary>Whether the entry is a symbolic link, whose object holds the target path.</summary>
     public bool IsLink => (Mode & Kind) == 0xA000;
 }
 
-/// <summary>One folder of a commit: git's tree object.</summary>
+/// <summary>Parses git tree objects.</summary>
 internal static class GitTree
 {
     private const int IdBytes = 20;
 
-    /// <summary>What is in it, by name; null for bytes that are no tree.</summary>
+    /// <summary>Returns the entries by name, or null if the tree is malformed.</summary>
     public static SortedDictionary<string, GitItem>? Parse(ReadOnlySpan<byte> bytes)
     {
         var items = new SortedDictionary<string, GitItem>(StringComparer.Ordinal);
@@ -37,7 +37,7 @@ internal static class GitTree
                 OfOctal(digits) is not { } mode) return null;
             var name = Encoding.UTF8.GetString(bytes[(space + 1)..end]);
             var item = new GitItem(mode, Convert.ToHexStringLower(bytes.Slice(end + 1, IdBytes)));
-            // A name that is no UTF-8 is no file of a model; two of them may look alike.
+            // Skip names that are not UTF-8: no model file has one, and two of them may decode to the same string.
             if (!name.Contains('\uFFFD', StringComparison.Ordinal) && !items.TryAdd(name, item)) return null;
             bytes = bytes[(end + 1 + IdBytes)..];
         }

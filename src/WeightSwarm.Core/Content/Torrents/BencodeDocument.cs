@@ -1,6 +1,6 @@
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>What a bencoded value is.</summary>
+/// <summary>The type of a bencoded value.</summary>
 public enum BencodeKind : byte
 {
     /// <summary>A signed 64-bit integer.</summary>
@@ -9,13 +9,13 @@ public enum BencodeKind : byte
     Text,
     /// <summary>An ordered list.</summary>
     List,
-    /// <summary>Byte-string keys to values, keys ascending.</summary>
+    /// <summary>A map from byte-string keys to values, with keys in ascending order.</summary>
     Dictionary,
 }
 
-/// <summary>Bounds that are checked while reading, before anything is allocated for what they bound.</summary>
-/// <param name="Depth">Lists and dictionaries within each other, at least 1.</param>
-/// <param name="Values">Values and keys in all, at least 1; each costs 16 bytes of memory.</param>
+/// <summary>Parser limits, enforced before the corresponding memory is allocated.</summary>
+/// <param name="Depth">Maximum nesting depth of lists and dictionaries, at least 1.</param>
+/// <param name="Values">Maximum total number of values and keys, at least 1. Each costs 16 bytes of memory.</param>
 public readonly record struct BencodeLimits(int Depth, int Values)
 {
     /// <summary>32 levels and a million values.</summary>
@@ -23,9 +23,8 @@ public readonly record struct BencodeLimits(int Depth, int Values)
 }
 
 /// <summary>
-/// A bencoded value (BEP 3), read strictly: keys unique and ascending, integers and lengths without leading zeros,
-/// nothing behind the value. So every value has exactly one spelling. Strings are spans into the input; nothing is
-/// copied.
+/// A strictly parsed bencoded value (BEP 3): keys are unique and ascending, numbers have no leading zeros, and nothing
+/// follows the value, so each value has exactly one encoding. Strings refer to the input without copying it.
 /// </summary>
 public sealed class BencodeDocument
 {
@@ -38,8 +37,8 @@ public sealed class BencodeDocument
         _tokens = tokens;
     }
 
-    /// <summary>Reads the whole input; the caller does not change it while the document is in use.</summary>
-    /// <returns>The document, or null and a reason that names the offset.</returns>
+    /// <summary>Parses the entire input, which must not be modified while the document is in use.</summary>
+    /// <returns>The document, or null with a reason that includes the offset.</returns>
     public static BencodeDocument? Parse(ReadOnlyMemory<byte> bytes, BencodeLimits limits, out string reason)
     {
         var tokens = new List<BencodeToken>();
@@ -56,9 +55,9 @@ public sealed class BencodeDocument
     internal BencodeToken Token(int index) => _tokens[index];
 }
 
-/// <summary>One value or key: where its bytes lie and which token follows it and everything in it.</summary>
-/// <param name="Start">For a string, the offset of its content; else of its first byte.</param>
-/// <param name="End">Offset behind the last byte.</param>
-/// <param name="Next">Index of the token behind it.</param>
-/// <param name="Kind">What it is.</param>
+/// <summary>The byte range of one value or key, with a link to the token after it and its children.</summary>
+/// <param name="Start">Offset of a string's content, or of any other value's first byte.</param>
+/// <param name="End">Exclusive end offset.</param>
+/// <param name="Next">Index of the next token after this value and its children.</param>
+/// <param name="Kind">The value's type.</param>
 internal readonly record struct BencodeToken(int Start, int End, int Next, BencodeKind Kind);

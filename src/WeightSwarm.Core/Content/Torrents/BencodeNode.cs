@@ -2,7 +2,7 @@ using System.Buffers.Text;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>One value of a document. Accessors of another kind answer "no" or nothing; they never throw.</summary>
+/// <summary>One value in a document. Accessors for the wrong type return false or empty; they never throw.</summary>
 public readonly struct BencodeNode
 {
     private readonly BencodeDocument _document;
@@ -14,30 +14,30 @@ public readonly struct BencodeNode
         _index = index;
     }
 
-    /// <summary>What it is.</summary>
+    /// <summary>The value's type.</summary>
     public BencodeKind Kind => Token.Kind;
 
-    /// <summary>The content of a string; for the other kinds the value as it is spelled, delimiters included.</summary>
+    /// <summary>The content of a string, or the encoded form of any other value, including delimiters.</summary>
     public ReadOnlyMemory<byte> Memory => _document.Bytes[Token.Start..Token.End];
 
-    /// <summary>As <see cref="Memory"/>.</summary>
+    /// <summary><see cref="Memory"/> as a span.</summary>
     public ReadOnlySpan<byte> Span => Memory.Span;
 
-    /// <summary>Reads an integer, or says no.</summary>
+    /// <summary>Gets the value if it is an integer.</summary>
     public bool TryInteger(out long value)
     {
         value = 0;
         return Kind == BencodeKind.Number && Utf8Parser.TryParse(Span[1..^1], out value, out _);
     }
 
-    /// <summary>Reads the content of a string, or says no.</summary>
+    /// <summary>Gets the content if the value is a string.</summary>
     public bool TryString(out ReadOnlyMemory<byte> value)
     {
         value = Kind == BencodeKind.Text ? Memory : default;
         return Kind == BencodeKind.Text;
     }
 
-    /// <summary>The value under a key of a dictionary, or no.</summary>
+    /// <summary>Looks up a key if the value is a dictionary.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out BencodeNode value)
     {
         foreach (var pair in Pairs)
@@ -49,7 +49,7 @@ public readonly struct BencodeNode
         return false;
     }
 
-    /// <summary>The values of a list in order; none for the other kinds.</summary>
+    /// <summary>The items of a list, in order; empty for other types.</summary>
     public IEnumerable<BencodeNode> Items
     {
         get
@@ -60,7 +60,7 @@ public readonly struct BencodeNode
         }
     }
 
-    /// <summary>Keys and values of a dictionary, keys ascending; none for the other kinds.</summary>
+    /// <summary>The entries of a dictionary, in ascending key order; empty for other types.</summary>
     public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, BencodeNode>> Pairs
     {
         get

@@ -1,6 +1,8 @@
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>One pass over bencoded bytes, with a stack of its own, so that depth never becomes call depth.</summary>
+/// <summary>
+/// Tokenises bencoded data in one pass. Uses an explicit stack, so deep nesting cannot cause recursion.
+/// </summary>
 internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> tokens, BencodeLimits limits)
 {
     private readonly ReadOnlySpan<byte> _bytes = bytes;
@@ -9,7 +11,7 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
     private int _at = 0;
     private string? _fault;
 
-    /// <summary>Null when the input is one well-spelled value; else why it is not.</summary>
+    /// <summary>Returns null if the input is exactly one canonical value, otherwise an error.</summary>
     public string? Run()
     {
         do
@@ -45,13 +47,13 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
         _open[_depth - 1] = frame;
         if (!previous.HasKey) return;
         var order = _bytes[previous.KeyStart..previous.KeyEnd].SequenceCompareTo(_bytes[key.Start..key.End]);
-        if (order == 0) Fail("a key stands twice in one dictionary");
+        if (order == 0) Fail("a key appears twice in one dictionary");
         if (order > 0) Fail("the keys of a dictionary are not in ascending order");
     }
 
     private void Open(BencodeKind kind)
     {
-        if (_depth == _open.Length) { Fail($"values lie deeper than {_open.Length} levels"); return; }
+        if (_depth == _open.Length) { Fail($"values are nested more than {_open.Length} levels deep"); return; }
         if (!Add(new BencodeToken(_at, 0, 0, kind))) return;
         var isDictionary = kind == BencodeKind.Dictionary;
         _open[_depth++] = new Frame { Index = tokens.Count - 1, IsDictionary = isDictionary, WantsKey = isDictionary };
@@ -87,7 +89,7 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
         return Add(new BencodeToken(start, _at, tokens.Count + 1, BencodeKind.Text));
     }
 
-    /// <summary>Reads a decimal number without leading zeros and the byte behind it.</summary>
+    /// <summary>Reads a decimal number without leading zeros, and its terminator.</summary>
     private bool Digits(byte terminator, ulong largest, out ulong value)
     {
         value = 0;

@@ -5,47 +5,47 @@ using System.Text;
 namespace WeightSwarm.Core.Content.Torrents;
 
 /// <summary>
-/// Writes bencoding (BEP 3) forward. The caller writes the keys of a dictionary in ascending byte order and closes what
-/// it opens; what comes out is checked by whoever reads it.
+/// A forward-only bencode writer (BEP 3). It does not validate: the caller must write dictionary keys in ascending byte
+/// order and close every container.
 /// </summary>
 internal sealed class BencodeWriter
 {
     private readonly ArrayBufferWriter<byte> _out = new();
 
-    /// <summary>Begins a dictionary; <see cref="End"/> ends it.</summary>
+    /// <summary>Starts a dictionary; <see cref="End"/> closes it.</summary>
     public BencodeWriter Dictionary() => Raw("d"u8);
 
-    /// <summary>Begins a list; <see cref="End"/> ends it.</summary>
+    /// <summary>Starts a list; <see cref="End"/> closes it.</summary>
     public BencodeWriter List() => Raw("l"u8);
 
-    /// <summary>Ends the innermost dictionary or list.</summary>
+    /// <summary>Closes the innermost dictionary or list.</summary>
     public BencodeWriter End() => Raw("e"u8);
 
-    /// <summary>A byte string, as key or value.</summary>
+    /// <summary>Writes a byte string as a key or value.</summary>
     public BencodeWriter Bytes(ReadOnlySpan<byte> value)
     {
         Decimal(value.Length);
         return Raw(":"u8).Raw(value);
     }
 
-    /// <summary>A text in UTF-8.</summary>
+    /// <summary>Writes a string as UTF-8.</summary>
     public BencodeWriter Text(string value) => Bytes(Encoding.UTF8.GetBytes(value));
 
-    /// <summary>An integer.</summary>
+    /// <summary>Writes an integer.</summary>
     public BencodeWriter Number(long value)
     {
         Raw("i"u8).Decimal(value);
         return End();
     }
 
-    /// <summary>Bytes that are bencoding already.</summary>
+    /// <summary>Writes bytes that are already bencoded.</summary>
     public BencodeWriter Raw(ReadOnlySpan<byte> bencoded)
     {
         _out.Write(bencoded);
         return this;
     }
 
-    /// <summary>What was written so far.</summary>
+    /// <summary>Returns the bytes written so far.</summary>
     public byte[] ToArray() => _out.WrittenSpan.ToArray();
 
     private void Decimal(long value)

@@ -3,19 +3,19 @@ using System.Net;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>What a magnet link says of a torrent (BEP 9 and BEP 52). Immutable.</summary>
+/// <summary>An immutable, parsed magnet link (BEP 9 and BEP 52).</summary>
 /// <param name="Hashes">urn:btih:… and urn:btmh:…, one or both.</param>
-/// <param name="Trackers">Their addresses.</param>
-/// <param name="Peers">Addresses of peers ("x.pe"); names of hosts are left out.</param>
+/// <param name="Trackers">Tracker URLs.</param>
+/// <param name="Peers">Peer addresses ("x.pe"). Peers given by host name are omitted.</param>
 public sealed record MagnetLink(
     ImmutableArray<string> Hashes, ImmutableArray<string> Trackers, ImmutableArray<IPEndPoint> Peers)
 {
     private const string Scheme = "magnet:?";
 
-    /// <summary>Whether a text is meant as one.</summary>
+    /// <summary>Whether the text starts with the magnet scheme.</summary>
     public static bool IsOne(string text) => text.StartsWith("magnet:", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Null where a text names no torrent.</summary>
+    /// <summary>Parses a magnet link. Returns null if the text does not identify a torrent.</summary>
     public static MagnetLink? Parse(string text)
     {
         if (!text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)) return null;
@@ -26,17 +26,17 @@ public sealed record MagnetLink(
             hashes, [.. Values("tr")],
             [.. Values("x.pe").Select(peer => IPEndPoint.TryParse(peer, out var at) ? at : null).OfType<IPEndPoint>()]);
 
-        // Of several values a key may be numbered: tr.1, tr.2.
+        // Repeated keys may be numbered: tr.1, tr.2.
         IEnumerable<string> Values(string key) => pairs
             .Where(pair => pair.Key == key || pair.Key.StartsWith(key + ".", StringComparison.Ordinal))
             .Select(pair => pair.Value);
     }
 
-    /// <summary>The link with hashes and trackers alone.</summary>
+    /// <summary>Returns the link with only its hashes and trackers.</summary>
     public override string ToString() => Scheme + string.Join(
         '&', Hashes.Select(hash => "xt=" + hash).Concat(Trackers.Select(url => "tr=" + Uri.EscapeDataString(url))));
 
-    // 20 bytes in hexadecimal or in base 32; or a multihash: SHA-256 (12), 32 bytes (20).
+    // btih is 20 bytes in hexadecimal or base32. btmh is a multihash: SHA-256 (0x12), 32 bytes (0x20).
     private static bool IsHash(string urn) => urn.Split(':') is ["urn", var kind, var hash] && (kind switch
     {
         "btih" => hash.Length == 40 && hash.All(char.IsAsciiHexDigit)

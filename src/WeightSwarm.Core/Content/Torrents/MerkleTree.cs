@@ -5,17 +5,17 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Content.Torrents;
 
 /// <summary>
-/// BEP 52's Merkle trees: leaves are SHA-256 of 16 KiB of one file, the row of leaves is filled up with zero hashes to
-/// a power of two, an inner node is SHA-256 of its two children. Rows are passed as consecutive 32-byte hashes.
+/// BEP 52 Merkle trees. A leaf is the SHA-256 of 16 KiB of one file, the row of leaves is padded with zero hashes to a
+/// power of two, and an inner node is the SHA-256 of its children. Rows are consecutive 32-byte hashes.
 /// </summary>
 public static class MerkleTree
 {
     private const int Size = Hash256.Size;
 
-    /// <summary>Leaves of a file of so many bytes.</summary>
+    /// <summary>Returns the number of leaves in a file of the given size.</summary>
     public static long Leaves(long bytes) => PieceLength.Count(bytes, PieceLength.Leaf);
 
-    /// <summary>The smallest k with 2^k at least <paramref name="count"/>.</summary>
+    /// <summary>Returns the smallest k such that 2^k is at least <paramref name="count"/>.</summary>
     public static int Height(long count)
     {
         var height = 0;
@@ -23,10 +23,10 @@ public static class MerkleTree
         return height;
     }
 
-    /// <summary>Levels between the leaves and the piece layer.</summary>
+    /// <summary>Returns the number of levels between the leaves and the piece layer.</summary>
     public static int PieceHeight(long pieceLength) => Height(pieceLength / PieceLength.Leaf);
 
-    /// <summary>Root of a tree of that height in which every leaf is the zero hash.</summary>
+    /// <summary>Computes the root of a tree of the given height whose leaves are all zero hashes.</summary>
     public static Hash256 Pad(int height)
     {
         Span<byte> pair = stackalloc byte[2 * Size];
@@ -40,13 +40,15 @@ public static class MerkleTree
     }
 
     /// <summary>
-    /// Root over a row of hashes, filled up with <paramref name="pad"/> to 2^<paramref name="height"/> of them.
+    /// Computes the root of a row of hashes, padded with <paramref name="pad"/> to 2^<paramref name="height"/> entries.
     /// </summary>
-    /// <exception cref="ArgumentException">The row is empty, no multiple of 32 bytes, or does not fit.</exception>
+    /// <exception cref="ArgumentException">The row is empty, not a multiple of 32 bytes, or too long for the
+    /// height.</exception>
     public static Hash256 Root(ReadOnlySpan<byte> row, int height, Hash256 pad)
     {
         if (row.IsEmpty || row.Length % Size != 0 || row.Length / Size > 1L << height)
-            throw new ArgumentException($"{row.Length} bytes are no row under a tree of height {height}", nameof(row));
+            throw new ArgumentException(
+                $"{row.Length} bytes are not a valid row for a tree of height {height}", nameof(row));
         if (row.Length == Size && height == 0) return new Hash256(row);
         var work = new byte[row.Length + Size];
         row.CopyTo(work);
@@ -59,19 +61,21 @@ public static class MerkleTree
         return new Hash256(work.AsSpan(0, Size));
     }
 
-    /// <summary>The hash of one whole or last piece of a file that has more than one piece, from its leaves.</summary>
+    /// <summary>
+    /// Computes the hash of a piece of a multi-piece file from its leaves. The last piece may be short.
+    /// </summary>
     public static Hash256 PieceHash(ReadOnlySpan<byte> leaves, long pieceLength) =>
         Root(leaves, PieceHeight(pieceLength), default);
 
-    /// <summary>The pieces root of a file that fits into one piece, from its leaves.</summary>
+    /// <summary>Computes the pieces root of a single-piece file from its leaves.</summary>
     public static Hash256 SmallFileRoot(ReadOnlySpan<byte> leaves) =>
         Root(leaves, Height(leaves.Length / Size), default);
 
-    /// <summary>The pieces root of a file of several pieces, from its piece layer.</summary>
+    /// <summary>Computes the pieces root of a multi-piece file from its piece layer.</summary>
     public static Hash256 LargeFileRoot(ReadOnlySpan<byte> pieceLayer, long pieceLength) =>
         Root(pieceLayer, Height(pieceLayer.Length / Size), Pad(PieceHeight(pieceLength)));
 
-    /// <summary>The leaf of up to 16 KiB of a file.</summary>
+    /// <summary>Computes the leaf hash of up to 16 KiB of a file.</summary>
     public static Hash256 Leaf(ReadOnlySpan<byte> block)
     {
         if (block.Length is 0 or > PieceLength.Leaf)
@@ -81,8 +85,8 @@ public static class MerkleTree
     }
 
     /// <summary>
-    /// The uncle hashes from one place of a row up to (not including) the root of the tree of that height, lowest
-    /// first.
+    /// Returns the uncle hashes from a position in a row up to, but excluding, the root of a tree of the given height,
+    /// lowest first.
     /// </summary>
     public static ImmutableArray<Hash256> Proof(ReadOnlySpan<byte> row, int index, int height, Hash256 pad)
     {
@@ -102,7 +106,7 @@ public static class MerkleTree
         return uncles.MoveToImmutable();
     }
 
-    /// <summary>Whether a hash at a place of a row leads through these uncles to that root.</summary>
+    /// <summary>Whether a hash at the given index, combined with the uncle hashes, yields the root.</summary>
     public static bool Check(Hash256 hash, long index, IReadOnlyList<Hash256> uncles, Hash256 root)
     {
         if (index < 0 || uncles.Count > 62 || index >> uncles.Count != 0) return false;
@@ -114,7 +118,7 @@ public static class MerkleTree
         return hash == root;
     }
 
-    /// <summary>SHA-256 of two hashes.</summary>
+    /// <summary>Computes the SHA-256 of two concatenated hashes.</summary>
     public static Hash256 Parent(Hash256 left, Hash256 right)
     {
         Span<byte> pair = stackalloc byte[2 * Size];
@@ -123,7 +127,7 @@ public static class MerkleTree
         return Hash256.Of(pair);
     }
 
-    // Replaces the row by its parents in place; work has room for one hash behind the row.
+    // Replaces the row with its parents in place. The buffer must have space for one extra hash.
     private static int Fold(Span<byte> work, int count, Hash256 pad)
     {
         if (count % 2 == 1) pad.CopyTo(work[(count++ * Size)..]);

@@ -3,22 +3,22 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>What became of reading metainfo: a value, or a reason.</summary>
-/// <param name="Metainfo">What was read, or null.</param>
-/// <param name="Reason">Why it was refused, in words; empty for success.</param>
+/// <summary>The result of parsing metainfo.</summary>
+/// <param name="Metainfo">The metainfo, or null on failure.</param>
+/// <param name="Reason">Why it was rejected; empty on success.</param>
 public sealed record MetainfoResult(Metainfo? Metainfo, string Reason);
 
 /// <summary>
-/// A .torrent in the catalogue's canonical form (BEP 3, 47 and 52): a hybrid of v1 and v2 (or v2 alone), whose info
-/// dictionary holds nothing but names, sizes and hashes. Immutable. Everything in it agrees with everything else.
+/// An immutable, internally consistent .torrent in the catalogue's canonical form (BEP 3, 47 and 52): a v1/v2 hybrid or
+/// v2 only, whose info dictionary contains only names, sizes and hashes.
 /// </summary>
 public sealed class Metainfo
 {
-    /// <summary>Largest .torrent that is read, bytes.</summary>
+    /// <summary>Maximum size of a .torrent, in bytes.</summary>
     public const int MaxBytes = 64 << 20;
-    /// <summary>Most files.</summary>
+    /// <summary>Maximum number of files.</summary>
     public const int MaxFiles = 200_000;
-    /// <summary>Most pieces.</summary>
+    /// <summary>Maximum number of pieces.</summary>
     public const int MaxPieces = 1 << 20;
 
     private readonly ReadOnlyMemory<byte> _info;
@@ -42,14 +42,14 @@ public sealed class Metainfo
     }
 
     /// <summary>
-    /// Reads and checks a .torrent of at most <see cref="MaxBytes"/> from anybody. The bytes are copied. Trackers, web
-    /// seeds and comments are ignored: see <see cref="ToEngineBytes"/>.
+    /// Parses and validates an untrusted .torrent of at most <see cref="MaxBytes"/>, copying the bytes. Trackers, web
+    /// seeds and comments are ignored; see <see cref="ToEngineBytes"/>.
     /// </summary>
     public static MetainfoResult Parse(ReadOnlyMemory<byte> bytes) => MetainfoParser.Parse(bytes);
 
-    /// <summary>The torrent's name: the folder that its files lie in.</summary>
+    /// <summary>The torrent's name, which is the folder that contains its files.</summary>
     public string Name { get; }
-    /// <summary>Bytes; a power of two.</summary>
+    /// <summary>Piece length in bytes, a power of two.</summary>
     public long PieceLength { get; }
     /// <summary>The files in torrent order, without padding files.</summary>
     public ImmutableArray<MetainfoFile> Files { get; }
@@ -57,24 +57,24 @@ public sealed class Metainfo
     public long Bytes { get; }
     /// <summary>Number of pieces.</summary>
     public int Pieces { get; }
-    /// <summary>SHA-1 of the info dictionary, 20 bytes; empty for v2 alone.</summary>
+    /// <summary>SHA-1 of the info dictionary, 20 bytes; empty for a v2-only torrent.</summary>
     public ImmutableArray<byte> InfoHashV1 { get; }
     /// <summary>SHA-256 of the info dictionary: the model id.</summary>
     public Hash256 InfoHashV2 { get; }
-    /// <summary>Whether stock v1 clients can use it.</summary>
+    /// <summary>Whether the torrent also has v1 data, so that v1 clients can use it.</summary>
     public bool IsHybrid => !InfoHashV1.IsEmpty;
 
-    /// <summary>SHA-1 of a piece, 20 bytes, over <see cref="PieceV1Bytes"/> bytes; empty for v2 alone.</summary>
+    /// <summary>Returns a piece's 20-byte SHA-1, over <see cref="PieceV1Bytes"/> bytes; empty if v2 only.</summary>
     public ReadOnlySpan<byte> PieceHashV1(int piece) => IsHybrid ? _piecesV1.Span.Slice(piece * 20, 20) : default;
 
-    /// <summary>Bytes that the v1 hash of a piece covers: the file's bytes and the zeros behind them.</summary>
+    /// <summary>Returns the number of bytes that a piece's v1 hash covers: file data plus zero padding.</summary>
     public long PieceV1Bytes(int piece)
     {
         var file = Files[FileOf(piece)];
         return Math.Min(PieceLength, file.Bytes + file.PadBytes - (piece - file.FirstPiece) * PieceLength);
     }
 
-    /// <summary>Bytes of a piece, padding excluded: 1 to the piece length.</summary>
+    /// <summary>Returns a piece's size without padding, from 1 to the piece length.</summary>
     public long PieceBytes(int piece)
     {
         var file = Files[FileOf(piece)];
@@ -82,8 +82,8 @@ public sealed class Metainfo
     }
 
     /// <summary>
-    /// BEP 52 hash of a piece: its place in the piece layer, or the pieces root where the file has one piece. From
-    /// leaves: <see cref="MerkleTree.PieceHash"/> and <see cref="MerkleTree.SmallFileRoot"/>.
+    /// Returns a piece's BEP 52 hash: its piece layer entry, or the pieces root of a single-piece file. To compute it
+    /// from leaves, use <see cref="MerkleTree.PieceHash"/> or <see cref="MerkleTree.SmallFileRoot"/>.
     /// </summary>
     public Hash256 PieceHashV2(int piece)
     {
@@ -93,11 +93,11 @@ public sealed class Metainfo
             : new Hash256(PieceLayer(file).Slice((piece - file.FirstPiece) * Hash256.Size, Hash256.Size));
     }
 
-    /// <summary>The piece layer of a file: a hash per piece; empty for a file of at most one piece.</summary>
+    /// <summary>Returns a file's piece layer, one hash per piece. Empty for a file of at most one piece.</summary>
     public ReadOnlySpan<byte> PieceLayer(MetainfoFile file) =>
         file.Pieces > 1 ? _layerOf[file.PiecesRoot].Span : default;
 
-    /// <summary>Index of the file that a piece belongs to; empty files own none.</summary>
+    /// <summary>Returns the index of the file that contains a piece. Empty files have no pieces.</summary>
     public int FileOf(int piece)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(piece);
@@ -113,9 +113,10 @@ public sealed class Metainfo
     }
 
     /// <summary>
-    /// The .torrent reduced to its info dictionary and piece layers, so that nobody's trackers or web seeds are called.
+    /// Returns the .torrent with only its info dictionary and piece layers, so that no third-party trackers or web
+    /// seeds are contacted.
     /// </summary>
-    /// <param name="hints">For stock clients; null: none, as engines get it.</param>
+    /// <param name="hints">Hints to add for stock clients; null for the engine.</param>
     public byte[] ToEngineBytes(TorrentHints? hints = null)
     {
         var writer = new BencodeWriter().Dictionary().Bytes("info"u8).Raw(_info.Span);
@@ -126,16 +127,16 @@ public sealed class Metainfo
     }
 
     /// <summary>
-    /// The same files, pieces and padding as a torrent of version 1 alone, which has an info-hash of its own: for
-    /// clients that cannot read a hybrid (aria2 before 1.37, Transmission before 4). Everybody derives the same one.
+    /// Derives a v1-only torrent with the same files, pieces and padding, for clients that cannot read hybrids (aria2
+    /// before 1.37, Transmission before 4). It has its own info-hash, and every node derives the same one.
     /// </summary>
-    /// <param name="hints">For stock clients; null: none, as engines get it.</param>
-    /// <exception cref="InvalidOperationException">This is no hybrid.</exception>
+    /// <param name="hints">Hints to add for stock clients; null for the engine.</param>
+    /// <exception cref="InvalidOperationException">The torrent is not a hybrid.</exception>
     public byte[] ToVersion1Bytes(TorrentHints? hints = null)
     {
         var info = BencodeDocument.Parse(_info, MetainfoParser.Limits, out _);
         if (info is null || !info.Root.TryGet("files"u8, out var files))
-            throw new InvalidOperationException($"{Name} has no version 1 to derive");
+            throw new InvalidOperationException($"{Name} is not a hybrid torrent, so no v1 torrent can be derived");
         var writer = new BencodeWriter().Dictionary().Bytes("info"u8).Dictionary()
             .Bytes("files"u8).Raw(files.Span).Bytes("name"u8).Text(Name)
             .Bytes("piece length"u8).Number(PieceLength).Bytes("pieces"u8).Bytes(_piecesV1.Span)
@@ -146,7 +147,7 @@ public sealed class Metainfo
     }
 }
 
-/// <summary>What the parser hands over once everything is checked.</summary>
+/// <summary>The validated values that the parser passes to the metainfo's constructor.</summary>
 internal sealed record MetainfoParts(
     string Name, long PieceLength, ImmutableArray<MetainfoFile> Files, ImmutableArray<byte> InfoHashV1,
     Hash256 InfoHashV2, ReadOnlyMemory<byte> Info, ReadOnlyMemory<byte> Layers, ReadOnlyMemory<byte> PiecesV1,

@@ -4,26 +4,26 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>What hashing one file gave.</summary>
-/// <param name="Path">Relative, '/' between segments; see <see cref="ModelPath"/>.</param>
-/// <param name="Bytes">Size.</param>
+/// <summary>The result of hashing one file.</summary>
+/// <param name="Path">Relative path with '/' separators; see <see cref="ModelPath"/>.</param>
+/// <param name="Bytes">The file's size.</param>
 /// <param name="PiecesRoot">BEP 52 root; zero for an empty file.</param>
 /// <param name="PieceLayer">A 32-byte hash per piece; empty for a file of at most one piece.</param>
 public sealed record HashedFile(string Path, long Bytes, Hash256 PiecesRoot, ReadOnlyMemory<byte> PieceLayer);
 
 /// <summary>
-/// Writes the canonical hybrid .torrent: the same files and name give the same bytes, and the info-hashes that
-/// libtorrent 2.0.8 gives them. Its info dictionary has no key that BEP 3 and 52 do not demand.
+/// Writes the canonical hybrid .torrent. The same files and name always give the same bytes, and the same info-hashes
+/// as libtorrent 2.0.8. The info dictionary has only the keys that BEP 3 and BEP 52 require.
 /// </summary>
 public static class MetainfoBuilder
 {
     /// <summary>Writes a .torrent and reads it back with <see cref="Metainfo.Parse"/>.</summary>
     /// <param name="name">The torrent's name; see <see cref="ModelName.TorrentName"/>.</param>
-    /// <param name="pieceLength">Bytes; see <see cref="PieceLength.For"/>.</param>
-    /// <param name="files">In torrent order (<see cref="ModelPath.Compare"/>).</param>
-    /// <param name="piecesV1">SHA-1 of every piece of the padded space, 20 bytes each.</param>
+    /// <param name="pieceLength">Piece length in bytes; see <see cref="PieceLength.For"/>.</param>
+    /// <param name="files">The files in torrent order (<see cref="ModelPath.Compare"/>).</param>
+    /// <param name="piecesV1">The 20-byte SHA-1 of each piece of the padded v1 data.</param>
     /// <param name="bytes">The .torrent.</param>
-    /// <returns>The metainfo, or why these files cannot be one torrent.</returns>
+    /// <returns>The metainfo, or the reason these files cannot form a torrent.</returns>
     public static MetainfoResult Build(
         string name, long pieceLength, IReadOnlyList<HashedFile> files, ReadOnlySpan<byte> piecesV1, out byte[] bytes)
     {
@@ -78,7 +78,7 @@ public static class MetainfoBuilder
 
     private static void WriteLayers(BencodeWriter writer, IReadOnlyList<HashedFile> files)
     {
-        // Equal files share a root and so a layer.
+        // Identical files have the same root, so they share a layer.
         var layers = new SortedDictionary<Hash256, ReadOnlyMemory<byte>>();
         foreach (var file in files)
             if (!file.PieceLayer.IsEmpty)

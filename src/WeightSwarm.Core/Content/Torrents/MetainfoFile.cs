@@ -4,16 +4,16 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Content.Torrents;
 
 /// <summary>One file of a torrent.</summary>
-/// <param name="Path">Relative, '/' between segments; see <see cref="ModelPath"/>.</param>
-/// <param name="Bytes">Size.</param>
+/// <param name="Path">Relative path with '/' separators; see <see cref="ModelPath"/>.</param>
+/// <param name="Bytes">The file's size.</param>
 /// <param name="PiecesRoot">BEP 52 root; zero for an empty file.</param>
-/// <param name="Offset">Where it begins in the padded space of v1: a multiple of the piece length.</param>
-/// <param name="PadBytes">Zeros behind it in the padded space of v1, 0 where none stand in the torrent.</param>
-/// <param name="FirstPiece">Its first piece; for an empty file the piece that the next file begins with.</param>
-/// <param name="Pieces">How many pieces it covers; each piece belongs to one file only.</param>
+/// <param name="Offset">Its offset in the padded v1 data, a multiple of the piece length.</param>
+/// <param name="PadBytes">Zero padding after it in the v1 data; 0 if the torrent has none there.</param>
+/// <param name="FirstPiece">Its first piece; for an empty file, the next file's first piece.</param>
+/// <param name="Pieces">Number of pieces it covers. Each piece belongs to exactly one file.</param>
 public sealed record MetainfoFile(
     string Path, long Bytes, Hash256 PiecesRoot, long Offset, long PadBytes, int FirstPiece, int Pieces)
 {
-    /// <summary>The segments of <see cref="Path"/>.</summary>
+    /// <summary>Splits <see cref="Path"/> into segments.</summary>
     public string[] Segments() => Path.Split('/');
 }

@@ -4,11 +4,11 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Content.Torrents;
 
 /// <summary>
-/// Where files lie in pieces and in the padded space of v1 (BEP 52: every file begins a piece; BEP 47).
+/// Lays out files in pieces and in the padded v1 data. Every file starts a new piece (BEP 52, BEP 47).
 /// </summary>
 internal static class MetainfoLayout
 {
-    /// <summary>Places files in the order given; without padding bytes.</summary>
+    /// <summary>Assigns offsets and pieces to files in the given order, leaving their padding at 0.</summary>
     public static ImmutableArray<MetainfoFile> Place(
         IEnumerable<(string Path, long Bytes, Hash256 Root)> files, long pieceLength, out long pieces)
     {
@@ -17,7 +17,7 @@ internal static class MetainfoLayout
         foreach (var (path, bytes, root) in files)
         {
             var count = PieceLength.Count(bytes, pieceLength);
-            // Beyond the limit the caller refuses the torrent; until then the numbers only must not overflow.
+            // The caller rejects a torrent over the limit; clamping only prevents overflow until then.
             var first = Math.Min(pieces, Metainfo.MaxPieces);
             count = Math.Min(count, Metainfo.MaxPieces + 1);
             placed.Add(new MetainfoFile(path, bytes, root, first * pieceLength, 0, (int)first, (int)count));
@@ -27,14 +27,14 @@ internal static class MetainfoLayout
     }
 
     /// <summary>
-    /// Adds the padding bytes: as libtorrent since 2.0.8 and BEP 52 say, behind every file, the last one too, unless
-    /// the torrent has but one file.
+    /// Adds padding after every file, including the last, unless the torrent has a single file. This follows BEP 52 and
+    /// libtorrent since 2.0.8.
     /// </summary>
     public static ImmutableArray<MetainfoFile> Padded(
         ImmutableArray<MetainfoFile> files, long pieceLength, bool several) =>
         several ? [.. files.Select(file => file with { PadBytes = file.Pieces * pieceLength - file.Bytes })] : files;
 
-    /// <summary>Takes the padding behind the last file off.</summary>
+    /// <summary>Removes the padding after the last file.</summary>
     public static ImmutableArray<MetainfoFile> WithoutTail(ImmutableArray<MetainfoFile> files) =>
         files.SetItem(files.Length - 1, files[^1] with { PadBytes = 0 });
 }

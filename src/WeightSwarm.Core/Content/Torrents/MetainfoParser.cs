@@ -6,16 +6,15 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Content.Torrents;
 
 /// <summary>
-/// Reads metainfo from anybody. It stands between the network and the engine: libtorrent 2.0.8 reads out of bounds on a
-/// hybrid without v1 pieces (its pull request 8759), so nothing is left to it to notice. The first fault ends the
-/// reading.
+/// Parses untrusted metainfo and stops at the first error. Validates everything before the engine sees it, because
+/// libtorrent 2.0.8 reads out of bounds on a hybrid without v1 pieces (libtorrent pull request 8759).
 /// </summary>
 internal sealed class MetainfoParser
 {
-    // The path depth and what encloses the file tree; a token per key and value of the largest model.
+    // Depth: a path plus the levels around the file tree. Tokens: one per key and value of the largest model.
     internal static readonly BencodeLimits Limits = new(ModelPath.MaxSegments + 8, 6_000_000);
 
-    // Nested folders let a short file tree stand for very long paths.
+    // Nested folders let a small file tree expand into very long paths.
     private const long MaxPathCharacters = 32 << 20;
 
     private readonly List<TreeFile> _files = [];
@@ -32,21 +31,22 @@ internal sealed class MetainfoParser
         if (bytes.Length > Metainfo.MaxBytes)
             return Refused($"it has {bytes.Length} bytes; {Metainfo.MaxBytes} is the limit");
         var document = BencodeDocument.Parse(bytes.ToArray(), Limits, out var reason);
-        if (document is null) return Refused($"it is not strict bencoding: {reason}");
+        if (document is null) return Refused($"it is not canonical bencoding: {reason}");
         var parser = new MetainfoParser();
         var parts = parser.Read(document.Root);
         return parts is null ? Refused(parser._fault) : new MetainfoResult(new Metainfo(parts), "");
     }
 
-    private static MetainfoResult Refused(string reason) => new(null, $"the .torrent is refused: {reason}");
+    private static MetainfoResult Refused(string reason) => new(null, $"the .torrent is invalid: {reason}");
 
     private MetainfoParts? Read(BencodeNode root)
     {
-        if (root.Kind != BencodeKind.Dictionary) return Fail("it is no dictionary");
+        if (root.Kind != BencodeKind.Dictionary) return Fail("it is not a dictionary");
         if (!root.TryGet("info"u8, out var info) || info.Kind != BencodeKind.Dictionary)
             return Fail("it has no info dictionary");
         if (!info.TryGet("meta version"u8, out var version))
-            return Fail("it is BitTorrent v1 alone, which has no hashes per file; make a hybrid torrent of the files");
+            return Fail(
+                "it is BitTorrent v1 only, which has no per-file hashes; create a hybrid torrent from the files");
         if (!version.TryInteger(out var number) || number != 2) return Fail("its meta version is not 2");
         if (!ReadInfo(info) || !ReadTree(info)) return null;
         var files = MetainfoLayout.Place(_files.Select(f => (f.Path, f.Bytes, f.Root)), _pieceLength, out var pieces);
@@ -62,7 +62,8 @@ internal sealed class MetainfoParser
     {
         foreach (var (key, _) in info.Pairs)
             if (!IsKnown(key.Span))
-                return False($"its info has the key '{Quote(key.Span)}', which the catalogue's form does not have");
+                return False(
+                    $"its info dictionary has the key '{Quote(key.Span)}', which the catalogue does not allow");
         if (!info.TryGet("name"u8, out var name) || !name.TryString(out var utf8)) return False("it has no name");
         _name = ModelPath.ReadSegment(utf8.Span, out var reason) ?? "";
         if (_name.Length == 0) return False($"its name {reason}");
@@ -85,11 +86,12 @@ internal sealed class MetainfoParser
         if (!ReadFolder(tree, "", 1)) return false;
         var isHybrid = info.TryGet("files"u8, out _) || info.TryGet("pieces"u8, out _);
         if (!isHybrid && _files.Count == 1 && _files[0].Path == _name)
-            return False($"its only file is named as the torrent, '{_name}'; files must lie in a folder of that name");
+            return False(
+                $"its only file has the torrent's own name, '{_name}'; files must be in a folder of that name");
         return true;
     }
 
-    // Recursion is bounded by the depth that the bencoding may have.
+    // Recursion is bounded by the bencode depth limit.
     private bool ReadFolder(BencodeNode folder, string prefix, int depth)
     {
         if (depth > ModelPath.MaxSegments) return False($"a path has more than {ModelPath.MaxSegments} segments");
@@ -99,24 +101,26 @@ internal sealed class MetainfoParser
             any = true;
             if (ModelPath.ReadSegment(key.Span, out var reason) is not { } segment)
                 return False($"a file in '{prefix}' {reason}");
-            if (node.Kind != BencodeKind.Dictionary) return False($"'{prefix}{segment}' is neither file nor folder");
+            if (node.Kind != BencodeKind.Dictionary)
+                return False($"'{prefix}{segment}' is neither a file nor a folder");
             var isFile = node.TryGet(""u8, out var properties);
             if (isFile && node.Pairs.Skip(1).Any()) return False($"'{prefix}{segment}' is both a file and a folder");
             var path = prefix + segment;
             if (isFile ? !ReadFile(properties, path) : !ReadFolder(node, path + "/", depth + 1)) return false;
         }
-        return any || False(prefix.Length == 0 ? "it has no file" : $"the folder '{prefix}' is empty");
+        return any || False(prefix.Length == 0 ? "it has no files" : $"the folder '{prefix}' is empty");
     }
 
     private bool ReadFile(BencodeNode properties, string path)
     {
         if (ModelPath.Fault(path) is { } fault) return False($"the path '{path}' {fault}");
         if ((_pathCharacters += path.Length) > MaxPathCharacters)
-            return False($"its paths together are longer than {MaxPathCharacters} characters");
+            return False($"its paths total more than {MaxPathCharacters} characters");
         if (_files.Count == Metainfo.MaxFiles) return False($"it has more than {Metainfo.MaxFiles} files");
         if (!properties.TryGet("length"u8, out var node) || !node.TryInteger(out var bytes) || bytes < 0)
             return False($"'{path}' has no length");
-        if (bytes > _pieceLength * Metainfo.MaxPieces) return False($"'{path}' has {bytes} bytes, too many pieces");
+        if (bytes > _pieceLength * Metainfo.MaxPieces)
+            return False($"'{path}' has {bytes} bytes, which needs too many pieces");
         var root = default(Hash256);
         var hasRoot = properties.TryGet("pieces root"u8, out var rootNode);
         if (hasRoot && (!rootNode.TryString(out var hash) || !Hash256.TryRead(hash.Span, out root)))
@@ -138,7 +142,7 @@ internal sealed class MetainfoParser
         foreach (var (key, node) in layers.Pairs)
             if (!Hash256.TryRead(key.Span, out var hash) || !node.TryString(out var layer)
                 || !known.TryAdd(hash, layer))
-                return NoLayers("its piece layers are not strings under pieces roots");
+                return NoLayers("its piece layers are not strings keyed by pieces root");
         var proven = new SortedSet<Hash256>();
         foreach (var file in files.Where(file => file.Pieces > 1))
         {
@@ -148,7 +152,7 @@ internal sealed class MetainfoParser
                 return NoLayers($"the piece layer of '{file.Path}' has {layer.Length} bytes, not {file.Pieces} hashes");
             if (!proven.Add(file.PiecesRoot)) continue;
             if (MerkleTree.LargeFileRoot(layer.Span, _pieceLength) != file.PiecesRoot)
-                return NoLayers($"the piece layer of '{file.Path}' does not lead to its pieces root");
+                return NoLayers($"the piece layer of '{file.Path}' does not match its pieces root");
         }
         return proven.Count == known.Count ? known : NoLayers("it has a piece layer that belongs to no file");
     }

@@ -4,16 +4,17 @@ using System.Text;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>Compares the v1 file list of a hybrid with its v2 file tree, padding files (BEP 47) included.</summary>
+/// <summary>Compares a hybrid's v1 file list, including padding files (BEP 47), with its v2 file tree.</summary>
 internal static class MetainfoV1Files
 {
     /// <summary>
-    /// Null when they agree. Padding behind the last file may be missing: libtorrent up to 2.0.7 left it out.
+    /// Returns an error, or null if they match. Padding after the last file is optional, because libtorrent up to 2.0.7
+    /// omitted it.
     /// </summary>
     public static string? Fault(BencodeNode list, ImmutableArray<MetainfoFile> files, out bool tailPadded)
     {
         tailPadded = true;
-        if (list.Kind != BencodeKind.List) return "its v1 files are no list";
+        if (list.Kind != BencodeKind.List) return "its v1 files are not a list";
         using var entries = list.Items.GetEnumerator();
         for (var i = 0; i < files.Length; i++)
         {
@@ -25,9 +26,9 @@ internal static class MetainfoV1Files
             if (hasNext && IsPad(entries.Current, files[i].PadBytes)) continue;
             tailPadded = hasNext || i < files.Length - 1;
             if (!tailPadded) continue;
-            return $"its v1 files lack {files[i].PadBytes} bytes of padding behind '{files[i].Path}'";
+            return $"its v1 files are missing {files[i].PadBytes} bytes of padding after '{files[i].Path}'";
         }
-        return entries.MoveNext() ? "its v1 files are more than its file tree has" : null;
+        return entries.MoveNext() ? "it has more v1 files than its file tree" : null;
     }
 
     private static bool IsFile(BencodeNode entry, MetainfoFile file) =>

@@ -3,36 +3,36 @@ using System.Text;
 
 namespace WeightSwarm.Core.Content.Torrents;
 
-/// <summary>A file of somebody's torrent.</summary>
-/// <param name="Path">Below the torrent's folder, '/' between segments.</param>
-/// <param name="Bytes">Its length.</param>
+/// <summary>A file in a third-party torrent.</summary>
+/// <param name="Path">Path relative to the torrent's folder, with '/' separators.</param>
+/// <param name="Bytes">The file's size.</param>
 public sealed record PublishedFile(string Path, long Bytes);
 
 /// <summary>
-/// What a .torrent that anybody has made says: version 1, version 2 or both. Our own are read by
-/// <see cref="Torrents.Metainfo"/>, which wants more of them. Immutable.
+/// An immutable summary of a third-party .torrent: v1, v2 or hybrid. The project's own torrents are parsed by the
+/// stricter <see cref="Torrents.Metainfo"/>.
 /// </summary>
-/// <param name="Name">Of its folder, or of its only file.</param>
-/// <param name="Files">Without padding.</param>
-/// <param name="Trackers">Their addresses.</param>
+/// <param name="Name">The name of its folder, or of its only file.</param>
+/// <param name="Files">The files, without padding files.</param>
+/// <param name="Trackers">Tracker URLs.</param>
 public sealed record PublishedTorrent(
     string Name, ImmutableArray<PublishedFile> Files, ImmutableArray<string> Trackers)
 {
-    /// <summary>Of a .torrent as others make them.</summary>
+    /// <summary>Parser limits for third-party torrents.</summary>
     public static BencodeLimits Limits { get; } = new(100, 10_000_000);
 
-    /// <summary>Sum of the files.</summary>
+    /// <summary>Total size of the files.</summary>
     public long Bytes => Files.Sum(file => file.Bytes);
 
-    /// <summary>Reads a whole .torrent.</summary>
-    /// <returns>Null and a reason where it is none, or where a file of it would lie outside its folder.</returns>
+    /// <summary>Parses a complete .torrent.</summary>
+    /// <returns>Null with a reason if it is malformed or a file would be outside its folder.</returns>
     public static PublishedTorrent? Parse(ReadOnlyMemory<byte> bytes, out string reason)
     {
         var document = BencodeDocument.Parse(bytes, Limits, out reason);
         if (document is null) return null;
         reason = "it has no list of files";
         if (!document.Root.TryGet("info"u8, out var info)) return null;
-        // Engines prefer the spelling that says its encoding.
+        // Engines prefer the key that declares its encoding.
         if (!info.TryGet("name.utf-8"u8, out var called) && !info.TryGet("name"u8, out called)) return null;
         var name = Segment(called);
         var first = new List<PublishedFile>();
@@ -40,10 +40,10 @@ public sealed record PublishedTorrent(
         if (info.TryGet("files"u8, out var list)) first.AddRange(list.Items.Where(IsNoPadding).Select(FileOf));
         else if (info.TryGet("length"u8, out _)) first.Add(new PublishedFile(name, LengthOf(info)));
         if (info.TryGet("file tree"u8, out var tree)) AddTree(second, tree, "");
-        // An engine may go by either list.
+        // An engine may use either list, so check both.
         if (first.Concat(second).Select(file => file.Path).Append(name).FirstOrDefault(IsOutside) is { } path)
         {
-            reason = $"its file '{path}' would lie outside its folder";
+            reason = $"its file '{path}' would be outside its folder";
             return null;
         }
         var files = second.Count > 0 ? second : first;
@@ -86,7 +86,7 @@ public sealed record PublishedTorrent(
 
     private static string Segment(BencodeNode node) => Segment(node.Span);
 
-    // A '/' within a segment is no way out of it.
+    // A segment containing '/' is mapped to "..", so that the path is rejected.
     private static string Segment(ReadOnlySpan<byte> bytes) =>
         bytes.Contains((byte)'/') ? ".." : Encoding.UTF8.GetString(bytes);
 }

@@ -4,15 +4,15 @@ using System.Security.Cryptography;
 namespace WeightSwarm.Core.Content.Torrents;
 
 /// <summary>
-/// SHA-1, which BEP 3 prescribes for pieces and info-hashes of v1. Nothing is trusted on its word alone: every model
-/// has SHA-256 hashes as well.
+/// SHA-1, which BEP 3 requires for v1 pieces and info-hashes. Nothing relies on it alone: every model also has SHA-256
+/// hashes.
 /// </summary>
 public static class Sha1
 {
     /// <summary>Length in bytes.</summary>
     public const int Size = 20;
 
-    /// <summary>SHA-1 of the data, 20 bytes.</summary>
+    /// <summary>Computes the 20-byte SHA-1 of the data.</summary>
     [SuppressMessage("Security", "CA5350", Justification = "BEP 3 prescribes SHA-1")]
     public static byte[] Of(ReadOnlySpan<byte> data) => SHA1.HashData(data);
 }

@@ -3,21 +3,21 @@ using System.Net;
 namespace WeightSwarm.Core.Content.Torrents;
 
 /// <summary>
-/// Where a stock client that has no tracker begins to look. It stands beside the info dictionary of a .torrent, and
-/// changes no info-hash. Immutable.
+/// Immutable hints that let a stock client find sources without a tracker. They are stored outside a .torrent's info
+/// dictionary, so they do not change the info-hash.
 /// </summary>
 public sealed record TorrentHints
 {
-    /// <summary>Nothing to go by.</summary>
+    /// <summary>No hints.</summary>
     public static readonly TorrentHints None = new();
 
     /// <summary>BitTorrent addresses of nodes that hold the model.</summary>
     public IReadOnlyList<IPEndPoint> Peers { get; init; } = [];
 
-    /// <summary>Nodes of the DHT (BEP 5).</summary>
+    /// <summary>DHT bootstrap nodes (BEP 5).</summary>
     public IReadOnlyList<IPEndPoint> DhtNodes { get; init; } = [];
 
-    /// <summary>URL of the folder above the torrent's own on an HTTP server (BEP 19), or null.</summary>
+    /// <summary>The web seed URL, which is the parent of the torrent's folder (BEP 19), or null.</summary>
     public Uri? WebSeed { get; init; }
 
     internal void WriteNodes(BencodeWriter writer)
@@ -30,7 +30,7 @@ public sealed record TorrentHints
 
     internal void WriteWebSeed(BencodeWriter writer)
     {
-        // A list: some clients read a single string as well, and all read this.
+        // Written as a list, which all clients accept; only some accept a single string.
         if (WebSeed is not null) writer.Bytes("url-list"u8).List().Text(WebSeed.AbsoluteUri).End();
     }
 }
