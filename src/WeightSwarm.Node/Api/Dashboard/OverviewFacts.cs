@@ -3,15 +3,15 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
-/// <summary>What the overview shows.</summary>
-/// <param name="Node">What <c>status</c> says.</param>
-/// <param name="Models">What <c>health</c> says; empty while nothing is known.</param>
+/// <summary>The data shown on the overview page.</summary>
+/// <param name="Node">The result of <c>status</c>.</param>
+/// <param name="Models">The result of <c>health</c>; empty if nothing is known yet.</param>
 /// <param name="Now">The local time.</param>
 internal sealed record OverviewFacts(StatusReply Node, HealthReply Models, DateTimeOffset Now)
 {
-    /// <summary>What was sent to others in all.</summary>
+    /// <summary>This node's total upload.</summary>
     public Given Given { get; init; } = new(0, 0);
 
-    /// <summary>A trial restore runs.</summary>
+    /// <summary>Whether a test restore is running.</summary>
     public bool IsTrying { get; init; }
 }

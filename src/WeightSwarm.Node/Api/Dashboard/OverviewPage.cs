@@ -9,7 +9,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
-/// <summary>The page at /: how everything is, for the owner of the machine.</summary>
+/// <summary>Serves the overview page at /.</summary>
 internal sealed class OverviewPage(
     StatusVerbs status, HealthReader health, Traffic traffic, TrialRestore trial, OwnerPass pass, Clock clock)
     : IWebPart
@@ -21,7 +21,7 @@ internal sealed class OverviewPage(
     private async Task<OverviewFacts> ReadAsync(CancellationToken cancellation)
     {
         var node = await status.StatusAsync(new StatusRequest(), cancellation);
-        // A node that has just joined knows no rules, and so no models.
+        // A node that has just joined has no charter yet, and therefore no models.
         var models = node.Network?.CharterKnown != true ? new HealthReply()
             : await health.ReadAsync(new HealthRequest(), cancellation);
         return new OverviewFacts(node, models, clock.Time.GetLocalNow())
@@ -31,7 +31,7 @@ internal sealed class OverviewPage(
         };
     }
 
-    /// <summary>The page of these facts.</summary>
+    /// <summary>Renders the page.</summary>
     internal static Page Of(OverviewFacts facts, Change change)
     {
         var (node, models, now) = (facts.Node, facts.Models, facts.Now);

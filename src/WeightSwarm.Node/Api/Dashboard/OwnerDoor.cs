@@ -5,8 +5,10 @@ using WeightSwarm.Node.Api.Http;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
-/// <summary>Where the link of <c>weightswarm open</c> leads: its key becomes a cookie, and leaves the address
-/// bar.</summary>
+/// <summary>
+/// Handles the link from <c>weightswarm open</c>: exchanges its key for a cookie and removes the key from the address
+/// bar.
+/// </summary>
 internal sealed class OwnerDoor(OwnerPass pass) : IWebPart
 {
     /// <inheritdoc/>
@@ -17,16 +19,16 @@ internal sealed class OwnerDoor(OwnerPass pass) : IWebPart
     private Task EnterAsync(HttpContext context, string key)
     {
         if (pass.Admit(context, key) is not { } scope)
-            return PageResponse.SendAsync(context, StatusCodes.Status403Forbidden, new Page("Used link", Html.Of($"""
-                <section class="answer care"><h1>This link has been used.</h1>
-                <p class="lead">It opens the pages once, within ten minutes. {Commands.In("`weightswarm open`")} makes a
-                new one. <a href="/">Looking is open to you</a> without it.</p></section>
+            return PageResponse.SendAsync(context, StatusCodes.Status403Forbidden, new Page("Link expired", Html.Of($"""
+                <section class="answer care"><h1>This link is no longer valid.</h1>
+                <p class="lead">A link works once, for ten minutes. {Commands.In("`weightswarm open`")} creates a
+                new one. You can <a href="/">view the dashboard read-only</a> without it.</p></section>
                 """)));
-        // A redirect would belong to whoever led here, and so come without the cookie.
+        // An HTTP redirect would count as part of the referring site's navigation, and omit the cookie.
         context.Response.Headers["Refresh"] = $"0; url={scope}/";
-        return PageResponse.SendAsync(context, StatusCodes.Status200OK, new Page("Come in", Html.Of($"""
-            <section class="answer well"><h1>Come in</h1>
-            <p class="lead"><a href="{scope}/">To the overview</a></p></section>
+        return PageResponse.SendAsync(context, StatusCodes.Status200OK, new Page("Signed in", Html.Of($"""
+            <section class="answer well"><h1>Signed in</h1>
+            <p class="lead"><a href="{scope}/">Go to the overview</a></p></section>
             """)));
     }
 }

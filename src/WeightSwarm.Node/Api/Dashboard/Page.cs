@@ -3,15 +3,15 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
-/// <summary>A page of the dashboard: what all pages share around what is its own.</summary>
-/// <param name="Title">Of the browser's tab, without the product's name.</param>
-/// <param name="Main">Sections with headings; the first has the page's h1.</param>
+/// <summary>A dashboard page: its content within the shared layout.</summary>
+/// <param name="Title">The browser tab's title, without the product name.</param>
+/// <param name="Main">Sections with headings; the first contains the page's h1.</param>
 internal sealed record Page(string Title, Html Main)
 {
-    /// <summary>Whether the reader may change things here.</summary>
+    /// <summary>Whether the user may make changes.</summary>
     public bool IsOwner { get; init; }
 
-    /// <summary>The whole document.</summary>
+    /// <summary>Renders the complete document.</summary>
     public Html Whole() => Html.Of($"""
         <!doctype html>
         <html lang="en">
@@ -25,18 +25,18 @@ internal sealed record Page(string Title, Html Main)
         <script src="{PageAssets.AddressOf("page.js")}" defer></script>
         </head>
         <body>
-        <a class="skip" href="#main">Skip to the content</a>
+        <a class="skip" href="#main">Skip to content</a>
         <header class="top">
         <a class="brand" href="/"><img src="{PageAssets.AddressOf("icon.svg")}" alt="" width="30" height="30"
             >WeightSwarm</a>
-        <p class="reader">{(IsOwner ? Html.Of($"You may change things here")
-            : Html.Of($"Looking only. {Commands.In("`weightswarm open`")} brings buttons"))}</p>
+        <p class="reader">{(IsOwner ? Html.Of($"Signed in. You can make changes")
+            : Html.Of($"Read-only. Run {Commands.In("`weightswarm open`")} to make changes"))}</p>
         </header>
-        <p class="silence" role="status" hidden>The node does not answer. What stands here is from before.</p>
+        <p class="silence" role="status" hidden>The node is not responding. This page may be out of date.</p>
         <main id="main" tabindex="-1">
         {Main}
         </main>
-        <footer class="foot"><p>WeightSwarm {DaemonVersion.Text}. This page comes from your own machine.</p></footer>
+        <footer class="foot"><p>WeightSwarm {DaemonVersion.Text}. This page is served by your own machine.</p></footer>
         </body>
         </html>
 

@@ -6,8 +6,7 @@ using WeightSwarm.Node.Api.Http;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
-/// <summary>The style sheet, the script and the drawings of the pages, under /assets/. They lie in the
-/// program.</summary>
+/// <summary>Serves the embedded style sheets, script and images under /assets/.</summary>
 internal sealed class PageAssets : IWebPart
 {
     private const string Folder = "Assets/";
@@ -18,7 +17,7 @@ internal sealed class PageAssets : IWebPart
 
     private sealed record Asset(byte[] Bytes, string Type, string Version);
 
-    /// <summary>The address of one; another one whenever its bytes change, so that browsers may keep it.</summary>
+    /// <summary>Returns an asset's URL, which changes with its content so that browsers can cache it.</summary>
     public static string AddressOf(string name) => $"/assets/{name}?{_assets[name].Version}";
 
     /// <inheritdoc/>

@@ -4,18 +4,17 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
-/// <summary>How a page leaves: with rules that keep a browser from taking anything into it from
-/// elsewhere.</summary>
+/// <summary>Sends pages with security headers that stop browsers from loading content from other origins.</summary>
 internal static class PageResponse
 {
-    // Nothing inline, nothing from other hosts, and no page that shows this one inside itself.
+    // No inline content, no other hosts, no framing.
     private const string Rules =
         "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; "
         + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-    /// <summary>Sends a page, or why it cannot be made.</summary>
-    /// <param name="context">Who asks.</param>
-    /// <param name="page">Makes the page; a <see cref="ControlException"/> becomes a page that says so.</param>
+    /// <summary>
+    /// Renders and sends a page, or an error page if rendering throws a <see cref="ControlException"/>.
+    /// </summary>
     public static async Task SendAsync(HttpContext context, Func<CancellationToken, Task<Page>> page)
     {
         try
@@ -28,7 +27,7 @@ internal static class PageResponse
         }
     }
 
-    /// <summary>Changes something, and leads back to the overview; or says why it cannot be done.</summary>
+    /// <summary>Performs a change and redirects to the overview, or sends an error page.</summary>
     public static async Task ChangeAsync(HttpContext context, Func<CancellationToken, Task> work)
     {
         try
@@ -44,7 +43,7 @@ internal static class PageResponse
         }
     }
 
-    /// <summary>Sends a page that is there.</summary>
+    /// <summary>Sends a rendered page.</summary>
     public static Task SendAsync(HttpContext context, int status, Page page)
     {
         Guard(context.Response);
@@ -55,18 +54,19 @@ internal static class PageResponse
             KeepBelow(context.Request.PathBase, page.Whole().ToString()), context.RequestAborted);
     }
 
-    // The owner's cookie is sent only below its own path. Text from others cannot match: its quotes are escaped.
+    // Keep links under the path that the owner's cookie is scoped to. Untrusted text cannot match, because its quotes
+    // are escaped.
     private static string KeepBelow(PathString scope, string html) => !scope.HasValue ? html : html
         .Replace(" href=\"/", $" href=\"{scope}/", StringComparison.Ordinal)
         .Replace(" action=\"/", $" action=\"{scope}/", StringComparison.Ordinal);
 
-    /// <summary>The headers of everything that is sent to a browser.</summary>
+    /// <summary>Sets the security headers for every response to a browser.</summary>
     public static void Guard(HttpResponse response)
     {
         response.Headers.ContentSecurityPolicy = Rules;
         response.Headers.XContentTypeOptions = "nosniff";
         response.Headers.XFrameOptions = "DENY";
-        // With none at all browsers would not say either that a button was on these pages.
+        // With "no-referrer", browsers would also hide the origin of the dashboard's own form posts.
         response.Headers["Referrer-Policy"] = "same-origin";
         response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
         response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
@@ -81,13 +81,13 @@ internal static class PageResponse
             ControlExit.Refused => StatusCodes.Status403Forbidden,
             _ => StatusCodes.Status409Conflict,
         },
-        new Page("Not done", Html.Of($"""
+        new Page("Error", Html.Of($"""
             <section class="answer care"><h1>That did not work.</h1>
             <p class="lead">{Commands.In(Sentence(reason.Message))}</p>
             <p><a href="/">Back to the overview</a></p></section>
             """)));
 
-    /// <summary>The message of a verb, which follows a program's name on the terminal, by itself.</summary>
+    /// <summary>Turns a command's error message, which normally follows the program name, into a sentence.</summary>
     private static string Sentence(string message) =>
         message.Length == 0 ? "" : $"{char.ToUpperInvariant(message[0])}{message[1..].TrimEnd('.')}.";
 }

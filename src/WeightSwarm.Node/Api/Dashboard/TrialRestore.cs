@@ -5,8 +5,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard;
 
-/// <summary>Trial restores that a button starts: they go on when the page is closed, and <c>health</c> says how they
-/// ended.</summary>
+/// <summary>
+/// Runs test restores started from the dashboard. They continue after the page is closed, and <c>health</c> reports the
+/// outcome.
+/// </summary>
 internal sealed class TrialRestore(RestoreVerbs restoring, Clock clock) : IDisposable
 {
     private static readonly TimeSpan _toFail = TimeSpan.FromMilliseconds(500);
@@ -14,16 +16,16 @@ internal sealed class TrialRestore(RestoreVerbs restoring, Clock clock) : IDispo
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
 
-    /// <summary>Whether one runs.</summary>
+    /// <summary>Whether a test restore is running.</summary>
     public bool IsRunning => !_running.IsCompleted;
 
-    /// <summary>Starts one of any model; returns once it runs.</summary>
-    /// <exception cref="ControlException">It cannot even begin.</exception>
+    /// <summary>Starts a test restore of any model and returns once it is running.</summary>
+    /// <exception cref="ControlException">The restore could not be started.</exception>
     public async Task StartAsync()
     {
         var request = new RestoreRequest { Drill = true };
         if (!IsRunning) _running = restoring.RestoreAsync(request, new Nobody(), _stopping.Token);
-        // What is wrong at once is told at once; how it ends later is kept with the model.
+        // Report an immediate failure now; a later outcome is stored with the model.
         await await Task.WhenAny(_running, Task.Delay(_toFail, clock.Time));
     }
 

@@ -2,9 +2,9 @@ using Microsoft.AspNetCore.Builder;
 
 namespace WeightSwarm.Node.Api.Http;
 
-/// <summary>Something that answers on the local web, under addresses of its own.</summary>
+/// <summary>A component that serves its own routes on the local HTTP server.</summary>
 internal interface IWebPart
 {
-    /// <summary>Says what answers where. Who asks is on this machine, and named it as its own.</summary>
+    /// <summary>Maps the component's routes. Requests come from this machine and have a loopback Host header.</summary>
     void Map(WebApplication app);
 }

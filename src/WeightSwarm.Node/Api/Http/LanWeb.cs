@@ -10,14 +10,13 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>
-/// Models for other machines of the local network, where the owner opens a port for them: the endpoint for tools and
-/// nothing else. Machines of the internet get nothing, nor do pages that a browser of the local network shows (DNS
-/// rebinding); and the models of a private network stay on this machine.
+/// Serves the model endpoint, and nothing else, to the local network if the owner opens a port for it. Rejects clients
+/// on the internet and web pages in LAN browsers (DNS rebinding), and does not serve the models of a private network.
 /// </summary>
 internal sealed partial class LanWeb(
     DaemonOptions options, HubEndpoint endpoint, SwarmInbox inbox, ILogger<LanWeb> log) : WebServer("lan")
 {
-    // No name of the internet ends so (RFC 6762, RFC 8375, and what routers hand out).
+    // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).
     private static readonly string[] OwnEndings =
         [".local", ".lan", ".home", ".internal", ".localdomain", ".home.arpa"];
 
@@ -36,9 +35,9 @@ internal sealed partial class LanWeb(
     /// <inheritdoc/>
     protected override void Started() => LogListens(Port);
 
-    /// <summary>Whether a Host header can only be meant for a machine of a local network.</summary>
-    /// <param name="host">Without its port.</param>
-    /// <param name="machine">This machine's own name.</param>
+    /// <summary>Whether a Host header can only refer to a machine on a local network.</summary>
+    /// <param name="host">The host, without its port.</param>
+    /// <param name="machine">This machine's host name.</param>
     internal static bool IsOwnName(string host, string machine) =>
         host.Length > 0 && (IPAddress.TryParse(host, out _) || !host.Contains('.', StringComparison.Ordinal)
             || host.Equals(machine, StringComparison.OrdinalIgnoreCase)
@@ -48,21 +47,21 @@ internal sealed partial class LanWeb(
     {
         var host = context.Request.Host.Host;
         if (context.Connection.RemoteIpAddress is not { } remote || !Near.Allows(remote))
-            await RefuseAsync(context, StatusCodes.Status403Forbidden, "this port is for the local network alone");
+            await RefuseAsync(context, StatusCodes.Status403Forbidden, "this port is only for the local network");
         else if (!IsOwnName(host, Dns.GetHostName()))
             await RefuseAsync(
                 context, StatusCodes.Status421MisdirectedRequest,
-                "this port answers to the machine's address, or its name in the local network");
+                "use the machine's IP address or its name on the local network for this port");
         else if (await inbox.IsPrivateAsync(context.RequestAborted))
             await RefuseAsync(
                 context, StatusCodes.Status403Forbidden,
-                "the models of a private network can be loaded on the machine itself alone");
+                "the models of a private network can only be loaded on the node's own machine");
         else await endpoint.AnswerAsync(context);
     }
 
     private static Task RefuseAsync(HttpContext context, int status, string message) =>
         HubReply.RefuseAsync(context, new LoadRefusal(status, "", message));
 
-    [LoggerMessage(2911, LogLevel.Information, "Machines of the local network may load models at port {Port}")]
+    [LoggerMessage(2911, LogLevel.Information, "Serving models to the local network on port {Port}")]
     private partial void LogListens(int port);
 }

@@ -8,8 +8,8 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>
-/// The local web: 127.0.0.1 only, and only for requests whose Host is this machine's own name for itself, so that no
-/// page elsewhere can reach it through a browser (DNS rebinding).
+/// The local HTTP server. Listens only on 127.0.0.1 and requires a loopback Host header, so that other sites cannot
+/// reach it through a browser (DNS rebinding).
 /// </summary>
 internal sealed class LocalWeb(
     DaemonOptions options, LocalWebPort port, Metrics metrics, ReadyLook ready, IEnumerable<IWebPart> parts,
@@ -57,6 +57,6 @@ internal sealed class LocalWeb(
     private static Task RefuseAsync(HttpContext context)
     {
         context.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
-        return context.Response.WriteAsync("this address answers only to 127.0.0.1 and localhost\n");
+        return context.Response.WriteAsync("this server accepts requests only for 127.0.0.1 and localhost\n");
     }
 }

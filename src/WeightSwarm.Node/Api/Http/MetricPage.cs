@@ -8,10 +8,10 @@ internal sealed class MetricPage
 {
     private readonly StringBuilder _text = new();
 
-    /// <summary>A metric with one value.</summary>
+    /// <summary>Adds a metric with a single value.</summary>
     public void Add(Metric metric, long value) => Add(metric, [([], value)]);
 
-    /// <summary>A metric with a value for each set of labels; their names stand in the table.</summary>
+    /// <summary>Adds a metric with one value per set of labels, named by the metric's definition.</summary>
     public void Add(Metric metric, IEnumerable<(string[] Labels, long Value)> values)
     {
         _text.Append(CultureInfo.InvariantCulture,

@@ -13,12 +13,12 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Api.Http;
 
-/// <summary>What the daemon counts, for Prometheus.</summary>
+/// <summary>Collects the daemon's metrics for Prometheus.</summary>
 internal sealed class Metrics(
     SwarmInbox inbox, DonationLedger ledger, EngineHost engine, CustodyTable custody, ScrubProgress scrub,
     LatestTroubles troubles, WorkGate gate, Clock clock)
 {
-    /// <summary>The whole page.</summary>
+    /// <summary>Returns all metrics in the text exposition format.</summary>
     public async Task<string> WriteAsync(CancellationToken cancellation)
     {
         var page = new MetricPage();
@@ -28,7 +28,7 @@ internal sealed class Metrics(
         var (peers, held, fetching, view) = await inbox.AskAsync(core => (
             core?.Peers.Count() ?? 0, Count(core?.Held.Values), Count(core?.Fetching.Values), core?.View),
             cancellation);
-        // A large catalogue takes a while to count: not on the core's thread.
+        // Counting a large catalogue is slow, so do it off the core's thread.
         if (view is not null) AddNetwork(page, view, clock.Now);
         page.Add(MetricTable.Peers, peers);
         page.Add(MetricTable.Given, ledger.DonatedBytes);

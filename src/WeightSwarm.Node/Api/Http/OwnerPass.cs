@@ -10,17 +10,15 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.Node.Api.Http;
 
 /// <summary>
-/// Who may change something through a browser: whoever was let in by a link that only those get who may command the
-/// daemon. A link opens once, within ten minutes, and leaves a cookie for half a day. Both say when they end, signed
-/// with a secret in the state folder. May be used from any thread.
-/// <para>
-/// Browsers send a cookie to every port of its host, and any local user can listen on one. So the cookie is limited to
-/// a random path, below which the same pages are served, and which no other server can guess.
-/// </para>
+/// Authorises changes made through a browser. Users sign in with a link that only those who may control the daemon can
+/// get. A link works once, within ten minutes, and sets a cookie valid for 12 hours. Both carry their expiry time,
+/// signed with a secret in the state folder. Thread-safe. <para> Browsers send a cookie to every port of its host, and
+/// any local user can listen on one. The cookie is therefore limited to a random path that no other server can guess,
+/// under which the same pages are served. </para>
 /// </summary>
 internal sealed class OwnerPass(StateFolder state, LocalWebPort port, Clock clock)
 {
-    /// <summary>What the key of a link is called in its address.</summary>
+    /// <summary>Name of the query parameter that carries a link's key.</summary>
     public const string KeyName = "key";
 
     private const int SecretBytes = 32, ScopeDigits = 32;
@@ -30,26 +28,26 @@ internal sealed class OwnerPass(StateFolder state, LocalWebPort port, Clock cloc
     private const long LinkMs = 10 * 60_000, PassMs = 12 * 3_600_000;
 
     private readonly Lazy<byte[]> _secret = new(() => ReadOrMake(Path.Combine(state.FolderPath, "web.key")));
-    // Links of a daemon that ran before are void: it cannot be known which of them were used.
+    // Invalidates links from earlier runs, since there is no record of which were used.
     private readonly string _run = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
     private readonly Dictionary<string, long> _used = [];
     private readonly Lock _lock = new();
 
-    // Browsers share cookies among the ports of a host, and there may be several daemons.
+    // Browsers share cookies among a host's ports, and there may be several daemons.
     private string Cookie => string.Create(CultureInfo.InvariantCulture, $"weightswarm-{port.Number}");
 
-    /// <summary>The address that lets somebody in.</summary>
+    /// <summary>Creates a sign-in link.</summary>
     public string Link() => string.Create(CultureInfo.InvariantCulture,
         $"http://127.0.0.1:{port.Number}/?{KeyName}={Signed($"link-{_run}", clock.Now.UnixMs + LinkMs)}");
 
-    /// <summary>Lets in who comes with the key of a link.</summary>
-    /// <returns>The path below which the cookie is sent; null if the key is wrong, late or already used.</returns>
+    /// <summary>Redeems a link's key and sets the cookie.</summary>
+    /// <returns>The path that the cookie is scoped to; null if the key is invalid, expired or already used.</returns>
     public string? Admit(HttpContext context, string key)
     {
         if (!IsValid($"link-{_run}", key, LinkMs) || !IsFirstUse(key)) return null;
         var scope = ScopePrefix + RandomNumberGenerator.GetHexString(ScopeDigits, lowercase: true);
         var pass = Signed(PassPurpose, clock.Now.UnixMs + PassMs);
-        // Scripts post to /do/ directly, and no page can lead them to another port.
+        // Scripts post to /do/ directly, and no page can redirect them to another port.
         foreach (var path in BrowserRequest.IsBrowser(context.Request) ? [scope] : new[] { scope, "/do" })
             context.Response.Cookies.Append(Cookie, pass, new CookieOptions
             {
@@ -61,7 +59,9 @@ internal sealed class OwnerPass(StateFolder state, LocalWebPort port, Clock cloc
         return scope;
     }
 
-    /// <summary>Moves a cookie's path from the start of the request's path to its base, ahead of routing.</summary>
+    /// <summary>
+    /// Moves the cookie's scope from the start of the request path to the path base. Call before routing.
+    /// </summary>
     public static void SplitScope(HttpRequest request)
     {
         var (path, end) = (request.Path.Value ?? "", ScopePrefix.Length + ScopeDigits);
@@ -70,7 +70,7 @@ internal sealed class OwnerPass(StateFolder state, LocalWebPort port, Clock cloc
         (request.PathBase, request.Path) = (new PathString(path[..end]), new PathString(path[end..]));
     }
 
-    /// <summary>Whether a request comes from somebody who was let in.</summary>
+    /// <summary>Whether a request comes from a signed-in user.</summary>
     public bool IsOwner(HttpRequest request) =>
         request.Cookies.TryGetValue(Cookie, out var pass) && IsValid(PassPurpose, pass, PassMs);
 

@@ -3,16 +3,16 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Api.Http;
 
-/// <summary>Whether the daemon works, and not only runs.</summary>
+/// <summary>Checks that the daemon is responsive, not merely running.</summary>
 internal sealed class ReadyLook(IHostApplicationLifetime lifetime, SwarmInbox inbox)
 {
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>Empty when it does; else why not, in words.</summary>
+    /// <summary>Returns why the daemon is not ready; empty if it is ready.</summary>
     public async Task<string> ProblemAsync(CancellationToken cancellation)
     {
-        if (lifetime.ApplicationStopping.IsCancellationRequested) return "it is stopping";
-        if (!lifetime.ApplicationStarted.IsCancellationRequested) return "it is starting";
+        if (lifetime.ApplicationStopping.IsCancellationRequested) return "the daemon is stopping";
+        if (!lifetime.ApplicationStarted.IsCancellationRequested) return "the daemon is starting";
         try
         {
             await inbox.AskAsync(core => core is not null, cancellation).WaitAsync(_patience, cancellation);
@@ -20,7 +20,7 @@ internal sealed class ReadyLook(IHostApplicationLifetime lifetime, SwarmInbox in
         }
         catch (TimeoutException)
         {
-            return $"it does not get to its work: nothing was decided for {_patience.TotalSeconds} seconds";
+            return $"the daemon is stalled: its main loop has not responded for {_patience.TotalSeconds} seconds";
         }
     }
 }

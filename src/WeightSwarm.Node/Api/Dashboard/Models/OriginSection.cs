@@ -43,7 +43,8 @@ internal static class OriginSection
         var date = proof.CommittedMs == 0 ? "" : DateTimeOffset.FromUnixTimeMilliseconds((long)proof.CommittedMs)
             .ToString("', dated 'd MMMM yyyy", CultureInfo.InvariantCulture);
         return Html.Of($"""
-            Its {Plural.Format(proof.Files, "file")} {(proof.Files == 1 ? "matches" : "match")} commit {proof.Commit[..12]}{date}
+            Its {Plural.Format(proof.Files, "file")} {(proof.Files == 1 ? "matches" : "match")}
+            commit {proof.Commit[..12]}{date}
             {(proof.Title.Length == 0 ? Html.None : Html.Of($"<q><bdi>{proof.Title}</bdi></q>"))}
             """);
     }

@@ -6,8 +6,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>
-/// Checks which commit a model is bound to. That reads files, and a page that is open asks every few seconds: so it is
-/// done beside the page, and once an hour.
+/// Checks a model's commit proof in the background and caches the result for an hour. The check reads files, and an
+/// open page polls every few seconds.
 /// </summary>
 internal sealed class ProofLook(ModelVerbs models, Clock clock)
 {
@@ -16,7 +16,7 @@ internal sealed class ProofLook(ModelVerbs models, Clock clock)
 
     private readonly ConcurrentDictionary<string, (long Since, Task<ProofInfo> Proof)> _looks = new();
 
-    /// <summary>What was found; null while it is being checked.</summary>
+    /// <summary>Returns the result, starting a check if necessary; null while the check is running.</summary>
     /// <param name="model">The info-hash.</param>
     public ProofInfo? Of(string model)
     {
@@ -40,7 +40,7 @@ internal sealed class ProofLook(ModelVerbs models, Clock clock)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return new ProofInfo { Problem = $"it could not be checked now: {e.Message}" };
+            return new ProofInfo { Problem = $"the proof could not be checked: {e.Message}" };
         }
     }
 }

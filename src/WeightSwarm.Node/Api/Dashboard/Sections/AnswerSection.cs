@@ -6,23 +6,23 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>The answer to the one question of everybody who opens the page: is everything all right?</summary>
+/// <summary>Renders the overview's headline: whether anything needs the owner's attention.</summary>
 internal static class AnswerSection
 {
     private const string Note = "note", Danger = "danger";
 
-    /// <summary>"All well", or how many things need the owner.</summary>
+    /// <summary>Returns the headline, which gives the number of problems that need attention.</summary>
     public static string Title(StatusReply node) => (node.Network, NeedOwner(node).Count) switch
     {
         (null, _) => "Welcome",
-        (_, 0) => "All well",
-        (_, 1) => "1 thing needs you",
-        var (_, count) => $"{count} things need you",
+        (_, 0) => "No problems",
+        (_, 1) => "1 problem needs attention",
+        var (_, count) => $"{count} problems need attention",
     };
 
-    /// <param name="node">What <c>status</c> says.</param>
-    /// <param name="models">What <c>health</c> says.</param>
-    /// <param name="change">What the reader may do.</param>
+    /// <param name="node">The result of <c>status</c>.</param>
+    /// <param name="models">The result of <c>health</c>.</param>
+    /// <param name="change">The controls available to the user.</param>
     /// <param name="now">The local time.</param>
     public static Html Of(StatusReply node, HealthReply models, Change change, DateTimeOffset now)
     {
@@ -47,23 +47,24 @@ internal static class AnswerSection
             """);
     }
 
-    /// <summary>What the owner has to do; the steps to begin with stand by themselves.</summary>
+    /// <summary>Returns the problems that need attention. The getting-started steps have their own section.</summary>
     private static IReadOnlyList<IReadOnlyList<TroubleInfo>> NeedOwner(StatusReply node) =>
         OwnersNeeds.Of(node.Troubles.Where(trouble => trouble.Name != TroubleKinds.NoNetwork.Name));
 
-    /// <summary>What it is, in the words of the first line of <c>status</c>.</summary>
+    /// <summary>Renders the problem summaries, worded as in the first line of <c>status</c>.</summary>
     private static Html Named(IReadOnlyList<IReadOnlyList<TroubleInfo>> needs)
     {
         var briefs = needs.Select(need => need[0].Brief).Where(brief => brief.Length > 0).ToList();
         return briefs.Count == 0 ? Html.None : Html.Of($" <small>{Sentence.Of(Sentence.Some(briefs))}</small>");
     }
 
-    /// <summary>What this node does for whom.</summary>
+    /// <summary>Describes what this node contributes.</summary>
     private static string Service(StatusReply node)
     {
-        if (node.Network is null) return "Three steps, and you help to keep open models alive.";
-        if (node is { ModelsHeld: 0, Unlisted.Count: > 0 }) return "This node keeps no catalogued model.";
-        if (node.ModelsHeld == 0) return "This node keeps no model yet. It takes one as soon as one needs a copy.";
+        if (node.Network is null) return "Help keep open models alive in three steps.";
+        if (node is { ModelsHeld: 0, Unlisted.Count: > 0 }) return "This node holds no catalogued model.";
+        if (node.ModelsHeld == 0)
+            return "This node holds no models yet. It will fetch one as soon as a model needs a copy.";
         return $"You keep {Plural.Format(node.ModelsHeld, "model")} alive. {LastCopyWords.Of(node)}".TrimEnd();
     }
 
@@ -82,15 +83,15 @@ internal static class AnswerSection
             <p class="what">{string.Join(' ', need.Select(trouble => $"{trouble.Text}."))}</p>
             <p class="remedy">{Commands.In(first.Remedy.Length == 0 ? "" : $"{first.Remedy}.")}</p>
             {(change.IsOwner ? Button(first, change) : Html.None)}
-            <p class="since">{(first.SinceMs == 0 ? "" : $"Seen {Say.Ago(first.SinceMs, now)}")}</p>
+            <p class="since">{(first.SinceMs == 0 ? "" : $"First seen {Say.Ago(first.SinceMs, now)}")}</p>
             </li>
             """);
     }
 
-    /// <summary>For troubles that a click mends.</summary>
+    /// <summary>Renders a button for problems that one click can fix.</summary>
     private static Html Button(TroubleInfo trouble, Change change) =>
-        trouble.Command == "weightswarm invite" ? change.Button("invite", "Make an invite", trouble.Command)
+        trouble.Command == "weightswarm invite" ? change.Button("invite", "Create an invite", trouble.Command)
         : trouble.Name == TroubleKinds.Paused.Name && trouble.About == "owner"
-            ? change.Button("resume", "Go on now", trouble.Command)
+            ? change.Button("resume", "Resume now", trouble.Command)
         : Html.None;
 }

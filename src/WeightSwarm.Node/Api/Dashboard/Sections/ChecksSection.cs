@@ -4,13 +4,13 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Whether what is held is still what it was, and whether it comes back.</summary>
+/// <summary>Renders the results of local verification and of the last test restore.</summary>
 internal static class ChecksSection
 {
-    /// <param name="models">What <c>health</c> says.</param>
-    /// <param name="reads">Of what is held here.</param>
-    /// <param name="isTrying">A trial restore runs.</param>
-    /// <param name="change">What the reader may do.</param>
+    /// <param name="models">The result of <c>health</c>.</param>
+    /// <param name="reads">The verification times of the models held here.</param>
+    /// <param name="isTrying">Whether a test restore is running.</param>
+    /// <param name="change">The controls available to the user.</param>
     /// <param name="now">The local time.</param>
     public static Html Of(
         HealthReply models, IReadOnlyCollection<ModelReadInfo> reads, bool isTrying, Change change,
@@ -19,30 +19,31 @@ internal static class ChecksSection
         <h2 id="checks">Checks</h2>
         <dl>
         <div><dt>Files on your disk</dt><dd>{Read(reads, now)}</dd></div>
-        <div><dt>Trial restore</dt><dd>{Trial(models, isTrying, now)}</dd></div>
+        <div><dt>Test restore</dt><dd>{Trial(models, isTrying, now)}</dd></div>
         </dl>
-        {(isTrying ? Html.None : change.Button("try-restore", "Try a restore now", "weightswarm restore --drill"))}
+        {(isTrying ? Html.None : change.Button("try-restore", "Run a test restore", "weightswarm restore --drill"))}
         </section>
         """);
 
     private static string Read(IReadOnlyCollection<ModelReadInfo> reads, DateTimeOffset now)
     {
-        if (reads.Count == 0) return "Nothing is held yet.";
+        if (reads.Count == 0) return "Nothing is stored yet.";
         var doubted = reads.Sum(read => read.SlicesDoubted);
-        if (doubted > 0) return $"{Plural.Format(doubted, "part")} not as it was; being read or fetched again.";
+        if (doubted > 0) return $"{Plural.Format(doubted, "part")} may be damaged; verifying or downloading again.";
         var oldest = reads.Min(read => read.ReadMs);
-        return oldest == 0 ? "They are read one after the other, and not all were yet."
-            : $"All were read and found right; the longest ago {Say.Ago(oldest, now)}.";
+        return oldest == 0 ? "Verification is in progress; some files have not been checked yet."
+            : $"All verified; oldest check {Say.Ago(oldest, now)}.";
     }
 
     private static string Trial(HealthReply models, bool isTrying, DateTimeOffset now)
     {
-        if (isTrying) return "One runs now.";
+        if (isTrying) return "Running now.";
         var last = models.Models.Where(model => model.LastDrill is not null).MaxBy(model => model.LastDrill.AtMs);
-        if (last is null) return "None yet. It gets a model back from the others, compares it, and deletes it.";
+        if (last is null)
+            return "None yet. A test restore downloads a model from other nodes, verifies it and deletes it.";
         var when = Say.Ago(last.LastDrill.AtMs, now);
         var took = DurationText.Format(TimeSpan.FromMilliseconds(Math.Max(1000, last.LastDrill.Milliseconds)));
-        return last.LastDrill.Ok ? $"{last.Name} came back whole {when}, in {took}."
-            : $"{last.Name} did not come back {when}: {last.LastDrill.Outcome}.";
+        return last.LastDrill.Ok ? $"{last.Name} was restored successfully {when}, in {took}."
+            : $"{last.Name} could not be restored {when}: {last.LastDrill.Outcome}.";
     }
 }

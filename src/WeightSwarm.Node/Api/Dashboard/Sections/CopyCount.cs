@@ -2,15 +2,15 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>How many copies of a model there are, by where and how sure they are.</summary>
-/// <param name="Here">This node has a whole one.</param>
-/// <param name="Checked">In other homes, and proved lately.</param>
-/// <param name="Unchecked">In other homes, and not proved yet.</param>
-/// <param name="Coming">Being fetched.</param>
-/// <param name="Missing">Wanted, and on nobody's way.</param>
+/// <summary>A model's copies, counted by location and audit status.</summary>
+/// <param name="Here">Whether this node has a complete copy.</param>
+/// <param name="Checked">Recently audited copies at other locations.</param>
+/// <param name="Unchecked">Unaudited copies at other locations.</param>
+/// <param name="Coming">Copies being downloaded.</param>
+/// <param name="Missing">Required copies that no node is downloading.</param>
 internal readonly record struct CopyCount(bool Here, int Checked, int Unchecked, int Coming, int Missing)
 {
-    /// <summary>As <c>health</c> counts them: by the part that has fewest.</summary>
+    /// <summary>Counts copies as <c>health</c> does: by the slice with the fewest.</summary>
     public static CopyCount Of(ModelHealth model, ModelReadInfo? read)
     {
         var isHere = read is not null && read.Slices == model.Slices && model.Counted > 0;
@@ -21,13 +21,13 @@ internal readonly record struct CopyCount(bool Here, int Checked, int Unchecked,
             Math.Max(0, (int)model.TargetCopies - (int)model.Counted - (int)model.Fetching));
     }
 
-    /// <summary>For those who do not see the drawing.</summary>
+    /// <summary>Returns the drawing's text alternative.</summary>
     public string Words()
     {
         string[] parts =
         [
-            Here ? "1 here" : "", Some(Checked, "in other homes, checked"),
-            Some(Unchecked, "in other homes, not checked yet"), Some(Coming, "on the way"), Some(Missing, "missing"),
+            Here ? "1 here" : "", Some(Checked, "elsewhere, audited"),
+            Some(Unchecked, "elsewhere, unaudited"), Some(Coming, "downloading"), Some(Missing, "missing"),
         ];
         return $"Copies: {string.Join("; ", parts.Where(part => part.Length > 0))}";
     }

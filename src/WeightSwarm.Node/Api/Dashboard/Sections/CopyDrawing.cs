@@ -2,11 +2,11 @@ using WeightSwarm.Node.Api.Dashboard.Markup;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Copies as the cells of a comb.</summary>
+/// <summary>Draws copies as honeycomb cells.</summary>
 internal static class CopyDrawing
 {
     private const int MaxCells = 15;
-    // A cell is 20 wide and 23 high; the next one stands half beside it, three quarters below or above.
+    // A cell is 20 wide and 23 high. The next is offset by half its width and three quarters of its height.
     private const int Width = 20, Height = 23, Step = 11, Drop = 18;
 
     public static Html Of(CopyCount copies)
@@ -28,8 +28,8 @@ internal static class CopyDrawing
 
     public static Html Legend() => Html.Of($"""
         <ul class="legend" aria-hidden="true">
-        <li>{Single("here")} here</li><li>{Single("checked")} in another home, checked</li>
-        <li>{Single("unchecked")} not checked yet</li><li>{Single("coming")} on the way</li>
+        <li>{Single("here")} here</li><li>{Single("checked")} elsewhere, audited</li>
+        <li>{Single("unchecked")} unaudited</li><li>{Single("coming")} downloading</li>
         <li>{Single("missing")} missing</li>
         </ul>
         """);

@@ -2,18 +2,20 @@ using WeightSwarm.Node.Api.Dashboard.Markup;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>The models that this node keeps alive as one comb, from its middle outwards. The list below it says the
-/// same, so that nobody has to see this.</summary>
+/// <summary>
+/// Draws this node's models as a honeycomb, from the centre outwards. Decorative: the list below it has the same
+/// information.
+/// </summary>
 internal static class HiveDrawing
 {
-    // A comb of two rings around its middle looks like one even when it is nearly empty.
+    // With two rings it looks like a honeycomb even when nearly empty.
     private const int LeastRings = 2, MaxRings = 5;
     private const double Wide = 26, High = 22.5;
 
-    // The six ways along a ring, in columns and rows of a comb that leans.
+    // The six directions around a ring, in axial coordinates.
     private static readonly (int Column, int Row)[] _ways = [(0, -1), (-1, 0), (-1, 1), (0, 1), (1, 0), (1, -1)];
 
-    /// <param name="risks">Of each model, the gravest first.</param>
+    /// <param name="risks">Each model's risk level, most severe first.</param>
     public static Html Of(IReadOnlyList<string> risks)
     {
         var rings = LeastRings;
@@ -33,7 +35,7 @@ internal static class HiveDrawing
 
     private static int CellsIn(int rings) => 1 + 3 * rings * (rings + 1);
 
-    /// <summary>Where the middles of the cells are, ring after ring.</summary>
+    /// <summary>Returns the cell centres, ring by ring.</summary>
     private static IEnumerable<(double X, double Y)> Places(int rings)
     {
         yield return (0, 0);

@@ -4,22 +4,22 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>The models that this node keeps alive, those at risk first, with their copies.</summary>
+/// <summary>Renders this node's models with their copies, those at risk first.</summary>
 internal static class ModelsSection
 {
     private const int MaxShown = 100;
-    // With more than that nobody would call a model safe, however many copies are wanted.
+    // A model with a higher yearly chance of loss is not shown as safe, even if it meets its target.
     private const double MaxLossOfSafe = 0.05;
     private static readonly string[] _risks = ["lost", "critical", "endangered", "thin", "safe"];
 
-    /// <summary>The risk in one word; but nothing is called safe that will be lost before long.</summary>
+    /// <summary>Returns the risk level, downgrading "safe" to "thin" if the chance of loss is too high.</summary>
     public static string RiskOf(ModelHealth model) => model.Risk == "safe" && IsShortLived(model) ? "thin" : model.Risk;
 
-    /// <summary>The gravest risk is the least.</summary>
+    /// <summary>Returns the sort order of a risk level, most severe first.</summary>
     public static int OrderOf(string risk) => Array.IndexOf(_risks, risk);
 
-    /// <param name="models">What <c>health</c> says.</param>
-    /// <param name="reads">Of what is held here.</param>
+    /// <param name="models">The result of <c>health</c>.</param>
+    /// <param name="reads">The verification times of the models held here.</param>
     /// <param name="now">The local time.</param>
     public static Html Of(HealthReply models, IEnumerable<ModelReadInfo> reads, DateTimeOffset now)
     {
@@ -32,7 +32,7 @@ internal static class ModelsSection
             <h2 id="models">Models you keep alive</h2>
             <ul>{Html.Each(mine.Take(MaxShown), model => Of(model, held[model.InfoHashV2], now))}</ul>
             {(mine.Count <= MaxShown ? Html.None : Html.Of($"""
-                <p>And {mine.Count - MaxShown} more that are no worse off: {Commands.In("`weightswarm health`")}</p>
+                <p>And {mine.Count - MaxShown} more at equal or lower risk: {Commands.In("`weightswarm health`")}</p>
                 """))}
             {CopyDrawing.Legend()}
             </section>
@@ -46,7 +46,8 @@ internal static class ModelsSection
         return Html.Of($"""
             <li class="model {RiskOf(model)}" data-key="{model.InfoHashV2}">
             <div class="name"><a href="/models/{model.InfoHashV2}"><bdi><span>{owner}</span>{name}</bdi></a>
-            <p class="small">{ByteSize.Format(model.Bytes)}, {Here(model, read)}; read {Say.Ago(read.ReadMs, now)}</p>
+            <p class="small">{ByteSize.Format(model.Bytes)}, {Here(model, read)}; verified
+            {Say.Ago(read.ReadMs, now)}</p>
             {Html.Each(Worries(model), worry => Html.Of($"""<p class="why">{Commands.In(worry)}.</p>"""))}
             </div>
             {CopyDrawing.Of(CopyCount.Of(model, read))}
@@ -56,19 +57,19 @@ internal static class ModelsSection
     }
 
     private static string Here(ModelHealth model, ModelReadInfo read) =>
-        read.Slices == model.Slices ? "all of it here" : $"{read.Slices} of {model.Slices} parts here";
+        read.Slices == model.Slices ? "all parts here" : $"{read.Slices} of {model.Slices} parts here";
 
-    /// <summary>What the number of copies does not say.</summary>
+    /// <summary>Returns the concerns that the copy count does not show.</summary>
     private static IEnumerable<string> Worries(ModelHealth model)
     {
-        if (model.Origin is { ExtraCopies: > 0 } origin) yield return $"It {origin.Words}, so more copies are wanted";
-        if (model.WantedByNobody.Length > 0) yield return $"Nobody takes another copy: {model.WantedByNobody}";
+        if (model.Origin is { ExtraCopies: > 0 } origin) yield return $"It {origin.Words}, so it needs more copies";
+        if (model.WantedByNobody.Length > 0) yield return $"No node is making another copy: {model.WantedByNobody}";
         else if (IsShortLived(model))
             yield return model.HasSpareNode
-                ? "Few copies for a year: more can be wanted with `weightswarm add --copies`"
-                : "No spare node takes over when one goes: invite one with `weightswarm invite`";
+                ? "Too few copies to be safe for a year: request more with `weightswarm add --copies`"
+                : "No spare node can take over if one leaves: invite one with `weightswarm invite`";
         if (model.Missing is { } missing)
-            yield return $"Incomplete: {Plural.Format(missing.Count, "file")} of it lacked when it was added";
+            yield return $"Incomplete: it was added with {Plural.Format(missing.Count, "file")} missing";
     }
 
     private static bool IsShortLived(ModelHealth model) =>
@@ -76,7 +77,7 @@ internal static class ModelsSection
 
     private static Html Copies(ModelHealth model) => Html.Of($"""
         {model.Counted} of {model.TargetCopies} copies<span>{(
-            model.Counted == 0 ? "no whole copy is left" : model.Counted == 1 ? "the last copy"
-            : model.Fetching > 0 ? $"{model.Fetching} on the way" : "")}</span>
+            model.Counted == 0 ? "no complete copy is left" : model.Counted == 1 ? "the last copy"
+            : model.Fetching > 0 ? $"{model.Fetching} downloading" : "")}</span>
         """);
 }

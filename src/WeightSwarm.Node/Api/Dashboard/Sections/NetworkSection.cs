@@ -5,11 +5,11 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>With whom this node keeps models alive, whether they reach it, and how others come in.</summary>
+/// <summary>Renders the network's nodes, this node's reachability and the invite button.</summary>
 internal static class NetworkSection
 {
-    /// <param name="node">What <c>status</c> says; it has a network.</param>
-    /// <param name="change">What the reader may do.</param>
+    /// <param name="node">The result of <c>status</c>, which must include a network.</param>
+    /// <param name="change">The controls available to the user.</param>
     public static Html Of(StatusReply node, Change change) => Html.Of($"""
         <section class="card network" aria-labelledby="network">
         <h2 id="network">Your network</h2>
@@ -18,14 +18,14 @@ internal static class NetworkSection
             <span>of {Plural.Format(node.NodesKnown + 1, "node")} online</span></p>
         {NodeDrawing.Of((int)node.NodesOnline, (int)(node.NodesKnown - node.NodesOnline))}
         <p>{Reach(node)}</p>
-        {change.Button("invite", "Invite somebody", "weightswarm invite")}
+        {change.Button("invite", "Invite someone", "weightswarm invite")}
         </section>
         """);
 
     private static string Reach(StatusReply node) =>
-        node.Reach is null ? "This node stays on this machine, and tries things out."
+        node.Reach is null ? "This node is limited to this machine, for testing."
         : node.Troubles.Any(trouble => trouble.Name == TroubleKinds.PortsClosed.Name)
-            ? "Others cannot reach you from outside. You reach them, and that is enough."
-        : node.NodesOnline == 0 ? "Whether others reach you is not known yet."
-        : "Others reach you from outside.";
+            ? "Other nodes cannot connect to you. Your outgoing connections are enough."
+        : node.NodesOnline == 0 ? "It is not yet known whether other nodes can connect to you."
+        : "Other nodes can connect to you.";
 }

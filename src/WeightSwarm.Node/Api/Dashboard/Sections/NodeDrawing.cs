@@ -2,13 +2,15 @@ using WeightSwarm.Node.Api.Dashboard.Markup;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>The nodes of a network as a small comb. The words beside it say the same.</summary>
+/// <summary>
+/// Draws a network's nodes as a small honeycomb. Decorative: the adjacent text has the same information.
+/// </summary>
 internal static class NodeDrawing
 {
     private const int MaxCells = 56, PerRow = 14;
 
-    /// <param name="online">Other nodes that are online.</param>
-    /// <param name="away">Other nodes that are not.</param>
+    /// <param name="online">Number of other nodes that are online.</param>
+    /// <param name="away">Number of other nodes that are offline.</param>
     public static Html Of(int online, int away)
     {
         var cells = Enumerable.Repeat("here", 1).Concat(Enumerable.Repeat("checked", online))

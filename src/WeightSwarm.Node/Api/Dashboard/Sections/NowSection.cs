@@ -4,34 +4,34 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>What moves at this moment, and how to have it rest.</summary>
+/// <summary>Renders current transfers, rate limits and the pause control.</summary>
 internal static class NowSection
 {
     private const uint Hour = 3600;
     private const int MaxFetches = 4;
 
-    /// <param name="node">What <c>status</c> says.</param>
-    /// <param name="change">What the reader may do.</param>
+    /// <param name="node">The result of <c>status</c>.</param>
+    /// <param name="change">The controls available to the user.</param>
     /// <param name="now">The local time.</param>
     public static Html Of(StatusReply node, Change change, DateTimeOffset now)
     {
         var paused = node.Paused.FirstOrDefault();
         return Html.Of($"""
             <section class="card now" aria-labelledby="now">
-            <h2 id="now">Now</h2>
+            <h2 id="now">Activity</h2>
             <dl class="rates">
-            <div><dt>to others</dt><dd class="figure">{Rate(node.Traffic?.Up ?? 0)}</dd></div>
-            <div><dt>to you</dt><dd class="figure">{Rate(node.Traffic?.Down ?? 0)}</dd></div>
+            <div><dt>upload</dt><dd class="figure">{Rate(node.Traffic?.Up ?? 0)}</dd></div>
+            <div><dt>download</dt><dd class="figure">{Rate(node.Traffic?.Down ?? 0)}</dd></div>
             </dl>
             <p>{(paused is not null ? $"Paused {paused.Text}."
-                : node.Fetches.Count == 0 ? "Nothing is on the way to you." : "On the way to you:")}</p>
+                : node.Fetches.Count == 0 ? "Nothing is downloading." : "Downloading:")}</p>
             <ul class="fetches">{Html.Each(node.Fetches.Take(MaxFetches), fetch => Of(fetch, now))}</ul>
             <p class="small">{(node.Fetches.Count <= MaxFetches ? ""
                 : $"And {node.Fetches.Count - MaxFetches} more.")}</p>
             <p class="small">{Limits(node.Limits, now)}</p>
             {(paused is null
                 ? change.Form("pause", "Pause for an hour", "weightswarm pause 1h", Change.Hidden("seconds", $"{Hour}"))
-                : change.Button("resume", "Go on now", "weightswarm resume"))}
+                : change.Button("resume", "Resume now", "weightswarm resume"))}
             </section>
             """);
     }
@@ -40,8 +40,8 @@ internal static class NowSection
         <li data-key="{fetch.Name} {fetch.Revision}"><bdi>{fetch.Name}</bdi>
         <progress max="100" value="{(fetch.Bytes == 0 ? 0 : 100.0 * fetch.BytesDone / fetch.Bytes)}"
             aria-label="{fetch.Name}"></progress>
-        <p class="small">{(fetch.WaitsFor.Length > 0 ? $"Waits: {fetch.WaitsFor}"
-            : fetch.ExpectedMs > 0 ? $"Here at about {Say.Clock(fetch.ExpectedMs, now)}"
+        <p class="small">{(fetch.WaitsFor.Length > 0 ? $"Waiting: {fetch.WaitsFor}"
+            : fetch.ExpectedMs > 0 ? $"Expected at about {Say.Clock(fetch.ExpectedMs, now)}"
             : $"{ByteSize.Format(fetch.BytesDone)} of {ByteSize.Format(fetch.Bytes)}")}</p></li>
         """);
 
@@ -54,9 +54,9 @@ internal static class NowSection
         return (limits.Up, limits.Down) switch
         {
             (0, 0) => $"No limit{until}.",
-            (var up, 0) => $"At most {Rate(up)} to others{until}.",
-            (0, var down) => $"At most {Rate(down)} to you{until}.",
-            var (up, down) => $"At most {Rate(up)} to others and {Rate(down)} to you{until}.",
+            (var up, 0) => $"Upload is limited to {Rate(up)}{until}.",
+            (0, var down) => $"Download is limited to {Rate(down)}{until}.",
+            var (up, down) => $"Limited to {Rate(up)} up and {Rate(down)} down{until}.",
         };
     }
 }

@@ -3,10 +3,10 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>Times as people say them.</summary>
+/// <summary>Formats times for display.</summary>
 internal static class Say
 {
-    /// <summary>"3 days ago", "just now"; "never" for 0.</summary>
+    /// <summary>Formats an age, such as "3 days ago" or "just now"; "never" for 0.</summary>
     public static string Ago(ulong unixMs, DateTimeOffset now)
     {
         if (unixMs == 0) return "never";
@@ -14,7 +14,7 @@ internal static class Say
         return DurationText.FormatAge(span, TimeSpan.FromMinutes(1));
     }
 
-    /// <summary>"18:30" today, else "Sat 18:30".</summary>
+    /// <summary>Formats a time as "18:30" if it is today, otherwise as "Sat 18:30".</summary>
     public static string Clock(ulong unixMs, DateTimeOffset now)
     {
         var time = DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs).ToOffset(now.Offset);

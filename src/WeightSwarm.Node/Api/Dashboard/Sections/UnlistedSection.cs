@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
-/// <summary>The models on this node that the catalogue does not list.</summary>
+/// <summary>Renders the models on this node that are not in the catalogue.</summary>
 internal static class UnlistedSection
 {
     private const int MaxShown = 100;
