@@ -7,13 +7,13 @@ using WeightSwarm.Torrent.Interop;
 namespace WeightSwarm.Torrent;
 
 /// <summary>
-/// The BitTorrent engine over libtorrent-rasterbar 2.0 (v1, v2 and hybrid torrents, BEP 3 and BEP 52).
+/// The BitTorrent engine built on libtorrent-rasterbar 2.0 (v1, v2 and hybrid torrents; BEP 3 and BEP 52).
 /// </summary>
 /// <remarks>
-/// <see cref="PieceVerified"/> says that the hash is right, not that the bytes are in the file: blocks may still be on
-/// their way to the disk threads. After <see cref="FlushAsync"/> every block that was verified before is in its file,
-/// visible to any reader, and no file of the torrent is open; nothing is fsynced.
-/// Every byte is read and written by plain system calls, so a truncated file and a full volume are errors, not signals.
+/// <see cref="PieceVerified"/> means that the hash matches, not that the bytes are in the file: blocks may still be
+/// queued for the disk threads. After <see cref="FlushAsync"/>, every previously verified block is in its file and
+/// visible to any reader, and none of the torrent's files is open; nothing is fsynced. All I/O uses plain system calls,
+/// so a truncated file or a full volume causes an error, not a signal.
 /// </remarks>
 public sealed class LibtorrentEngine : ITorrentEngine
 {
@@ -41,16 +41,16 @@ public sealed class LibtorrentEngine : ITorrentEngine
     /// <inheritdoc />
     public int ListenPort { get; private set; }
 
-    /// <summary>Starts an engine and waits until it listens.</summary>
-    /// <exception cref="TorrentEngineException">
-    /// The address is taken or not of this machine, or the native library does not load.
-    /// </exception>
+    /// <summary>Starts an engine and waits until it is listening.</summary>
+    /// <exception cref="TorrentEngineException">The address is in use or not local, or the native library cannot be
+    /// loaded.</exception>
     public static async Task<LibtorrentEngine> CreateAsync(TorrentEngineOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
         if (options.TouchesTheInternet && IPAddress.IsLoopback(options.Listen.Address))
             throw new TorrentEngineException(
-                $"An engine on {options.Listen} must not touch the internet; listen on another address, or say so.");
+                $"An engine on {options.Listen} must not use the internet; listen on another address, or disable " +
+                $"internet access.");
         options = options with { Listen = ListenAddress.WithOnePort(options.Listen) };
         var engine = await Task.Run(() => new LibtorrentEngine(options)).ConfigureAwait(false);
         try
@@ -62,8 +62,8 @@ public sealed class LibtorrentEngine : ITorrentEngine
         {
             await engine.DisposeAsync().ConfigureAwait(false);
             throw new TorrentEngineException(
-                $"Cannot listen on {options.Listen} for torrents: {error.Message}. "
-                + "Choose another address or port (0: any free one), or stop the program that has it.", error);
+                $"Cannot listen on {options.Listen} for torrents: {error.Message}. Choose another address or port (0 " +
+                $"picks a free port), or stop the program that uses it.", error);
         }
     }
 
@@ -103,7 +103,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
             torrent.Native.SetPriorities(priorities.Span);
         }, cancellation);
 
-    /// <summary>The priorities as they are; null when the torrent is unknown.</summary>
+    /// <summary>Returns the current piece priorities; null if the torrent is unknown.</summary>
     public Task<byte[]?> GetPiecePrioritiesAsync(string key, CancellationToken cancellation) =>
         LookAsync(key, torrent => torrent.Native.Priorities(torrent.Pieces), cancellation);
 
@@ -114,7 +114,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
             var torrent = _torrents.Find(key);
             if (piece < 0 || piece >= torrent.Pieces)
                 throw new TorrentEngineException(string.Create(CultureInfo.InvariantCulture,
-                    $"Torrent {key} has pieces 0 to {torrent.Pieces - 1}; {piece} was asked for."));
+                    $"Torrent {key} has pieces 0 to {torrent.Pieces - 1}; {piece} was requested."));
             torrent.Native.SetDeadline(piece, (int)Math.Clamp(deadline.TotalMilliseconds, 0, int.MaxValue));
         }, cancellation);
 
@@ -125,7 +125,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         return RunAsync(() => _torrents.Find(key).Native.Connect(peer), cancellation);
     }
 
-    /// <summary>The peers that are connected now; null when the torrent is unknown.</summary>
+    /// <summary>Returns the connected peers; null if the torrent is unknown.</summary>
     public Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation) =>
         LookAsync<IReadOnlyList<TorrentPeer>>(key, torrent => Array.ConvertAll(
             torrent.Native.Peers(), static peer => new TorrentPeer(
@@ -150,7 +150,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         }, cancellation);
     }
 
-    /// <summary>Limits of one torrent in bytes per second; 0 is unlimited.</summary>
+    /// <summary>Sets one torrent's rate limits in bytes per second; 0 is unlimited.</summary>
     public Task SetTorrentLimitsAsync(
         string key, int uploadBytesPerSecond, int downloadBytesPerSecond, CancellationToken cancellation) => RunAsync(
             () => _torrents.Find(key).Native.SetLimits(uploadBytesPerSecond, downloadBytesPerSecond), cancellation);
@@ -208,7 +208,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         return await reply.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The DHT's nodes and id, for <see cref="TorrentEngineOptions.SavedState"/> of the next run.</summary>
+    /// <summary>Saves the DHT nodes and id for the next run's <see cref="TorrentEngineOptions.SavedState"/>.</summary>
     public Task<byte[]> SaveStateAsync(CancellationToken cancellation) => RunAsync(_session.SaveState, cancellation);
 
     /// <inheritdoc />
@@ -273,7 +273,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         }
     }
 
-    // Null when the torrent is not there, also when it goes while we look.
+    // Returns null if the torrent is unknown or is removed during the call.
     private Task<T?> LookAsync<T>(string key, Func<EngineTorrent, T> look, CancellationToken cancellation)
         where T : class => RunAsync(() =>
     {

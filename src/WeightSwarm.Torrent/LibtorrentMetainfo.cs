@@ -4,29 +4,28 @@ using static WeightSwarm.Torrent.Interop.NativeResult;
 
 namespace WeightSwarm.Torrent;
 
-/// <summary>What the engine reads in a metainfo.</summary>
-/// <param name="Key">The key that <see cref="ITorrentEngine.AddAsync"/> answers.</param>
+/// <summary>A summary of a metainfo as the engine parses it.</summary>
+/// <param name="Key">The key that <see cref="ITorrentEngine.AddAsync"/> returns.</param>
 /// <param name="Pieces">Number of pieces.</param>
-/// <param name="PieceLength">Bytes in each piece but the last of a file.</param>
-/// <param name="TotalBytes">Bytes of all files, pad files included.</param>
+/// <param name="PieceLength">Bytes per piece, except for the last piece of a file.</param>
+/// <param name="TotalBytes">Total size of all files, including pad files.</param>
 public sealed record MetainfoSummary(string Key, int Pieces, long PieceLength, long TotalBytes);
 
-/// <summary>One file of a metainfo to make, with its hashes.</summary>
-/// <param name="Path">Path below the torrent's folder, with '/'.</param>
-/// <param name="Length">Bytes.</param>
-/// <param name="PieceHashes">
-/// BEP 52's piece layer: 32 bytes per piece; for a file of one piece or less its pieces root; empty for an empty file.
-/// </param>
+/// <summary>One file of a new metainfo, with its hashes.</summary>
+/// <param name="Path">The path within the torrent's folder, with '/' as the separator.</param>
+/// <param name="Length">Size in bytes.</param>
+/// <param name="PieceHashes">The BEP 52 piece layer, 32 bytes per piece. For a file of at most one piece, its pieces
+/// root; for an empty file, empty.</param>
 public sealed record NewMetainfoFile(string Path, long Length, ReadOnlyMemory<byte> PieceHashes);
 
 /// <summary>
-/// libtorrent's own reading and building of metainfo. The product builds and checks metainfo by itself; this is the
-/// second opinion that its tests compare with.
+/// Parses and builds metainfo with libtorrent. The product has its own builder and validator, which the tests compare
+/// with this one.
 /// </summary>
 public static unsafe class LibtorrentMetainfo
 {
-    /// <summary>Reads a metainfo as <see cref="ITorrentEngine.AddAsync"/> would.</summary>
-    /// <exception cref="TorrentEngineException">The engine would not accept it.</exception>
+    /// <summary>Parses a metainfo as <see cref="ITorrentEngine.AddAsync"/> would.</summary>
+    /// <exception cref="TorrentEngineException">The engine would reject the metainfo.</exception>
     public static MetainfoSummary Describe(ReadOnlySpan<byte> metainfo)
     {
         NativeLibraryCheck.Run();
@@ -40,12 +39,13 @@ public static unsafe class LibtorrentMetainfo
         }
     }
 
-    /// <summary>Builds a hybrid metainfo (BEP 52) of hashes that the caller computed.</summary>
-    /// <param name="name">The torrent's folder.</param>
+    /// <summary>Builds a hybrid metainfo (BEP 52) from hashes that the caller computed.</summary>
+    /// <param name="name">The name of the torrent's folder.</param>
     /// <param name="pieceLength">A power of two, 16 KiB or more.</param>
     /// <param name="files">The files, in any order.</param>
-    /// <param name="v1Hashes">20 bytes for each piece, over files in path order with pad files between them.</param>
-    /// <exception cref="TorrentEngineException">libtorrent refuses the files, or hashes are missing.</exception>
+    /// <param name="v1Hashes">20 bytes per piece, computed over the files in path order with pad files between
+    /// them.</param>
+    /// <exception cref="TorrentEngineException">libtorrent rejects the files, or hashes are missing.</exception>
     public static byte[] Create(
         string name, long pieceLength, IReadOnlyList<NewMetainfoFile> files, ReadOnlySpan<byte> v1Hashes)
     {
@@ -67,7 +67,7 @@ public static unsafe class LibtorrentMetainfo
             NativeBuffer result;
             var code = NativeMethods.ws_metainfo_create(
                 nameSpan, pieceLength, first, natives.Length, new NativeSpan(hashes, v1Hashes.Length), &result, &error);
-            Check(code, &error, $"make a metainfo of {name}");
+            Check(code, &error, $"create the metainfo for {name}");
             return Take(&result);
         }
     }

@@ -4,18 +4,18 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent;
 
-/// <summary>Asks peers for what a magnet link leaves out: the list of files and the hashes of their pieces.</summary>
+/// <summary>Fetches a magnet link's metadata from peers: the file list and the piece hashes.</summary>
 public static class MagnetLookup
 {
     private static readonly TimeSpan _again = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Answers a .torrent, or null when no peer has told it in time. Writes nothing to any disk.</summary>
-    /// <param name="options">Of a session for this alone.</param>
-    /// <param name="magnet">With hashes and trackers; other sources that it names are asked, too.</param>
-    /// <param name="peers">Who is asked beside those that trackers and the DHT name.</param>
-    /// <param name="patience">How long it may take.</param>
-    /// <param name="cancellation">Ends the call.</param>
-    /// <exception cref="TorrentEngineException">It is no magnet link.</exception>
+    /// <summary>Returns the .torrent, or null if no peer sent it in time. Writes nothing to disk.</summary>
+    /// <param name="options">The options for a session dedicated to this lookup.</param>
+    /// <param name="magnet">The link, with hashes and trackers. Any other sources that it names are also used.</param>
+    /// <param name="peers">Peers to ask in addition to those from trackers and the DHT.</param>
+    /// <param name="patience">The maximum time to wait.</param>
+    /// <param name="cancellation">Cancels the call.</param>
+    /// <exception cref="TorrentEngineException">The text is not a magnet link.</exception>
     public static async Task<byte[]?> FindAsync(
         TorrentEngineOptions options, string magnet, IReadOnlyList<IPEndPoint> peers, TimeSpan patience,
         CancellationToken cancellation)

@@ -4,7 +4,7 @@ using WeightSwarm.Torrent.Interop;
 
 namespace WeightSwarm.Torrent.Engine;
 
-/// <summary>The engine's torrents: by key for callers, by tag for alerts.</summary>
+/// <summary>Indexes the engine's torrents by key for callers and by tag for alerts.</summary>
 internal sealed class TorrentTable(NativeSession session)
 {
     private readonly ConcurrentDictionary<string, EngineTorrent> _byKey = new(StringComparer.Ordinal);
@@ -12,23 +12,23 @@ internal sealed class TorrentTable(NativeSession session)
     private readonly Lock _adding = new();
     private ulong _lastTag;
 
-    /// <summary>Those that libtorrent has, also while they are removed.</summary>
+    /// <summary>All torrents that libtorrent has, including those being removed.</summary>
     public ICollection<EngineTorrent> All => _byTag.Values;
 
-    /// <summary>Null when it was removed, or never added.</summary>
+    /// <summary>Finds a torrent by key; null if it was removed or never added.</summary>
     public EngineTorrent? WithKey(string key) => _byKey.GetValueOrDefault(key);
 
-    /// <summary>Null when libtorrent has it no more.</summary>
+    /// <summary>Finds a torrent by tag; null if libtorrent no longer has it.</summary>
     public EngineTorrent? WithTag(ulong tag) => _byTag.GetValueOrDefault(tag);
 
-    /// <exception cref="TorrentEngineException">There is none.</exception>
+    /// <exception cref="TorrentEngineException">The torrent is unknown.</exception>
     public EngineTorrent Find(string key) =>
         WithKey(key) ?? throw new TorrentEngineException($"Torrent {key} is unknown; add it first.");
 
-    /// <summary>Callers see it no more; alerts of it still come. Null when there is none.</summary>
+    /// <summary>Hides a torrent from callers while its alerts still arrive. Returns null if it is unknown.</summary>
     public EngineTorrent? Take(string key) => _byKey.TryRemove(key, out var torrent) ? torrent : null;
 
-    /// <summary>libtorrent has removed it.</summary>
+    /// <summary>Drops a torrent that libtorrent has removed.</summary>
     public void Forget(EngineTorrent torrent) => _byTag.TryRemove(torrent.Native.Tag, out _);
 
     /// <inheritdoc cref="ITorrentEngine.AddAsync" />
@@ -43,7 +43,7 @@ internal sealed class TorrentTable(NativeSession session)
                 return metainfo.Key;
             var native = session.Torrent(++_lastTag);
             var torrent = new EngineTorrent(native, metainfo.Key, metainfo.Pieces, spec);
-            // Known before libtorrent knows it: its first alerts may come at once.
+            // Register it before adding it to libtorrent, because its first alerts may arrive immediately.
             _byTag[native.Tag] = torrent;
             try
             {
@@ -60,7 +60,8 @@ internal sealed class TorrentTable(NativeSession session)
         }
     }
 
-    /// <exception cref="TorrentEngineException">Their count is not that of the pieces, or one is above 7.</exception>
+    /// <exception cref="TorrentEngineException">The count differs from the number of pieces, or a priority is above
+    /// 7.</exception>
     public static void CheckPriorities(string key, int pieces, ReadOnlySpan<byte> priorities)
     {
         if (priorities.Length != pieces)
@@ -79,7 +80,7 @@ internal sealed class TorrentTable(NativeSession session)
         if (Directory.Exists(spec.SaveFolder))
             return;
         if (spec.ReadOnly)
-            throw new TorrentEngineException($"The save folder '{spec.SaveFolder}' does not exist; make it first.");
+            throw new TorrentEngineException($"The save folder '{spec.SaveFolder}' does not exist; create it first.");
         try
         {
             Directory.CreateDirectory(spec.SaveFolder);
@@ -87,7 +88,7 @@ internal sealed class TorrentTable(NativeSession session)
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw new TorrentEngineException(
-                $"Cannot make the save folder '{spec.SaveFolder}': {error.Message}", error);
+                $"Cannot create the save folder '{spec.SaveFolder}': {error.Message}", error);
         }
     }
 
@@ -95,7 +96,8 @@ internal sealed class TorrentTable(NativeSession session)
     {
         if (spec.VerifiedPieces.Count != 0 && spec.VerifiedPieces.Count != metainfo.Pieces)
             throw new TorrentEngineException(string.Create(CultureInfo.InvariantCulture,
-                $"Torrent {metainfo.Key} has {metainfo.Pieces} pieces; {spec.VerifiedPieces.Count} were vouched for."));
+                $"Torrent {metainfo.Key} has {metainfo.Pieces} pieces; {spec.VerifiedPieces.Count} verification " +
+                $"flags were given."));
         if (!spec.PiecePriorities.IsEmpty)
             CheckPriorities(metainfo.Key, metainfo.Pieces, spec.PiecePriorities.Span);
     }

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>Keeps managed memory in its place while native code reads it.</summary>
+/// <summary>Pins managed memory while native code reads it.</summary>
 internal sealed unsafe class NativeArena : IDisposable
 {
     private readonly List<MemoryHandle> _pins = [];

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>Refuses to work with a native library of another version than these declarations.</summary>
+/// <summary>Rejects a native library whose ABI version differs from that of these declarations.</summary>
 internal static class NativeLibraryCheck
 {
     public static void Run()
@@ -13,8 +13,8 @@ internal static class NativeLibraryCheck
         catch (DllNotFoundException error)
         {
             throw new TorrentEngineException(
-                "libweightswarm_torrent.so or the libtorrent-rasterbar 2.0 that it needs does not load. "
-                + "On Debian: apt-get install libtorrent-rasterbar2.0", error);
+                "libweightswarm_torrent.so or its dependency libtorrent-rasterbar 2.0 cannot be loaded. On Debian: " +
+                "apt-get install libtorrent-rasterbar2.0", error);
         }
         if (found != NativeMethods.AbiVersion)
             throw new TorrentEngineException(

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>native/weightswarm_torrent.h, function by function.</summary>
+/// <summary>Declarations of the functions in native/weightswarm_torrent.h.</summary>
 internal static unsafe partial class NativeMethods
 {
     public const int AbiVersion = 2;

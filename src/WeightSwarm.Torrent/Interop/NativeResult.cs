@@ -1,18 +1,18 @@
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>What native calls answer, as values and exceptions.</summary>
+/// <summary>Converts the results of native calls to values and exceptions.</summary>
 internal static unsafe class NativeResult
 {
-    /// <summary>The result of a call that did not fail.</summary>
-    /// <param name="result">What it returned; below 0: it failed.</param>
-    /// <param name="error">What it wrote when it failed.</param>
-    /// <param name="doing">What it was to do, as in "Cannot DOING: ...".</param>
+    /// <summary>Returns the result of a successful call, and throws for a failed one.</summary>
+    /// <param name="result">The return value; negative on failure.</param>
+    /// <param name="error">The error that the call wrote on failure.</param>
+    /// <param name="doing">The operation, as in "Cannot OPERATION: ...".</param>
     /// <exception cref="TorrentEngineException">The call failed.</exception>
     public static int Check(int result, NativeError* error, string doing) => result >= 0
         ? result
         : throw new TorrentEngineException($"Cannot {doing}: {error->Text()}");
 
-    /// <summary>Copies the bytes that a call has allocated, and frees them.</summary>
+    /// <summary>Copies and frees a buffer that a native call allocated.</summary>
     public static byte[] Take(NativeBuffer* buffer)
     {
         try

@@ -4,7 +4,7 @@ using static WeightSwarm.Torrent.Interop.NativeResult;
 
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>The native session with spans, strings and exceptions in the place of pointers and codes.</summary>
+/// <summary>Wraps the native session, replacing pointers and error codes with spans, strings and exceptions.</summary>
 internal sealed unsafe class NativeSession : IDisposable
 {
     private readonly SessionHandle _handle;
@@ -30,10 +30,10 @@ internal sealed unsafe class NativeSession : IDisposable
 
     public void Dispose() => _handle.Dispose();
 
-    /// <summary>The torrent with that tag, whether it was added yet or not.</summary>
+    /// <summary>Returns a wrapper for the torrent with the given tag, whether or not it has been added yet.</summary>
     public NativeTorrent Torrent(ulong tag) => new(_handle, tag);
 
-    /// <summary>A torrent of which only the magnet link is known, and of whose files nothing is fetched.</summary>
+    /// <summary>Adds a torrent from a magnet link to fetch only its metadata.</summary>
     public NativeTorrent AddMagnet(ulong tag, string magnet)
     {
         var bytes = Encoding.UTF8.GetBytes(magnet);
@@ -80,17 +80,17 @@ internal sealed unsafe class NativeSession : IDisposable
     public void Resume()
     {
         NativeError error;
-        Check(NativeMethods.ws_session_resume(_handle, &error), &error, "let the engine go on");
+        Check(NativeMethods.ws_session_resume(_handle, &error), &error, "resume the engine");
     }
 
-    /// <summary>Waits for alerts without limit; false when woken without any.</summary>
+    /// <summary>Waits indefinitely for alerts. Returns false if woken without any.</summary>
     public bool WaitForAlerts()
     {
         NativeError error;
         return Check(NativeMethods.ws_wait_alerts(_handle, -1, &error), &error, "wait for alerts") > 0;
     }
 
-    /// <summary>The alerts, valid until the next call.</summary>
+    /// <summary>Returns the pending alerts, which are valid until the next call.</summary>
     public ReadOnlySpan<NativeAlert> PopAlerts()
     {
         NativeError error;
@@ -109,7 +109,7 @@ internal sealed unsafe class NativeSession : IDisposable
     {
         NativeError error;
         NativeBuffer names;
-        Check(NativeMethods.ws_counter_names(&names, &error), &error, "read the counters' names");
+        Check(NativeMethods.ws_counter_names(&names, &error), &error, "read the counter names");
         return Encoding.UTF8.GetString(Take(&names)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
@@ -134,7 +134,7 @@ internal sealed unsafe class NativeSession : IDisposable
     public void UnmapPort(int mapping)
     {
         NativeError error;
-        Check(NativeMethods.ws_unmap_port(_handle, mapping, &error), &error, "give up a port mapping");
+        Check(NativeMethods.ws_unmap_port(_handle, mapping, &error), &error, "remove a port mapping");
     }
 
     public void DhtAddNode(IPEndPoint node)

@@ -5,7 +5,7 @@ using static WeightSwarm.Torrent.Interop.NativeResult;
 
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>One torrent of a native session, under the tag that its alerts carry.</summary>
+/// <summary>One torrent of a native session, identified by the tag that its alerts carry.</summary>
 internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
 {
     public ulong Tag => tag;
@@ -116,7 +116,7 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
     {
         NativeError error;
         var result = NativeMethods.ws_torrent_limits(session, tag, upload, download, &error);
-        Check(result, &error, "limit a torrent");
+        Check(result, &error, "set a torrent's rate limits");
     }
 
     public void AddWebSeed(string url)
@@ -143,7 +143,7 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
         }
     }
 
-    /// <summary>The .torrent of one that was added as a magnet link; empty until a peer has told it.</summary>
+    /// <summary>Returns the .torrent of a magnet link; empty until a peer has sent it.</summary>
     public byte[] Metainfo()
     {
         NativeError error;
@@ -174,7 +174,7 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
     {
         NativeError error;
         var result = NativeMethods.ws_torrent_recheck(session, tag, readOnly ? 1 : 0, &error);
-        Check(result, &error, "check a torrent again");
+        Check(result, &error, "recheck a torrent");
     }
 
     public void Flush()

@@ -7,7 +7,7 @@ using System.Text;
 
 namespace WeightSwarm.Torrent.Interop;
 
-// These structs mirror native/weightswarm_torrent.h, whose comments say what the members mean.
+// These structs mirror native/weightswarm_torrent.h, which documents their members.
 
 [StructLayout(LayoutKind.Sequential)]
 internal unsafe struct NativeError
@@ -164,7 +164,7 @@ internal unsafe struct NativeStatus
     public long TotalUploaded;
     public fixed byte Error[NativeError.MessageSize];
 
-    // A failed write leaves a torrent that serves but requests nothing; for its owner it has stopped.
+    // After a failed write, a torrent still serves but requests nothing. That counts as stopped.
     public readonly bool IsStopped(bool readOnly) => (StopFlags & (readOnly ? Stopped : Stopped | UploadOnly)) != 0;
 
     public readonly string ErrorText()
@@ -203,7 +203,7 @@ internal struct NativeNewFile
 
 internal static unsafe class NativeText
 {
-    // Text that ends with a zero byte, or fills its room.
+    // Reads text that is zero-terminated or fills its buffer.
     public static string Read(byte* text, int room)
     {
         var bytes = new ReadOnlySpan<byte>(text, room);

@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace WeightSwarm.Torrent.Interop;
 
-/// <summary>A native session. Calls under way keep it alive; destroying it waits for libtorrent's threads.</summary>
+/// <summary>
+/// A handle to a native session. Calls in progress keep it alive; destroying it waits for libtorrent's threads.
+/// </summary>
 internal sealed class SessionHandle : SafeHandle
 {
     public SessionHandle(nint session) : base(0, ownsHandle: true) => SetHandle(session);
