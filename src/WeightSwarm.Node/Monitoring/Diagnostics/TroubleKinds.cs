@@ -19,7 +19,7 @@ public static class TroubleKinds
             "other users of the machine can read the node's key", "`sudo chmod 600 KEY`"),
         DonationAway = new("donation-away", Attention,
             "a donated disk is unavailable",
-            "a donated folder is missing, its volume is not responding, or another volume is mounted in its place",
+            "a donated folder is missing, its volume is not responding, or another volume is in its place",
             "`sudo mount -a`, and nothing is lost; if the disk is gone permanently, `weightswarm donate 0 PATH`"),
         DiskReadOnly = new("disk-read-only", Attention,
             "a disk is read-only",
@@ -98,8 +98,7 @@ public static class TroubleKinds
             "check this machine's connection, or ask for a new invite with current addresses"),
         NoSpareNode = new("no-spare-node", Attention,
             "there is no spare node",
-            "there are no more nodes than required copies, so none can take over if one leaves; one home counts as " +
-            "one node",
+            "there are no more nodes than required copies, so none can take over; one home counts as one node",
             "`weightswarm invite`"),
         OldVersion = new("old-version", Attention,
             "a newer version is available",
@@ -117,8 +116,7 @@ public static class TroubleKinds
             "other nodes have proposed models that you can accept", "`weightswarm proposals`"),
         PortsClosed = new("ports-closed", Note,
             "other nodes cannot connect to this one",
-            "other nodes cannot connect to this one. It still works through outgoing connections, but cannot reach " +
-            "other nodes with closed ports",
+            "other nodes cannot connect to this one; it still works, but cannot reach others with closed ports",
             "open ports 6890 (TCP) and 6891 (TCP and UDP) in the firewall and the router"),
         MachineBusy = new("machine-busy", Note,
             "this machine is busy",
@@ -178,7 +176,7 @@ public static class TroubleKinds
     public static readonly TroubleKind
         ConfigurationRefused = new("configuration-refused", Attention,
             "the configuration has errors",
-            "the configuration has errors: a running daemon keeps its previous settings, and a new one will not start",
+            "the configuration has errors: the previous settings stay in use, and a restart will fail",
             "`weightswarm config check` shows what to fix and where"),
         DonationNotMade = new("donation-not-made", Attention,
             "a folder is not donated yet",
