@@ -7,23 +7,23 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>What the gossip of a node works with.</summary>
-/// <param name="Self">The node.</param>
-/// <param name="Records">Every live record; what peers bring is put into it.</param>
-/// <param name="Outbox">Takes what is to be sent, dialled and closed.</param>
-/// <param name="Random">Of all choices that need not be secret.</param>
-/// <param name="Secret">32 bytes that nobody else knows.</param>
-/// <param name="Members">Answers questions about the nodes of the network.</param>
-/// <param name="Liveness">Is told who was heard.</param>
-/// <param name="Clocks">Is told what time peers have.</param>
-/// <param name="Patience">How long a peer may be silent.</param>
+/// <summary>The dependencies of a node's gossip.</summary>
+/// <param name="Self">This node's id.</param>
+/// <param name="Records">The live records, to which received records are added.</param>
+/// <param name="Outbox">Collects frames to send and streams to open or close.</param>
+/// <param name="Random">Randomness for choices that need not be secret.</param>
+/// <param name="Secret">32 private random bytes.</param>
+/// <param name="Members">Membership queries.</param>
+/// <param name="Liveness">Records which nodes were heard from.</param>
+/// <param name="Clocks">Records the peers' clocks.</param>
+/// <param name="Patience">The timeout for silent peers.</param>
 internal sealed record GossipParts(
     NodeId Self, RecordSet Records, Outbox Outbox, SplitMix64 Random, ReadOnlyMemory<byte> Secret, IMembers Members,
     LivenessState Liveness, ClockWatch Clocks, Patience Patience)
 {
-    /// <summary>All peers run in this process: fingerprints need not resist them.</summary>
+    /// <summary>Whether all peers run in this process, so that fingerprints need not be secure.</summary>
     public bool TrustsPeers { get; init; }
 
-    /// <summary>Who subscribes to what; null where there are no buckets.</summary>
+    /// <summary>Bucket subscriptions; null if sharding is not used.</summary>
     public BucketBook? Buckets { get; init; }
 }

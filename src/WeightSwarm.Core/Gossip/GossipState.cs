@@ -11,14 +11,13 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// The gossip of one node. This class says which part does what, in which order; each part keeps its own state. A part
-/// never calls back: it returns what it found (a complaint about a peer, streams to be closed, a new record), and what
-/// follows from it is written here. No I/O: inputs come in, outputs go to the outbox, the time is an argument,
-/// randomness comes from the seed.
+/// Coordinates a node's gossip components, each of which keeps its own state. Components never call back: they return
+/// their results (a violation, streams to close, a new record), and this class acts on them. It does no I/O: outputs go
+/// to the outbox, time is an argument, and randomness comes from the seed.
 /// </summary>
 internal sealed class GossipState
 {
-    /// <summary>No dial takes longer: it gives up at 10 s, and the hellos have as long again.</summary>
+    /// <summary>Maximum duration of a dial: 10 s to connect and another 10 s for the hellos.</summary>
     private const long MaxDialMs = 20_000;
 
     private readonly GossipParts _parts;
@@ -61,34 +60,33 @@ internal sealed class GossipState
             _dialler, Addresses);
     }
 
-    /// <summary>The first frames of a stream.</summary>
     public Handshake Handshake { get; }
     /// <summary>Scores and bans.</summary>
     public AdmissionControl Admission { get; }
-    /// <summary>The addresses that may be dialled.</summary>
     public Addresses Addresses { get; }
-    /// <summary>Whether this node can be dialled, and where.</summary>
     public Reachability Reachability { get; }
 
-    /// <summary>Everybody with a greeted stream.</summary>
+    /// <summary>The peers that have completed the handshake.</summary>
     public IEnumerable<PeerSession> Peers =>
         _sessions.All.Where(s => s.Greeted).Select(s => new PeerSession(s.Peer, s.Remote, s.Active, s.RttMs));
 
     public int SessionCount => _sessions.Count;
 
-    /// <summary>Whether there is a greeted stream to a peer.</summary>
+    /// <summary>Whether a stream to the peer has completed the handshake.</summary>
     public bool HasSessionWith(NodeId peer) => _sessions.With(peer) is not null;
 
-    /// <summary>Whether a comparison with some peer is to follow sooner than its turn comes.</summary>
+    /// <summary>Whether an early reconciliation is scheduled with any peer.</summary>
     public bool ComparesSoon => Array.Exists(_sessions.All, static s => s.Comparison.AgainSoon);
 
-    /// <summary>When (monotonic) <see cref="UpdateBroadcast"/> is due; <see cref="long.MaxValue"/> for never.</summary>
+    /// <summary>
+    /// Monotonic time at which <see cref="UpdateBroadcast"/> is due; <see cref="long.MaxValue"/> for never.
+    /// </summary>
     public long NextBroadcastMs => _broadcast.NextDueMs;
 
     /// <inheritdoc cref="GossipTimes.NextDueMs"/>
     public long NextDueMs(Instant now, bool isPutOff = false) => _times.NextDueMs(now, isPutOff);
 
-    /// <summary>A stream was opened, by this node or by a peer.</summary>
+    /// <summary>Handles a new incoming or outgoing stream.</summary>
     public void Opened(CoreInput.SessionOpened input, Instant now)
     {
         if (input.Outbound) Addresses.Answered(input.Remote, input.Peer);
@@ -102,7 +100,7 @@ internal sealed class GossipState
         Handshake.Start(_sessions.Add(input, now), input.PeerAcceptsProof);
     }
 
-    /// <summary>A stream was closed, by whomever.</summary>
+    /// <summary>Handles a stream closed by either side.</summary>
     public void Closed(SessionId id)
     {
         if (_sessions.Find(id) is not { } session) return;
@@ -112,8 +110,8 @@ internal sealed class GossipState
     }
 
     /// <summary>
-    /// A frame came. The new records that it brings are returned one by one, and nothing is done before the caller
-    /// takes them: it makes use of each before it takes the next, since whether that one is welcome may depend on it.
+    /// Handles a frame and lazily yields its new records; nothing happens until the result is enumerated. The caller
+    /// must apply each record before taking the next, whose acceptance may depend on it.
     /// </summary>
     public IEnumerable<NewRecord> Arrived(SessionId id, V1.Frame frame, Instant now)
     {
@@ -127,7 +125,7 @@ internal sealed class GossipState
         _broadcast.SendAnnouncements(now);
     }
 
-    /// <summary>Does what is due by itself.</summary>
+    /// <summary>Runs the periodic work that is due.</summary>
     public void Tick(Instant now)
     {
         var soon = _times.SoonAt(now);
@@ -142,7 +140,7 @@ internal sealed class GossipState
         _bucketComparisons.ForgetScopes(now);
     }
 
-    /// <summary>Does what is due by <see cref="NextBroadcastMs"/>.</summary>
+    /// <summary>Runs the broadcast work that is due at <see cref="NextBroadcastMs"/>.</summary>
     public void UpdateBroadcast(Instant now)
     {
         _broadcast.SendAnnouncements(now);
@@ -151,8 +149,8 @@ internal sealed class GossipState
                 Blame(session, complaint, now);
     }
 
-    /// <summary>Compares the own buckets, and looks for links to others who have them.</summary>
-    /// <returns>Whether there are too few of these.</returns>
+    /// <summary>Reconciles the subscribed buckets and maintains links to their other subscribers.</summary>
+    /// <returns>Whether links are still missing.</returns>
     public bool UpdateBuckets(Instant now)
     {
         if (!_records.IsParted) return false;
@@ -160,23 +158,26 @@ internal sealed class GossipState
         return _bucketLinks.Update(now);
     }
 
-    /// <summary>All has been heard of again: links that there were for buckets are given up.</summary>
+    /// <summary>Drops all bucket links after leaving sharded mode.</summary>
     public void UnlinkBuckets() => _bucketLinks.UnlinkAll();
 
-    /// <summary>Spreads a record of this node's own.</summary>
+    /// <summary>Broadcasts one of this node's own records.</summary>
     public void Spread(Record record, Instant now) => _broadcast.Spread(record, from: null, now);
 
-    /// <summary>The rules changed: what was refused under the old ones, or before any were known, is asked for
-    /// again.</summary>
+    /// <summary>
+    /// Reconciles after a new charter, to get the records that were rejected under the old one or without one.
+    /// </summary>
     public void CharterChanged(Instant now) => _antiEntropy.CompareWithAll(now);
 
-    /// <summary>The clock was set: compares it with the peers' now, instead of up to a probe period later.</summary>
+    /// <summary>Pings all peers after a clock change, to compare clocks without waiting up to a probe period.</summary>
     public void OnClockSet(Instant now) => _probes.PingAll(now);
 
-    /// <summary>The clock was corrected: records rejected for their date, here or by peers, are sent again.</summary>
+    /// <summary>
+    /// Reconciles after a clock correction, to resend records that either side rejected for their date.
+    /// </summary>
     public void OnClockCorrected(Instant now)
     {
-        // Not only neighbours: a wrong clock costs the overlay links.
+        // Include non-neighbours, because a wrong clock causes overlay links to be dropped.
         foreach (var session in _sessions.All)
             if (session.Greeted)
                 session.Comparison.RepeatSoon(_records.Pace, now);
@@ -186,14 +187,14 @@ internal sealed class GossipState
     public bool HasReconciledBy(long monotonicMs) =>
         Array.Exists(_sessions.All, s => s.Comparison.FirstCompletedMs <= monotonicMs);
 
-    /// <summary>This node hears of other buckets than before: sets are compared anew.</summary>
+    /// <summary>Restarts reconciliation after this node's bucket subscriptions change.</summary>
     public void ScopeChanged(Instant now)
     {
         foreach (var session in _sessions.All) session.Comparison.Forget();
         _antiEntropy.CompareWithAll(now);
     }
 
-    /// <summary>The driver saw an offence on a stream, open or just closed.</summary>
+    /// <summary>Handles a violation that the driver detected on an open or just-closed stream.</summary>
     public void Offended(CoreInput.Offended input, Instant now)
     {
         var complaint = new Complaint(input.Offence, input.What);
@@ -206,8 +207,8 @@ internal sealed class GossipState
         if (input.Peer == _parts.Self) return "this is my own address";
         if (Admission.WhyRefused(input.Peer, input.Remote.Address, now) is { } reason) return reason;
         if (input.Outbound || Admission.HasRoomFor(input.Peer)) return null;
-        if (Admission.ToEvict() is not { } guest) return "no room for another stream";
-        Drop(guest, "room is needed for another stream");
+        if (Admission.ToEvict() is not { } guest) return "too many streams";
+        Drop(guest, "evicted in favour of another stream");
         return null;
     }
 
@@ -249,7 +250,7 @@ internal sealed class GossipState
                 break;
             case V1.Frame.KindOneofCase.Reached: Reachability.OnReached(session, frame.Reached); break;
             case V1.Frame.KindOneofCase.Close: Drop(session, "the peer closed"); break;
-            // A kind of a later version is none of ours.
+            // Ignore frame kinds from later versions.
             case V1.Frame.KindOneofCase.None: break;
         }
         return null;
@@ -276,7 +277,7 @@ internal sealed class GossipState
         if (session.Greeted) return new Complaint(Offence.OutOfTurn, "a second hello");
         if (hello.Protocol < 1)
         {
-            Drop(session, $"protocol {hello.Protocol} is not spoken here");
+            Drop(session, $"protocol {hello.Protocol} is not supported");
             return null;
         }
         Handshake.SendHello(session);
@@ -290,15 +291,16 @@ internal sealed class GossipState
         Reachability.Greeted(session, hello);
         _overlay.AskIfWanted(session, now);
         _bucketLinks.Greeted(session, now);
-        // One side begins; the other is answered in the same exchange.
+        // Only the dialler initiates; one session covers both directions.
         if (session.Outbound) _antiEntropy.CompareInTurn(session, now);
         return null;
     }
 
     /// <summary>
-    /// Two nodes may dial each other at once. Both keep the stream that the smaller id opened. Of two in one direction,
-    /// or of which one is older than a dial takes, the later one lives: its peer has restarted, or another node runs
-    /// with its key and is to be noticed.
+    /// Closes one of two streams to the same peer, and returns whether the new one survives. After simultaneous dials,
+    /// both sides keep the stream opened by the smaller id. If the streams have the same direction, or one is older
+    /// than a dial can take, the newer wins: the peer has restarted, or a second node is using its key and must be
+    /// detected.
     /// </summary>
     private bool Settle(Session session)
     {
@@ -328,28 +330,28 @@ internal sealed class GossipState
                     if (session.Active) _broadcast.MakeEager(session);
                     yield return new NewRecord(record, session.Remote.Address);
                     if (_broadcast.IsOldNews(record, now)) _antiEntropy.Filled(session, now);
-                    // Of who is one too many where it is, the others learn by anti-entropy, if at all.
+                    // Records from nodes over their address range's limit are not broadcast, only reconciled.
                     if (_parts.Members.IsAdmitted(record.Author)) _broadcast.Spread(record, session.Id, now);
                 }
-                // In a comparison a peer sends what it found missing, whoever else has brought it meanwhile.
+                // Duplicates are expected during reconciliation, since another peer may have delivered them first.
                 else if (pushed.IsDuplicate && session.Active && !session.Comparison.IsOpen)
                     _broadcast.Prune(session, now);
             }
             if (pushed.Complaint is { } complaint) Blame(session, complaint, now);
             if (pushed.Equivocates) BlameAuthor(pushed.Record!, now);
-            // A record that ends the stream ends the frame.
+            // Skip the rest of the frame if a record caused the stream to close.
             if (_sessions.Find(session.Id) is null) yield break;
         }
     }
 
-    /// <summary>Compares sets with a node drawn from the whole network, over an open stream or a new one.</summary>
+    /// <summary>Reconciles with a random member, over an existing stream or a new one.</summary>
     private void VisitSomebody(Instant now)
     {
         if (_antiEntropy.VisitDueMs > now.MonotonicMs || !Addresses.HasPeers) return;
         _overlay.Rotate(now);
         var peer = Addresses.DrawPeer();
         if (_sessions.With(peer) is { } open) _antiEntropy.CompareInTurn(open, now);
-        // A new stream begins with a comparison.
+        // A new stream starts with a reconciliation.
         else if (!_dialler.Dial(peer, now)) return;
         _antiEntropy.Visited(now);
     }
@@ -367,7 +369,7 @@ internal sealed class GossipState
         else if (session.Active && !Admission.MayLink(session.Peer, now)) _overlay.Unlink(session);
     }
 
-    /// <summary>Scores an offence; true when it was one too many.</summary>
+    /// <summary>Scores a violation; returns whether the peer is now banned.</summary>
     private bool Blame(NodeId peer, IPAddress remote, Complaint complaint, Instant now)
     {
         if (Admission.IsBanned(peer, now)) return true;
@@ -377,13 +379,15 @@ internal sealed class GossipState
         return true;
     }
 
-    /// <summary>An author signed two bodies for one number. Whoever brought them did right.</summary>
+    /// <summary>
+    /// Penalises an author that signed two records with one sequence number. The forwarder is not at fault.
+    /// </summary>
     private void BlameAuthor(Record record, Instant now)
     {
-        // That it has a clone is no reason to ban itself.
+        // A node does not ban itself because a clone uses its key.
         if (record.Author == _parts.Self) return;
         var complaint = new Complaint(
-            Offence.Equivocation, $"two {record.Kind} records with the number {record.Seq}");
+            Offence.Equivocation, $"two {record.Kind} records with sequence number {record.Seq}");
         if (_sessions.With(record.Author) is { } session) Blame(session, complaint, now);
         else Blame(record.Author, IPAddress.None, complaint, now);
     }

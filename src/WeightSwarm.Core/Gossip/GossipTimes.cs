@@ -8,23 +8,21 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// When gossip has something to do by itself. Everything that a tick looks at has its line here, but for broadcast,
-/// which does not wait for ticks.
+/// Computes when gossip next has periodic work. Covers everything that a tick checks except broadcast, which has its
+/// own timer.
 /// </summary>
 internal sealed class GossipTimes(
     Sessions sessions, RecordSet records, Probes probes, IdleStreams idle, AntiEntropy antiEntropy,
     BucketComparisons bucketComparisons, Overlay overlay, Dialler dialler, Addresses addresses)
 {
-    // By stream, in their order: when it has something to do, or sooner where frames have put it off since.
+    // The due time of each stream, in session order. May be early if frames have postponed it since.
     private long[] _dues = [];
     private long _overlayDueMs;
 
     /// <summary>
-    /// Monotonic time of the next thing to do if no input comes before; now when something is due at every tick.
+    /// Returns the monotonic time of the next work if no input arrives; the current time if work is due at every tick.
+    /// <paramref name="isPutOff"/> means that all inputs since the last call only postponed deadlines.
     /// </summary>
-    /// <param name="now">The time.</param>
-    /// <param name="isPutOff">Since the last time that this was asked nothing came but frames that put things
-    /// off.</param>
     public long NextDueMs(Instant now, bool isPutOff)
     {
         if (!isPutOff || _overlayDueMs <= now.MonotonicMs)
@@ -34,10 +32,10 @@ internal sealed class GossipTimes(
     }
 
     /// <summary>
-    /// When one probe or comparison is due, those that will be soon go with it: after some rounds a node wakes about
-    /// once in each period of probes, and not once for each of its streams.
+    /// Coalesces timers: when one probe or reconciliation is due, those due soon run with it. After a few rounds, a
+    /// node wakes about once per probe period instead of once per stream.
     /// </summary>
-    /// <returns>Until when what is due is done now.</returns>
+    /// <returns>The time up to which due work runs now.</returns>
     public Instant SoonAt(Instant now)
     {
         foreach (var session in sessions.All)

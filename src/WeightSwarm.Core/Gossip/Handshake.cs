@@ -8,14 +8,14 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// Decides when this node sends its hello. The hello contains the network id, which is all it takes to join, so in a
-/// private network it goes only to a peer that has shown that it knows the id.
+/// Decides when this node sends its hello. The hello contains the network id, which is enough to join, so in a private
+/// network it is sent only to a peer that has proven that it knows the id.
 /// </summary>
 internal sealed class Handshake(NodeId self, RecordSet records, Outbox outbox)
 {
     private const uint Protocol = 1;
 
-    /// <summary>The port where this node listens for gossip; 0: none.</summary>
+    /// <summary>The port on which this node listens for gossip; 0 for none.</summary>
     public int GossipPort { get; set; }
 
     /// <summary>The gossip port for IPv6 peers, where no router maps ports.</summary>
@@ -24,7 +24,7 @@ internal sealed class Handshake(NodeId self, RecordSet records, Outbox outbox)
     /// <summary>The program version for the hello.</summary>
     public string Version { get; set; } = "";
 
-    // An invite does not say whether its network is private.
+    // An invite does not specify whether its network is private.
     private bool IsIdSecret => records.Charter?.Policy.IsPrivate ?? true;
 
     /// <summary>

@@ -2,22 +2,23 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>What gossip asks about the nodes of the network.</summary>
+/// <summary>The membership queries that gossip needs.</summary>
 internal interface IMembers
 {
-    /// <summary>This node's monitors: those who watch whether it is alive. It keeps a stream to each.</summary>
+    /// <summary>The nodes that monitor this one. It keeps a stream open to each.</summary>
     IReadOnlyList<NodeId> OwnMonitors { get; }
 
-    /// <summary>Whether a node record of that node is known.</summary>
+    /// <summary>Whether the node has a known node record.</summary>
     bool IsMember(NodeId node);
 
-    /// <summary>Whether a node counts, is dialled, and has its records passed on: of one network of addresses only so
-    /// many do.</summary>
+    /// <summary>
+    /// Whether a node is within its address range's limit, and so is counted, dialled and has its records broadcast.
+    /// </summary>
     bool IsAdmitted(NodeId node);
 
-    /// <summary>Whether a node is on probation: not known for long enough to rely on it.</summary>
+    /// <summary>Whether a node is on probation, because it has not been known long enough to be trusted.</summary>
     bool IsYoung(NodeId node);
 
-    /// <summary>Whether one of this node and a peer monitors the other.</summary>
+    /// <summary>Whether either of this node and the peer monitors the other.</summary>
     bool IsTied(NodeId peer);
 }

@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>Streams that this node opened for a comparison of records, and that serve nothing any more.</summary>
+/// <summary>Finds streams that this node opened for reconciliation and no longer uses.</summary>
 internal sealed class IdleStreams(Sessions sessions, RecordSet records, IMembers members)
 {
     /// <summary>The streams to close.</summary>
@@ -16,8 +16,7 @@ internal sealed class IdleStreams(Sessions sessions, RecordSet records, IMembers
         return idle ?? [];
     }
 
-    /// <summary>When (monotonic) a stream is to be closed if it serves nothing until then. One to a monitor serves as
-    /// it is.</summary>
+    /// <summary>Returns the monotonic time at which an unused stream is closed. Monitoring counts as use.</summary>
     public long DueMs(Session session, Instant now)
     {
         if (!session.Outbound || session.WeAskedActive) return long.MaxValue;

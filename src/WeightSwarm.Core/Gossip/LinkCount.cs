@@ -1,7 +1,6 @@
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>How many streams are links. They are counted anew only after one became a link or ceased to be
-/// one.</summary>
+/// <summary>Caches the number of overlay links, and recounts only after a link changes.</summary>
 internal sealed class LinkCount
 {
     private bool _isStale;
@@ -9,21 +8,21 @@ internal sealed class LinkCount
     /// <summary>Links that both sides want.</summary>
     public int Active { get; private set; }
 
-    /// <summary>Those that this side wants among its six neighbours.</summary>
+    /// <summary>Links that this node wants among its six neighbours.</summary>
     public int Asked { get; private set; }
 
-    /// <summary>A stream has gone.</summary>
+    /// <summary>Invalidates the counts after a stream closes.</summary>
     public void Forget() => _isStale = true;
 
-    /// <summary>One of the flags that make a stream a link is set, perhaps to what it was.</summary>
-    /// <returns>What it is from now on.</returns>
+    /// <summary>Invalidates the counts if a link flag changes.</summary>
+    /// <returns>The flag's new value.</returns>
     public bool Note(bool before, bool after)
     {
         _isStale |= before != after;
         return after;
     }
 
-    /// <summary>The counts of now.</summary>
+    /// <summary>Recounts if necessary and returns this instance.</summary>
     public LinkCount Of(Session[] all)
     {
         if (!_isStale) return this;

@@ -3,7 +3,5 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>A peer brought a record that this node did not have, and that the set of records accepted.</summary>
-/// <param name="Record">The record.</param>
-/// <param name="Source">The peer's address.</param>
+/// <summary>A newly accepted record and the address of the peer that delivered it.</summary>
 internal readonly record struct NewRecord(Record Record, IPAddress Source);

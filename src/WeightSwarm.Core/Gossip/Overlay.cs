@@ -10,9 +10,9 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// The overlay: which of the open streams are links, over which news travels. A node wants six neighbours drawn from
-/// the full membership, two of them of its own choice. A link is one only when both sides asked for it; up to twelve
-/// are granted, and up to twelve more to nodes that have none.
+/// Decides which open streams are overlay links, which carry broadcasts. A node wants six neighbours from the whole
+/// membership, two of which it chose itself. A link is active only when both sides request it. A node grants up to
+/// twelve links, and twelve more to nodes that have none.
 /// </summary>
 internal sealed class Overlay(
     Sessions sessions, Broadcast broadcast, AdmissionControl admission, IMembers members, BucketBook? buckets,
@@ -21,13 +21,13 @@ internal sealed class Overlay(
     private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursParted = 64;
     private const int WantedOwnChoices = 2, MaxOfNetwork = 3;
 
-    /// <summary>Whether fewer neighbours than wanted have been asked.</summary>
+    /// <summary>Whether fewer links than wanted are pending or accepted.</summary>
     public bool WantsAnyNeighbours => sessions.Asked < WantedNeighbours;
 
-    /// <summary>Whether another neighbour is wanted, be it only one of this node's own choice.</summary>
+    /// <summary>Whether another neighbour is needed, if only one that this node chooses itself.</summary>
     public bool WantsNeighbours => WantsAnyNeighbours || LacksOwnChoice;
 
-    /// <summary>Whether too few links are to nodes that this one dialled itself and relies on.</summary>
+    /// <summary>Whether too few links go to trusted peers that this node dialled itself.</summary>
     public bool LacksOwnChoice
     {
         get
@@ -42,10 +42,10 @@ internal sealed class Overlay(
 
     private Pace Pace => records.Pace;
 
-    /// <summary>Whether this node dialled a peer itself, and relies on it.</summary>
+    /// <summary>Whether this node dialled the peer itself and the peer is not on probation.</summary>
     public bool IsOwnChoice(Session session) => session.Outbound && !members.IsYoung(session.Peer);
 
-    /// <summary>Asks those who have a stream to this node already.</summary>
+    /// <summary>Requests links from peers that are already connected.</summary>
     public void Update(Instant now)
     {
         if (sessions.Links >= WantedNeighbours && !LacksOwnChoice) return;
@@ -54,7 +54,7 @@ internal sealed class Overlay(
                 AskIfWanted(session, now);
     }
 
-    /// <summary>When (monotonic) somebody with an open stream may be asked next.</summary>
+    /// <summary>Returns the monotonic time at which a link can next be requested from a connected peer.</summary>
     public long AskDueMs()
     {
         var due = long.MaxValue;
@@ -66,14 +66,14 @@ internal sealed class Overlay(
         return due;
     }
 
-    /// <summary>Asks a peer to be a neighbour, if another one is wanted.</summary>
+    /// <summary>Requests a link if another neighbour is needed.</summary>
     public void AskIfWanted(Session session, Instant now)
     {
         if (!session.WeAskedActive && WantsLinkTo(session)) Ask(session, now);
     }
 
-    /// <summary>Asks a peer for a link; a refusal holds for a while.</summary>
-    /// <returns>Whether it was asked.</returns>
+    /// <summary>Requests a link, unless one was requested recently or the peer's score is too low.</summary>
+    /// <returns>Whether the request was sent.</returns>
     public bool Ask(Session session, Instant now)
     {
         if (!Timing.IsDue(session.AskedMs, Pace.ReconcileMs, now)) return false;
@@ -86,7 +86,7 @@ internal sealed class Overlay(
         return true;
     }
 
-    /// <summary>A peer asks for a link, grants one, refuses one or gives one up.</summary>
+    /// <summary>Handles a peer's request, acceptance, rejection or termination of a link.</summary>
     public void OnNeighbour(Session session, V1.Neighbour ask, Instant now)
     {
         var before = session.Active;
@@ -97,7 +97,7 @@ internal sealed class Overlay(
         }
         else if (!session.WeAskedActive)
         {
-            // A refusal is said, or the asker would count on this link and look for no other.
+            // Reject explicitly, or the requester would count on this link and not look for another.
             session.WeAskedActive = session.TheyAskedActive =
                 HasRoomFor(session, MaxGranted(ask.Urgent)) && admission.MayLink(session.Peer, now);
             session.ForBucket = session.WeAskedActive && ServesBucket(session.Peer);
@@ -110,7 +110,7 @@ internal sealed class Overlay(
         session.Comparison.RepeatSoon(Pace, now);
     }
 
-    /// <summary>Gives a link up; the stream stays.</summary>
+    /// <summary>Ends a link but keeps the stream open.</summary>
     public void Unlink(Session link)
     {
         link.WeAskedActive = link.TheyAskedActive = false;
@@ -119,8 +119,8 @@ internal sealed class Overlay(
     }
 
     /// <summary>
-    /// Gives one link, drawn at random, up for another. Without it two halves that were apart for long keep their links
-    /// to themselves, and news crosses only by anti-entropy (HyParView does not notice such a split either).
+    /// Replaces a random link with another. Otherwise, after a long partition, each side would keep only its internal
+    /// links, and records would cross only through reconciliation. HyParView does not detect such a split either.
     /// </summary>
     public void Rotate(Instant now)
     {
@@ -129,7 +129,7 @@ internal sealed class Overlay(
         if (others.Count == 0) return;
         if (links.Count >= WantedNeighbours)
         {
-            // Not one of the few that this node chose to rely on.
+            // Keep the minimum number of links that this node chose itself.
             var choices = sessions.CountWhere(s => s.WeAskedActive && IsOwnChoice(s));
             var spare = links.Where(s => !IsOwnChoice(s) || choices > WantedOwnChoices).ToList();
             if (spare.Count == 0) return;
@@ -138,7 +138,9 @@ internal sealed class Overlay(
         AskIfWanted(others[(int)random.Below(others.Count)], now);
     }
 
-    /// <summary>Whether a link serves a bucket of this node's own, and is not counted among the six.</summary>
+    /// <summary>
+    /// Whether a link to the peer serves one of this node's buckets, and so is not counted among the six.
+    /// </summary>
     public bool ServesBucket(NodeId peer) => records.IsParted && buckets!.Own.Own.Any(b => buckets.Has(peer, b));
 
     private bool WantsLinkTo(Session session) => WantsAnyNeighbours || IsOwnChoice(session) && LacksOwnChoice;
@@ -147,8 +149,8 @@ internal sealed class Overlay(
         records.IsParted ? MaxNeighboursParted : urgent ? MaxUrgent : MaxNeighbours;
 
     /// <summary>
-    /// Whether a link may be granted. Half of them are kept from nodes on probation, and of one wide network only a few
-    /// get one: whoever makes many nodes must not take all places before those who have nobody else to ask.
+    /// Whether a link can be granted. Nodes on probation get at most half of the links, and each wide address range
+    /// only a few, so an attacker with many nodes cannot crowd out peers that have no alternative.
     /// </summary>
     private bool HasRoomFor(Session session, int max)
     {

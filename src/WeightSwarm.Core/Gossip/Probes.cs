@@ -6,18 +6,17 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// Probes: a ping on every stream, by which both ends know that the other one is there, and compare their clocks. A
-/// stream that has fallen silent ends.
+/// Sends heartbeat pings on every stream, so that both ends can confirm liveness and compare clocks. Finds the streams
+/// that have timed out.
 /// </summary>
 internal sealed class Probes(
     Sessions sessions, RecordSet records, Patience patience, ClockWatch clocks, Outbox outbox, SplitMix64 random)
 {
     private const long HelloMs = 10_000;
 
-    /// <summary>Pings where that is due.</summary>
-    /// <param name="now">The time.</param>
-    /// <param name="soon">What is due by then is done now.</param>
-    /// <returns>The streams that have been silent for too long.</returns>
+    /// <summary>
+    /// Sends the pings that are due by <paramref name="soon"/>, and returns the streams that have timed out.
+    /// </summary>
     public IReadOnlyList<Session> Update(Instant now, Instant soon)
     {
         List<Session>? silent = null;
@@ -38,14 +37,16 @@ internal sealed class Probes(
     }
 
     /// <summary>
-    /// When (monotonic) a stream is to be probed. A ping and its answer tell both ends that the other is there: who was
-    /// pinged need not ping. So each stream carries one exchange in each period, at the time of whoever begins.
+    /// Returns the monotonic time of a stream's next ping. One ping and pong confirm liveness to both ends, so
+    /// receiving a ping resets the timer, and each stream carries one exchange per period.
     /// </summary>
     public long DueMs(Session session) => session.Pings.LastMs == long.MinValue
         ? long.MinValue
         : Math.Max(session.Pings.LastMs, session.Pings.LastOfPeerMs) + records.Pace.ProbeMs;
 
-    /// <summary>When (monotonic) a stream ends if nothing comes on it: sooner while nobody has greeted.</summary>
+    /// <summary>
+    /// Returns the monotonic time at which a silent stream times out, which is sooner before the handshake.
+    /// </summary>
     public long SilentDueMs(Session session) => session.LastHeardMs + PatienceMs(session) + 1;
 
     public void OnPing(Session session, V1.Ping ping, Instant now)

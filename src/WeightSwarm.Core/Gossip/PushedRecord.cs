@@ -5,31 +5,30 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>What became of one record that a peer pushed.</summary>
-/// <param name="Record">The record; null when it could not be read.</param>
-/// <param name="Verdict">What the set of records made of it; null when it was not even offered.</param>
-/// <param name="Complaint">What the peer did wrong by it, or null.</param>
-/// <param name="Equivocates">Its author signed another one with the same number.</param>
+/// <summary>The result of processing one record that a peer pushed.</summary>
+/// <param name="Record">The record; null if it could not be decoded.</param>
+/// <param name="Verdict">The acceptance verdict; null if the record was not offered to the set.</param>
+/// <param name="Complaint">The peer's violation, if any.</param>
+/// <param name="Equivocates">Whether its author signed a different record with the same sequence number.</param>
 internal readonly record struct PushedRecord(
     Record? Record, Acceptance? Verdict, Complaint? Complaint = null, bool Equivocates = false)
 {
-    /// <summary>It is in the set now, and was not before.</summary>
+    /// <summary>Whether the record was newly added to the set.</summary>
     public bool IsNew => Verdict is Acceptance.Accepted or Acceptance.Equivocation;
 
-    /// <summary>It was in the set already.</summary>
+    /// <summary>Whether the record was already in the set.</summary>
     public bool IsDuplicate => Verdict == Acceptance.Duplicate;
 
-    /// <summary>Reads a record, and puts it into the set if its author may say so much and all is right with
-    /// it.</summary>
+    /// <summary>Decodes a record and, if it is within its author's rate limit, offers it to the set.</summary>
     public static PushedRecord Take(
         ReadOnlyMemory<byte> envelope, Session from, RecordSet records, AdmissionControl admission, Instant now)
     {
         if (records.Read(envelope) is not { } record)
             return new PushedRecord(null, null, Refused(Offence.Malformed, Acceptance.Malformed));
         if (!admission.Allows(record, now))
-            // Whoever passes a record on has another count than this node, and is not to blame.
+            // A forwarding peer's token bucket differs from ours, so only the author is penalised.
             return new PushedRecord(record, null, record.Author != from.Peer ? null
-                : new Complaint(Offence.OverBudget, $"more {record.Kind} records than an author may make"));
+                : new Complaint(Offence.OverBudget, $"exceeded the per-author rate limit for {record.Kind} records"));
         var equivocators = records.Equivocators.Count;
         var verdict = records.Offer(record, now);
         var equivocates = verdict == Acceptance.Equivocation || records.Equivocators.Count > equivocators;
@@ -47,5 +46,5 @@ internal readonly record struct PushedRecord(
     };
 
     private static Complaint Refused(Offence offence, Acceptance verdict) =>
-        new(offence, $"a record was refused: {verdict}");
+        new(offence, $"a record was rejected: {verdict}");
 }

@@ -9,59 +9,58 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Core.Gossip;
 
 /// <summary>
-/// One stream to a peer. What several parts of gossip go by is here; what only one of them needs to remember of the
-/// stream is in an object of that part's own.
+/// One stream to a peer. State shared by several gossip components is stored here directly; state that only one of them
+/// needs is in that component's own object.
 /// </summary>
 internal sealed class Session(
     SessionId id, NodeId peer, bool outbound, IPEndPoint remote, LinkCount links, Instant now)
 {
     public SessionId Id { get; } = id;
     public NodeId Peer { get; } = peer;
-    /// <summary>This node dialled.</summary>
+    /// <summary>Whether this node dialled.</summary>
     public bool Outbound { get; } = outbound;
     /// <summary>The peer's address on this stream.</summary>
     public IPEndPoint Remote { get; } = remote;
 
     public long OpenedMs { get; } = now.MonotonicMs;
-    /// <summary>When the last frame came.</summary>
+    /// <summary>When the last frame arrived.</summary>
     public long LastHeardMs { get; set; } = now.MonotonicMs;
-    /// <summary>When it last served anything but probes.</summary>
+    /// <summary>When the stream was last used for anything other than probes.</summary>
     public long UsedMs { get; set; } = now.MonotonicMs;
-    /// <summary>When it last brought a record that was new.</summary>
+    /// <summary>When the stream last delivered a new record.</summary>
     public long BroughtMs { get; set; } = long.MinValue;
-    /// <summary>Last round trip, ms; -1 while unknown.</summary>
+    /// <summary>The latest round-trip time in milliseconds; -1 if unknown.</summary>
     public long RttMs { get; set; } = -1;
 
     /// <summary>Whether this node has sent its hello.</summary>
     public bool HelloSent { get; set; }
     /// <summary>Whether the peer has sent a membership proof.</summary>
     public bool ProofReceived { get; set; }
-    /// <summary>The peer has said hello.</summary>
+    /// <summary>Whether the peer's hello has been accepted.</summary>
     public bool Greeted { get; set => field = links.Note(field, value); }
     /// <summary>Whether the peer keeps charters and entries after their lease; false for version 0.1.</summary>
     public bool KeepsCatalogue { get; set; }
-    /// <summary>The peer's pulse once it has greeted: what everybody goes by who asks whether it lives.</summary>
+    /// <summary>The peer's shared liveness state; set after the handshake.</summary>
     public Pulse? Pulse { get; set; }
 
-    /// <summary>This side wants the stream to be a link of the overlay.</summary>
+    /// <summary>Whether this side wants the stream to be an overlay link.</summary>
     public bool WeAskedActive { get; set => field = links.Note(field, value); }
-    /// <summary>The other side does.</summary>
+    /// <summary>Whether the peer wants the stream to be an overlay link.</summary>
     public bool TheyAskedActive { get; set => field = links.Note(field, value); }
-    /// <summary>It is a link of the overlay, as both sides want.</summary>
+    /// <summary>Whether the stream is an overlay link, which requires both sides to want it.</summary>
     public bool Active => Greeted && WeAskedActive && TheyAskedActive;
-    /// <summary>When this side last asked; a refusal holds for a while.</summary>
+    /// <summary>When this side last requested a link. A rejected request is not repeated for a while.</summary>
     public long AskedMs { get; set; } = long.MinValue;
-    /// <summary>The link is there for a bucket, and is none of the six.</summary>
+    /// <summary>Whether the link serves a bucket and is not counted among the six neighbours.</summary>
     public bool ForBucket { get; set => field = links.Note(field, value); }
 
-    /// <summary>What the peer may still send.</summary>
+    /// <summary>The peer's rate limits.</summary>
     public SessionBudget Budget { get; } = new();
-    /// <summary>The pings on it.</summary>
     public PingTimes Pings { get; } = new();
-    /// <summary>How news travels over it.</summary>
+    /// <summary>The link's broadcast state.</summary>
     public TreeLink Tree { get; } = new();
-    /// <summary>The comparisons of records with this peer.</summary>
+    /// <summary>The reconciliation state for this peer.</summary>
     public PeerComparison Comparison { get; } = new();
-    /// <summary>The renewals that were pushed lately; null for none.</summary>
+    /// <summary>The recently pushed renewals; null for none.</summary>
     public SentRenewals? Renewals { get; set; }
 }

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Protocol.Messages;
 
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>The open streams, greeted or not: one by its id or its peer, or all in order.</summary>
+/// <summary>All open streams, including those still in the handshake, indexed by id and by peer.</summary>
 internal sealed class Sessions
 {
     private readonly SortedDictionary<SessionId, Session> _inOrder = [];
@@ -15,26 +15,26 @@ internal sealed class Sessions
     private readonly LinkCount _links = new();
     private Session[]? _all;
 
-    /// <summary>Every stream in order of its id; made anew only when one comes or goes.</summary>
+    /// <summary>All streams, ordered by id. Cached until one opens or closes.</summary>
     public Session[] All => _all ??= [.. _inOrder.Values];
 
     public int Count => _inOrder.Count;
 
-    /// <summary>Streams that have been closed since the start.</summary>
+    /// <summary>Number of streams closed since startup.</summary>
     public int Closed { get; private set; }
 
-    /// <summary>Links of the overlay: streams that both sides want as such.</summary>
+    /// <summary>Number of active overlay links.</summary>
     public int Links => _links.Of(All).Active;
 
-    /// <summary>Links that this side asked for among its six neighbours, granted or not.</summary>
+    /// <summary>Number of links, pending or accepted, that this side wants among its six neighbours.</summary>
     public int Asked => _links.Of(All).Asked;
 
     public Session? Find(SessionId id) => _byId.Find(id);
 
-    /// <summary>The greeted stream to a peer, or null.</summary>
+    /// <summary>Finds the established stream to a peer; null if there is none.</summary>
     public Session? With(NodeId peer) => _greeted.Find(peer);
 
-    /// <summary>Streams to a peer, greeted or not.</summary>
+    /// <summary>Counts the streams to a peer, including those still in the handshake.</summary>
     public int CountOf(NodeId peer) => _streamsTo.GetValueOrDefault(peer);
 
     public int CountWhere(Predicate<Session> which)
@@ -56,15 +56,15 @@ internal sealed class Sessions
         return session;
     }
 
-    /// <summary>From now on this is the stream to its peer.</summary>
+    /// <summary>Marks a stream as the established one for its peer.</summary>
     public void Greet(Session session)
     {
         session.Greeted = true;
         _greeted.At(session.Peer) = session;
     }
 
-    /// <summary>Takes a stream out.</summary>
-    /// <returns>Whether it was the greeted one to its peer.</returns>
+    /// <summary>Removes a stream.</summary>
+    /// <returns>Whether it was the established stream for its peer.</returns>
     public bool Remove(Session session)
     {
         _inOrder.Remove(session.Id);

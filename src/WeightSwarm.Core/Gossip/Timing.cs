@@ -2,16 +2,13 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>When to do things again; what was never done has the time <see cref="long.MinValue"/>.</summary>
+/// <summary>Helpers for periodic work. A last-run time of <see cref="long.MinValue"/> means never.</summary>
 internal static class Timing
 {
-    /// <summary>Whether something is to be done again.</summary>
-    /// <param name="lastMs">When it was done last, monotonic.</param>
-    /// <param name="everyMs">How long it rests in between.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Whether the interval has passed since the last run, on the monotonic clock.</summary>
     public static bool IsDue(long lastMs, long everyMs, Instant now) =>
         lastMs == long.MinValue || now.MonotonicMs - lastMs >= everyMs;
 
-    /// <summary>When it is to be done again: at once if it was never done.</summary>
+    /// <summary>Returns the time of the next run, which is due immediately if there has been none.</summary>
     public static long After(long lastMs, long waitMs) => lastMs == long.MinValue ? long.MinValue : lastMs + waitMs;
 }

@@ -1,14 +1,14 @@
 namespace WeightSwarm.Core.Gossip;
 
-/// <summary>What <see cref="Broadcast"/> remembers of one link.</summary>
+/// <summary>The state that <see cref="Broadcast"/> keeps for one link.</summary>
 internal sealed class TreeLink
 {
-    /// <summary>Records go out on this link at once; otherwise only their ids do.</summary>
+    /// <summary>Whether complete records are pushed on this link, rather than only their ids.</summary>
     public bool Eager { get; set; } = true;
 
-    /// <summary>When the other end was last told that the link is lazy, monotonic.</summary>
+    /// <summary>When a prune was last sent, on the monotonic clock.</summary>
     public long PrunedMs { get; set; } = long.MinValue;
 
-    /// <summary>Short ids to announce when that is due.</summary>
+    /// <summary>Short ids queued for the next announcement.</summary>
     public SortedSet<ulong> Announce { get; } = [];
 }

@@ -9,8 +9,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Dialling;
 
 /// <summary>
-/// The addresses that this node may dial. They outlive the leases of the node records that named them: after a long cut
-/// both halves have forgotten each other's records, and the addresses are what brings them together again.
+/// The addresses that this node may dial. They outlive the node records that listed them: after a long partition, each
+/// side's records have expired on the other, and only the addresses can reconnect them.
 /// </summary>
 internal sealed class Addresses(
     NodeId self, RecordSet records, IMembers members, Outbox outbox, SplitMix64 random, ReadOnlyMemory<byte> secret)
@@ -19,19 +19,19 @@ internal sealed class Addresses(
 
     private readonly SortedDictionary<string, Address> _all = new(StringComparer.Ordinal);
     private readonly SortedDictionary<NodeId, List<Address>> _ofPeer = [];
-    // Those that neighbours are drawn from.
+    // The addresses from which neighbours are chosen.
     private readonly AddressBook<Address> _book = new(secret);
-    // The DHT gives back what this node announced.
+    // This node's own addresses, which the DHT returns along with others.
     private readonly SortedSet<string> _own = new(StringComparer.Ordinal);
-    // Both null when some came or went.
+    // Caches, reset to null when the set changes.
     private Address[]? _inOrder;
     private NodeId[]? _peers;
     private bool _speaksIPv6;
 
-    /// <summary>All of them, in order; made anew only when one comes or goes.</summary>
+    /// <summary>All addresses, in order. Cached until one is added or removed.</summary>
     public Address[] All => _inOrder ??= [.. _all.Values];
 
-    /// <summary>How many are being dialled.</summary>
+    /// <summary>Number of dials in progress.</summary>
     public int Dialling { get; private set; }
 
     /// <summary>Whether the address of any node is known.</summary>
@@ -39,13 +39,12 @@ internal sealed class Addresses(
 
     private Pace Pace => records.Pace;
 
-    /// <summary>The addresses of a node.</summary>
     public IReadOnlyList<Address> Of(NodeId peer) => _ofPeer.GetValueOrDefault(peer) ?? [];
 
-    /// <summary>Remembers an address to dial, whoever answers.</summary>
+    /// <summary>Adds an address from an invite, without expecting a particular node.</summary>
     public void Invited(IPEndPoint endPoint, Instant now) => Remember(endPoint, null, true, null, now);
 
-    /// <summary>Remembers a few addresses of unknown worth.</summary>
+    /// <summary>Adds a limited number of unconfirmed addresses.</summary>
     public void Found(IReadOnlyList<IPEndPoint> endPoints, Instant now)
     {
         var room = MaxFound - All.Count(a => a.Unproved);
@@ -60,7 +59,7 @@ internal sealed class Addresses(
         }
     }
 
-    /// <summary>Takes over what an earlier run knew: its two oldest neighbours, and whom else it reached.</summary>
+    /// <summary>Restores the previous run's two anchors and the other peers that it reached.</summary>
     public void Remember(IReadOnlyList<Anchor> anchors, IReadOnlyList<Anchor> reached, Instant now)
     {
         foreach (var (known, trust) in anchors.Select(a => (a, Trust.Anchor))
@@ -71,10 +70,10 @@ internal sealed class Addresses(
         }
     }
 
-    /// <summary>Learns the addresses of a node's record, in place of those that an earlier one gave.</summary>
-    /// <param name="node">The node record.</param>
-    /// <param name="source">Who brought it; null when it was known already.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>
+    /// Replaces a node's addresses with those in its new node record. <paramref name="source"/> is the peer that
+    /// delivered the record, or null if it was already stored.
+    /// </summary>
     public void Learn(Record node, IPAddress? source, Instant now)
     {
         if (node.Author == self || !members.IsAdmitted(node.Author)) return;
@@ -85,7 +84,7 @@ internal sealed class Addresses(
         foreach (var endPoint in named) Remember(endPoint, node.Author, false, source, now);
     }
 
-    /// <summary>Whether this node has IPv6: then it learns the addresses that are for such nodes, too.</summary>
+    /// <summary>Sets whether this node has IPv6, and therefore also uses IPv6-only addresses.</summary>
     public void SpeakIPv6(bool speaks, Instant now)
     {
         if (speaks == _speaksIPv6) return;
@@ -93,7 +92,7 @@ internal sealed class Addresses(
         foreach (var node in records.Records.Where(r => r.Kind == RecordKind.Node)) Learn(node, null, now);
     }
 
-    /// <summary>An address is this node's own.</summary>
+    /// <summary>Marks an address as this node's own, so that it is not dialled.</summary>
     public void IsMine(IPEndPoint endPoint)
     {
         if (_own.Count < MaxOwn) _own.Add(endPoint.ToString());
@@ -105,7 +104,7 @@ internal sealed class Addresses(
         if (Find(endPoint) is { } address) Forget(address);
     }
 
-    /// <summary>An address is about to be dialled.</summary>
+    /// <summary>Starts dialling an address.</summary>
     public void Dial(Address address)
     {
         SetDialling(address, true);
@@ -117,8 +116,8 @@ internal sealed class Addresses(
         if (Find(endPoint) is not { } address) return;
         SetDialling(address, false);
         address.Failures = Math.Min(address.Failures + 1, MaxFailures);
-        // Up to a half sooner: all whom one cut keeps apart would else try again at the same moments, and when it has
-        // healed wait together for the end of a long pause.
+        // Shorten the backoff by up to half at random. Otherwise all nodes separated by one partition would retry in
+        // step, and all wait out the same long backoff after it heals.
         var retryMs = RetryMs(address);
         address.NotBeforeMs = now.MonotonicMs + retryMs - random.Below(retryMs / 2 + 1);
         var kept = address.Invited || address.Failures < MaxFailures ||
@@ -126,14 +125,15 @@ internal sealed class Addresses(
         if (!kept || address.IsFalse) Forget(address);
     }
 
-    /// <summary>Somebody answered there. Without the name, an address from an invite would be dialled again at
-    /// once.</summary>
+    /// <summary>
+    /// Records which node responded at an address. Otherwise an invite address would be redialled immediately.
+    /// </summary>
     public void Answered(IPEndPoint endPoint, NodeId peer)
     {
         if (Find(endPoint) is { } address) Name(address, peer);
     }
 
-    /// <summary>A node of this network greeted there.</summary>
+    /// <summary>Records a completed handshake at a dialled address.</summary>
     public void Greeted(Session session, Instant now)
     {
         if (Find(session.Remote) is not { } address) return;
@@ -143,7 +143,7 @@ internal sealed class Addresses(
         outbox.Add(new CoreOutput.PeerReached(new Anchor(session.Peer, address.EndPoint)));
     }
 
-    /// <summary>A stream that ends soon after it was opened is not opened again at once.</summary>
+    /// <summary>Records a closed stream. One that closes soon after opening is not redialled immediately.</summary>
     public void Ended(Session session)
     {
         if (Find(session.Remote) is not { } address) return;
@@ -153,11 +153,14 @@ internal sealed class Addresses(
         if (address.IsFalse) Forget(address);
     }
 
-    /// <summary>An address drawn at random that fits, or null; a thousand of one owner weigh as few.</summary>
+    /// <summary>
+    /// Picks a random address that satisfies the predicate, or null. Many from one owner carry little weight.
+    /// </summary>
     public Address? Draw(Predicate<Address> fits) => _book.Draw(random, fits);
 
-    /// <summary>A node drawn uniformly from those with an address; of those not on probation, unless there are hardly
-    /// any.</summary>
+    /// <summary>
+    /// Picks a node with a known address uniformly at random, avoiding those on probation unless nearly all are.
+    /// </summary>
     public NodeId DrawPeer()
     {
         _peers ??= [.. _ofPeer.Keys];

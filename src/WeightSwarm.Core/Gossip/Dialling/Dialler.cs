@@ -7,10 +7,10 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Dialling;
 
 /// <summary>
-/// Whom this node dials: its own monitors, then those whom it would have as neighbours. Links that others opened may
-/// all be one owner's, so two at least are to nodes that this node chose itself among those it relies on: its oldest
-/// neighbours of the last run, then others that answered then, then any that is not on probation. No two neighbours are
-/// in one wide network where there is a choice.
+/// Chooses which peers to dial: first this node's monitors, then potential neighbours. All incoming links might belong
+/// to one attacker, so at least two links go to trusted nodes that this node chose itself. In order of preference,
+/// these are the previous run's anchors, other peers reached in that run, and any node not on probation. Where
+/// possible, no two neighbours share a wide address range.
 /// </summary>
 internal sealed class Dialler(
     Sessions sessions, Addresses addresses, AdmissionControl admission, Overlay overlay, IMembers members,
@@ -18,7 +18,7 @@ internal sealed class Dialler(
 {
     private const int MaxDials = 4;
 
-    /// <summary>This node's monitors, if it had a stream to each when so many streams had been closed.</summary>
+    /// <summary>The monitor list and closed-stream count at the last time when all monitors were connected.</summary>
     private (IReadOnlyList<NodeId>? Monitors, int Closed) _linked;
 
     public void Update(Instant now)
@@ -32,10 +32,10 @@ internal sealed class Dialler(
         for (; room > 0 && Choose(now) is { } address; room--) addresses.Dial(address);
     }
 
-    /// <summary>Whether more dials may be under way.</summary>
+    /// <summary>Whether another dial can be started.</summary>
     public bool HasRoom => addresses.Dialling < MaxDials;
 
-    /// <summary>Dials a node at the first of its addresses that may be dialled; false for none.</summary>
+    /// <summary>Dials a node at its first eligible address; returns false if there is none.</summary>
     public bool Dial(NodeId peer, Instant now)
     {
         var known = addresses.Of(peer);
@@ -44,10 +44,10 @@ internal sealed class Dialler(
         return true;
     }
 
-    /// <summary>When (monotonic) somebody may be dialled next.</summary>
+    /// <summary>Returns the monotonic time of the next possible dial.</summary>
     public long NextDueMs(Instant now)
     {
-        // While dials are under way, what comes of them wakes the core.
+        // All dial slots are busy, and their results will wake the core.
         if (!HasRoom) return long.MaxValue;
         var due = long.MaxValue;
         var wantsAny = overlay.WantsAnyNeighbours;
@@ -67,7 +67,7 @@ internal sealed class Dialler(
         address.Dialling || IsConnected(address) ? long.MaxValue
         : IsRefused(address, now) ? now.MonotonicMs + records.Pace.ProbeMs : address.NotBeforeMs;
 
-    /// <summary>Whether a monitor of this node is still to be dialled.</summary>
+    /// <summary>Whether any of this node's monitors is not connected.</summary>
     private bool LacksMonitors()
     {
         var monitors = members.OwnMonitors;
@@ -77,10 +77,10 @@ internal sealed class Dialler(
         return false;
     }
 
-    /// <summary>The next address to dial for a neighbour, or null.</summary>
+    /// <summary>Chooses the next address to dial for a neighbour; null if there is none.</summary>
     private Address? Choose(Instant now)
     {
-        // A draw that can find nothing must not use up the randomness of one that can: a tick too many changes nothing.
+        // Do not consume random numbers when no address is eligible, so that an extra tick has no effect.
         if (!Array.Exists(addresses.All, a => IsFree(a, now))) return null;
         if (overlay.WantsAnyNeighbours && ChooseBesideDeadPeers(now) is { } other) return other;
         var networks = LinkedNetworks();
@@ -91,8 +91,8 @@ internal sealed class Dialler(
     }
 
     /// <summary>
-    /// An address that collides with another is left out of the book, but may be the only one that works. One that a
-    /// stranger named is tried only while there is no connection, so that the book still limits eclipse attacks.
+    /// An address that collides with another is left out of the book, but may be the only one that works. One from an
+    /// untrusted source is tried only while there is no connection, so the book still limits eclipse attacks.
     /// </summary>
     private Address? ChooseOutsideBook(Instant now) => addresses.All
         .Where(a => a.Place is null && (a.Invited || sessions.Count == 0) && IsFree(a, now)).MinBy(a => a.NotBeforeMs);
@@ -125,7 +125,9 @@ internal sealed class Dialler(
         return best.Count == 0 ? null : best[(int)random.Below(best.Count)];
     }
 
-    /// <summary>Who is on probation is not relied on, whatever he was to an earlier run.</summary>
+    /// <summary>
+    /// A node on probation is not trusted, even if a previous run reached it, unless it is an anchor.
+    /// </summary>
     private Trust TrustIn(Address address) =>
         address.Trust == Trust.Anchor ? Trust.Anchor
         : address.Peer is not { } peer || members.IsYoung(peer) ? Trust.None

@@ -7,37 +7,33 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
-/// Anti-entropy: what broadcast missed is found by comparing sets of records, with each neighbour now and then, and
-/// with a uniformly drawn node, which also mends an overlay that has come apart. This is about the records that
-/// everybody has; those of single buckets have comparisons of their own.
+/// Finds records that broadcast missed by reconciling periodically with each neighbour and with a uniformly random
+/// node. The latter also repairs a partitioned overlay. Covers the main scope only; buckets are reconciled separately.
 /// </summary>
 internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Comparisons comparisons)
 {
-    /// <summary>The scope of all records, and that of those in no bucket.</summary>
+    /// <summary>The scopes for all records and for global records.</summary>
     public const uint AllScope = 0, GlobalScope = 1;
 
     private long _visitedMs = long.MinValue;
 
-    // Who brought old news last, or may do so, and when.
+    // The peer that this node is catching up from, or may be, and when it last sent old records.
     private SessionId _filler;
     private long _filledMs = long.MinValue;
     private bool _fills;
 
-    /// <summary>What is compared with everybody: all records or, when the network is parted, those of no
-    /// bucket.</summary>
+    /// <summary>The scope reconciled with every peer: all records, or the global ones in sharded mode.</summary>
     public uint MainScope => records.IsParted ? GlobalScope : AllScope;
 
-    /// <summary>When (monotonic) sets are to be compared with some node of the whole network again.</summary>
+    /// <summary>Monotonic time of the next reconciliation with a random node.</summary>
     public long VisitDueMs => Timing.After(_visitedMs, Pace.ReconcileFarMs);
 
     private Pace Pace => records.Pace;
 
-    /// <summary>Sets are being compared with some node of the whole network.</summary>
+    /// <summary>Records that a reconciliation with a random node has started.</summary>
     public void Visited(Instant now) => _visitedMs = now.MonotonicMs;
 
-    /// <summary>Begins the comparisons that are due.</summary>
-    /// <param name="now">The time.</param>
-    /// <param name="soon">Those due by then are done now.</param>
+    /// <summary>Starts the reconciliations that are due by <paramref name="soon"/>.</summary>
     public void Update(Instant now, Instant soon)
     {
         foreach (var session in sessions.All)
@@ -47,8 +43,8 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Comparis
     }
 
     /// <summary>
-    /// Compares sets with a peer, unless this node is being filled up by another one now: two would bring it the same.
-    /// Nobody can keep the others waiting for long.
+    /// Reconciles with a peer, unless this node is catching up from another one and would receive the same records
+    /// twice. No peer can delay the others for long.
     /// </summary>
     public void CompareInTurn(Session session, Instant now)
     {
@@ -57,7 +53,7 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Comparis
         else Compare(session, now);
     }
 
-    /// <summary>Compares sets with every neighbour, whoever's turn it is.</summary>
+    /// <summary>Reconciles with every neighbour, even while catching up.</summary>
     public void CompareWithAll(Instant now)
     {
         foreach (var session in sessions.All)
@@ -65,17 +61,19 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Comparis
                 Compare(session, now);
     }
 
-    /// <summary>A peer brought a record that is no news, as it does while it fills this node up.</summary>
+    /// <summary>
+    /// Records that a peer delivered an old record, which means that this node is catching up from it.
+    /// </summary>
     public void Filled(Session session, Instant now) =>
         (_filler, _filledMs, _fills) = (session.Id, now.MonotonicMs, true);
 
-    /// <summary>A message of a comparison in the main scope.</summary>
+    /// <summary>Handles a reconciliation message in the main scope.</summary>
     public Complaint? OnReconcile(Session session, V1.Reconcile message, Instant now)
     {
         var comparison = session.Comparison;
         if (!message.Answer && MustWait(session, now))
         {
-            // When this node has its hands free it begins one itself.
+            // This node starts its own session once it has caught up.
             comparison.Wait(now);
             comparison.RepeatSoon(Pace, now);
             comparisons.End(session, message);
@@ -87,7 +85,7 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Comparis
         if (comparisons.Carry(session, message, step, now) is { } complaint) return complaint;
         if (step.Outcome == ReconcileOutcome.OutOfRounds) comparison.RepeatSoon(Pace, now);
         if (step.IsLast) comparison.FirstCompletedMs ??= now.MonotonicMs;
-        // It brought nothing: whoever waits need not.
+        // The peer had nothing new, so the others need not wait.
         if (message.Answer && step is { Reply: null, ToWant.Count: 0 } && session.Id == _filler && !_fills)
             _filledMs = long.MinValue;
         return null;
@@ -104,7 +102,7 @@ internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Comparis
     private void Compare(Session session, Instant now)
     {
         var comparison = session.Comparison;
-        // Until it is known how much a new peer brings, the others wait.
+        // Other peers wait until it is clear how much a new peer has to send.
         if (comparison.Reconciler is null) (_filler, _filledMs, _fills) = (session.Id, now.MonotonicMs, false);
         comparison.Begin(now);
         comparisons.Begin(session, GetReconciler(session, now), MainScope);

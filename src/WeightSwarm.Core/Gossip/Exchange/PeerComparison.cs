@@ -4,28 +4,30 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Core.Gossip.Exchange;
 
-/// <summary>The comparisons of records with one peer; times are monotonic.</summary>
+/// <summary>The reconciliation state for one peer. Times are monotonic.</summary>
 internal sealed class PeerComparison
 {
-    /// <summary>That of the records that everybody has; made at its first use.</summary>
+    /// <summary>The reconciler for the main scope; created on first use.</summary>
     public Reconciler? Reconciler { get; set; }
 
-    /// <summary>Those of single buckets; null while there was none.</summary>
+    /// <summary>The state for each bucket; null until a bucket is reconciled.</summary>
     public SortedDictionary<int, BucketComparison>? ByBucket { get; set; }
 
-    /// <summary>When there last was one.</summary>
+    /// <summary>Time of the last reconciliation.</summary>
     public long LastMs { get; set; } = long.MinValue;
 
     /// <summary>When the first one completed; null before that.</summary>
     public long? FirstCompletedMs { get; set; }
 
-    /// <summary>The next one has its moment, neither sooner nor later.</summary>
+    /// <summary>Whether the next one is scheduled for an exact time, and must not be moved.</summary>
     public bool AgainSoon { get; set; }
 
-    /// <summary>Since when the next one waits for its turn; <see cref="long.MaxValue"/> while it does not.</summary>
+    /// <summary>
+    /// When the next one started waiting for its turn; <see cref="long.MaxValue"/> if it is not waiting.
+    /// </summary>
     public long WaitsSinceMs { get; set; } = long.MaxValue;
 
-    /// <summary>Whether one has begun and not ended.</summary>
+    /// <summary>Whether any session is open.</summary>
     public bool IsOpen
     {
         get
@@ -39,7 +41,7 @@ internal sealed class PeerComparison
         }
     }
 
-    /// <summary>That of one bucket.</summary>
+    /// <summary>Returns the state for a bucket, creating it if necessary.</summary>
     public BucketComparison OfBucket(int bucket)
     {
         ByBucket ??= [];
@@ -48,31 +50,31 @@ internal sealed class PeerComparison
     }
 
     /// <summary>
-    /// Lets the next one follow soon. What was accepted between that of a new stream and the moment when it becomes a
-    /// link goes over neither: a second one makes it good.
+    /// Schedules another reconciliation soon. Records accepted after a new stream's first reconciliation but before it
+    /// becomes a link would otherwise be missed.
     /// </summary>
     public void RepeatSoon(Pace pace, Instant now) =>
         (LastMs, AgainSoon) = (now.MonotonicMs - pace.ReconcileMs + 2 * pace.GraftMs, true);
 
-    /// <summary>The next one waits for its turn from now on, if it does not already.</summary>
+    /// <summary>Marks the next reconciliation as waiting for its turn, unless it already is.</summary>
     public void Wait(Instant now)
     {
         if (WaitsSinceMs == long.MaxValue) WaitsSinceMs = now.MonotonicMs;
     }
 
-    /// <summary>One begins.</summary>
+    /// <summary>Records the start of a reconciliation.</summary>
     public void Begin(Instant now) => (LastMs, AgainSoon, WaitsSinceMs) = (now.MonotonicMs, false, long.MaxValue);
 
-    /// <summary>All records are compared anew, from their beginning.</summary>
+    /// <summary>Discards all reconcilers, so that reconciliation starts from scratch.</summary>
     public void Forget() => (Reconciler, ByBucket) = (null, null);
 }
 
-/// <summary>The comparison of one bucket with one peer.</summary>
+/// <summary>The reconciliation state for one bucket and one peer.</summary>
 internal sealed class BucketComparison
 {
-    /// <summary>Made when this node first begins one.</summary>
+    /// <summary>Created when this node first initiates a session.</summary>
     public Reconciler? Reconciler { get; set; }
 
-    /// <summary>When there last was one, monotonic.</summary>
+    /// <summary>Monotonic time of the last reconciliation.</summary>
     public long LastMs { get; set; } = long.MinValue;
 }

@@ -5,9 +5,8 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Gossip.Exchange;
 
 /// <summary>
-/// Pushes records that a peer asked for or was found to miss, and asks for those that this node misses. A record that
-/// lives by a renewal alone is refused by whoever does not have that, so it goes in front: once, since one renewal
-/// keeps many records.
+/// Pushes the records that a peer requested or lacks, and requests those that this node lacks. A record kept alive only
+/// by a renewal is rejected without it, so the renewal is sent first, once for all records that it covers.
 /// </summary>
 internal sealed class RecordSender(RecordSet records, Outbox outbox)
 {
@@ -15,7 +14,7 @@ internal sealed class RecordSender(RecordSet records, Outbox outbox)
 
     public void Push(Session session, IEnumerable<Record> some, Instant now)
     {
-        // One that was lost on the way goes in front again with the next comparison.
+        // Forget sent renewals after a while, so that a lost one is resent in the next reconciliation.
         if (session.Renewals is { } sent && now.MonotonicMs - sent.SinceMs >= records.Pace.ReconcileMs / 2)
             EndRenewals(session);
         foreach (var record in some)
@@ -25,10 +24,10 @@ internal sealed class RecordSender(RecordSet records, Outbox outbox)
         }
     }
 
-    /// <summary>All that was asked for in one comparison has been pushed.</summary>
+    /// <summary>Forgets the sent renewals, once all records requested in a reconciliation have been pushed.</summary>
     public static void EndRenewals(Session session) => session.Renewals = null;
 
-    /// <summary>Asks for records by id, but for those that came meanwhile.</summary>
+    /// <summary>Requests records by id, except those that have arrived in the meantime.</summary>
     public void Want(Session session, IReadOnlyList<Hash256> wanted)
     {
         foreach (var ids in wanted.Where(id => records.Find(id) is null).Chunk(MaxWanted))
@@ -38,7 +37,7 @@ internal sealed class RecordSender(RecordSet records, Outbox outbox)
         }
     }
 
-    /// <summary>A peer asks for records by id.</summary>
+    /// <summary>Handles a peer's request for records by id.</summary>
     public Complaint? OnWant(Session session, V1.Want want, Instant now)
     {
         if (Complaint.AboutLength("list of wanted ids", want.Ids.Length, MaxWanted * Hash256.Size) is { } tooLong)
@@ -60,7 +59,7 @@ internal sealed class RecordSender(RecordSet records, Outbox outbox)
         }
     }
 
-    /// <summary>Whether a renewal that is asked for is there already, or on the way.</summary>
+    /// <summary>Whether a requested renewal was already sent ahead of its records.</summary>
     private static bool WentInFront(Session session, Record renewal)
     {
         if (session.Renewals is not { } sent) return false;

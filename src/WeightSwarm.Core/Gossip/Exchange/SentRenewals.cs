@@ -1,11 +1,13 @@
 namespace WeightSwarm.Core.Gossip.Exchange;
 
-/// <summary>The renewals that <see cref="RecordSender"/> has pushed over one stream lately.</summary>
+/// <summary>The renewals that <see cref="RecordSender"/> has recently pushed on one stream.</summary>
 internal sealed class SentRenewals(long sinceMs)
 {
-    /// <summary>Since when they are remembered, monotonic.</summary>
+    /// <summary>When tracking started, on the monotonic clock.</summary>
     public long SinceMs { get; } = sinceMs;
 
-    /// <summary>By short id. True: pushed in front of what it keeps, and not asked for since.</summary>
+    /// <summary>
+    /// By short id: true if the renewal was pushed ahead of its records and has not been requested since.
+    /// </summary>
     public SortedDictionary<ulong, bool> InFront { get; } = [];
 }

@@ -6,20 +6,17 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Publishing;
 
-/// <summary>Everything that this node tells the network: makes a record of it, signs it, keeps it, and gives it to the
-/// neighbours.</summary>
+/// <summary>Publishes this node's records: signs, stores and broadcasts them.</summary>
 internal sealed class Publisher(
     RecordAuthor author, RecordSet records, ViewUpdater views, GossipState gossip, ClockWatch clocks, Outbox outbox,
     CoreTime time)
 {
     private bool TrustsClock => records.IsClockConfirmed || clocks.WhySuspect(time.Now, records.Pace) is null;
 
-    /// <summary>Publishes a new record; it takes the place of the one of the same kind and subject.</summary>
-    /// <param name="kind">What it says.</param>
-    /// <param name="subject">What it is about.</param>
-    /// <param name="body">The message that the kind names.</param>
-    /// <param name="ttlMs">How long it lives; longer, if the one before it would live longer.</param>
-    /// <returns>The record.</returns>
+    /// <summary>
+    /// Publishes and returns a new record, replacing any with the same kind and subject. The lease is extended if the
+    /// previous record's would end later.
+    /// </summary>
     public Record Publish(RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs)
     {
         var record = author.Make(kind, subject, body, Math.Max(ttlMs, LeftMs(kind, subject)), time.Now, TrustsClock);
@@ -27,7 +24,7 @@ internal sealed class Publisher(
         return record;
     }
 
-    /// <summary>Publishes a record that is made already.</summary>
+    /// <summary>Publishes a record that is already signed.</summary>
     public void Publish(Record record)
     {
         if (records.OfferLocal(record, time.Now) is not (Acceptance.Accepted or Acceptance.Equivocation)) return;
@@ -36,20 +33,21 @@ internal sealed class Publisher(
         gossip.Spread(record, time.Now);
     }
 
-    /// <summary>Publishes the words of an earlier record with the time of now.</summary>
+    /// <summary>Republishes an earlier record's content with the current time.</summary>
     public void PublishAgain(Record record) => Publish(author.Again(record, time.Now, TrustsClock));
 
-    /// <summary>A record of this node, newer than any that was made here, came from the network: the next ones are
-    /// numbered above it.</summary>
+    /// <summary>
+    /// Continues numbering above one of this node's records that came from the network and is newer than any here.
+    /// </summary>
     public void JumpAbove(Record record) => author.JumpAbove(record);
 
-    /// <summary>This node's live record of a kind about a subject, or null.</summary>
+    /// <summary>Finds this node's live record of a kind and subject; null if there is none.</summary>
     public Record? Find(RecordKind kind, ReadOnlySpan<byte> subject) =>
         records.Find(RecordKey.Of(author.Id, kind, subject));
 
     /// <summary>
-    /// What is left of the lease of the record that the next one takes the place of. If that ended first, whoever still
-    /// has the older one would bring it back to those who have forgotten both.
+    /// Returns the remaining lease of the record being replaced. If its replacement expired first, a node that still
+    /// had the old record could reintroduce it to nodes that had dropped both.
     /// </summary>
     private long LeftMs(RecordKind kind, ReadOnlySpan<byte> subject) => Find(kind, subject) is { } old
         ? Math.Min(old.IssuedMs + old.TtlMs + 999 - time.Now.UnixMs, records.Pace.LeaseTtlMs) : 0;

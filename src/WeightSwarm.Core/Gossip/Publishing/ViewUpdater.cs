@@ -7,10 +7,10 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Gossip.Publishing;
 
-/// <summary>Keeps the view of the network in step with the set of records, whoever wrote them.</summary>
+/// <summary>Keeps the network view in sync with the record set.</summary>
 internal sealed class ViewUpdater(RecordSet records, SwarmViewBuilder views, LivenessState liveness, Outbox outbox)
 {
-    /// <summary>The set has accepted a record; those that may not stand beside it end.</summary>
+    /// <summary>Applies an accepted record, and removes any records that it invalidates.</summary>
     public void Accepted(Record record, Instant now)
     {
         views.Accepted(record, now);
@@ -18,13 +18,13 @@ internal sealed class ViewUpdater(RecordSet records, SwarmViewBuilder views, Liv
         End(records.DropOldProposals(record), now);
     }
 
-    /// <summary>Ends what has outlived its lease.</summary>
+    /// <summary>Removes expired records.</summary>
     public void Expire(Instant now) => End(records.Expire(now), now);
 
-    /// <summary>Ends what belongs to other buckets than these.</summary>
+    /// <summary>Removes the records outside the given buckets.</summary>
     public void Keep(KeptBuckets kept, Instant now) => End(records.Keep(kept), now);
 
-    /// <summary>A record is no longer in the set.</summary>
+    /// <summary>Handles a record's removal from the set.</summary>
     public void End(Record record, Instant now)
     {
         views.Ended(record, now);
