@@ -44,8 +44,8 @@ internal sealed class SelfTrust(RecordSet records, ClockWatch clocks, Watch watc
 
     /// <summary>Explains why this node is degraded, or returns null if it is not.</summary>
     public string? WhySick(Instant now) => !IsSick(now) ? null
-        : $"local health score is {HealthAt(now)} of 8 ({_health.Reason}): this node reports no peer as offline, " +
-            $"accepts no new parts and releases none";
+        : $"this node is degraded (local health score {HealthAt(now)} of 8) because {_health.Reason}: it reports no " +
+            $"peer as offline, accepts no new parts and releases none";
 
     /// <summary>Explains why the wall clock is suspect, or returns null if it is not.</summary>
     public string? WhyClockSuspect(Instant now) => clocks.WhySuspect(now, Pace);

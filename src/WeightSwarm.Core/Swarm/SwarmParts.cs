@@ -15,10 +15,9 @@ using WeightSwarm.Core.Replication.Holdings;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>The parts of a core, each with its own state, and which of them knows which.</summary>
+/// <summary>Creates the components of a core and wires them together.</summary>
 internal sealed class SwarmParts
 {
-    /// <summary>Parts that have heard nothing yet.</summary>
     public SwarmParts(CoreParts core, Instant now)
     {
         var author = new RecordAuthor(core.Signer, core.Network, core.Sequence);
@@ -59,7 +58,7 @@ internal sealed class SwarmParts
             Self, subscriptions, Records, Views, Updater, Gossip, Replication, Node, Trust, View);
     }
 
-    /// <summary>Makes the next tick publish the node record, the holdings and the audit report again.</summary>
+    /// <summary>Makes the next tick republish the node record, the holdings and the audit report.</summary>
     public void PublishAgain()
     {
         Node.PublishAgain();
@@ -73,43 +72,42 @@ internal sealed class SwarmParts
 
     /// <summary>Every live record.</summary>
     public RecordSet Records { get; }
-    /// <summary>What the records say, as the planner sees it.</summary>
+    /// <summary>Builds the planner's view from the records.</summary>
     public SwarmViewBuilder Views { get; }
-    /// <summary>The newest view.</summary>
     public CurrentView View { get; }
-    /// <summary>Keeps the view in step with the records.</summary>
+    /// <summary>Keeps the view in sync with the records.</summary>
     public ViewUpdater Updater { get; }
 
-    /// <summary>Who is present.</summary>
+    /// <summary>Tracks which nodes are present.</summary>
     public LivenessState Liveness { get; }
-    /// <summary>Whom this node watches, and who watches it.</summary>
+    /// <summary>The nodes that this node monitors, and its own monitors.</summary>
     public Watch Watch { get; }
-    /// <summary>What time it is, and what peers think of that.</summary>
+    /// <summary>Tracks the wall clock and compares it with the peers' clocks.</summary>
     public ClockWatch Clocks { get; } = new();
-    /// <summary>Whether this node may believe what it sees.</summary>
+    /// <summary>Decides whether this node can trust its own view.</summary>
     public SelfTrust Trust { get; }
-    /// <summary>Whether another node runs with its key.</summary>
+    /// <summary>Detects another node running with this node's key.</summary>
     public CloneWatch Clones { get; }
 
-    /// <summary>Streams to peers, and all that goes over them.</summary>
+    /// <summary>Peer streams and their traffic.</summary>
     public GossipState Gossip { get; }
-    /// <summary>Makes this node's own records and spreads them.</summary>
+    /// <summary>Signs and broadcasts this node's records.</summary>
     public Publisher Publisher { get; }
-    /// <summary>This node's own node record.</summary>
+    /// <summary>Publishes this node's node record.</summary>
     public OwnNode Node { get; }
-    /// <summary>What keeps its node record and holdings.</summary>
+    /// <summary>Renews the leases of the node record and the holdings.</summary>
     public OwnLeases Leases { get; }
-    /// <summary>Of which models it hears.</summary>
+    /// <summary>Bucket subscriptions.</summary>
     public ModelBuckets Buckets { get; }
 
-    /// <summary>What it holds and fetches.</summary>
+    /// <summary>Held slices and running fetches.</summary>
     public ReplicationState Replication { get; }
-    /// <summary>What it gives up.</summary>
+    /// <summary>Pending releases.</summary>
     public ReleaseState Releases { get; }
-    /// <summary>Its audits of others' copies.</summary>
+    /// <summary>Audits of other nodes' replicas.</summary>
     public AuditState Audits { get; }
-    /// <summary>Its timed challenges to others.</summary>
+    /// <summary>Timed challenges to other holders.</summary>
     public TimedState Timed { get; }
-    /// <summary>Its challenges to those who say that they are fetching.</summary>
+    /// <summary>Progress challenges to claimants.</summary>
     public ProgressState Progress { get; }
 }

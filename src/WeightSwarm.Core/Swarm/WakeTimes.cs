@@ -4,17 +4,17 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Core.Swarm;
 
-/// <summary>When a core has something to do by itself, and when a tick would do nothing.</summary>
+/// <summary>Computes when a core next needs a tick, so that idle ticks can be skipped.</summary>
 internal sealed class WakeTimes(SwarmParts parts, PlanRound plan, AuditRound audits)
 {
-    /// <summary>What the inputs since the last tick ask for.</summary>
+    /// <summary>The work required by the inputs since the last tick.</summary>
     private enum Asks
     {
-        /// <summary>Nothing: what is due is due no sooner.</summary>
+        /// <summary>Nothing has become due earlier.</summary>
         Nothing,
-        /// <summary>A look: something may be due sooner, and each part can tell whether it is.</summary>
+        /// <summary>Something may be due earlier, and the components can report whether it is.</summary>
         Look,
-        /// <summary>A tick, as only that finds out what there is to do.</summary>
+        /// <summary>Only a tick can determine what is due.</summary>
         Tick,
     }
 
@@ -22,10 +22,10 @@ internal sealed class WakeTimes(SwarmParts parts, PlanRound plan, AuditRound aud
     private Asks _asked = Asks.Tick, _taken;
     private int _streamsSeen;
 
-    /// <summary>When (monotonic) the next tick is wanted.</summary>
+    /// <summary>Time (monotonic) at which the next tick is needed.</summary>
     public long NextMs { get; private set; } = long.MinValue;
 
-    /// <summary>Whether a tick would do something now; finds <see cref="NextMs"/> anew.</summary>
+    /// <summary>Recomputes <see cref="NextMs"/> and returns whether a tick would do anything now.</summary>
     public bool IsDue(Instant now)
     {
         if (_apartFromGossipMs <= now.MonotonicMs && _asked != Asks.Tick)
@@ -36,8 +36,8 @@ internal sealed class WakeTimes(SwarmParts parts, PlanRound plan, AuditRound aud
     }
 
     /// <summary>
-    /// A record came. What others say of their copies changes the view, and so perhaps the plan: whether that is due by
-    /// now can be seen without making it.
+    /// Notes a new record. Another node's holding, claim or audit report may change the plan, but whether a pass is due
+    /// can be checked without a tick.
     /// </summary>
     public void Took(Record record)
     {
@@ -47,8 +47,8 @@ internal sealed class WakeTimes(SwarmParts parts, PlanRound plan, AuditRound aud
     }
 
     /// <summary>
-    /// An input was handled. A tick leaves only what is due later. Whatever else happens may have made something due;
-    /// all but frames that only put things off, as long as they end no stream and nobody comes back with them.
+    /// Updates the wake time after an input. A tick leaves only future work. Any other input may make work due, except
+    /// frames that only postpone it, provided they close no stream and revive no peer.
     /// </summary>
     public void Handled(CoreInput input, Instant now)
     {
@@ -57,7 +57,7 @@ internal sealed class WakeTimes(SwarmParts parts, PlanRound plan, AuditRound aud
             _apartFromGossipMs = DueApartFromGossipMs(now, parts.Watch.NextDueMs(parts.Records.Pace, now));
             var due = Math.Min(_apartFromGossipMs, parts.Gossip.NextDueMs(now));
             NextMs = Math.Max(due, now.MonotonicMs + 1);
-            // Nobody is judged in the quiet after a start: when that ends, what was left undone is done by a tick.
+            // No peer is reported down during the quiet period, so a tick must catch up when it ends.
             _asked = parts.Trust.IsQuiet(now) ? Asks.Tick : Asks.Nothing;
         }
         else if (AskedBy(input) is not Asks.Nothing and var asks)
@@ -68,7 +68,7 @@ internal sealed class WakeTimes(SwarmParts parts, PlanRound plan, AuditRound aud
         (_streamsSeen, _taken) = (parts.Gossip.SessionCount, Asks.Nothing);
     }
 
-    /// <summary>Asks for a tick as soon as possible.</summary>
+    /// <summary>Requests a tick as soon as possible.</summary>
     public void RequestTick(Instant now) =>
         (_asked, NextMs, _apartFromGossipMs) = (Asks.Tick, now.MonotonicMs, now.MonotonicMs);
 
@@ -80,8 +80,10 @@ internal sealed class WakeTimes(SwarmParts parts, PlanRound plan, AuditRound aud
         : input is CoreInput.DialFailed ? Asks.Look
         : Asks.Tick;
 
-    /// <summary>A message of a reconciliation may be put off until this node has its hands free, or be the last of many
-    /// with something left, or compare all with one that is parted: then the next comparison is soon.</summary>
+    /// <summary>
+    /// Whether a reconciliation message may cause another round soon: it may be deferred while this node is busy, end a
+    /// long exchange with differences left, or compare everything with a sharded node.
+    /// </summary>
     private bool ComparesSoon(CoreInput input) => input is CoreInput.FrameArrived { Frame.Reconcile: not null } &&
         (parts.Records.IsParted || parts.Gossip.ComparesSoon);
 

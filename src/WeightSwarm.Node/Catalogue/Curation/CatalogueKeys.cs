@@ -9,24 +9,25 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>A key with which this node may write to the catalogue.</summary>
-/// <param name="Author">Makes its records.</param>
-/// <param name="Curator">What the charter lets it do; null: it is the founder's key, which may do anything.</param>
+/// <param name="Author">Signs records with the key.</param>
+/// <param name="Curator">The key's permissions under the charter, or null for the founder's key, which is
+/// unrestricted.</param>
 internal sealed record CatalogueKey(RecordAuthor Author, Curator? Curator) : IDisposable
 {
     internal NodeKey? Founder { get; init; }
 
-    /// <summary>Forgets the founder's key in memory; the node's own is the daemon's.</summary>
+    /// <summary>Erases the founder's key from memory. The node's own key is owned by the daemon.</summary>
     public void Dispose() => Founder?.Dispose();
 }
 
 /// <summary>
-/// With which key this node catalogues: the founder's where it has it; else its own, if the charter names it as a
-/// curator.
+/// Selects the key for catalogue writes: the founder's if this node has it, otherwise the node's own if the charter
+/// lists it as a curator.
 /// </summary>
 internal sealed class CatalogueKeys(
     NetworkService network, NodeKey own, StateFolder state, NodeStore store, SwarmInbox inbox, Clock clock)
 {
-    /// <summary>The key for a model of that name; null when this node may not catalogue it.</summary>
+    /// <summary>Returns the key for a model name, or null if this node may not catalogue it.</summary>
     public async Task<CatalogueKey?> ForAsync(string model, CancellationToken cancellation)
     {
         if (network.Network is not { } id) return null;
@@ -36,11 +37,11 @@ internal sealed class CatalogueKeys(
             ? AsCurator(id, charter.Of(own.Id)!) : null;
     }
 
-    /// <summary>This node's own key, as a curator of a network.</summary>
+    /// <summary>Returns this node's own key as a curator of a network.</summary>
     internal CatalogueKey AsCurator(NetworkId id, Curator curator) =>
         new(new RecordAuthor(own, id, store.Sequence), curator);
 
-    /// <summary>The founder's key.</summary>
+    /// <summary>Loads the founder's key.</summary>
     /// <exception cref="ControlException">This node does not have it.</exception>
     public CatalogueKey Founder()
     {
@@ -48,7 +49,7 @@ internal sealed class CatalogueKeys(
         if (!network.IsFounder) throw new ControlException(
             ControlExit.Refused, "no-founder",
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
-            "key. If that key is lost, found a successor: `weightswarm network create NAME --from-current`");
+            "key. If that key is lost, create a successor network: `weightswarm network create NAME --from-current`");
         var founder = NodeKey.Load(state.FounderKeyPath(id));
         return new CatalogueKey(new RecordAuthor(founder, id, store.Sequence), Curator: null) { Founder = founder };
     }

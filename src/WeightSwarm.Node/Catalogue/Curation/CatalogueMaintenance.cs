@@ -37,7 +37,7 @@ internal sealed partial class CatalogueMaintenance(
             }
             catch (Exception e) when (e is ControlException or SetupException)
             {
-                // The node left its network meanwhile, or the founder's key file cannot be read.
+                // The node has left its network, or the founder's key file cannot be read.
                 LogFailed(e.Message);
             }
             await Task.Delay(TimeSpan.FromMilliseconds((now?.Pace ?? Pace.Drill).PlanMs), clock.Time, stopping);

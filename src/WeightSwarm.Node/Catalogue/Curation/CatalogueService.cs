@@ -45,14 +45,16 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
         founder, RecordKind.Charter, [],
         core => RecordBodies.Charter(change(core.Charter ?? throw SwarmInbox.NoNetwork())), cancellation);
 
-    /// <summary>Gives a charter or entry a new lease, unless it was replaced or the clock is suspect by now.</summary>
+    /// <summary>
+    /// Renews the lease of a charter or entry, unless it has been replaced or the clock has become suspect.
+    /// </summary>
     internal Task RenewAsync(CatalogueKey key, Record record, CancellationToken cancellation) => PublishAsync(
         async () =>
         {
             var (isDue, nowMs, pace) = await inbox.AskNetworkAsync(
                 core => (core.IsCaughtUp && core.FindRecord(record.Key)?.Id == record.Id, core.Now.UnixMs,
                     core.Charter?.Policy.Pace ?? Pace.Real), cancellation);
-            // Distinct times keep revisions in order where only the envelope's time is left to go by.
+            // Distinct times keep revisions in order when only the envelope's time is available.
             _renewedMs = Math.Clamp(_renewedMs + 1, nowMs, nowMs + pace.ClockSkewMs / 2);
             return isDue ? key.Author.Renew(record, _renewedMs, pace.ClockSkewMs) : null;
         },
@@ -97,10 +99,10 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     }
 
     /// <summary>
-    /// Takes a model out of the catalogue: no more copies are made of it, and none is deleted. Answers the entry, and
-    /// how many other curators keep it in.
+    /// Withdraws a model from the catalogue: no more replicas are made, and none is deleted. Returns the entry and the
+    /// number of other curators that still list it.
     /// </summary>
-    /// <exception cref="ControlException">It is another curator's.</exception>
+    /// <exception cref="ControlException">The entry belongs to another curator.</exception>
     public async Task<(Entry Entry, int Others)> WithdrawAsync(Entry entry, CancellationToken cancellation)
     {
         using var key = await keys.ForAsync(entry.Model, cancellation) ?? throw NoCurator(entry.Model);
@@ -109,18 +111,18 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
         if (!isFounder && !authors.Contains(key.Author.Id))
             throw new ControlException(
                 ControlExit.Refused, "not-yours",
-                $"{entry.Model} was catalogued by another curator: only that one, or the founder, withdraws it");
+                $"{entry.Model} was catalogued by another curator: only that curator or the founder can withdraw it");
         await WriteAsync(key, entry with { Active = false }, cancellation);
         return (entry, isFounder ? 0 : authors.Count - 1);
     }
 
-    /// <summary>Whose active entries there are for a model.</summary>
+    /// <summary>Returns the authors of a model's active entries.</summary>
     public Task<IReadOnlyList<NodeId>> AuthorsAsync(Entry entry, CancellationToken cancellation) =>
         inbox.AskNetworkAsync<IReadOnlyList<NodeId>>(
             core => [.. core.GetEntries(entry.ModelId).Where(e => e.Entry.Active).Select(e => e.Author)], cancellation);
 
-    /// <summary>For what an entry would come to.</summary>
-    /// <exception cref="ControlException">It is more than the curator was trusted with.</exception>
+    /// <summary>Checks that an entry fits in the curator's remaining budget.</summary>
+    /// <exception cref="ControlException">The entry would exceed the budget.</exception>
     public async Task RefuseOverBudgetAsync(CatalogueKey key, Entry entry, CancellationToken cancellation)
     {
         if (key.Curator is not { BudgetBytes: > 0 } curator) return;
@@ -129,13 +131,13 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
         if (entry.Bytes <= curator.BudgetBytes - used) return;
         throw new ControlException(
             ControlExit.Refused, "over-budget",
-            $"{entry.Model} has {ByteSize.Format(entry.Bytes)}, and of this curator's budget of "
-                + $"{ByteSize.Format(curator.BudgetBytes)} {ByteSize.Format((ulong)used)} are used: ask the "
-                + "founder for a larger one, or withdraw something");
+            $"{entry.Model} is {ByteSize.Format(entry.Bytes)}, and this curator has already used " +
+            $"{ByteSize.Format((ulong)used)} of a budget of {ByteSize.Format(curator.BudgetBytes)}: ask the founder " +
+            $"for a larger budget, or withdraw a model");
     }
 
-    /// <summary>For a node whose key may not write about a model.</summary>
+    /// <summary>Creates the error for a node that has no key that may catalogue a model.</summary>
     public static ControlException NoCurator(string model) => new(
         ControlExit.Refused, "no-curator",
-        $"this node holds no key that may catalogue {model}; `weightswarm network curator list` shows who may");
+        $"this node has no key that may catalogue {model}; `weightswarm network curator list` shows who can");
 }

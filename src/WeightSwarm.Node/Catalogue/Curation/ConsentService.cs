@@ -7,7 +7,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>Which models this node does not take, by its owner's rules. The others are told of every change.</summary>
+/// <summary>Manages the owner's rules for declining models, and publishes every change to the network.</summary>
 internal sealed class ConsentService(NodeStore store, NetworkService network, Clock clock)
 {
     private static readonly string[] Hazards =
@@ -18,16 +18,16 @@ internal sealed class ConsentService(NodeStore store, NetworkService network, Cl
 
     private readonly Lock _one = new();
 
-    /// <summary>The rules by number.</summary>
+    /// <summary>The rules, ordered by number.</summary>
     public IReadOnlyList<KeptRule> Rules => store.Declines.Load();
 
-    /// <summary>Adds a rule, unless there is the same already; answers its number.</summary>
-    /// <exception cref="ControlException">It says nothing, or something that can never apply, or is one too
-    /// many.</exception>
+    /// <summary>Adds a rule unless an identical one exists, and returns its number.</summary>
+    /// <exception cref="ControlException">The rule is empty, can never match, or exceeds the limit on
+    /// rules.</exception>
     public int Decline(DeclineRule rule) => TryDecline(rule) ?? throw new ControlException(
         ControlExit.Refused, "too-many-rules",
-        $"there are {Rules.Count} rules already; {DeclineRule.Most} are the most, with "
-            + $"{DeclineRule.MaxBytes} bytes for all: take some back with `weightswarm accept N`");
+        $"there are already {Rules.Count} rules; the limit is {DeclineRule.Most} rules and {DeclineRule.MaxBytes} " +
+        $"bytes in total: remove some with `weightswarm accept N`");
 
     /// <summary>Adds a rule like <see cref="Decline"/>; returns null if the limit of rules is reached.</summary>
     public int? TryDecline(DeclineRule rule)
@@ -44,8 +44,8 @@ internal sealed class ConsentService(NodeStore store, NetworkService network, Cl
         }
     }
 
-    /// <summary>Takes a rule back.</summary>
-    /// <exception cref="ControlException">There is none of that number.</exception>
+    /// <summary>Removes a rule.</summary>
+    /// <exception cref="ControlException">No rule has that number.</exception>
     public void Accept(int number)
     {
         lock (_one)
@@ -62,36 +62,37 @@ internal sealed class ConsentService(NodeStore store, NetworkService network, Cl
     {
         if (rule.IsEmpty)
             throw Wrong("no-criterion",
-                "nothing is given to decline by: say --licence, --larger-than, --name or --hazard");
+                "no criterion given: specify --licence, --larger-than, --name or --hazard");
         CheckText("licence", rule.Licence, DeclineRule.LongestLicence);
         CheckText("name", rule.Name, DeclineRule.LongestName);
         CheckText("reason", rule.Reason, DeclineRule.LongestReason);
         if (rule.LargerThan is < 0 or > 1L << 60)
-            throw Wrong("bad-size", $"--larger-than {rule.LargerThan} is out of range: it is at most 1 EiB");
+            throw Wrong("bad-size", $"--larger-than {rule.LargerThan} is out of range: the maximum is 1 EiB");
         if (rule.Name.Length > 0 && !rule.Name.Contains('/', StringComparison.Ordinal) && rule.Name != "**")
             throw Wrong("bad-name",
-                $"--name '{rule.Name}' names no model: write ORG/MODEL, such as 'acme/*' or '*/*-instruct'");
+                $"--name '{rule.Name}' cannot match any model: use ORG/MODEL, such as 'acme/*' or '*/*-instruct'");
         if (rule.Hazard.Length > 0 && !Hazards.Contains(rule.Hazard))
-            throw Wrong("bad-hazard", $"'{rule.Hazard}' is no hazard: it is one of {string.Join(", ", Hazards)}");
+            throw Wrong("bad-hazard", $"unknown hazard '{rule.Hazard}': use one of {string.Join(", ", Hazards)}");
         CheckLicence(rule.Licence);
     }
 
-    /// <summary>A licence without a wildcard that nobody can have is a slip of the pen.</summary>
+    /// <summary>Rejects an unknown licence without wildcards as a probable typo.</summary>
     private static void CheckLicence(string licence)
     {
         if (licence.Length == 0 || licence.AsSpan().ContainsAny('*', '?')) return;
         var known = Licences.Check(licence);
-        if (known.Licence is null) throw Wrong("bad-licence", $"{known.Reason}; patterns have '*', such as CC-BY-NC-*");
+        if (known.Licence is null)
+            throw Wrong("bad-licence", $"{known.Reason}; for a pattern, use '*', as in CC-BY-NC-*");
         if (licence.Contains(" AND ", StringComparison.OrdinalIgnoreCase) ||
             licence.Contains(" OR ", StringComparison.OrdinalIgnoreCase))
-            throw Wrong("bad-licence", $"'{licence}' is several licences: decline each of them by itself");
+            throw Wrong("bad-licence", $"'{licence}' combines several licences: decline each one separately");
     }
 
     private static void CheckText(string what, string text, int longest)
     {
         if (text.Length > longest || text.Any(char.IsControl))
             throw Wrong($"bad-{what}",
-                $"--{what} has {text.Length} characters; up to {longest} printable ones are taken");
+                $"--{what} must be at most {longest} printable characters (it has {text.Length})");
     }
 
     private static ControlException Wrong(string code, string message) => new(ControlExit.Usage, code, message);

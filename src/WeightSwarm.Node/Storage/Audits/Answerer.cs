@@ -6,10 +6,10 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Answers one kind of challenge of other members, one after the other, since each costs reading. Challenges and
-/// answers travel on the gossip streams, so that a holder that nobody can dial proves as well as any.
+/// Answers one kind of challenge from other members, sequentially because each one reads from disk. Challenges and
+/// answers use the gossip streams, so a holder behind NAT can answer too.
 /// </summary>
-/// <typeparam name="TChallenge">The challenge, read and within its limits.</typeparam>
+/// <typeparam name="TChallenge">The parsed and validated challenge.</typeparam>
 internal abstract class Answerer<TChallenge>(int maxQueued, HostFailure failure) : BackgroundLoop(failure)
     where TChallenge : class
 {
@@ -18,23 +18,23 @@ internal abstract class Answerer<TChallenge>(int maxQueued, HostFailure failure)
 
     private sealed record Asked(TChallenge Challenge, NodeId Peer, Action<Frame> Send);
 
-    /// <summary>A challenge came in; one that breaks the limits is dropped.</summary>
+    /// <summary>Queues an incoming challenge. Drops it if it exceeds the limits.</summary>
     public void Serve(Challenge message, NodeId peer, Action<Frame> send)
     {
         if (Read(message) is not { } challenge) return;
         if (!MayAsk(peer) || !_queue.Writer.TryWrite(new Asked(challenge, peer, send))) Refused(challenge, peer);
     }
 
-    /// <summary>The challenge; null for one that breaks the limits.</summary>
+    /// <summary>Parses a challenge. Returns null if it exceeds the limits.</summary>
     protected abstract TChallenge? Read(Challenge message);
 
-    /// <summary>Takes one challenge from what the peer may still ask.</summary>
+    /// <summary>Charges one challenge to the peer's budget. Returns false if the budget is used up.</summary>
     protected virtual bool MayAsk(NodeId peer) => true;
 
-    /// <summary>Notes that a challenge gets no answer, as the peer or all together ask too much.</summary>
+    /// <summary>Called when a challenge is dropped because the peer's budget is used up or the queue is full.</summary>
     protected abstract void Refused(TChallenge challenge, NodeId peer);
 
-    /// <summary>The signed answer; null for a peer that gets none.</summary>
+    /// <summary>Returns the signed answer, or null if the peer gets none.</summary>
     protected abstract Task<Answer?> AnswerAsync(TChallenge challenge, NodeId peer, CancellationToken stopping);
 
     /// <inheritdoc/>

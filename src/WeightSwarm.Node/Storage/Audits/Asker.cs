@@ -5,24 +5,23 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>
-/// Puts one kind of question that the core has to the nodes that it is about, and tells the core what came of each,
-/// always.
-/// </summary>
-/// <typeparam name="TAsk">The question, as the core asks it.</typeparam>
+/// <summary>Sends one kind of challenge on behalf of the core, and always reports the outcome back to it.</summary>
+/// <typeparam name="TAsk">The core output that requests the challenge.</typeparam>
 internal abstract class Asker<TAsk>(SwarmInbox inbox, HostFailure failure) : BackgroundLoop(failure)
     where TAsk : CoreOutput
 {
     private readonly Channel<TAsk> _queue =
         Channel.CreateUnbounded<TAsk>(new UnboundedChannelOptions { SingleReader = true });
 
-    /// <summary>How many questions are out at once.</summary>
+    /// <summary>Maximum number of concurrent challenges.</summary>
     protected virtual int MaxAtOnce => 16;
 
-    /// <summary>Queues a question.</summary>
+    /// <summary>Queues a challenge.</summary>
     public void Ask(TAsk ask) => _queue.Writer.TryWrite(ask);
 
-    /// <summary>Asks, judges the answer or its absence, and says it as the core wants to hear it.</summary>
+    /// <summary>
+    /// Sends a challenge, evaluates the answer or its absence, and returns the result as a core input.
+    /// </summary>
     protected abstract Task<CoreInput> JudgeAsync(TAsk ask, CancellationToken cancellation);
 
     /// <inheritdoc/>

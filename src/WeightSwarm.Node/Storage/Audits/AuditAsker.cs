@@ -9,8 +9,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Has holders prove their copies, as the core's rounds of audits want it. Answers that fail are
-/// kept.</summary>
+/// <summary>Sends the audits that the core schedules, and stores the answers that fail.</summary>
 internal sealed partial class AuditAsker(
     LeafChallenger challenger, AuditLayouts layouts, SwarmInbox inbox, NodeStore store, Clock clock,
     HostFailure failure, ILogger<AuditAsker> log) : Asker<CoreOutput.AskAudit>(inbox, failure)
@@ -26,7 +25,7 @@ internal sealed partial class AuditAsker(
     {
         var copy = ask.Copy;
         if (await layouts.OfAsync(copy.Model, cancellation) is not { } layout)
-            return new ReceiptVerdict(ReceiptOutcome.Unknown, 0, "the manifest cannot be had");
+            return new ReceiptVerdict(ReceiptOutcome.Unknown, 0, "the manifest is unavailable");
         var challenge = new ReceiptChallenge(ask.Nonce, copy.Model, copy.Slice, ask.Leaves);
         var (verdict, answer) = await challenger.ChallengeAsync(
             copy.Holder, challenge, layout, TimeSpan.FromMilliseconds(ask.WithinMs), cancellation);
@@ -37,7 +36,7 @@ internal sealed partial class AuditAsker(
 
     private void Keep(CopyKey copy, ReceiptChallenge challenge, ReceiptVerdict verdict, Answer answer)
     {
-        var fault = verdict.Fault.Length > 0 ? verdict.Fault : "it answers that it does not hold the slice";
+        var fault = verdict.Fault.Length > 0 ? verdict.Fault : "it denies holding the slice";
         LogFault(copy.Holder.Brief, copy.Model.ToString(), copy.Slice, fault);
         store.Audits.Keep(new AuditEvidence(
             copy, clock.Now.UnixMs, fault, challenge.ToMessage().ToByteArray(), answer.ToByteArray()));

@@ -9,8 +9,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Where the leaves of a model lie, which is all that an auditor needs: from its manifest, which is here or is fetched
-/// from a holder, checked by its hash, and kept. Nothing of the model itself is fetched. May be used from any thread.
+/// Caches the leaf layout of models, which is all that an auditor needs. It is derived from the manifest, which is
+/// local or fetched from a holder and verified by its hash. No model data is fetched. Thread-safe.
 /// </summary>
 internal sealed class AuditLayouts(CustodyTable custody, ContentFetcher fetcher, SwarmInbox inbox)
 {
@@ -19,7 +19,7 @@ internal sealed class AuditLayouts(CustodyTable custody, ContentFetcher fetcher,
     private readonly Lock _lock = new();
     private readonly Dictionary<(Hash256 Model, int PiecesPerSlice), SliceLeaves> _kept = [];
 
-    /// <summary>The layout; null where the manifest cannot be had, or is not fit for the entry.</summary>
+    /// <summary>Returns the layout, or null if the manifest is unavailable or does not match the entry.</summary>
     public async Task<SliceLeaves?> OfAsync(Hash256 model, CancellationToken cancellation)
     {
         var (entry, holders) = await inbox.AskAsync(core => EntryOf(core, model), cancellation);
@@ -29,7 +29,7 @@ internal sealed class AuditLayouts(CustodyTable custody, ContentFetcher fetcher,
                 return kept;
         if (await ManifestOfAsync(entry, holders, cancellation) is not { } manifest) return null;
         var layout = SliceLeaves.Of(manifest, entry);
-        // Of an entry that its manifest does not fit no answer can be judged.
+        // Answers cannot be verified if the manifest does not match the entry.
         if (layout.Slices != entry.Slices) return null;
         lock (_lock)
         {

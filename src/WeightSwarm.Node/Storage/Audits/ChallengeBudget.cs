@@ -3,12 +3,12 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// How many proofs a peer may ask for: a burst, then one every two seconds. A proof costs its holder up to eight pieces
-/// of reading. May be used from any thread.
+/// Rate-limits each peer's challenges to a burst and then one every two seconds, because a proof costs up to eight
+/// piece reads. Thread-safe.
 /// </summary>
 internal sealed class ChallengeBudget(TimeProvider time)
 {
-    /// <summary>So many at once.</summary>
+    /// <summary>Maximum number of challenges in a burst.</summary>
     public const int Burst = 64;
 
     private const int MaxPeers = 4096;
@@ -17,7 +17,7 @@ internal sealed class ChallengeBudget(TimeProvider time)
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, (long SinceStamp, int Spent)> _peers = [];
 
-    /// <summary>Takes one from a peer's budget; false when there is none left.</summary>
+    /// <summary>Charges one challenge to a peer's budget. Returns false if it is used up.</summary>
     public bool TryTake(NodeId peer)
     {
         lock (_lock)

@@ -8,26 +8,23 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Carries challenges to other nodes, and their answers back to whoever waits. May be used from any
-/// thread.</summary>
+/// <summary>Sends challenges to other nodes and matches answers to the waiting callers. Thread-safe.</summary>
 internal sealed class ChallengeExchange(SwarmInbox inbox, SessionTable sessions, Clock clock)
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50);
 
     private readonly ConcurrentDictionary<Nonce, TaskCompletionSource<Answer>> _waiting = new();
 
-    /// <summary>An answer came in; one that nobody waits for is dropped, and the answer is no.</summary>
+    /// <summary>Delivers an incoming answer. Returns false and drops it if no caller is waiting.</summary>
     public bool Received(Answer answer) =>
         Nonce.TryRead(answer.Nonce.Span, out var nonce) && _waiting.TryRemove(nonce, out var waiter) &&
         waiter.TrySetResult(answer);
 
-    /// <summary>The answer to a challenge, dialling the peer when there is no stream.</summary>
-    /// <param name="peer">Who is asked.</param>
-    /// <param name="nonce">That of the challenge.</param>
-    /// <param name="challenge">What is asked.</param>
-    /// <param name="within">For all of it.</param>
-    /// <param name="cancellation">Ends the waiting.</param>
-    /// <returns>The answer, null when none comes in time; and how long it took from the sending.</returns>
+    /// <summary>
+    /// Sends a challenge and waits for the answer, dialling the peer if there is no stream. The timeout
+    /// <paramref name="within"/> includes dialling.
+    /// </summary>
+    /// <returns>The answer, or null on timeout, and the time elapsed since the challenge was sent.</returns>
     internal async Task<(Answer? Answer, TimeSpan Took)> AskAsync(
         NodeId peer, Nonce nonce, Challenge challenge, TimeSpan within, CancellationToken cancellation)
     {
@@ -35,14 +32,14 @@ internal sealed class ChallengeExchange(SwarmInbox inbox, SessionTable sessions,
         if (!await ReachAsync(peer, within, cancellation)) return (null, within);
         var left = within - clock.Time.GetElapsedTime(started);
         if (left <= TimeSpan.Zero) return (null, within);
-        // Before it is sent: the answer may be quick.
+        // Register before sending, because the answer may arrive immediately.
         var waiting = WaitAsync(nonce, left, cancellation);
         var sent = clock.Time.GetTimestamp();
         sessions.SendTo(peer, new Frame { Challenge = challenge });
         return (await waiting, clock.Time.GetElapsedTime(sent));
     }
 
-    /// <summary>Whether there is a stream on which both have greeted; dials when there is none.</summary>
+    /// <summary>Dials the peer if necessary, and returns whether a stream has completed its handshake.</summary>
     internal async Task<bool> ReachAsync(NodeId peer, TimeSpan within, CancellationToken cancellation)
     {
         if (await IsGreetedAsync(peer, cancellation)) return true;

@@ -6,13 +6,13 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Has a holder show leaves that the challenge draws, and checks them against the manifest's hashes.</summary>
+/// <summary>Challenges a holder for randomly selected leaves and verifies them against the manifest's hashes.</summary>
 internal sealed class LeafChallenger(ChallengeExchange exchange, SwarmInbox inbox)
 {
     private readonly EcdsaVerifier _verifier = new();
 
-    /// <summary>Challenges a holder, dialling it when there is no stream, and judges its answer.</summary>
-    /// <returns>The verdict, and the answer that it is on; null where none came.</returns>
+    /// <summary>Challenges a holder, dialling it if there is no stream, and verifies its answer.</summary>
+    /// <returns>The verdict and the answer, which is null if none arrived.</returns>
     internal async Task<(ReceiptVerdict Verdict, Answer? Answer)> ChallengeAsync(
         NodeId holder, ReceiptChallenge challenge, SliceLeaves layout, TimeSpan within, CancellationToken cancellation)
     {

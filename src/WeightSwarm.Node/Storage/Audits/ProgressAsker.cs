@@ -7,7 +7,7 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Has nodes that fetch a slice show the progress that they tell of.</summary>
+/// <summary>Challenges claimants to prove the progress that they report.</summary>
 internal sealed partial class ProgressAsker(
     ChallengeExchange exchange, AuditLayouts layouts, SwarmInbox inbox, HostFailure failure,
     ILogger<ProgressAsker> log) : Asker<CoreOutput.AskProgress>(inbox, failure)
@@ -28,7 +28,7 @@ internal sealed partial class ProgressAsker(
     {
         var claim = ask.Claim;
         if (await layouts.OfAsync(claim.Model, cancellation) is not { } layout)
-            return new ReceiptVerdict(ReceiptOutcome.Unknown, 0, "the manifest cannot be had");
+            return new ReceiptVerdict(ReceiptOutcome.Unknown, 0, "the manifest is unavailable");
         var challenge = new ProgressChallenge(ask.Nonce, claim.Model, claim.Slice, ask.Parts);
         var (answer, _) = await exchange.AskAsync(claim.Holder, ask.Nonce, challenge.ToMessage(),
             TimeSpan.FromMilliseconds(ask.WithinMs), cancellation);
@@ -39,6 +39,6 @@ internal sealed partial class ProgressAsker(
     }
 
     [LoggerMessage(3060, LogLevel.Warning,
-        "{Claimant} says that it fetches slice {Slice} of {Model}, and shows something else: {Fault}")]
+        "{Claimant} claims to be fetching slice {Slice} of {Model} but sent an invalid proof: {Fault}")]
     private partial void LogFault(string claimant, int slice, string model, string fault);
 }

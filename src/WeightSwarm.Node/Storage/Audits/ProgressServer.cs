@@ -16,9 +16,9 @@ using LeafProof = WeightSwarm.Core.Protocol.Proofs.LeafProof;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Shows other members what is there already of a slice that this node is fetching, as its claim says: reads the leaf
-/// that is drawn, and signs the answer. The engine may have verified a piece that is not in its file yet, so that what
-/// is read is checked before it is sent; a proof that is not right is none.
+/// Answers progress challenges for slices that this node is fetching: reads the selected leaf and signs the answer. The
+/// engine may have verified a piece that it has not written yet, so each proof is checked first and never sent if it is
+/// invalid.
 /// </summary>
 internal sealed partial class ProgressServer(
     CustodyTable custody, EngineHost engine, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock,
@@ -57,9 +57,9 @@ internal sealed partial class ProgressServer(
         if (gate.IsPaused) return (AnswerState.Busy, null);
         try
         {
-            if (Read(challenge, content, layout, place) is { } proof) return (AnswerState.Held, proof);
+            if (TryBuildProof(challenge, content, layout, place) is { } proof) return (AnswerState.Held, proof);
             await engine.Engine.FlushAsync(custody.KeyOf(challenge.Model), stopping);
-            proof = Read(challenge, content, layout, place);
+            proof = TryBuildProof(challenge, content, layout, place);
             return proof is null ? (AnswerState.Busy, null) : (AnswerState.Held, proof);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
@@ -69,8 +69,9 @@ internal sealed partial class ProgressServer(
         }
     }
 
-    /// <summary>The proof; null when what is in the file is not the piece.</summary>
-    private LeafProof? Read(ProgressChallenge challenge, ModelContent content, SliceLeaves layout, LeafPlace place)
+    /// <summary>Builds the proof, or returns null if the file does not contain the correct piece yet.</summary>
+    private LeafProof? TryBuildProof(
+        ProgressChallenge challenge, ModelContent content, SliceLeaves layout, LeafPlace place)
     {
         try
         {
@@ -80,14 +81,14 @@ internal sealed partial class ProgressServer(
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or EndOfStreamException)
         {
-            // Nothing of the file is written yet, or nothing so far behind.
+            // The file has not been written yet, or not up to this offset.
             return null;
         }
     }
 
-    [LoggerMessage(3050, LogLevel.Debug, "{Peer} asks to be shown what there is of slice {Slice}, and is not now")]
+    [LoggerMessage(3050, LogLevel.Debug, "Cannot answer a progress challenge from {Peer} for slice {Slice} now: busy")]
     private partial void LogBusy(string peer, int slice);
 
-    [LoggerMessage(3051, LogLevel.Warning, "{Model}: what there is of slice {Slice} cannot be shown: {Problem}")]
+    [LoggerMessage(3051, LogLevel.Warning, "{Model}: cannot prove progress on slice {Slice}: {Problem}")]
     private partial void LogNotReadable(string model, int slice, string problem);
 }

@@ -8,12 +8,12 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Asks holders for receipts, without which this node gives no copy up.</summary>
+/// <summary>Requests the proofs of possession that this node needs before it releases a replica.</summary>
 internal sealed partial class ReceiptAsker(
     CustodyTable custody, LeafChallenger challenger, SwarmInbox inbox, HostFailure failure, ILogger<ReceiptAsker> log)
     : Asker<CoreOutput.AskReceipt>(inbox, failure)
 {
-    /// <summary>Leaves that a receipt shows.</summary>
+    /// <summary>Number of leaves in each proof.</summary>
     public const int LeavesShown = 3;
 
     /// <inheritdoc/>
@@ -28,7 +28,7 @@ internal sealed partial class ReceiptAsker(
     private async Task<ReceiptVerdict> ChallengeAsync(CoreOutput.AskReceipt ask, CancellationToken cancellation)
     {
         if (custody.ContentOf(ask.Model) is not { } content)
-            return new ReceiptVerdict(ReceiptOutcome.Unknown, 0, "the manifest is not here");
+            return new ReceiptVerdict(ReceiptOutcome.Unknown, 0, "the manifest is not stored locally");
         var challenge = new ReceiptChallenge(ask.Nonce, ask.Model, ask.Slice, LeavesShown);
         var (verdict, _) = await challenger.ChallengeAsync(
             ask.Holder, challenge, SliceLeaves.Of(content.Manifest, content.Entry),
@@ -36,6 +36,6 @@ internal sealed partial class ReceiptAsker(
         return verdict;
     }
 
-    [LoggerMessage(3010, LogLevel.Information, "{Holder} gives no receipt for slice {Slice}: {Fault}")]
+    [LoggerMessage(3010, LogLevel.Information, "{Holder} gave no valid proof of possession for slice {Slice}: {Fault}")]
     private partial void LogFault(string holder, int slice, string fault);
 }

@@ -12,8 +12,7 @@ using LeafProof = WeightSwarm.Core.Protocol.Proofs.LeafProof;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Proves to other members what this node holds: reads the drawn leaves from the disk, and signs the
-/// answer.</summary>
+/// <summary>Answers proof-of-possession challenges: reads the selected leaves from disk and signs the answer.</summary>
 internal sealed partial class ReceiptServer(
     CustodyTable custody, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock, HostFailure failure,
     ILogger<ReceiptServer> log) : Answerer<ReceiptChallenge>(maxQueued: 256, failure)
@@ -42,7 +41,7 @@ internal sealed partial class ReceiptServer(
             return null;
         }
         var (held, trash) = custody.StateOf(challenge.Model, challenge.Slice);
-        // What the core no longer advertises is no copy, though custody may not have moved it yet.
+        // A slice that the core no longer advertises is not a replica, even if it has not reached the trash yet.
         var state = held && seen.Advertised ? AnswerState.Held
             : held || trash ? AnswerState.Trash : AnswerState.NotHeld;
         IReadOnlyList<LeafProof> proofs = [];
@@ -53,7 +52,7 @@ internal sealed partial class ReceiptServer(
 
     private sealed record Standing(NetworkId Network, long TicketMs, bool Advertised);
 
-    /// <summary>The proofs, or null when the files cannot be read now.</summary>
+    /// <summary>Builds the proofs, or returns null if the files cannot be read.</summary>
     private List<LeafProof>? Prove(ReceiptChallenge challenge)
     {
         if (custody.ContentOf(challenge.Model) is not { } content) return null;
@@ -76,12 +75,12 @@ internal sealed partial class ReceiptServer(
         }
     }
 
-    [LoggerMessage(3001, LogLevel.Debug, "{Peer} asks for more proofs than it may; slice {Slice} is not proved")]
+    [LoggerMessage(3001, LogLevel.Debug, "{Peer} exceeded the rate limit for proofs; not proving slice {Slice}")]
     private partial void LogBusy(string peer, int slice);
 
-    [LoggerMessage(3002, LogLevel.Debug, "{Peer} is no member, and gets no proof")]
+    [LoggerMessage(3002, LogLevel.Debug, "Ignoring a challenge from {Peer}, which is not a member")]
     private partial void LogNoMember(string peer);
 
-    [LoggerMessage(3003, LogLevel.Warning, "{Model}: slice {Slice} cannot be proved: {Problem}")]
+    [LoggerMessage(3003, LogLevel.Warning, "{Model}: cannot prove slice {Slice}: {Problem}")]
     private partial void LogNotReadable(string model, int slice, string problem);
 }

@@ -8,14 +8,14 @@ using PieceLength = WeightSwarm.Core.Content.Torrents.PieceLength;
 
 namespace WeightSwarm.Node.Storage.Audits;
 
-/// <summary>Reads the spans of a timed challenge from the disk and hashes them.</summary>
+/// <summary>Reads and hashes the spans of a timed challenge.</summary>
 internal static class SpanHash
 {
     private const int BufferBytes = 1 << 20;
 
-    /// <summary>SHA-256 of the nonce and the runs, in order.</summary>
-    /// <exception cref="IOException">A file is gone, shorter, or cannot be read.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be read.</exception>
+    /// <summary>Computes SHA-256 over the nonce and the runs, in order.</summary>
+    /// <exception cref="IOException">A file is missing, too short or unreadable.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access to a file is denied.</exception>
     public static Hash256 Of(
         CustodyTable custody, TimedChallenge challenge, SliceLeaves layout, ImmutableArray<LeafRun> runs,
         CancellationToken cancellation)

@@ -11,8 +11,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Asks other holders for timed hashes, and reads the same spans here: is the other hash the same, and did it come in
-/// time?
+/// Sends timed challenges to other holders, hashes the same spans locally, and checks whether the answer matches and
+/// arrived in time.
 /// </summary>
 internal sealed partial class TimedAsker(
     CustodyTable custody, ChallengeExchange exchange, SwarmInbox inbox, WorkGate gate, HostFailure failure,
@@ -22,7 +22,7 @@ internal sealed partial class TimedAsker(
     private readonly EcdsaVerifier _verifier = new();
     private readonly SwarmInbox _inbox = inbox;
 
-    /// <summary>Each costs this disk as much reading as the other's.</summary>
+    /// <summary>One at a time, because each challenge reads as much locally as on the peer.</summary>
     protected override int MaxAtOnce => 1;
 
     /// <inheritdoc/>
@@ -36,14 +36,14 @@ internal sealed partial class TimedAsker(
         var challenge = new TimedChallenge(ask.Nonce, copy.Model, copy.Slice, ask.Spans);
         var layout = SliceLeaves.Of(content.Metainfo, content.Entry.PiecesPerSlice);
         var runs = SpanDraw.Of(layout, ask.Nonce, copy.Model, copy.Slice, ask.Spans);
-        // The time is for the hash alone, not for the way to the holder.
+        // Connect first, so that dialling is not included in the measured time.
         if (!await exchange.ReachAsync(copy.Holder, within, cancellation)) return TimedOutcome.Unknown;
         var (answer, took) = await exchange.AskAsync(
             copy.Holder, ask.Nonce, challenge.ToMessage(), within, cancellation);
         if (answer is null) return TimedOutcome.Unknown;
         try
         {
-            // Only now: on one machine the two would wait for each other's disk.
+            // Hash only after the answer, or two nodes on one machine would compete for the disk.
             var expected = SpanHash.Of(custody, challenge, layout, runs, cancellation);
             var isLate = took.TotalMilliseconds > TimedAnswer.InTimeMs(SpanDraw.BytesOf(layout, runs));
             if (await _inbox.AskAsync(core => core?.Network, cancellation) is not { } network)
@@ -61,9 +61,9 @@ internal sealed partial class TimedAsker(
     }
 
     [LoggerMessage(3040, LogLevel.Warning,
-        "{Holder} has another hash of {Model}: slice {Slice} than this node; it is asked for leaves")]
+        "{Holder}'s hash of {Model} slice {Slice} differs from this node's; auditing it")]
     private partial void LogDifferent(string holder, string model, int slice);
 
-    [LoggerMessage(3041, LogLevel.Warning, "{Model}: slice {Slice} cannot be hashed: {Problem}")]
+    [LoggerMessage(3041, LogLevel.Warning, "{Model}: cannot hash slice {Slice}: {Problem}")]
     private partial void LogNotReadable(string model, int slice, string problem);
 }

@@ -3,16 +3,15 @@ using WeightSwarm.Core.Common.Identity;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// How many timed hashes this node makes: each costs it up to 64 MiB of reading. For one peer eight at once and one in
-/// 90 minutes after that, which is 1 GiB a day; for all together 32 at once and one in five minutes, which is 19 GB a
-/// day. May be used from any thread.
+/// Rate-limits timed hashes, each of which reads up to 64 MiB. Per peer: a burst of eight, then one every 90 minutes (1
+/// GiB a day). In total: a burst of 32, then one every five minutes (19 GB a day). Thread-safe.
 /// </summary>
 internal sealed class TimedBudget(TimeProvider time)
 {
-    /// <summary>So many at once for one peer.</summary>
+    /// <summary>Maximum burst for one peer.</summary>
     public const int Burst = 8;
 
-    /// <summary>So many at once for all together.</summary>
+    /// <summary>Maximum burst for all peers together.</summary>
     public const int BurstOfAll = 32;
 
     private const int MaxPeers = 4096;
@@ -22,7 +21,9 @@ internal sealed class TimedBudget(TimeProvider time)
     private readonly Dictionary<NodeId, (long SinceStamp, int Spent)> _peers = [];
     private (long SinceStamp, int Spent) _all;
 
-    /// <summary>Takes one from a peer's budget and from that of all; false when either has none left.</summary>
+    /// <summary>
+    /// Charges one hash to the peer's budget and the total budget. Returns false if either is used up.
+    /// </summary>
     public bool TryTake(NodeId peer)
     {
         lock (_lock)
@@ -31,7 +32,7 @@ internal sealed class TimedBudget(TimeProvider time)
             var all = Back(_all, now, _refillOfAll);
             var own = Back(_peers.GetValueOrDefault(peer), now, _refill);
             if (all.Spent >= BurstOfAll || own.Spent >= Burst) return false;
-            // Whoever fills the table with new keys has still no more than what is left for all.
+            // Flooding the table with new keys resets it, but the total budget still applies.
             if (_peers.Count >= MaxPeers && !_peers.ContainsKey(peer)) _peers.Clear();
             _peers[peer] = (own.SinceStamp, own.Spent + 1);
             _all = (all.SinceStamp, all.Spent + 1);

@@ -12,8 +12,8 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Storage.Audits;
 
 /// <summary>
-/// Answers timed challenges of other members who hold the same slice: reads the drawn spans from the disk, hashes them,
-/// and signs the hash. Proofs do not wait for it.
+/// Answers timed challenges from other holders of a slice: reads and hashes the selected spans, and signs the hash. It
+/// has its own queue, so it does not delay proofs of possession.
 /// </summary>
 internal sealed partial class TimedServer(
     CustodyTable custody, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock, HostFailure failure,
@@ -41,7 +41,7 @@ internal sealed partial class TimedServer(
         if (seen is null) return null;
         if (!seen.Held || !custody.StateOf(challenge.Model, challenge.Slice).Held)
             return TimedAnswer.Make(key, seen.Network, challenge, AnswerState.NotHeld, null);
-        // Who does not hold the slice could not judge the hash: nothing is read for it.
+        // A peer that does not hold the slice cannot check the hash, so read nothing for it.
         var hash = seen.PeerHolds && !gate.IsPaused && _budget.TryTake(peer) ? Hash(challenge, stopping) : null;
         if (hash is null) LogBusy(peer.Brief, challenge.Slice);
         return TimedAnswer.Make(
@@ -64,9 +64,10 @@ internal sealed partial class TimedServer(
         }
     }
 
-    [LoggerMessage(3030, LogLevel.Debug, "{Peer} asks for more timed hashes than it may; slice {Slice} is not hashed")]
+    [LoggerMessage(
+        3030, LogLevel.Debug, "Not hashing slice {Slice} for {Peer}: busy or over the limit for timed hashes")]
     private partial void LogBusy(string peer, int slice);
 
-    [LoggerMessage(3031, LogLevel.Warning, "{Model}: slice {Slice} cannot be hashed: {Problem}")]
+    [LoggerMessage(3031, LogLevel.Warning, "{Model}: cannot hash slice {Slice}: {Problem}")]
     private partial void LogNotReadable(string model, int slice, string problem);
 }
