@@ -7,7 +7,7 @@ internal static class BrowserRequest
 {
     private const string FetchSite = "Sec-Fetch-Site";
 
-    /// <summary>Whether the headers show another origin. Another port of this host is another origin, too.</summary>
+    /// <summary>Whether the headers indicate another origin, which includes another port on this host.</summary>
     public static bool IsCrossSite(HttpRequest request)
     {
         var (headers, own) = (request.Headers, $"{request.Scheme}://{request.Host}");
@@ -17,8 +17,8 @@ internal static class BrowserRequest
     }
 
     /// <summary>
-    /// Whether a browser sent it without saying who caused it. Over plain HTTP, browsers send Sec-Fetch-Site to
-    /// loopback only, and a page can suppress the Referer.
+    /// Whether a browser sent the request without identifying its initiator. Over plain HTTP, browsers send
+    /// Sec-Fetch-Site only to loopback, and a page can suppress the Referer.
     /// </summary>
     public static bool HasUnknownSource(HttpRequest request) =>
         IsBrowser(request) && !request.Headers.ContainsKey(FetchSite);

@@ -5,21 +5,21 @@ using WeightSwarm.Core.Content.Provenance;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>One revision of a model as tools name it: by a commit.</summary>
+/// <summary>A revision of a model, identified by commit as client tools expect.</summary>
 /// <param name="Model">ORG/MODEL.</param>
-/// <param name="Commit">40 hexadecimal digits; of a revision that is no commit, the first of its info-hash.</param>
-/// <param name="AddedMs">When it was catalogued, Unix milliseconds; 0: long ago.</param>
-/// <param name="Entries">Several where parts of one commit were added one by one.</param>
+/// <param name="Commit">40 hex digits. For a revision that is not a commit, the start of its info-hash.</param>
+/// <param name="AddedMs">When it was catalogued, in Unix milliseconds; 0 if long ago.</param>
+/// <param name="Entries">More than one if different files of the commit were added separately.</param>
 internal sealed record CataloguedRevision(string Model, string Commit, long AddedMs, ImmutableArray<Entry> Entries)
 {
     private const int CommitLetters = 40, MinPrefix = 7, BranchLetters = 8;
 
-    /// <summary>How a revision that is not the newest is called among the branches.</summary>
+    /// <summary>The branch name under which an older revision is listed.</summary>
     public string Branch => $"ws/{Commit[..BranchLetters]}";
 
     /// <summary>
-    /// Every revision of the one model that a name means, the newest first; none where no model is meant. The name may
-    /// be in other letter cases, or the model's own part alone where only one model has it.
+    /// Returns all revisions of the named model, newest first; empty if no single model matches. The name may differ in
+    /// case, or omit the organisation if that is unambiguous.
     /// </summary>
     public static IReadOnlyList<CataloguedRevision> Of(string name, ImmutableArray<ModelView> catalogue)
     {
@@ -38,9 +38,9 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
         ];
     }
 
-    /// <summary>The revision that is meant: <c>main</c> is the newest; null: there is no such one.</summary>
-    /// <param name="revisions">Of one model, the newest first.</param>
-    /// <param name="name">A commit or its beginning, a branch, or what the catalogue calls it.</param>
+    /// <summary>Finds a revision by name, where <c>main</c> is the newest. Returns null if there is no match.</summary>
+    /// <param name="revisions">The revisions of one model, newest first.</param>
+    /// <param name="name">A commit or commit prefix, a branch, or the catalogue's revision name.</param>
     public static CataloguedRevision? Find(IReadOnlyList<CataloguedRevision> revisions, string name)
     {
         if (name is "main" or "HEAD" or "refs/heads/main") return revisions.Count > 0 ? revisions[0] : null;
@@ -51,7 +51,7 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
         return begun.Count == 1 ? begun[0] : null;
     }
 
-    /// <summary>The commit that tools know an entry by.</summary>
+    /// <summary>Returns the commit under which clients see an entry.</summary>
     public static string CommitOf(Entry entry) =>
         CommitCheck.CommitOf(entry.Revision) ?? entry.ModelId.ToString()[..CommitLetters];
 

@@ -4,14 +4,14 @@ using WeightSwarm.Node.Networking.Origins;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>Answers for files: the headers that tools go by, ranges, and the bytes.</summary>
+/// <summary>Serves files, with range support and the headers that clients rely on.</summary>
 internal sealed class FileReplies(PieceStream pieces)
 {
-    /// <summary>Answers <c>resolve</c> and <c>raw</c>.</summary>
+    /// <summary>Handles <c>resolve</c> and <c>raw</c> requests.</summary>
     internal async Task AnswerAsync(HttpContext context, ServedRevision revision, HubTarget target)
     {
         var (response, headers) = (context.Response, context.Response.Headers);
-        // A file that is not there is told apart by this from a model that is not.
+        // Clients use this header to distinguish a missing file from a missing model.
         headers["X-Repo-Commit"] = revision.Named.Commit;
         var file = revision.At(target.Path);
         var pointer = target.Verb == "raw" && file.IsRawPointer ? file.Pointer : null;
@@ -40,7 +40,7 @@ internal sealed class FileReplies(PieceStream pieces)
             pointer.AsMemory((int)range.First, (int)range.Length), context.RequestAborted);
     }
 
-    /// <summary>What is to be sent, with the headers that say so; null for nothing.</summary>
+    /// <summary>Selects the range to send and sets the matching headers. Returns null if there is no body.</summary>
     private static ByteRange? RangeOf(HttpContext context, long bytes, string tag)
     {
         var (request, response) = (context.Request, context.Response);
@@ -50,7 +50,7 @@ internal sealed class FileReplies(PieceStream pieces)
             && (request.Headers.IfRange.Count == 0 || IsNamed(request.Headers.IfRange, tag));
         if (bytes == 0)
         {
-            // Some tools read the size from here alone, and take 416 for a failure.
+            // Some clients read the size only from this header, and treat 416 as a failure.
             if (isPart) response.Headers.ContentRange = "bytes */0";
             response.ContentLength = 0;
             return null;

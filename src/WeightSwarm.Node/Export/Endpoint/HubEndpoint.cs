@@ -5,17 +5,17 @@ using Microsoft.AspNetCore.Http.Features;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Answers tools as the hub does from which they load models, so that they need nothing but this node's address:
-/// <c>HF_ENDPOINT</c>. It only reads. May be used from any thread.
+/// A read-only, Hugging Face-compatible endpoint, so that tools need only this node's address in <c>HF_ENDPOINT</c>.
+/// Thread-safe.
 /// </summary>
 internal sealed class HubEndpoint(ModelLibrary library, FileReplies files)
 {
-    /// <summary>So much may wait for a reader, so that the disk is read while the last bytes are sent.</summary>
+    /// <summary>Maximum bytes buffered for a client, so that disk reads overlap with sending.</summary>
     internal const int AheadBytes = 4 << 20;
 
     private const int MaxListed = 1000;
 
-    /// <summary>Answers one request.</summary>
+    /// <summary>Handles one request.</summary>
     public async Task AnswerAsync(HttpContext context)
     {
         try
@@ -30,11 +30,12 @@ internal sealed class HubEndpoint(ModelLibrary library, FileReplies files)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             if (context.Response.HasStarted) context.Abort();
-            else await HubReply.RefuseAsync(context, LoadRefusal.NotNow($"it cannot be read now: {e.Message}"));
+            else await HubReply.RefuseAsync(
+                context, LoadRefusal.NotNow($"cannot read the data right now: {e.Message}"));
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
-            // Whoever asked has gone.
+            // The client disconnected.
         }
     }
 
@@ -44,14 +45,14 @@ internal sealed class HubEndpoint(ModelLibrary library, FileReplies files)
         if (BrowserRequest.IsCrossSite(request))
             throw new LoadRefusal(
                 StatusCodes.Status403Forbidden, "",
-                "web pages of other sites may not use this node; type the address yourself, or use a download tool");
+                "web pages on other sites may not use this node; type the address yourself, or use a download tool");
         context.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
         var sent = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         var target = HubTarget.Of(sent);
         var reads = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
         if (!reads && !(target?.Verb == "paths-info" && HttpMethods.IsPost(request.Method)))
             throw new LoadRefusal(
-                StatusCodes.Status405MethodNotAllowed, "", "this is a WeightSwarm node: models can only be read here");
+                StatusCodes.Status405MethodNotAllowed, "", "this is a WeightSwarm node: models are read-only");
         if (target is null) await AnswerOtherAsync(context, HubTarget.SegmentsOf(sent));
         else if (target.IsApi) await AnswerApiAsync(context, target);
         else
@@ -107,12 +108,13 @@ internal sealed class HubEndpoint(ModelLibrary library, FileReplies files)
                 break;
             case ["api", "whoami-v2"]:
                 throw new LoadRefusal(
-                    StatusCodes.Status401Unauthorized, "", "a WeightSwarm node knows no users: no token is needed");
+                    StatusCodes.Status401Unauthorized, "",
+                    "a WeightSwarm node has no user accounts: no token is needed");
             default:
                 throw new LoadRefusal(
                     StatusCodes.Status404NotFound, "RepoNotFound",
-                    $"a WeightSwarm node has no '{string.Join('/', parts)}': it serves models, and no datasets or " +
-                    "spaces");
+                    $"a WeightSwarm node has no '{string.Join('/', parts)}': it serves only models, not datasets or " +
+                    $"spaces");
         }
     }
 
@@ -133,7 +135,7 @@ internal sealed class HubEndpoint(ModelLibrary library, FileReplies files)
         ];
     }
 
-    /// <summary>Some tools send a form, others JSON.</summary>
+    /// <summary>Reads the requested paths, which clients send as either a form or JSON.</summary>
     private static async Task<(IReadOnlyList<string> Paths, bool Expand)> PathsOfAsync(HttpContext context)
     {
         if (context.Request.HasFormContentType)
@@ -152,7 +154,7 @@ internal sealed class HubEndpoint(ModelLibrary library, FileReplies files)
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
         {
             throw new LoadRefusal(
-                StatusCodes.Status400BadRequest, "", "the body is not {\"paths\": [\"PATH\", ...]}");
+                StatusCodes.Status400BadRequest, "", "the request body must be {\"paths\": [\"PATH\", ...]}");
         }
     }
 

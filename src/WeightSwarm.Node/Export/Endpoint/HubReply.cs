@@ -5,8 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>Writes what is no file of a model: JSON, refusals, short texts. Always with its length, as tools want
-/// it.</summary>
+/// <summary>Writes JSON, error and short text responses, always with the Content-Length that clients expect.</summary>
 internal static class HubReply
 {
     private static readonly JsonWriterOptions _plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -31,7 +30,7 @@ internal static class HubReply
     {
         var headers = context.Response.Headers;
         var commit = headers["X-Repo-Commit"];
-        // What was said of a file that is not sent.
+        // Discard the headers set for the file that is not being sent.
         context.Response.Clear();
         if (commit.Count > 0) headers["X-Repo-Commit"] = commit;
         context.Response.StatusCode = refusal.Status;
@@ -46,6 +45,6 @@ internal static class HubReply
         });
     }
 
-    /// <summary>A header takes no other letters.</summary>
+    /// <summary>Replaces the characters that are not allowed in a header.</summary>
     private static string OneLine(string text) => string.Concat(text.Select(c => c is >= ' ' and <= '~' ? c : '?'));
 }

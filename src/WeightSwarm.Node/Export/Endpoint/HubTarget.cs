@@ -1,11 +1,10 @@
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>What an address on a hub names.</summary>
-/// <param name="Verb">What is asked of the model: resolve, raw, revision, tree, refs, and others; empty: the model
-/// itself.</param>
-/// <param name="Model">ORG/MODEL, or the model's own name alone; empty where the address names none.</param>
-/// <param name="Revision">Empty where none is named.</param>
-/// <param name="Path">In the model, '/' between segments; may be empty.</param>
+/// <summary>A parsed Hugging Face URL.</summary>
+/// <param name="Verb">The operation, such as resolve, raw, revision, tree or refs; empty for the model itself.</param>
+/// <param name="Model">ORG/MODEL, or just MODEL; empty if the URL names none.</param>
+/// <param name="Revision">Empty if the URL names none.</param>
+/// <param name="Path">The '/'-separated path within the model; may be empty.</param>
 internal sealed record HubTarget(string Verb, string Model, string Revision, string Path)
 {
     private static readonly string[] _ofFiles = ["resolve", "raw"];
@@ -16,8 +15,8 @@ internal sealed record HubTarget(string Verb, string Model, string Revision, str
     public bool IsApi => !_ofFiles.Contains(Verb);
 
     /// <summary>
-    /// Reads the target of a request as it was sent: in a decoded path a revision such as refs/pr/1 could not be told
-    /// from folders. Null for what names no model.
+    /// Parses a raw request target; null if it names no model. After decoding, a revision such as refs/pr/1 would be
+    /// indistinguishable from folders.
     /// </summary>
     public static HubTarget? Of(string target)
     {
@@ -26,7 +25,7 @@ internal sealed record HubTarget(string Verb, string Model, string Revision, str
         return Read(parts, _ofFiles);
     }
 
-    /// <summary>The segments of a target, decoded, without its query.</summary>
+    /// <summary>Splits a target into decoded segments, ignoring its query.</summary>
     public static string[] SegmentsOf(string target)
     {
         var end = target.IndexOf('?', StringComparison.Ordinal);
@@ -36,7 +35,7 @@ internal sealed record HubTarget(string Verb, string Model, string Revision, str
     private static HubTarget? OfModel(string[] parts) =>
         parts is [_] or [_, _] && parts[0].Length > 0 ? new HubTarget("", string.Join('/', parts), "", "") : null;
 
-    // A model's name has one part or two, and the verb stands behind it.
+    // A model name has one or two segments, followed by the operation.
     private static HubTarget? Read(string[] parts, string[] verbs)
     {
         foreach (var at in new[] { 2, 1 })

@@ -2,10 +2,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace WeightSwarm.Node.Export.Endpoint;
 
-/// <summary>A request that gets no file; tools read the code, and people the message.</summary>
-/// <param name="status">Of HTTP.</param>
-/// <param name="code">The hub's own word for it, in the header X-Error-Code; empty: it has none.</param>
-/// <param name="message">Names the thing, the value and the remedy.</param>
+/// <summary>
+/// An HTTP error response. <c>code</c> is Hugging Face's X-Error-Code value for clients, or empty if there is none.
+/// <c>message</c> is for people, and includes a remedy.
+/// </summary>
 internal sealed class LoadRefusal(int status, string code, string message) : Exception(message)
 {
     public int Status => status;
@@ -13,7 +13,7 @@ internal sealed class LoadRefusal(int status, string code, string message) : Exc
 
     public static LoadRefusal NoModel(string name) => new(
         StatusCodes.Status404NotFound, "RepoNotFound",
-        $"no model '{name}' is catalogued in this node's network; `weightswarm ls` lists what is");
+        $"no model '{name}' is catalogued in this node's network; `weightswarm ls` lists the available models");
 
     public static LoadRefusal NoRevision(string name, string revision) => new(
         StatusCodes.Status404NotFound, "RevisionNotFound",
@@ -22,6 +22,6 @@ internal sealed class LoadRefusal(int status, string code, string message) : Exc
     public static LoadRefusal NoFile(string path, string revision) => new(
         StatusCodes.Status404NotFound, "EntryNotFound", $"{path} does not exist on \"{revision}\"");
 
-    /// <summary>Tools ask again after a while, or take what they have.</summary>
+    /// <summary>Creates a 503 error, after which clients retry or use their cached files.</summary>
     public static LoadRefusal NotNow(string message) => new(StatusCodes.Status503ServiceUnavailable, "", message);
 }

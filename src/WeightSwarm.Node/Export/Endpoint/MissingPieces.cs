@@ -13,8 +13,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Has custody fetch what a reader waits for. It comes like everything else that this node holds: whole slices, into a
-/// donation and never beyond it, and goes as any copy does that the network can spare.
+/// Fetches the data that a client is waiting for. It is stored like any other replica: as complete slices, within a
+/// donation's quota, and released when the network can spare it.
 /// </summary>
 internal sealed class MissingPieces(
     FetchQueue queue, CustodyTable custody, DonationLedger ledger, EngineHost host, SwarmInbox inbox,
@@ -24,9 +24,11 @@ internal sealed class MissingPieces(
 
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50), PieceWait = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Starts to fetch what is missing of a range; null when nothing is. The model counts as wanted until the
-    /// answer is disposed of.</summary>
-    /// <exception cref="LoadRefusal">Nobody has it now, it has no room here, or it may not be fetched.</exception>
+    /// <summary>
+    /// Starts fetching the missing slices of a range; returns null if there are none. The model counts as wanted until
+    /// the result is disposed.
+    /// </summary>
+    /// <exception cref="LoadRefusal">No source is online, there is no space, or fetching is not allowed.</exception>
     internal async Task<IDisposable?> AskAsync(ServedFile file, ByteRange range, HttpContext context)
     {
         var cancellation = context.RequestAborted;
@@ -41,32 +43,34 @@ internal sealed class MissingPieces(
         if (BrowserRequest.HasUnknownSource(context.Request))
             throw new LoadRefusal(
                 StatusCodes.Status403Forbidden, "",
-                $"{file.File.Path} is not complete on this node, and a browser cannot make it fetch the rest; use a "
-                    + "download tool such as curl");
+                $"{file.File.Path} is incomplete on this node, and a browser cannot make it fetch the rest; use a " +
+                $"download tool such as curl");
         await CheckSourcesAsync(file, missing, cancellation);
         CheckRoom(file, here, missing.Where(slice => here?[slice] is null or SliceState.Missing));
         foreach (var slice in missing) queue.Start(entry.ModelId, slice);
         return wants.Want(entry.ModelId);
     }
 
-    /// <summary>Checks that a piece may still be fetched and, optionally, that somebody has it now.</summary>
-    /// <exception cref="LoadRefusal">Nobody has it, or the owner has declined the model.</exception>
+    /// <summary>Checks that a piece may still be fetched and, optionally, that a source is online.</summary>
+    /// <exception cref="LoadRefusal">There is no source, or the owner has declined the model.</exception>
     internal Task CheckAsync(ServedFile file, int piece, bool needsSource, CancellationToken cancellation) =>
         CheckSourcesAsync(file, needsSource ? [file.Content.Entry.SliceOf(piece)] : [], cancellation);
 
-    /// <summary>Whether waiting is useless: the model is no longer shared, or an owner's file has changed.</summary>
+    /// <summary>
+    /// Whether waiting is pointless because the model is no longer shared or an owner's file has changed.
+    /// </summary>
     internal bool NeverComes(ServedFile file, int piece) =>
         custody.Models.TryGetValue(file.Content.Entry.ModelId, out var here)
         && (here != custody.FindShared(file.Content.Entry)
             || here.InPlace && here[here.Entry.SliceOf(piece)] != SliceState.Held);
 
-    /// <summary>Waits for a piece; false when it has not come in time.</summary>
+    /// <summary>Waits for a piece; returns false on timeout.</summary>
     internal async Task<bool> ArriveAsync(
         ServedFile file, int piece, TimeSpan patience, CancellationToken cancellation)
     {
         var model = file.Content.Entry.ModelId;
         var slice = file.Content.Entry.SliceOf(piece);
-        // What could not begin a moment ago, or was given up since, is begun now.
+        // Retry a fetch that could not start earlier or has since been cancelled.
         queue.Start(model, slice);
         await HurryAsync(file, piece, cancellation);
         using var timer = new PeriodicTimer(Look, clock.Time);
@@ -78,7 +82,7 @@ internal sealed class MissingPieces(
         return false;
     }
 
-    /// <summary>The next pieces come before all others. What has come is written to its file now.</summary>
+    /// <summary>Flushes received pieces to their files, and prioritises the next ones.</summary>
     private async Task HurryAsync(ServedFile file, int piece, CancellationToken cancellation)
     {
         var model = file.Content.Entry.ModelId;
@@ -87,14 +91,15 @@ internal sealed class MissingPieces(
         {
             await host.Engine.FlushAsync(key, cancellation);
             var end = Math.Min(piece + HurriedPieces, file.Layout.FirstPiece + file.Layout.Pieces);
-            // A deadline makes the engine fetch a piece, wanted or not: into a slice without room, or a shared file.
+            // A deadline makes the engine fetch even an unwanted piece, which could write to an unreserved slice or a
+            // shared file.
             for (var next = piece; next < end; next++)
                 if (here[here.Entry.SliceOf(next)] == SliceState.Fetching && !here.Pieces.Has(next))
                     await host.Engine.SetPieceDeadlineAsync(key, next, (next - piece + 1) * PieceWait, cancellation);
         }
         catch (TorrentEngineException)
         {
-            // It was taken out of the engine just now, or a file of it failed: custody sees to that.
+            // The model was just removed from the engine, or had a file error. The replica loop handles both.
         }
     }
 
@@ -112,7 +117,7 @@ internal sealed class MissingPieces(
                     + "lists the rules");
         if (slices.Exists(without.Contains) && !origins.IsUsable(entry))
             throw LoadRefusal.NotNow(
-                $"{file.File.Path} of {entry.Model} is not whole here, and no node that is present has the rest; see " +
+                $"{file.File.Path} of {entry.Model} is incomplete on this node, and no online node has the rest; see " +
                 $"`weightswarm why {ShellText.Word(entry.Model)}`");
     }
 
@@ -122,14 +127,14 @@ internal sealed class MissingPieces(
         var bytes = slices.Sum(entry.SliceBytes);
         if (bytes == 0) return;
         if (here is { InPlace: true })
-            throw NoRoom($"the files of {entry.Model} lie in a folder of its owner, which is never written to");
+            throw NoRoom($"the files of {entry.Model} are in a folder of this node's owner, which is never written to");
         var room = ledger.Look().Where(d => d.State == DonationState.Present && !d.Rests)
             .Where(d => here is null || d.Donation.Id == here.Donation)
             .Select(d => d.RoomBytes + custody.SpareBytesIn(d.Donation.Id)).DefaultIfEmpty(0).Max();
         if (room < bytes)
             throw NoRoom(
-                $"{ByteSize.Format(bytes)} of {file.File.Path} are missing here, and what this node donates has room " +
-                $"for {ByteSize.Format(room)}: donate more with `weightswarm donate SIZE`");
+                $"{ByteSize.Format(bytes)} of {file.File.Path} is missing on this node, and its donations have only " +
+                $"{ByteSize.Format(room)} of free space: donate more with `weightswarm donate SIZE`");
 
         LoadRefusal NoRoom(string why) => new(
             StatusCodes.Status507InsufficientStorage, "",

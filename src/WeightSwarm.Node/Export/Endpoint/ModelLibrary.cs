@@ -12,25 +12,25 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// What tools can load through this node: every catalogued model, held here or not. Keeps the lists of files of those
-/// that were asked for last. May be used from any thread.
+/// The models that tools can load through this node: every catalogued model, whether held here or not. Caches the file
+/// lists of the most recently requested ones. Thread-safe.
 /// </summary>
 internal sealed class ModelLibrary(
     SwarmInbox inbox, CustodyTable custody, ModelContents contents, CommitProofs proofs)
 {
     private const int MaxKept = 16;
 
-    // A proof only makes the names of small files the hub's own: nobody waits long for that.
+    // The commit proof only gives small files their Hugging Face ids, which is not worth a long wait.
     private static readonly TimeSpan ProofWait = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
     private readonly LinkedList<ServedRevision> _kept = new();
 
-    /// <summary>Every catalogued model.</summary>
+    /// <summary>Returns every catalogued model.</summary>
     internal Task<ImmutableArray<ModelView>> CatalogueAsync(CancellationToken cancellation) =>
         inbox.AskAsync(core => core?.View?.Models ?? [], cancellation);
 
-    /// <summary>The revisions of a model, the newest first; at least one.</summary>
+    /// <summary>Returns a model's revisions, newest first; never empty.</summary>
     /// <exception cref="LoadRefusal">There is no such model.</exception>
     internal async Task<IReadOnlyList<CataloguedRevision>> RevisionsAsync(string model, CancellationToken cancellation)
     {
@@ -38,8 +38,8 @@ internal sealed class ModelLibrary(
         return revisions.Count > 0 ? revisions : throw LoadRefusal.NoModel(model);
     }
 
-    /// <summary>A revision with its files.</summary>
-    /// <exception cref="LoadRefusal">There is none, or nobody who can be reached has its list of files.</exception>
+    /// <summary>Opens a revision and lists its files.</summary>
+    /// <exception cref="LoadRefusal">The revision does not exist, or no reachable node has its file list.</exception>
     internal async Task<ServedRevision> OpenAsync(string model, string revision, CancellationToken cancellation)
     {
         var named = CataloguedRevision.Find(await RevisionsAsync(model, cancellation), revision)
@@ -47,7 +47,7 @@ internal sealed class ModelLibrary(
         if (Kept(named) is { } kept) return kept;
         var files = new SortedDictionary<string, ServedFile>(StringComparer.Ordinal);
         var (isWhole, why) = (true, "");
-        // What is here comes first: of a file that several parts have, that one is served.
+        // Local entries come first, so they win when several entries have the same file.
         foreach (var entry in named.Entries.OrderByDescending(entry => custody.ContentOf(entry.ModelId) is not null))
         {
             var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), cancellation);
@@ -65,10 +65,10 @@ internal sealed class ModelLibrary(
         return served;
     }
 
-    /// <summary>The files of a catalogued model, in the order of its manifest.</summary>
-    /// <param name="content">The model.</param>
-    /// <param name="holders">Who may have its proof.</param>
-    /// <param name="cancellation">Ends the search for the proof.</param>
+    /// <summary>
+    /// Returns a catalogued model's files in manifest order, asking <paramref name="holders"/> for its commit proof if
+    /// necessary.
+    /// </summary>
     internal async Task<IEnumerable<ServedFile>> FilesOfAsync(
         ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
@@ -117,7 +117,7 @@ internal sealed class ModelLibrary(
     private static bool IsSame(ImmutableArray<Entry> left, ImmutableArray<Entry> right) =>
         left.Select(Mark).SequenceEqual(right.Select(Mark));
 
-    // A proof may be found later, and another network may slice the model differently.
+    // A commit proof may be added later, and another network may slice the model differently.
     private static (Hash256 Model, Hash256? Proof, int PiecesPerSlice) Mark(Entry entry) =>
         (entry.ModelId, entry.ProofHash, entry.PiecesPerSlice);
 }

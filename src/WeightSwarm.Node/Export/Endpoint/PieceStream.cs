@@ -9,8 +9,8 @@ using WeightSwarm.Node.Storage.Scrub;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Sends the bytes of a file: what is held from the disk, and the rest as it comes from other nodes. Each piece is
-/// verified in memory before any of it is sent; a damaged one is repaired from peers, or the response fails.
+/// Streams a file: held data from disk, and the rest as it arrives from peers. Each piece is verified in memory before
+/// any of it is sent; a corrupt one is repaired from peers, or the response fails.
 /// </summary>
 internal sealed partial class PieceStream(
     CustodyTable custody, MissingPieces missing, IHeldModels held, Func<IScrubReader> readers, Clock clock,
@@ -18,14 +18,14 @@ internal sealed partial class PieceStream(
 {
     private const int BlockBytes = 1 << 20, MaxMismatches = 2;
 
-    // Tools give up after 10 s without a byte. So the last of what is here is kept back while more is awaited, and
-    // goes out byte by byte.
+    // Clients time out after 10 s without data, so the last available bytes are held back and trickled out one at a
+    // time while waiting for more.
     private const int ReserveBytes = 64 << 10;
     private const long PatienceMs = 15 * 60_000, FirstByteMs = 25_000;
     private static readonly TimeSpan DripEvery = TimeSpan.FromSeconds(3);
 
-    /// <summary>Sends a range of a file; returns when its last byte is on its way.</summary>
-    /// <exception cref="LoadRefusal">Something of it is missing or damaged, and cannot come now.</exception>
+    /// <summary>Sends a range of a file. Completes when the last byte has been written.</summary>
+    /// <exception cref="LoadRefusal">Data is missing or corrupt, and cannot be fetched now.</exception>
     internal async Task SendAsync(ServedFile file, ByteRange range, HttpContext context)
     {
         var cancellation = context.RequestAborted;
@@ -41,28 +41,30 @@ internal sealed partial class PieceStream(
             if (offset < most) offset = await CopyAsync(file, source, offset, most, context);
             if (offset > before) lastCame = clock.Now;
             if (offset > before || offset == end) continue;
-            // Of what is here, the engine may not have written all to the file yet.
+            // The engine may not have written all received pieces to the file yet.
             var awaited = file.PieceAt(offset < most ? offset : Math.Min(ready, end - 1));
             if (offset < most && custody.FindShared(file.Content.Entry) is { } here
                 && here[here.Entry.SliceOf(awaited)] == SliceState.Held)
             {
                 (damaged, mismatches) = (awaited, awaited == damaged ? mismatches + 1 : 1);
-                if (mismatches > MaxMismatches) throw GiveUp(file, offset, "fails verification again and again");
+                if (mismatches > MaxMismatches) throw GiveUp(file, offset, "repeatedly fails verification");
                 await ReportDamageAsync(here, awaited, cancellation);
                 continue;
             }
             if (missing.NeverComes(file, awaited)) throw GiveUp(file, offset, "is damaged, changed or not shared");
-            if (clock.Now.Since(lastCame) > PatienceMs) throw GiveUp(file, offset, "is not arriving");
-            // A holder may come back while the client waits, but nobody should wait for a repair without a source.
+            if (clock.Now.Since(lastCame) > PatienceMs) throw GiveUp(file, offset, "has stalled");
+            // A holder may return while the client waits, but a repair without a source is not worth waiting for.
             await missing.CheckAsync(file, awaited, !context.Response.HasStarted || awaited == damaged, cancellation);
             if (!context.Response.HasStarted && clock.Now.Since(lastCame) > FirstByteMs)
-                throw LoadRefusal.NotNow($"{file.File.Path} is being fetched, and nothing of it has come yet");
+                throw LoadRefusal.NotNow($"{file.File.Path} is being fetched, but no data has arrived yet");
             var isHere = await missing.ArriveAsync(file, awaited, DripEvery, cancellation);
             if (!isHere && offset < ready) offset = await CopyAsync(file, source, offset, offset + 1, context);
         }
     }
 
-    /// <summary>The first byte from there on that is not here yet, or the end.</summary>
+    /// <summary>
+    /// Returns the offset of the first unavailable byte from <paramref name="offset"/> on, or the end.
+    /// </summary>
     private long ReadyUntil(ServedFile file, long offset, long end)
     {
         if (custody.FindShared(file.Content.Entry) is not { } here) return offset;
@@ -99,7 +101,7 @@ internal sealed partial class PieceStream(
         return offset;
     }
 
-    /// <summary>Reads a piece again as the scrub does. If it is bad, its slice is withdrawn and repaired.</summary>
+    /// <summary>Re-reads a piece as the scrub does. If it is bad, its slice is withdrawn and repaired.</summary>
     private async Task ReportDamageAsync(ModelCustody here, int piece, CancellationToken cancellation)
     {
         var model = here.OnDisk();

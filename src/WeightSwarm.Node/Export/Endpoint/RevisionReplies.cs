@@ -5,14 +5,14 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// What a hub's API says of a model and its files. Nothing in it names a way around the plain addresses of files, such
-/// as chunked storage: tools would take it.
+/// Writes Hugging Face API responses about a model and its files. They never mention alternatives to the plain file
+/// URLs, such as chunked storage, because clients would use them.
 /// </summary>
 internal static class RevisionReplies
 {
     private const string NoFolderId = "0000000000000000000000000000000000000000";
 
-    /// <summary>The model; its files with sizes and ids only where somebody asks for them.</summary>
+    /// <summary>Writes the model info, with file sizes and ids only if requested.</summary>
     public static void WriteInfo(Utf8JsonWriter json, ServedRevision revision, bool withBlobs)
     {
         json.WriteStartObject();
@@ -34,7 +34,7 @@ internal static class RevisionReplies
         json.WriteEndObject();
     }
 
-    /// <summary>Models without their files.</summary>
+    /// <summary>Writes a list of models without their files.</summary>
     public static void WriteList(Utf8JsonWriter json, IEnumerable<CataloguedRevision> models)
     {
         json.WriteStartArray();
@@ -47,7 +47,7 @@ internal static class RevisionReplies
         json.WriteEndArray();
     }
 
-    /// <summary>The branches: the newest revision is the main one.</summary>
+    /// <summary>Writes the branches, with the newest revision as main.</summary>
     public static void WriteRefs(Utf8JsonWriter json, IReadOnlyList<CataloguedRevision> revisions)
     {
         json.WriteStartObject();
@@ -70,7 +70,7 @@ internal static class RevisionReplies
         json.WriteEndObject();
     }
 
-    /// <summary>One commit: the history of a model is not kept.</summary>
+    /// <summary>Writes a single commit, since a model's history is not kept.</summary>
     public static void WriteCommits(Utf8JsonWriter json, CataloguedRevision revision)
     {
         json.WriteStartArray();
@@ -86,12 +86,10 @@ internal static class RevisionReplies
         json.WriteEndArray();
     }
 
-    /// <summary>What lies in a folder, on one page: not every tool asks for a second.</summary>
-    /// <param name="json">Where to.</param>
-    /// <param name="revision">The model.</param>
-    /// <param name="folder">Empty: all of it.</param>
-    /// <param name="recursive">With what lies in its folders.</param>
-    /// <param name="expand">With the last commit of each.</param>
+    /// <summary>
+    /// Writes a folder's entries (the root if <paramref name="folder"/> is empty) as one page, because not all clients
+    /// paginate. <paramref name="expand"/> adds each file's last commit.
+    /// </summary>
     /// <exception cref="LoadRefusal">There is no such folder.</exception>
     public static void WriteTree(
         Utf8JsonWriter json, ServedRevision revision, string folder, bool recursive, bool expand)
@@ -114,7 +112,7 @@ internal static class RevisionReplies
         json.WriteEndArray();
     }
 
-    /// <summary>Those of some paths that there are.</summary>
+    /// <summary>Writes the entries for those of the given paths that exist.</summary>
     public static void WritePaths(
         Utf8JsonWriter json, ServedRevision revision, IEnumerable<string> paths, bool expand)
     {
@@ -163,7 +161,7 @@ internal static class RevisionReplies
         json.WriteEndObject();
     }
 
-    // Which id the repository gave it nobody asks.
+    // Clients do not use a folder's real object id.
     private static void WriteFolder(Utf8JsonWriter json, string path)
     {
         json.WriteStartObject();
@@ -194,6 +192,6 @@ internal static class RevisionReplies
         .FromUnixTimeMilliseconds(revision.AddedMs)
         .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    // Hubs write the identifiers in small letters.
+    // Hugging Face uses lower-case licence identifiers.
     private static string LicenceOf(Entry entry) => entry.Licence.ToLowerInvariant();
 }

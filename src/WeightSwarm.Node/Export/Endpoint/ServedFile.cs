@@ -6,30 +6,31 @@ using WeightSwarm.Node.Networking.Manifests;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>One file of a revision.</summary>
-/// <param name="Content">The model that it belongs to.</param>
-/// <param name="Index">Its place in the manifest and in the .torrent.</param>
-/// <param name="GitId">The id under which the repository has it, or its pointer.</param>
-/// <param name="IsPointer">The repository keeps a text with its SHA-256 and size, and the file beside it.</param>
+/// <param name="Content">The model that contains it.</param>
+/// <param name="Index">Its index in the manifest and the .torrent.</param>
+/// <param name="GitId">The Git object id of the file, or of its LFS pointer.</param>
+/// <param name="IsPointer">Whether the repository stores it in LFS, with a pointer that has its SHA-256 and
+/// size.</param>
 internal sealed record ServedFile(ModelContent Content, int Index, string GitId, bool IsPointer)
 {
-    // Below it, whoever asks for the text of a file wants to read it.
+    // Up to this size, a raw request returns the file itself rather than its pointer.
     private const long MaxText = 1 << 20;
 
     public ManifestFile File => Content.Manifest.Files[Index];
 
-    /// <summary>Where its pieces are.</summary>
+    /// <summary>The file's piece range.</summary>
     public MetainfoFile Layout => Content.Metainfo.Files[Index];
 
-    /// <summary>What tools keep it under: the same as the hub's, wherever the commit's proof is known.</summary>
+    /// <summary>The ETag that clients cache it under. Matches Hugging Face's if the commit proof is known.</summary>
     public string Tag => IsPointer ? File.Sha256.ToString() : GitId;
 
-    /// <summary>The text that a repository has in its place.</summary>
+    /// <summary>The LFS pointer that stands in for it in the repository.</summary>
     public byte[] Pointer => GitObject.PointerTo(File.Sha256, File.Bytes);
 
-    /// <summary>Whether <c>raw</c> answers the pointer.</summary>
+    /// <summary>Whether <c>raw</c> returns the pointer.</summary>
     public bool IsRawPointer => IsPointer && File.Bytes > MaxText;
 
-    /// <summary>A file of which no proof says how its repository keeps it.</summary>
+    /// <summary>Creates a file for which no commit proof shows how the repository stores it.</summary>
     public static ServedFile Unproven(ModelContent content, int index)
     {
         var file = content.Manifest.Files[index];
@@ -37,9 +38,9 @@ internal sealed record ServedFile(ModelContent Content, int Index, string GitId,
         return new ServedFile(content, index, GitObject.IdOf("blob", pointer), IsPointer: true);
     }
 
-    /// <summary>The piece that a byte lies in.</summary>
+    /// <summary>Returns the piece that contains a byte offset.</summary>
     public int PieceAt(long offset) => Layout.FirstPiece + (int)(offset / Content.Metainfo.PieceLength);
 
-    /// <summary>Where a piece begins in the file.</summary>
+    /// <summary>Returns a piece's offset in the file.</summary>
     public long StartOf(int piece) => (piece - Layout.FirstPiece) * Content.Metainfo.PieceLength;
 }

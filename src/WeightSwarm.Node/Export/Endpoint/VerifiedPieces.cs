@@ -5,11 +5,10 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Export.Endpoint;
 
 /// <summary>
-/// Reads the pieces of one file for one client and verifies each in memory. The next ones are read and hashed while the
-/// current one is sent, so it holds up to four pieces, and two if they are 16 MiB or more.
+/// Reads one file's pieces, up to <paramref name="lastPiece"/>, for one client and verifies each in memory. The next
+/// ones are read and hashed while the current one is sent, so it holds up to four pieces, or two if they are 16 MiB or
+/// more.
 /// </summary>
-/// <param name="file">The file.</param>
-/// <param name="lastPiece">The last piece that the client wants.</param>
 internal sealed class VerifiedPieces(ServedFile file, int lastPiece) : IDisposable
 {
     private const long AheadBytes = 16 << 20;
@@ -18,7 +17,7 @@ internal sealed class VerifiedPieces(ServedFile file, int lastPiece) : IDisposab
     private readonly Queue<(int Piece, Task<byte[]?> Bytes)> _ahead = new();
     private (int Piece, byte[] Bytes)? _current;
 
-    /// <summary>The bytes of a piece, valid until the next call; empty if it is damaged or not on disk.</summary>
+    /// <summary>Returns a piece's bytes, valid until the next call; empty if it is corrupt or not on disk.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> GetAsync(ModelCustody here, int piece)
     {
         if (_current?.Piece != piece)
@@ -28,7 +27,7 @@ internal sealed class VerifiedPieces(ServedFile file, int lastPiece) : IDisposab
             Fill(here, piece);
             if (await _ahead.Dequeue().Bytes is not { } bytes)
             {
-                // What was read ahead may be repaired by the time it is wanted.
+                // Pieces that were read ahead may have been repaired by the time they are needed.
                 _ahead.Clear();
                 return default;
             }

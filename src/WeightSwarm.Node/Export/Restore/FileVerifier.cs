@@ -8,42 +8,37 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>What a file turned out to be.</summary>
+/// <summary>The outcome of verifying a file.</summary>
 internal enum VerifyOutcome
 {
-    /// <summary>Its SHA-256 is the manifest's.</summary>
+    /// <summary>The SHA-256 matches the manifest.</summary>
     Intact,
-    /// <summary>Its size is right and its SHA-256 is not.</summary>
+    /// <summary>The size matches but the SHA-256 does not.</summary>
     Corrupt,
-    /// <summary>It is not there.</summary>
+    /// <summary>The file does not exist.</summary>
     Missing,
-    /// <summary>It is there and cannot be read.</summary>
+    /// <summary>The file exists but cannot be read.</summary>
     Unreadable,
-    /// <summary>It has another size.</summary>
+    /// <summary>The size differs from the manifest.</summary>
     WrongSize,
 }
 
-/// <summary>What a file turned out to be, and why.</summary>
-/// <param name="File">The manifest's file.</param>
-/// <param name="Outcome">What it is.</param>
-/// <param name="Detail">In words, naming the path; empty for an intact file.</param>
+/// <summary>
+/// The result of verifying a file. <c>Detail</c> describes the problem and names the path; it is empty for an intact
+/// file.
+/// </summary>
 internal sealed record FileVerdict(ManifestFile File, VerifyOutcome Outcome, string Detail);
 
-/// <summary>
-/// Compares the files of a folder with those of a manifest, byte by byte through their SHA-256. Changes nothing.
-/// </summary>
+/// <summary>Verifies a folder's files against the SHA-256 hashes in a manifest. Modifies nothing.</summary>
 internal static class FileVerifier
 {
     private const int BlockBytes = 1 << 20;
 
-    /// <summary>
-    /// Verifies files of a manifest, several at once; the verdicts are in their order.
-    /// </summary>
-    /// <param name="folder">Where the relative paths start.</param>
-    /// <param name="files">What should be there.</param>
-    /// <param name="progress">Called by one thread at a time, bytes never fewer than before.</param>
-    /// <param name="cancellation">Ends the work within one megabyte.</param>
-    /// <exception cref="OperationCanceledException">It was cancelled.</exception>
+    /// <summary>Verifies files in parallel, and returns the verdicts in the same order.</summary>
+    /// <param name="folder">The folder that the paths are relative to.</param>
+    /// <param name="files">The expected files.</param>
+    /// <param name="progress">Called by one thread at a time, with a byte count that never decreases.</param>
+    /// <param name="cancellation">Checked after every megabyte.</param>
     public static async Task<ImmutableArray<FileVerdict>> VerifyAsync(
         string folder, ImmutableArray<ManifestFile> files, IProgress<WeightProgress>? progress = null,
         CancellationToken cancellation = default)
@@ -55,7 +50,7 @@ internal static class FileVerifier
             MaxDegreeOfParallelism = Environment.ProcessorCount,
             CancellationToken = cancellation,
         };
-        // The bodies block on the disk for as long as a file lasts; so the caller's thread is not one of them.
+        // Each iteration blocks while it reads an entire file, so keep them off the caller's thread.
         await Task.Run(() => Parallel.For(0, verdicts.Length, options, i =>
         {
             verdicts[i] = Verify(folder, files[i], meter, cancellation);

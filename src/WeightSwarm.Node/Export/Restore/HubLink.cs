@@ -3,16 +3,15 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// A snapshot in a hub's cache consists of links to the folder <c>blobs</c> of the same repository. Where a blob is
-/// gone, its link still says where it belongs.
+/// Resolves links in a Hugging Face cache, where a snapshot consists of symbolic links into its repository's
+/// <c>blobs</c> folder. A dangling link still shows where its blob belongs.
 /// </summary>
 internal static class HubLink
 {
     /// <summary>
-    /// Where the bytes of a file belong: the missing blob that a link in a snapshot leads to, else the path itself. Any
-    /// other link to nowhere stays in the way: what lies behind it is not the restore's to write.
+    /// Returns where to write the file at an absolute path: the missing blob that a snapshot link points to, otherwise
+    /// the path itself. Other dangling links are not followed, because a restore must not write to their targets.
     /// </summary>
-    /// <param name="path">Absolute.</param>
     public static string PlaceOf(string path)
     {
         if (LinuxFiles.Stat(path, followLinks: false, out _) is not { Kind: FileKind.Link }) return path;

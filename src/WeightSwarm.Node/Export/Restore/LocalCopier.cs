@@ -16,7 +16,8 @@ internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
     private const int MaxNamed = 5;
 
     /// <summary>Copies the selected files into the staging folder.</summary>
-    /// <exception cref="ControlException">Some files are incomplete on this node; nothing stays staged.</exception>
+    /// <exception cref="ControlException">Some files are incomplete on this node. A staging folder that was empty is
+    /// removed.</exception>
     public void Copy(
         RestoreSelection selection, RestoreStaging staging, Action<RestoreProgress> report,
         CancellationToken cancellation)
@@ -24,7 +25,7 @@ internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
         var metainfo = selection.Content.Metainfo;
         var sources = FindSources(selection.Content).ToList();
         var (buffer, done, total) = (new byte[metainfo.PieceLength], 0L, selection.Bytes);
-        // A staging folder that an earlier fetch filled may have pieces that this node does not.
+        // A staging folder from an earlier fetch may have pieces that this node lacks.
         var (root, wasEmpty) = (Path.Combine(staging.Files, metainfo.Name), staging.BlockBytes() == 0);
         var staged = new PieceFolder(root, DiskFiles.Whole(metainfo));
         var incomplete = selection.Indexes.Select(i => metainfo.Files[i]).Where(file => !TryCopy(file)).ToList();
@@ -73,7 +74,7 @@ internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
             ControlExit.Incomplete, "incomplete",
             $"{entry.Model} is not in the catalogue, so only this node's files are used, and these are incomplete, "
             + $"damaged or unreadable: {names}. " + (away is not null
-                ? $"The donation {away.Donation.Path} is away: reconnect its disk and try again"
+                ? $"The donation {away.Donation.Path} is unavailable: reconnect its disk and try again"
                 : "Restore the other files with --files, or combine the disks of several holders with --from"));
     }
 }

@@ -18,41 +18,40 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>How far a restore has come.</summary>
+/// <summary>Progress of a restore.</summary>
 /// <param name="Phase">locating, comparing, checking, fetching, verifying or publishing.</param>
-/// <param name="Bytes">Done in this phase.</param>
-/// <param name="TotalBytes">Of this phase.</param>
-/// <param name="Sources">Peers that it fetches from.</param>
-/// <param name="BytesPerSecond">Rate down.</param>
-/// <param name="File">The file at hand; may be empty.</param>
+/// <param name="Bytes">Bytes done in this phase.</param>
+/// <param name="TotalBytes">Total bytes in this phase.</param>
+/// <param name="Sources">The number of peers that it is fetching from.</param>
+/// <param name="BytesPerSecond">The download rate.</param>
+/// <param name="File">The current file; may be empty.</param>
 public sealed record RestoreProgress(
     string Phase, long Bytes, long TotalBytes, int Sources, long BytesPerSecond, string File);
 
-/// <summary>What to give back, and where.</summary>
-/// <param name="Entry">Which model.</param>
-/// <param name="Folder">Absolute.</param>
-/// <param name="Files">Which files; empty: all.</param>
-/// <param name="SwarmOnly">Not from the model's origin, even where too few hold it.</param>
+/// <summary>
+/// A request to restore a model into an absolute folder. Empty <c>Files</c> selects all files. <c>SwarmOnly</c> forbids
+/// using the model's origin, even if the model has too few holders.
+/// </summary>
 internal sealed record RestoreOrder(
     Entry Entry, string Folder, ImmutableArray<FileGlob> Files, bool SwarmOnly = false);
 
-/// <summary>What a restore gave back.</summary>
-/// <param name="Files">Files that stand in the folder, verified.</param>
-/// <param name="Bytes">Their sum.</param>
-/// <param name="FetchedBytes">Payload received in this run, waste included.</param>
-/// <param name="Kept">How many of the files were there before, intact.</param>
-/// <param name="Made">Relative paths of the others, which this run put there.</param>
+/// <summary>The result of a restore.</summary>
+/// <param name="Files">The number of verified files in the folder.</param>
+/// <param name="Bytes">Their total size.</param>
+/// <param name="FetchedBytes">Payload received in this run, including discarded data.</param>
+/// <param name="Kept">The number of files that were already present and intact.</param>
+/// <param name="Made">Relative paths of the files that this run created.</param>
 internal sealed record RestoreOutcome(int Files, long Bytes, long FetchedBytes, int Kept, ImmutableArray<string> Made)
 {
-    /// <summary>Whether the files are those of the model's commit; null where nobody kept a proof of it.</summary>
+    /// <summary>Whether the files match the model's commit; null if no commit proof was kept.</summary>
     public ProofFinding? Proof { get; init; }
 }
 
 /// <summary>
-/// Gives a model back. An engine of its own fetches into a staging folder inside the target, from this node and every
-/// other holder alike, so that custody is never touched; then every file is read again and compared with its SHA-256,
-/// and only then do the files get their own names. The staging folder stays after a failure: the next try goes on from
-/// there. Files that are in the target already, intact, are kept.
+/// Restores a model. A separate engine fetches into a staging folder inside the target, treating this node like any
+/// other holder, so local replicas are never touched. Every file is then re-read and checked against its SHA-256 before
+/// it is moved to its final name. The staging folder is kept after a failure so that the next attempt resumes. Intact
+/// files already in the target are kept.
 /// </summary>
 internal sealed class ModelRestorer(
     SwarmInbox inbox, ModelContents contents, EngineHost engine, IEngineFactory engines, Bandwidth bandwidth,
@@ -62,8 +61,9 @@ internal sealed class ModelRestorer(
 {
     private static readonly TimeSpan Again = TimeSpan.FromSeconds(1);
 
-    /// <summary>Restores into the folder; answers when every file stands there, verified.</summary>
-    /// <exception cref="ControlException">Something is in the way, missing, wrong, or there is no space.</exception>
+    /// <summary>Restores a model, and completes when every file is in place and verified.</summary>
+    /// <exception cref="ControlException">A file is in the way, data is missing or corrupt, or there is no
+    /// space.</exception>
     public async Task<RestoreOutcome> RestoreAsync(
         RestoreOrder order, Action<RestoreProgress> report, CancellationToken cancellation)
     {
@@ -76,12 +76,13 @@ internal sealed class ModelRestorer(
         {
             throw new ControlException(
                 ControlExit.Incomplete, "stopping",
-                $"the daemon stops; once it runs again, the same command goes on with {order.Entry.Model}");
+                $"the daemon is stopping; once it is running again, run the same command to resume " +
+                $"{order.Entry.Model}");
         }
     }
 
-    /// <summary>Compares what is in the folder with the model, and changes nothing.</summary>
-    /// <exception cref="ControlException">The model's manifest cannot be had, or no file is named.</exception>
+    /// <summary>Compares the folder with the model, without modifying anything.</summary>
+    /// <exception cref="ControlException">The model's manifest is unavailable, or no file matches.</exception>
     public async Task<(ImmutableArray<FileVerdict> Files, ProofFinding? Proof)> VerifyAsync(
         RestoreOrder order, Action<RestoreProgress> report, CancellationToken cancellation)
     {
@@ -118,7 +119,7 @@ internal sealed class ModelRestorer(
         };
     }
 
-    /// <summary>Of files that have just been compared with their SHA-256; null where nobody kept a proof.</summary>
+    /// <summary>Checks already hashed files against the commit proof; returns null if none was kept.</summary>
     private async Task<ProofFinding?> ProveAsync(
         ModelContent content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
     {
@@ -130,7 +131,9 @@ internal sealed class ModelRestorer(
             isHashed: true, cancellation);
     }
 
-    /// <summary>A daemon that has just started has no session yet: its peers are given some time.</summary>
+    /// <summary>
+    /// Gets the model's metadata, retrying for a while because a freshly started daemon has no peer sessions yet.
+    /// </summary>
     private async Task<ModelContent> LocateAsync(
         Entry entry, Action<RestoreProgress> report, CancellationToken cancellation)
     {
@@ -159,14 +162,14 @@ internal sealed class ModelRestorer(
         if (free >= selection.Bytes - staging.BlockBytes()) return;
         throw new ControlException(
             ControlExit.NoSpace, "no-space",
-            $"{selection.Content.Entry.Model} takes {Core.Common.Values.ByteSize.Format(selection.Bytes)} there, " +
-            $"and {folder} has {Core.Common.Values.ByteSize.Format(free)} free; free some space or restore onto " +
-            $"another volume");
+            $"{selection.Content.Entry.Model} needs {Core.Common.Values.ByteSize.Format(selection.Bytes)}, but " +
+            $"{folder} has {Core.Common.Values.ByteSize.Format(free)} free; free some space or restore to another " +
+            $"volume");
     }
 
     /// <summary>
-    /// Once more with every staged byte hashed when a file is not what it must be: the record of an earlier run may say
-    /// more than a crash of the machine left on the disk.
+    /// Fetches and verifies the files. If verification fails, rehashes all staged data and retries once, because after
+    /// a system crash the saved progress may claim more than reached the disk.
     /// </summary>
     private async Task<long> FetchAndVerifyAsync(
         RestoreSelection selection, bool swarmOnly, RestoreStaging staging, Action<RestoreProgress> report,
@@ -179,8 +182,8 @@ internal sealed class ModelRestorer(
         if (await FirstFaultAsync(selection, staging, report, cancellation) is not { } bad) return fetched;
         throw new ControlException(
             ControlExit.VerificationFailed, "verification-failed",
-            $"{selection.Content.Entry.Model}: {bad.Detail}, although every piece has the hash that the .torrent " +
-            $"says; nothing was published, and what was fetched is in {staging.Folder}");
+            $"{selection.Content.Entry.Model}: {bad.Detail}, although every piece matches its hash in the .torrent; " +
+            $"nothing was published, and the downloaded data is in {staging.Folder}");
     }
 
     private async Task<long> FetchAsync(
@@ -212,7 +215,9 @@ internal sealed class ModelRestorer(
     private ITorrentEngine CreateEngine() =>
         engines.Create(EngineHost.OptionsFor(options, port: 0));
 
-    /// <summary>This daemon's own engine is one of the sources: what is held here comes over loopback.</summary>
+    /// <summary>
+    /// Lists the sources, including this daemon's own engine, which serves locally held data over loopback.
+    /// </summary>
     private async Task<RestoreSources> SourcesAsync(
         RestoreSelection selection, ITorrentEngine fetcher, CancellationToken cancellation)
     {
@@ -232,21 +237,21 @@ internal sealed class ModelRestorer(
     {
         var missing = await inbox.AskAsync(core => SourcePeers.SlicesWithoutSource(core, entry.ModelId), cancellation);
         var why = missing.IsEmpty
-            ? $"a node that has it is online for every part, but {WhyNot(fetch)}"
+            ? $"every part has an online holder, but {WhyNot(fetch)}"
             : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +
                 $"(see `weightswarm why {ShellText.Word(entry.Model)}`)";
         if (origins.Describe(entry) is { Length: > 0 } origin) why += $"; the origin {entry.Origin} is {origin}";
         return new ControlException(
             ControlExit.Incomplete, "incomplete",
-            $"{entry.Model} cannot be completed now: nothing came for {patience.TotalSeconds:0} s, and {why}. " +
-            $"What is here stays in {staging}; run the same command again to go on");
+            $"{entry.Model} cannot be completed now: no data arrived for {patience.TotalSeconds:0} s, and {why}. The " +
+            $"partial download is kept in {staging}; run the same command again to resume");
     }
 
     private static string WhyNot(RestoreFetch fetch) => fetch switch
     {
-        { GotWrongPiece: true } => "a copy is damaged: its owner can find and mend it with `weightswarm verify`",
-        { Peers: 0 } => "none answers at its BitTorrent port: see that it is open there",
-        _ => $"none delivers, of {fetch.Peers} connected; see the log of the holders",
+        { GotWrongPiece: true } => "a copy is damaged: its owner can find and repair it with `weightswarm verify`",
+        { Peers: 0 } => "none responds on its BitTorrent port: check that the port is open there",
+        _ => $"none is sending data ({fetch.Peers} connected); see the holders' logs",
     };
 
     private static async Task<FileVerdict?> FirstFaultAsync(
@@ -262,7 +267,7 @@ internal sealed class ModelRestorer(
     private static Relay Verifying(Action<RestoreProgress> report) =>
         new(p => report(new RestoreProgress("verifying", p.Bytes, p.TotalBytes, 0, 0, p.File)));
 
-    /// <summary>An empty file has no piece, so no peer ever sends it.</summary>
+    /// <summary>Creates the empty files, which have no pieces and so are never sent by a peer.</summary>
     private static void MakeEmptyFiles(ImmutableArray<ManifestFile> files, string root)
     {
         foreach (var file in files.Where(f => f.Bytes == 0))

@@ -9,8 +9,7 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// Proves that a model can be given back: restores it into a temporary folder, removes that, and records how it went.
-/// One at a time.
+/// Runs test restores, one at a time: restores a model into a temporary folder, deletes it, and records the result.
 /// </summary>
 internal sealed class RestoreDrill(
     ModelRestorer restorer, StateFolder state, DrillStore drills, IVolumes volumes, Clock clock)
@@ -18,38 +17,36 @@ internal sealed class RestoreDrill(
 {
     private readonly SemaphoreSlim _one = new(1, 1);
 
-    /// <summary>Any of these, drawn evenly from those that there is room for.</summary>
-    /// <param name="entries">What is catalogued.</param>
-    /// <param name="into">As for <see cref="RunAsync"/>.</param>
-    /// <exception cref="ControlException">There is none, or no room for any.</exception>
+    /// <summary>
+    /// Picks a model uniformly at random from those that fit. <paramref name="into"/> is as for <see cref="RunAsync"/>.
+    /// </summary>
+    /// <exception cref="ControlException">There are no models, or none fits.</exception>
     public Entry Draw(IReadOnlyList<Entry> entries, string into)
     {
         if (entries.Count == 0)
             throw new ControlException(
-                ControlExit.NotFound, "no-such-model", "nothing is catalogued here yet, so there is nothing to try");
+                ControlExit.NotFound, "no-such-model", "no models are catalogued yet, so there is nothing to test");
         var folder = into.Length > 0 ? into : state.FolderPath;
         var free = volumes.Of(folder)?.FreeBytes ?? long.MaxValue;
         var fitting = entries.Where(e => e.Bytes <= free).ToArray();
         if (fitting.Length == 0)
             throw new ControlException(
                 ControlExit.NoSpace, "no-space",
-                $"{folder} has {Core.Common.Values.ByteSize.Format(free)} free, and every model is larger; name a " +
-                $"folder on " +
-                "another volume with --into DIR");
+                $"{folder} has {Core.Common.Values.ByteSize.Format(free)} free, and every model is larger; choose a " +
+                $"folder on another volume with --into DIR");
         return fitting[Random.Shared.Next(fitting.Length)];
     }
 
-    /// <summary>Tries one model; a failure is recorded, and thrown.</summary>
-    /// <param name="entry">Which model.</param>
-    /// <param name="into">A folder to make the temporary one in; empty: the state folder.</param>
-    /// <param name="report">Progress of the restore.</param>
-    /// <param name="cancellation">Stops it; nothing is recorded then.</param>
-    /// <exception cref="ControlException">The model cannot be given back now.</exception>
+    /// <summary>
+    /// Test-restores a model in a temporary folder under <paramref name="into"/> (empty: the state folder). A failure
+    /// is recorded and rethrown; a cancelled run is not recorded.
+    /// </summary>
+    /// <exception cref="ControlException">The model cannot be restored now.</exception>
     public async Task<RestoreDrillRecord> RunAsync(
         Entry entry, string into, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         if (!_one.Wait(0, CancellationToken.None))
-            throw new ControlException(ControlExit.Refused, "busy", "another drill is running; wait for its end");
+            throw new ControlException(ControlExit.Refused, "busy", "another drill is running; wait for it to finish");
         try
         {
             RemoveLeftovers();
@@ -61,7 +58,7 @@ internal sealed class RestoreDrill(
         }
     }
 
-    /// <summary>Removes what a drill left behind whose daemon was killed.</summary>
+    /// <summary>Removes the files left by a drill whose daemon was killed.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         try
@@ -70,7 +67,7 @@ internal sealed class RestoreDrill(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // No reason not to start: the next drill meets the same, and says so.
+            // Do not fail startup: the next drill will hit the same error and report it.
         }
         return Task.CompletedTask;
     }
@@ -97,7 +94,7 @@ internal sealed class RestoreDrill(
         var started = clock.Now;
         try
         {
-            // What it tries is what is left once the origin is gone.
+            // The drill tests what would survive the loss of the origin.
             var order = new RestoreOrder(entry, folder, [], SwarmOnly: true);
             var outcome = await restorer.RestoreAsync(order, report, cancellation);
             return Record(entry, started, outcome.Bytes, ok: true, "ok");

@@ -6,14 +6,14 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>Where the pieces of a selection may be had now.</summary>
+/// <summary>The current sources for a selection's pieces.</summary>
 /// <param name="Peers">BitTorrent addresses.</param>
-/// <param name="TooFew">Some of its slices have so few present holders that the model's origin helps.</param>
+/// <param name="TooFew">Whether some slices have so few online holders that the origin should be used too.</param>
 internal sealed record RestoreSources(IReadOnlyList<IPEndPoint> Peers, bool TooFew);
 
 /// <summary>
-/// Fetches the pieces of a selection into a staging folder with an engine of its own, until all of them are there, the
-/// disk fails, or nothing has come for too long. Remembers on the way which pieces are verified.
+/// Fetches a selection's pieces into a staging folder with a separate engine, until it completes, the disk fails or it
+/// stalls. Periodically saves which pieces are verified.
 /// </summary>
 internal sealed class RestoreFetch(
     ITorrentEngine engine, RestoreSelection selection, RestoreStaging staging, Clock clock,
@@ -31,25 +31,25 @@ internal sealed class RestoreFetch(
 
     private enum RoundEnd { Done, Stalled, LiftBans }
 
-    /// <summary>The model's origin in this engine; null: it is not to be used.</summary>
+    /// <summary>The model's origin in this engine; null if it must not be used.</summary>
     public OriginLink? Origin { get; init; }
 
-    /// <summary>The network is private.</summary>
+    /// <summary>Whether the network is private.</summary>
     public bool IsPrivate { get; init; }
 
-    /// <summary>Payload received, waste included.</summary>
+    /// <summary>Payload received, including discarded data.</summary>
     public long FetchedBytes { get; private set; }
 
-    /// <summary>Peers that it was connected to when it looked last.</summary>
+    /// <summary>The number of connected peers at the last poll.</summary>
     public int Peers { get; private set; }
 
-    /// <summary>A source has lately sent a piece whose hash is wrong.</summary>
+    /// <summary>Whether a source recently sent a piece that failed its hash check.</summary>
     public bool GotWrongPiece => _bans.MayHaveBans;
 
-    /// <summary>Returns true when every wanted piece is in its file, false when nothing came for so long.</summary>
-    /// <param name="sources">Where pieces may be had now.</param>
-    /// <param name="patience">How long nothing may come.</param>
-    /// <param name="cancellation">Stops it; what is verified is remembered.</param>
+    /// <summary>
+    /// Returns true when every wanted piece is written, or false if no data arrives within <paramref name="patience"/>.
+    /// Verified pieces are saved on cancellation.
+    /// </summary>
     /// <exception cref="ControlException">The disk is full or faulty.</exception>
     public async Task<bool> RunAsync(
         Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan patience,
@@ -66,7 +66,7 @@ internal sealed class RestoreFetch(
         return end == RoundEnd.Done;
     }
 
-    /// <summary>From adding the torrent to the engine to removing it.</summary>
+    /// <summary>Runs one round, from adding the torrent to the engine until removing it.</summary>
     private async Task<RoundEnd> RoundAsync(
         Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan patience, CancellationToken cancellation)
     {
@@ -100,7 +100,7 @@ internal sealed class RestoreFetch(
         do
         {
             var status = await engine.GetStatusAsync(_key, cancellation)
-                ?? throw new TorrentEngineException("the restore's torrent is gone from its engine");
+                ?? throw new TorrentEngineException("the restore's torrent is no longer in its engine");
             (FetchedBytes, Peers) = (earlier + status.TotalDownloadedBytes, status.Peers);
             _isChecked = status.State is not TorrentState.Checking;
             report(new RestoreProgress(
@@ -111,7 +111,7 @@ internal sealed class RestoreFetch(
             if (status.State is TorrentState.Finished or TorrentState.Seeding) return RoundEnd.Done;
             if (_bans.ShouldLift(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
                 return RoundEnd.LiftBans;
-            // While the folder is hashed nothing comes, however long that takes.
+            // No data arrives while the folder is being hashed, however long that takes.
             if (_isChecked && stall.After(status.TotalDownloadedBytes)) return RoundEnd.Stalled;
             await ConnectAsync(sources, cancellation);
             await SaveInTimeAsync(cancellation);
@@ -131,7 +131,9 @@ internal sealed class RestoreFetch(
             await Origin.TendAsync(_key, selection.Content, _isChecked && now.TooFew, cancellation);
     }
 
-    /// <summary>Soon at first, then every twenty seconds: so much is fetched again at most after a kill.</summary>
+    /// <summary>
+    /// Saves progress at intervals that grow to 20 seconds, which bounds what is fetched again after a kill.
+    /// </summary>
     private async Task SaveInTimeAsync(CancellationToken cancellation)
     {
         if (!_isChecked || clock.Now.MonotonicMs < _saveAtMs) return;
@@ -141,7 +143,7 @@ internal sealed class RestoreFetch(
         }
         catch (TorrentEngineException)
         {
-            // A file failed meanwhile. The last record still holds, and the engine's state says the same and more.
+            // A file error occurred. The last saved progress is still valid, and the engine's status reports the error.
             return;
         }
         _saveGapMs = Math.Min(SaveEveryMs, _saveGapMs * 2);
@@ -150,7 +152,7 @@ internal sealed class RestoreFetch(
 
     private async Task SaveAsync(CancellationToken cancellation)
     {
-        // First which pieces are verified, then all blocks to their files: so the record never says too much.
+        // Get the verified pieces before flushing, so that the saved progress never claims unwritten data.
         var verified = await engine.GetPiecesAsync(_key, cancellation);
         await engine.FlushAsync(_key, cancellation);
         if (verified is not null) staging.SaveVerified(verified);
@@ -166,7 +168,8 @@ internal sealed class RestoreFetch(
         }
         catch (Exception e) when (e is IOException or TorrentEngineException or OperationCanceledException)
         {
-            // A full or faulty disk: the last record still holds, and the cause is told by whoever met it first.
+            // The disk is full or faulty. The last saved progress is still valid, and the first failure reports the
+            // cause.
         }
     }
 
@@ -181,7 +184,7 @@ internal sealed class RestoreFetch(
     {
         try
         {
-            // The engine's state may be seen before the event that says which file it was, and whether it was full.
+            // The error state may be visible before the event that names the file and says whether the disk is full.
             var error = await _fileError.Task.WaitAsync(EventWait, clock.Time);
             return Fault(error.File, error.Message, error.NoSpace);
         }
@@ -194,17 +197,19 @@ internal sealed class RestoreFetch(
     private ControlException Fault(string file, string message, bool noSpace)
     {
         var (model, path) = (selection.Content.Entry.Model, file.Length > 0 ? file : "a file");
-        var what = $"{model}: {path} cannot be written: {message}";
+        var what = $"{model}: cannot write {path}: {message}";
         return noSpace
             ? new ControlException(
                 ControlExit.NoSpace, "no-space",
-                $"{what}; free some space and run the same command again: what is here stays in {staging.Folder}")
+                $"{what}; free some space and run the same command again: the partial download is kept in " +
+                $"{staging.Folder}")
             : new ControlException(
                 ControlExit.Failure, "disk",
-                $"{what}; see to the volume and run the same command again: what is here stays in {staging.Folder}");
+                $"{what}; check the volume and run the same command again: the partial download is kept in " +
+                $"{staging.Folder}");
     }
 
-    /// <summary>Notices that nothing has come for too long.</summary>
+    /// <summary>Detects that no data has arrived for too long.</summary>
     private sealed class Stall(Clock clock, TimeSpan patience)
     {
         private long _bytes = -1;

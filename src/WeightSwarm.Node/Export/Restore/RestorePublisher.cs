@@ -4,34 +4,32 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>How publishing ended.</summary>
+/// <summary>The outcome of publishing restored files.</summary>
 internal enum PublishOutcome
 {
-    /// <summary>Every file stands in the target folder under its own name, flushed to the disk.</summary>
+    /// <summary>Every file is in the target folder under its final name, and flushed to disk.</summary>
     Complete,
-    /// <summary>
-    /// Something with the name of a file, or a file in place of a folder, is there already. Nothing was changed.
-    /// </summary>
+    /// <summary>A file's name is already taken, or a file is in place of a folder. Nothing was changed.</summary>
     Collision,
-    /// <summary>A staged file is missing, has another size or is no regular file. Nothing was changed.</summary>
+    /// <summary>A staged file is missing, has the wrong size or is not a regular file. Nothing was changed.</summary>
     NotStaged,
-    /// <summary>Staging and target folder lie on different volumes. Nothing was changed.</summary>
+    /// <summary>The staging and target folders are on different volumes. Nothing was changed.</summary>
     OtherVolume,
-    /// <summary>The disk refused; what had been moved was moved back.</summary>
+    /// <summary>A disk operation failed; the moves were rolled back.</summary>
     Failed,
-    /// <summary>The volume is full; what had been moved was moved back.</summary>
+    /// <summary>The volume is full; the moves were rolled back.</summary>
     NoSpace,
 }
 
-/// <summary>How publishing ended, and why.</summary>
-/// <param name="Outcome">How it ended.</param>
-/// <param name="Reason">Names the path, what is wrong and the remedy; empty when complete.</param>
+/// <summary>
+/// The result of publishing. <c>Reason</c> gives the path, the problem and the remedy; it is empty on success.
+/// </summary>
 internal sealed record PublishResult(PublishOutcome Outcome, string Reason);
 
 /// <summary>
-/// Moves verified files from a staging folder into the folder that the user asked for. It never replaces anything: all
-/// names are looked at first, and every rename itself refuses to replace (renameat2(2) with RENAME_NOREPLACE). A
-/// link in a hub's cache whose blob is missing stays, and gets its blob.
+/// Moves verified files from a staging folder to the target folder, without ever replacing anything: all names are
+/// checked first, and each move uses renameat2(2) with RENAME_NOREPLACE. For a dangling link in a Hugging Face cache,
+/// the link is kept and its blob restored.
 /// </summary>
 internal sealed class RestorePublisher
 {
@@ -49,10 +47,10 @@ internal sealed class RestorePublisher
         _files = files;
     }
 
-    /// <summary>Publishes files of a manifest; empty files need not be staged.</summary>
-    /// <param name="stagingFolder">Has the files under their relative paths; the caller verified them.</param>
-    /// <param name="targetFolder">Is created if it is not there; on the volume of the staging folder.</param>
-    /// <param name="files">Which files.</param>
+    /// <summary>
+    /// Publishes a manifest's files, which the caller has verified in <paramref name="stagingFolder"/>. Empty files
+    /// need not be staged. <paramref name="targetFolder"/> is created if missing, and must be on the same volume.
+    /// </summary>
     public static PublishResult Publish(
         string stagingFolder, string targetFolder, ImmutableArray<ManifestFile> files) =>
         new RestorePublisher(Path.GetFullPath(stagingFolder), Path.GetFullPath(targetFolder), files).Run();
@@ -78,7 +76,7 @@ internal sealed class RestorePublisher
         {
             return TakeBack(new PublishResult(
                 DiskFaults.IsNoSpace(e) ? PublishOutcome.NoSpace : PublishOutcome.Failed,
-                $"'{_target}' cannot be written: {e.Message}"));
+                $"cannot write to '{_target}': {e.Message}"));
         }
     }
 
@@ -89,7 +87,7 @@ internal sealed class RestorePublisher
             var path = Path.Combine(_staging, file.Path);
             var stamp = LinuxFiles.Stat(path, followLinks: false, out var error);
             if (stamp is null && error == LinuxFiles.NotFound && file.Bytes == 0) continue;
-            if (stamp is null) return $"'{path}' is not there: {LinuxFiles.Describe(error)}; fetch it again";
+            if (stamp is null) return $"'{path}' is missing: {LinuxFiles.Describe(error)}; fetch it again";
             if (stamp.Value.Kind != FileKind.File)
                 return $"'{path}' is not a regular file; remove it and fetch it again";
             if (stamp.Value.Bytes != file.Bytes)
@@ -101,19 +99,19 @@ internal sealed class RestorePublisher
     private string? Collision()
     {
         if (FileStamp.Of(_target) is { Kind: not FileKind.Folder })
-            return $"'{_target}' is not a folder; name another one";
+            return $"'{_target}' is not a folder; choose another path";
         foreach (var file in _files)
         {
             for (var slash = file.Path.IndexOf('/'); slash >= 0; slash = file.Path.IndexOf('/', slash + 1))
                 _folders.Add(file.Path[..slash]);
             if (Kind(file.Path) is not null && PlaceOf(file) == Path.Combine(_target, file.Path))
-                return $"'{Path.Combine(_target, file.Path)}' is there already and is not replaced; "
-                    + "move it away or restore into an empty folder";
+                return $"'{Path.Combine(_target, file.Path)}' already exists and will not be replaced; move it away " +
+                    $"or restore into an empty folder";
         }
         foreach (var folder in _folders)
             if (Kind(folder) is not (null or FileKind.Folder))
-                return $"'{Path.Combine(_target, folder)}' is not a folder, and the model has one of that name; "
-                    + "move it away";
+                return $"'{Path.Combine(_target, folder)}' is not a folder, but the model has a folder of that name; " +
+                    $"move it away";
         return null;
     }
 
@@ -122,7 +120,7 @@ internal sealed class RestorePublisher
 
     private string PlaceOf(ManifestFile file) => HubLink.PlaceOf(Path.Combine(_target, file.Path));
 
-    // Bytes first, names afterwards: a name that survives a power cut has its bytes.
+    // Flush the data before renaming, so that a name that survives a power failure has its contents.
     private void Stage(ManifestFile file)
     {
         var path = Path.Combine(_staging, file.Path);
@@ -155,13 +153,13 @@ internal sealed class RestorePublisher
                 return null;
             case LinuxFiles.Exists:
                 return new PublishResult(
-                    PublishOutcome.Collision, $"'{to}' is there already and is not replaced; move it away");
+                    PublishOutcome.Collision, $"'{to}' already exists and will not be replaced; move it away");
             case LinuxFiles.OtherVolume:
                 return new PublishResult(
                     PublishOutcome.OtherVolume,
-                    $"'{_staging}' and '{_target}' lie on different volumes; stage beside the target");
+                    $"'{_staging}' and '{_target}' are on different volumes; stage the files next to the target");
             default:
-                return new PublishResult(PublishOutcome.Failed, $"'{to}' cannot be made: {LinuxFiles.Describe(error)}");
+                return new PublishResult(PublishOutcome.Failed, $"cannot create '{to}': {LinuxFiles.Describe(error)}");
         }
     }
 
@@ -187,5 +185,5 @@ internal sealed class RestorePublisher
     }
 
     private static PublishResult Stays(PublishResult result, string path, string why) =>
-        new(PublishOutcome.Failed, $"{result.Reason}; '{path}' stays where it is: {why}");
+        new(PublishOutcome.Failed, $"{result.Reason}; '{path}' could not be rolled back: {why}");
 }

@@ -7,20 +7,21 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>The files of a model that somebody wants. Files begin on piece boundaries, so each piece is of one
-/// file.</summary>
+/// <summary>
+/// The files of a model to restore. Files start on piece boundaries, so each piece belongs to one file.
+/// </summary>
 /// <param name="Content">The model.</param>
-/// <param name="Indexes">Places in the manifest and in the .torrent, rising.</param>
+/// <param name="Indexes">File indexes in the manifest and the .torrent, ascending.</param>
 internal sealed record RestoreSelection(ModelContent Content, ImmutableArray<int> Indexes)
 {
-    /// <summary>The manifest's files.</summary>
+    /// <summary>The selected files.</summary>
     public ImmutableArray<ManifestFile> Files => [.. Indexes.Select(i => Content.Manifest.Files[i])];
 
-    /// <summary>Their sum.</summary>
+    /// <summary>Their total size.</summary>
     public long Bytes => Files.Sum(f => f.Bytes);
 
-    /// <summary>The files that any of the patterns names; without a pattern all of them.</summary>
-    /// <exception cref="ControlException">No file is named.</exception>
+    /// <summary>Selects the files that match any pattern, or all files if there are no patterns.</summary>
+    /// <exception cref="ControlException">No file matches.</exception>
     public static RestoreSelection Of(ModelContent content, ImmutableArray<FileGlob> globs)
     {
         var files = content.Manifest.Files;
@@ -34,16 +35,16 @@ internal sealed record RestoreSelection(ModelContent Content, ImmutableArray<int
             $"`weightswarm show {ShellText.Word(content.Entry.Model)}` lists them");
     }
 
-    /// <summary>Without the files that are not to be fetched.</summary>
+    /// <summary>Returns the selection without the given files.</summary>
     public RestoreSelection Except(IReadOnlySet<int> indexes) =>
         new(Content, Indexes.RemoveAll(indexes.Contains));
 
-    /// <summary>The slices that have any of these files' pieces, rising.</summary>
+    /// <summary>Returns the slices that overlap the selected files, ascending.</summary>
     public IEnumerable<int> Slices() => Indexes.Select(i => Content.Metainfo.Files[i])
         .SelectMany(file => Enumerable.Range(file.FirstPiece, file.Pieces))
         .Select(Content.Entry.SliceOf).Distinct();
 
-    /// <summary>One byte per piece for the engine: 1 for the pieces of these files, 0 for all others.</summary>
+    /// <summary>Returns the engine's priority for each piece: 1 for the selected files, otherwise 0.</summary>
     public byte[] Priorities()
     {
         var priorities = new byte[Content.Metainfo.Pieces];

@@ -9,8 +9,8 @@ using FileStamp = WeightSwarm.Node.Platform.Linux.FileStamp;
 namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>
-/// The hidden folder inside the target in which a restore is put together: the files as the engine writes them, which
-/// pieces of them are verified, and a lock. It outlives a failure, so that the next try goes on from there.
+/// The hidden folder inside the target where a restore is assembled. It holds the files as the engine writes them, a
+/// record of the verified pieces, and a lock. It is kept after a failure so that the next attempt resumes.
 /// </summary>
 internal sealed class RestoreStaging : IDisposable
 {
@@ -24,7 +24,7 @@ internal sealed class RestoreStaging : IDisposable
     private RestoreStaging(Entry entry, string target, bool targetIsOurs, FileStream held) =>
         (_entry, _target, _targetIsOurs, _lock) = (entry, target, targetIsOurs, held);
 
-    /// <summary>The whole folder.</summary>
+    /// <summary>The path of the staging folder.</summary>
     public string Folder => FolderOf(_entry, _target);
 
     /// <summary>The engine's save folder.</summary>
@@ -32,12 +32,13 @@ internal sealed class RestoreStaging : IDisposable
 
     private string PiecesPath => Path.Combine(Folder, "pieces");
 
-    /// <summary>Where a model is put together for a target.</summary>
+    /// <summary>Returns the path of a model's staging folder in a target.</summary>
     public static string FolderOf(Entry entry, string target) =>
         Path.Combine(target, $".weightswarm-{entry.ModelId.ToString()[..16]}");
 
-    /// <summary>Makes the folder and takes its lock, which the kernel frees with the process.</summary>
-    /// <exception cref="ControlException">It cannot be written, is full, or another restore works in it.</exception>
+    /// <summary>Creates the folder and takes its lock, which the kernel releases when the process exits.</summary>
+    /// <exception cref="ControlException">The folder is not writable, is full, or is in use by another
+    /// restore.</exception>
     public static RestoreStaging Open(Entry entry, string target)
     {
         try
@@ -49,7 +50,7 @@ internal sealed class RestoreStaging : IDisposable
                 Directory.CreateDirectory(Path.Combine(FolderOf(entry, target), "files"));
                 var path = Path.Combine(FolderOf(entry, target), "lock");
                 var held = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-                // Who had the lock may have removed the folder meanwhile: a lock without a name locks nobody out.
+                // The previous holder may have deleted the folder, and a lock on an unlinked file excludes nobody.
                 if (FileStamp.Of(path)?.Inode == FileStamp.Of(held.SafeFileHandle).Inode)
                     return new RestoreStaging(entry, target, targetIsOurs, held);
                 held.Dispose();
@@ -59,13 +60,13 @@ internal sealed class RestoreStaging : IDisposable
         {
             throw new ControlException(
                 ControlExit.Refused, "busy",
-                $"another restore of {entry.Model} into {target} is running; wait for it, or name another folder");
+                $"another restore of {entry.Model} into {target} is running; wait for it, or choose another folder");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException && !DiskFaults.IsNoSpace(e))
         {
             throw new ControlException(
                 ControlExit.Failure, "not-writable",
-                $"{target} cannot be written by the daemon: {e.Message}; name a folder that it may write");
+                $"the daemon cannot write to {target}: {e.Message}; choose a folder that it can write to");
         }
     }
 
@@ -77,13 +78,13 @@ internal sealed class RestoreStaging : IDisposable
         FileOwner.ShareWithGroup(folder);
     }
 
-    /// <summary>Bytes that the staged files take on their volume.</summary>
+    /// <summary>Returns the disk space allocated to the staged files.</summary>
     public long BlockBytes() => Directory.EnumerateFiles(Files, "*", SearchOption.AllDirectories)
         .Sum(f => FileFacts.Of(f)?.BlockBytes ?? 0);
 
     /// <summary>
-    /// Pieces of an earlier run that were verified and whose files are still long enough for them; null when there is
-    /// no record that can be read, and the files are to be hashed.
+    /// Returns the pieces that an earlier run verified and whose files are still long enough. Returns null if there is
+    /// no valid record, in which case the files must be hashed.
     /// </summary>
     public bool[]? LoadVerified(Metainfo metainfo)
     {
@@ -107,7 +108,7 @@ internal sealed class RestoreStaging : IDisposable
         return verified;
     }
 
-    /// <summary>Keeps which pieces are verified; the caller has flushed them to their files before.</summary>
+    /// <summary>Saves which pieces are verified. The caller must have flushed them first.</summary>
     /// <exception cref="IOException">The disk is full or faulty.</exception>
     public void SaveVerified(bool[] verified)
     {
@@ -117,13 +118,15 @@ internal sealed class RestoreStaging : IDisposable
         AtomicFile.Write(PiecesPath, [.. body, .. Hash256.Of(body).ToArray()], Mode0640, replace: true);
     }
 
-    /// <summary>The files are to be hashed before anything of them counts.</summary>
+    /// <summary>Deletes the record of verified pieces, which forces the files to be rehashed.</summary>
     public void ForgetVerified() => File.Delete(PiecesPath);
 
-    /// <summary>Removes the folder: everything in it was published.</summary>
+    /// <summary>Deletes the folder once its contents are published.</summary>
     public void Delete() => Directory.Delete(Folder, recursive: true);
 
-    /// <summary>Gives the lock back, and takes away what holds nothing.</summary>
+    /// <summary>
+    /// Removes the staging folder, and a target that it created, if they are empty. Releases the lock.
+    /// </summary>
     public void Dispose()
     {
         try
@@ -133,7 +136,7 @@ internal sealed class RestoreStaging : IDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // An empty folder more on a disk that does not let itself be tidied: the restore's own end says why.
+            // At worst an empty folder remains, and the restore itself reports the disk error.
         }
         _lock.Dispose();
     }

@@ -5,18 +5,20 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Export.Restore;
 
-/// <summary>What is in the folder that somebody restores into: files there are kept or refused, never
-/// replaced.</summary>
+/// <summary>
+/// Checks the existing contents of a restore's target folder. Files there are kept or cause an error, but are never
+/// replaced.
+/// </summary>
 internal static class RestoreTarget
 {
-    /// <summary>Places of the files that are there already, with the right bytes.</summary>
-    /// <exception cref="ControlException">Something else has the name of a file.</exception>
+    /// <summary>Returns the indexes of the files that are already present and intact.</summary>
+    /// <exception cref="ControlException">A file's name is taken by something else.</exception>
     public static async Task<IReadOnlySet<int>> IntactAsync(
         RestoreSelection selection, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         if (File.Exists(folder))
             throw new ControlException(
-                ControlExit.Usage, "not-a-folder", $"{folder} is a file; name a folder to restore into");
+                ControlExit.Usage, "not-a-folder", $"{folder} is a file; specify a folder to restore into");
         var files = selection.Content.Manifest.Files;
         var present = selection.Indexes.Where(i => IsThere(folder, files[i])).ToArray();
         if (present.Length == 0) return new HashSet<int>();
@@ -24,12 +26,12 @@ internal static class RestoreTarget
         var verdicts = await FileVerifier
             .VerifyAsync(folder, [.. present.Select(i => files[i])], progress, cancellation);
         if (verdicts.FirstOrDefault(v => v.Outcome != VerifyOutcome.Intact) is { } other)
-            throw Exists(Path.Combine(folder, other.File.Path), "with other bytes than the model's");
+            throw Exists(Path.Combine(folder, other.File.Path), "with contents that differ from the model's");
         return present.ToHashSet();
     }
 
     /// <summary>
-    /// Whether a regular file of the right size has the name, or a link to one: a snapshot in a hub's cache has links.
+    /// Whether the path is a regular file of the right size, or a link to one, as in a Hugging Face cache snapshot.
     /// </summary>
     private static bool IsThere(string folder, ManifestFile file)
     {
@@ -38,21 +40,21 @@ internal static class RestoreTarget
         {
             if (HubLink.PlaceOf(path) != path) return false;
             if (stamp.Kind == FileKind.Link)
-                stamp = FileStamp.Of(path) ?? throw Exists(path, "as a link that leads nowhere");
+                stamp = FileStamp.Of(path) ?? throw Exists(path, "as a dangling symbolic link");
             if (stamp.Kind == FileKind.File && stamp.Bytes == file.Bytes) return true;
             throw Exists(
-                path, stamp.Kind != FileKind.File ? "and is no plain file"
+                path, stamp.Kind != FileKind.File ? "but is not a regular file"
                     : $"with {stamp.Bytes} bytes, not {file.Bytes}");
         }
         if (error == LinuxFiles.NotFound) return false;
         throw new ControlException(
             ControlExit.Refused, "exists",
-            $"{path} cannot be made: {LinuxFiles.Describe(error)}; restore into another folder");
+            $"cannot create {path}: {LinuxFiles.Describe(error)}; restore into another folder");
     }
 
     private static ControlException Exists(string path, string how) => new(
         ControlExit.Refused, "exists",
-        $"{path} exists {how}, and is never overwritten; move it away, or restore into another folder");
+        $"{path} exists {how}, and will not be overwritten; move it away, or restore into another folder");
 
     private sealed class Relay(Action<WeightProgress> report) : IProgress<WeightProgress>
     {

@@ -3,21 +3,23 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Export.ToolCaches;
 
-/// <summary>What the folder of another program gets, for it to have a model. All paths are relative to that.</summary>
+/// <summary>
+/// The files to create in another tool's cache so that it finds a model. Paths are relative to the cache folder.
+/// </summary>
 /// <param name="Files">The model's files.</param>
-/// <param name="Texts">What is written beside them, once they are there.</param>
-/// <param name="Name">What the program calls the model.</param>
+/// <param name="Texts">Metadata files, written once the model's files are in place.</param>
+/// <param name="Name">The tool's name for the model.</param>
 public sealed record StoreLayout(ImmutableArray<StoredFile> Files, ImmutableArray<StoredText> Texts, string Name);
 
-/// <summary>A file of a model in the folder of another program.</summary>
-/// <param name="Source">Which, and where it lies now.</param>
-/// <param name="Path">Where it goes.</param>
-/// <param name="Link">Where a symbolic link leads to it from; empty: nowhere.</param>
+/// <summary>A model file in another tool's cache.</summary>
+/// <param name="Source">The file and its current location.</param>
+/// <param name="Path">The destination.</param>
+/// <param name="Link">The path of a symbolic link to create to it; empty for none.</param>
 public sealed record StoredFile(LocatedFileInfo Source, string Path, string Link = "");
 
-/// <summary>A small file that the program reads to find the others.</summary>
-/// <param name="Path">Where it goes.</param>
-/// <param name="Text">What it says.</param>
-/// <param name="Mark">The part of the text that matters: another text with that is as good.</param>
-/// <param name="IsNeeded">The program does not find the model without it.</param>
+/// <summary>A small metadata file that the tool reads to find the model's files.</summary>
+/// <param name="Path">The destination.</param>
+/// <param name="Text">The contents.</param>
+/// <param name="Mark">The significant part of the text. An existing file that contains it is equivalent.</param>
+/// <param name="IsNeeded">Whether the tool needs it to find the model.</param>
 public sealed record StoredText(string Path, string Text, string Mark, bool IsNeeded);

@@ -9,14 +9,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Export.ToolCaches;
 
-/// <summary>How other programs lay out their models: what <c>adopt</c> reads, the other way round.</summary>
+/// <summary>Builds the cache layouts of other tools; the inverse of what <c>adopt</c> reads.</summary>
 public static class StoreLayouts
 {
     private const string Gguf = ".gguf";
 
-    /// <summary>The cache that the clients of the Hugging Face hub share.</summary>
-    /// <param name="model">The model.</param>
-    /// <param name="files">Those of its files that are wanted.</param>
+    /// <summary>Builds the layout of the cache that Hugging Face clients share, for the selected files.</summary>
     public static StoreLayout HubCacheOf(LocateReply model, IEnumerable<LocatedFileInfo> files)
     {
         var repository = HubCache.RepositoryFor(model.Model.Name);
@@ -32,23 +30,20 @@ public static class StoreLayouts
             model.Model.Name);
     }
 
-    /// <summary>LM Studio's folder, in which each model's files lie side by side.</summary>
-    /// <param name="model">The model.</param>
-    /// <param name="files">Those of its files that are wanted.</param>
+    /// <summary>Builds LM Studio's layout, with one folder per model, for the selected files.</summary>
     public static StoreLayout LmStudioOf(LocateReply model, IEnumerable<LocatedFileInfo> files)
     {
         var all = files.ToImmutableArray();
-        // It looks no deeper; weights of other formats need their files where they are.
+        // LM Studio does not search subfolders, but other weight formats need their paths preserved.
         var isFlat = all.All(IsGguf) && all.DistinctBy(NameOf).Count() == all.Length;
         return new StoreLayout(
             [.. all.Select(file => new StoredFile(file, $"{model.Model.Name}/{(isFlat ? NameOf(file) : file.Path)}"))],
             [], model.Model.Name);
     }
 
-    /// <summary>Ollama's store: blobs, and a manifest that says which of them are a model.</summary>
-    /// <param name="model">The model.</param>
-    /// <param name="weights">The one GGUF file.</param>
-    /// <param name="projector">What has it see images, a GGUF file, too; null for none.</param>
+    /// <summary>
+    /// Builds Ollama's layout, blobs plus a manifest, for one GGUF file and an optional GGUF vision projector.
+    /// </summary>
     public static StoreLayout OllamaOf(LocateReply model, LocatedFileInfo weights, LocatedFileInfo? projector)
     {
         var name = OllamaStore.NameOf(model.Model.Name, weights.Path);
@@ -79,13 +74,13 @@ public static class StoreLayouts
             name);
     }
 
-    /// <summary>Whether a file is one of those that llama.cpp and all that is built on it load.</summary>
+    /// <summary>Whether a file is in GGUF format, which llama.cpp and the tools built on it load.</summary>
     public static bool IsGguf(LocatedFileInfo file) => file.Path.EndsWith(Gguf, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Those whose paths match a glob, as <c>restore</c> reads them.</summary>
+    /// <summary>Returns the files whose paths match any glob, with the same syntax as <c>restore</c>.</summary>
     public static IEnumerable<LocatedFileInfo> Matching(IEnumerable<LocatedFileInfo> files, IEnumerable<string> globs)
     {
-        // Anything else names no file.
+        // An empty or overlong pattern cannot match any file.
         var patterns = globs.Where(glob => glob.Length is > 0 and <= ModelPath.LongestPath)
             .Select(glob => new FileGlob(glob)).ToList();
         return files.Where(file => patterns.Exists(pattern => pattern.Matches(file.Path)));
