@@ -10,22 +10,22 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Node.Hosting;
 
-/// <summary>Runs one daemon from its start to its end. The composition root.</summary>
+/// <summary>The composition root: builds and runs the daemon.</summary>
 public static class DaemonHost
 {
     private static readonly TimeSpan StopWithin = TimeSpan.FromSeconds(4);
 
-    /// <summary>Runs until it is told to stop; answers the exit code of the process.</summary>
-    /// <param name="options">How it is started.</param>
-    /// <param name="settings">What its owner set; <paramref name="options"/> were made of them.</param>
-    /// <param name="cancellation">Stops it cleanly, as SIGTERM and SIGINT do.</param>
-    /// <exception cref="SetupException">It cannot start as it is set up.</exception>
-    /// <exception cref="StoreException">Its database cannot be used.</exception>
+    /// <summary>Runs the daemon until it is stopped, and returns the process exit code.</summary>
+    /// <param name="options">The startup options.</param>
+    /// <param name="settings">The owner's settings, from which <paramref name="options"/> were derived.</param>
+    /// <param name="cancellation">Stops the daemon cleanly, like SIGTERM and SIGINT.</param>
+    /// <exception cref="SetupException">The configuration prevents the daemon from starting.</exception>
+    /// <exception cref="StoreException">The database is unusable.</exception>
     public static Task<int> RunAsync(
         DaemonOptions options, NodeSettings settings, CancellationToken cancellation) =>
         RunAsync(options, settings, _ => { }, cancellation);
 
-    /// <summary>The same with some parts replaced: what is added to the services last is what is used.</summary>
+    /// <summary>Runs the daemon with some services replaced. The last registration of a service wins.</summary>
     internal static async Task<int> RunAsync(
         DaemonOptions options, NodeSettings settings, Action<IServiceCollection> replace,
         CancellationToken cancellation)
@@ -33,7 +33,7 @@ public static class DaemonHost
         try
         {
             using var host = Build(options, settings, replace);
-            // The host disposes its services when it ends; what is asked afterwards is resolved before.
+            // The host disposes its services when it stops, so resolve those that are needed afterwards now.
             var failure = host.Services.GetRequiredService<HostFailure>();
             var systemd = host.Services.GetRequiredService<SystemdNotifier>();
             var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
@@ -74,12 +74,12 @@ public static class DaemonHost
         return builder.Build();
     }
 
-    /// <summary>Everything to stderr; with the journal's level prefixes where systemd reads it.</summary>
+    /// <summary>Logs everything to stderr, with the journal's level prefixes when running under systemd.</summary>
     private static void AddLogging(ILoggingBuilder logging, LogLevel level)
     {
         logging.SetMinimumLevel(level);
         logging.AddFilter("Microsoft", LogLevel.Warning);
-        // What keeps the daemon from starting is said once, in our words, by whoever runs it.
+        // The caller reports startup failures, so suppress the host's duplicate message.
         logging.AddFilter("Microsoft.Extensions.Hosting.Internal.Host", LogLevel.None);
         if (Environment.GetEnvironmentVariable("JOURNAL_STREAM") is { Length: > 0 }) logging.AddSystemdConsole();
         else logging.AddSimpleConsole(o => (o.SingleLine, o.TimestampFormat) = (true, "yyyy-MM-ddTHH:mm:ss.fffZ "));

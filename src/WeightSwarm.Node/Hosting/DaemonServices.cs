@@ -34,8 +34,9 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Hosting;
 
-/// <summary>The parts of the daemon, each in one method. Hosted ones start in the order in which they stand
-/// here.</summary>
+/// <summary>
+/// Registers the daemon's services, one method per subsystem. Hosted services start in registration order.
+/// </summary>
 internal static class DaemonServices
 {
     public static IServiceCollection AddMachine(
@@ -81,7 +82,7 @@ internal static class DaemonServices
     public static IServiceCollection AddPausing(this IServiceCollection services, DaemonOptions options)
     {
         services.AddSingleton<OwnersPause>().AddSingleton<IPauseSource>(s => s.GetRequiredService<OwnersPause>());
-        // A daemon that stays on this machine is there to be tried out, wherever that is.
+        // A loopback-only daemon is for testing, so it ignores metered links and the battery.
         if (!options.StaysOnLoopback)
             services.AddSingleton<IMeteredLink, NetworkManagerLink>()
                 .AddSingleton<IPauseSource, MeteredPause>()
@@ -153,7 +154,7 @@ internal static class DaemonServices
         .AddHosted<EntryRebuilder>()
         .AddHosted<ProofKeeper>();
 
-    // A daemon that stays on this machine asks no server by itself, unless its owner says that origins are here.
+    // A loopback-only daemon contacts no server on its own, unless the owner has enabled local origins.
     public static IServiceCollection AddUpstream(this IServiceCollection services, DaemonOptions options) =>
         options is { StaysOnLoopback: true, LocalOrigins: false } ? services : services
             .AddSingleton<HubLook>()
@@ -169,7 +170,7 @@ internal static class DaemonServices
         .AddSingleton<HeldVerifier>()
         .AddHosted<ScrubLoop>();
 
-    // Resolved now: a loop that outlives a start that failed finds the container closed.
+    // Resolve eagerly: after a failed start, a loop that is still running would find the container disposed.
     private static ScrubPace PaceOf(IServiceProvider services)
     {
         var (inbox, gate) = (services.GetRequiredService<SwarmInbox>(), services.GetRequiredService<WorkGate>());

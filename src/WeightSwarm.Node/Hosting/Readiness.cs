@@ -6,8 +6,9 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Hosting;
 
-/// <summary>Starts last: says which ports the daemon has, tells systemd that it is ready, and keeps its watchdog
-/// quiet.</summary>
+/// <summary>
+/// Starts last: prints the daemon's ports, notifies systemd that it is ready, and pings the watchdog.
+/// </summary>
 internal sealed class Readiness(
     DaemonOptions options, StateFolder state, NodeKey key, GossipServer gossip, EngineHost engine, LocalWebPort web,
     SwarmInbox inbox, Clock clock, HostFailure failure, SystemdNotifier systemd) : BackgroundLoop(failure)
@@ -23,10 +24,10 @@ internal sealed class Readiness(
         using var timer = new PeriodicTimer(systemd.WatchdogTimeout / 2 ?? TimeSpan.FromSeconds(30), clock.Time);
         while (await timer.WaitForNextTickAsync(stopping))
         {
-            // Only a loop that still answers earns the next span.
+            // Ping the watchdog only if the core's loop still responds.
             var held = await inbox.AskAsync(core => core?.Held.Values.Sum(s => s.Count) ?? 0, stopping);
             systemd.Watchdog();
-            systemd.Status($"keeps {held} parts of models");
+            systemd.Status($"storing {held} model parts");
         }
     }
 }

@@ -7,7 +7,7 @@ using WeightSwarm.Node.State.Settings;
 namespace WeightSwarm.Node.Hosting;
 
 /// <summary>
-/// Reads the settings again at each SIGHUP. Of a terminal that was closed the same signal comes, and ends the daemon.
+/// Reloads the settings on SIGHUP. If the signal comes from a closed terminal, stops the daemon instead.
 /// </summary>
 internal sealed class ReloadLoop(LiveSettings settings, IHostApplicationLifetime lifetime, HostFailure failure)
     : BackgroundLoop(failure)

@@ -7,14 +7,14 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Hosting;
 
 /// <summary>
-/// Keeps a copy of the database, for the day on which that is damaged: a new one soon after each change that only this
-/// machine knows of, and every few hours. Once the owner was told for long enough of such a day, it is forgotten.
+/// Keeps a backup of the database in case it is damaged. Refreshes it soon after each change that exists only on this
+/// machine, and every few hours. Also clears the notice of a past recovery once it has been shown long enough.
 /// </summary>
 internal sealed partial class StoreUpkeep(
     NodeStore store, SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<StoreUpkeep> log)
     : BackgroundLoop(failure)
 {
-    // A large database is not copied again and again: at most a twentieth of the time goes into it.
+    // Limits backups of a large database to about a twentieth of the time.
     private const int RestFactor = 20;
 
     private static readonly TimeSpan Longest = TimeSpan.FromHours(6);
@@ -40,13 +40,13 @@ internal sealed partial class StoreUpkeep(
         }
         finally
         {
-            // What was changed in the last second, too; but nobody waits long for a daemon to stop.
+            // Back up last-second changes too, unless that would delay the shutdown noticeably.
             if (took < QuickEnough && await store.OwnersChangeAsync(TimeSpan.Zero, CancellationToken.None))
                 Copy(CancellationToken.None);
         }
     }
 
-    /// <summary>Forgets a rescue whose time is over; answers how long to sleep at most.</summary>
+    /// <summary>Clears an expired recovery notice, and returns the maximum time to sleep.</summary>
     private async Task<TimeSpan> UntilForgottenAsync(CancellationToken stopping)
     {
         if (store.Rescue is not { } rescue) return Longest;
@@ -71,9 +71,9 @@ internal sealed partial class StoreUpkeep(
         return clock.Time.GetElapsedTime(started);
     }
 
-    [LoggerMessage(2102, LogLevel.Warning, "The database was damaged and lies in {Aside} now: {Detail}")]
+    [LoggerMessage(2102, LogLevel.Warning, "The database was damaged and has been moved to {Aside}: {Detail}")]
     private partial void LogRescued(string aside, string detail);
 
-    [LoggerMessage(2100, LogLevel.Warning, "No new copy of the database now; the old one stays: {Problem}")]
+    [LoggerMessage(2100, LogLevel.Warning, "Could not back up the database; keeping the previous backup: {Problem}")]
     private partial void LogNotCopied(string problem);
 }

@@ -4,35 +4,37 @@ using System.Text;
 
 namespace WeightSwarm.Node.Hosting;
 
-/// <summary>How a notification ended.</summary>
+/// <summary>The result of a notification.</summary>
 internal enum NotifyOutcome
 {
-    /// <summary>The service manager's socket took it.</summary>
+    /// <summary>The datagram was sent to the service manager.</summary>
     Sent,
-    /// <summary>No service manager asked for notifications.</summary>
+    /// <summary>No service manager requested notifications.</summary>
     NotAsked,
-    /// <summary>The socket is gone or full; the daemon can live with that.</summary>
+    /// <summary>The socket is gone or full, which is not fatal.</summary>
     Failed,
 }
 
 /// <summary>
-/// Tells systemd how the daemon is: the protocol of sd_notify(3), one datagram of NAME=VALUE lines to $NOTIFY_SOCKET.
-/// May be called from any thread.
+/// Reports the daemon's state to systemd with the sd_notify(3) protocol: one datagram of NAME=VALUE lines to
+/// $NOTIFY_SOCKET. Thread-safe.
 /// </summary>
 internal sealed class SystemdNotifier
 {
     private readonly string _socket;
 
-    /// <summary>For a socket path; a leading '@' means Linux's abstract namespace; empty: nobody asked.</summary>
-    /// <param name="socket">$NOTIFY_SOCKET.</param>
-    /// <param name="watchdog">How long systemd waits for <see cref="Watchdog"/>; null when it does not.</param>
+    /// <summary>Creates a notifier.</summary>
+    /// <param name="socket">$NOTIFY_SOCKET. A leading '@' denotes Linux's abstract namespace; empty disables
+    /// notifications.</param>
+    /// <param name="watchdog">How long systemd waits for <see cref="Watchdog"/>, or null if the watchdog is
+    /// off.</param>
     public SystemdNotifier(string socket, TimeSpan? watchdog) => (_socket, WatchdogTimeout) = (socket, watchdog);
 
-    /// <summary>From $NOTIFY_SOCKET, $WATCHDOG_USEC and $WATCHDOG_PID of this process.</summary>
+    /// <summary>Creates a notifier from this process's $NOTIFY_SOCKET, $WATCHDOG_USEC and $WATCHDOG_PID.</summary>
     public static SystemdNotifier FromEnvironment() =>
         FromEnvironment(Environment.GetEnvironmentVariable, Environment.ProcessId);
 
-    /// <summary>As <see cref="FromEnvironment()"/>, for a given environment and process.</summary>
+    /// <summary>Creates a notifier for the given environment and process.</summary>
     public static SystemdNotifier FromEnvironment(Func<string, string?> environment, int processId)
     {
         TimeSpan? watchdog = null;
@@ -44,23 +46,24 @@ internal sealed class SystemdNotifier
     }
 
     /// <summary>
-    /// After so long without <see cref="Watchdog"/>, systemd kills the daemon; send it twice as often. Null: off.
+    /// Time without <see cref="Watchdog"/> after which systemd kills the daemon, or null if the watchdog is off. Ping
+    /// at half this interval.
     /// </summary>
     public TimeSpan? WatchdogTimeout { get; }
 
-    /// <summary>READY=1, with a status line: config, store and listening sockets are up.</summary>
+    /// <summary>Sends READY=1 and a status line, once the configuration, database and sockets are up.</summary>
     public NotifyOutcome Ready(string status) => Send($"READY=1\nSTATUS={OneLine(status)}");
 
-    /// <summary>STATUS=: one line for `systemctl status`.</summary>
+    /// <summary>Sends STATUS=, the line shown by `systemctl status`.</summary>
     public NotifyOutcome Status(string status) => Send($"STATUS={OneLine(status)}");
 
-    /// <summary>STOPPING=1: the daemon is going down.</summary>
+    /// <summary>Sends STOPPING=1.</summary>
     public NotifyOutcome Stopping() => Send("STOPPING=1");
 
-    /// <summary>WATCHDOG=1: the daemon is alive.</summary>
+    /// <summary>Sends WATCHDOG=1.</summary>
     public NotifyOutcome Watchdog() => Send("WATCHDOG=1");
 
-    /// <summary>EXTEND_TIMEOUT_USEC=: starting or stopping takes at most so much longer from now.</summary>
+    /// <summary>Sends EXTEND_TIMEOUT_USEC=, allowing the start or stop this much more time from now.</summary>
     public NotifyOutcome ExtendTimeout(TimeSpan by) => Send(
         string.Create(CultureInfo.InvariantCulture, $"EXTEND_TIMEOUT_USEC={(long)by.TotalMicroseconds}"));
 

@@ -8,21 +8,21 @@ using WeightSwarm.Node.State.Swarm;
 
 namespace WeightSwarm.Node.Catalogue.Curation;
 
-/// <summary>What became of the entries of a curator that was removed.</summary>
-/// <param name="TakenOver">They are the founder's now.</param>
-/// <param name="Dropped">Nobody answers for them any more; what exists of them stays where it is.</param>
+/// <summary>The outcome for the entries of a removed curator.</summary>
+/// <param name="TakenOver">Number of entries that the founder took over.</param>
+/// <param name="Dropped">Number of entries that were dropped. Their existing replicas stay where they are.</param>
 internal readonly record struct Succession(int TakenOver, int Dropped);
 
-/// <summary>Who may add to the catalogue, by the founder's word. Every change is a new charter.</summary>
+/// <summary>Lets the founder add and remove curators. Every change publishes a new charter.</summary>
 internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalogue, SwarmInbox inbox, Clock clock)
 {
-    /// <summary>Names a curator, or changes what one may do.</summary>
-    /// <param name="node">Its id, or the beginning of it.</param>
-    /// <param name="scope">Prefix of model names; empty: all.</param>
-    /// <param name="budgetBytes">Of all its active entries; 0: no limit.</param>
-    /// <param name="termMs">From now; 0: for ever.</param>
-    /// <param name="cancellation">Ends the waiting.</param>
-    /// <exception cref="ControlException">No founder's key here, or no such node is known.</exception>
+    /// <summary>Adds a curator or changes its permissions.</summary>
+    /// <param name="node">The node id, or a prefix of it.</param>
+    /// <param name="scope">Prefix of the model names it may catalogue; empty for all.</param>
+    /// <param name="budgetBytes">Maximum total size of its active entries; 0 for no limit.</param>
+    /// <param name="termMs">Length of its term from now; 0 for no limit.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <exception cref="ControlException">This node lacks the founder's key, or the node is unknown.</exception>
     public async Task AddAsync(
         string node, string scope, long budgetBytes, long termMs, CancellationToken cancellation)
     {
@@ -39,20 +39,20 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
         if (others.Count >= RecordBodies.MaxCurators)
             throw new ControlException(
                 ControlExit.Refused, "too-many-curators",
-                $"the network has {others.Count} curators, and no more than {RecordBodies.MaxCurators} fit: "
-                    + "remove one with `weightswarm network curator remove NODE`");
+                $"the network already has {others.Count} curators, and the limit is {RecordBodies.MaxCurators}: " +
+                $"remove one with `weightswarm network curator remove NODE`");
         return charter with { Curators = [.. others, curator] };
     }
 
     /// <summary>
-    /// Takes a curator's key out of the charter. Its entries of before <paramref name="sinceMs"/> become the founder's
-    /// first, so that no model is without an entry for a moment, and with them what was withdrawn later; what was added
-    /// later is dropped.
+    /// Removes a curator from the charter. The founder first takes over its entries from before
+    /// <paramref name="sinceMs"/>, including those withdrawn later, so that no model is ever without an entry. Entries
+    /// added later are dropped.
     /// </summary>
-    /// <param name="node">Its id, or the beginning of it.</param>
-    /// <param name="sinceMs">Unix milliseconds; 0: all are taken over.</param>
-    /// <param name="cancellation">Ends the waiting.</param>
-    /// <exception cref="ControlException">No founder's key here, or it is no curator.</exception>
+    /// <param name="node">The node id, or a prefix of it.</param>
+    /// <param name="sinceMs">Unix milliseconds; 0 takes over all entries.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <exception cref="ControlException">This node lacks the founder's key, or the node is not a curator.</exception>
     public async Task<Succession> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
     {
         using var founder = keys.Founder();
@@ -87,7 +87,9 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
         return new Succession(takenOver, dropped);
     }
 
-    /// <summary>The founder's entry in place of a curator's; null if the founder has already decided.</summary>
+    /// <summary>
+    /// Builds the founder's replacement for a curator's entry, or returns null if the founder has already decided.
+    /// </summary>
     private static V1.Entry? ComposeTakeover(SwarmCore core, NodeId founder, CuratedEntry kept)
     {
         var entries = core.GetEntries(kept.Entry.ModelId);

@@ -15,7 +15,7 @@ internal sealed partial class OfferQueue(
     NetworkService network, CatalogueKeys keys, CatalogueService catalogue, NodeKey own, NodeStore store,
     SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<OfferQueue> log) : BackgroundLoop(failure)
 {
-    // With one round a second this stays within the rate at which peers accept records.
+    // At one round per second, this stays within the rate at which peers accept records.
     private const int MaxEntriesPerRound = 32;
 
     private long _dueMs;
@@ -50,7 +50,7 @@ internal sealed partial class OfferQueue(
         if (store.Offers.IsEmpty) return;
         var (pace, isCaughtUp) = await inbox.AskAsync(
             core => (core?.Charter?.Policy.Pace ?? Pace.Real, core?.HasReconciled ?? false), stopping);
-        // Until it has caught up, a node does not know what was accepted, refused or withdrawn.
+        // Until it has caught up, a node does not know what was accepted, rejected or withdrawn.
         var isReady = isCaughtUp || network.IsFounder;
         ScheduleIn(isReady ? pace.PlanMs : 5 * pace.TickMs);
         try

@@ -11,7 +11,7 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Curation;
 
 /// <summary>
-/// From a volunteer's model to the catalogue: who has no curator's key proposes, and a curator accepts or refuses.
+/// Handles proposals: a node without a curator's key proposes a model, and a curator accepts or rejects it.
 /// </summary>
 internal sealed class ProposalService(
     CatalogueKeys keys, CatalogueService catalogue, OfferQueue offers,
@@ -22,7 +22,7 @@ internal sealed class ProposalService(
         await inbox.AskNetworkAsync(core => OfferPlan.CreateOverriding(core, [entry], clock.Now.UnixMs), cancellation),
         cancellation);
 
-    /// <summary>Checks that a curator would see one more proposal now, before a model is downloaded or read.</summary>
+    /// <summary>Checks that another proposal would be within the limit, before a model is downloaded or read.</summary>
     /// <exception cref="ControlException">This node has the maximum number of open proposals.</exception>
     public async Task RefuseTooManyAsync(CancellationToken cancellation)
     {
@@ -31,14 +31,13 @@ internal sealed class ProposalService(
         if (open >= Proposal.MaxOfOne)
             throw new ControlException(
                 ControlExit.Refused, "too-many-proposals",
-                $"this node has {open} proposals that no curator has accepted yet, and {Proposal.MaxOfOne} are the "
-                    + "most that count: wait until some are accepted (`weightswarm proposals` lists them)");
+                $"this node has {open} proposals that no curator has accepted yet, and the limit is " +
+                $"{Proposal.MaxOfOne}: wait until some are accepted (`weightswarm proposals` lists them)");
     }
 
-    /// <summary>Catalogues what was proposed, after a look at the proposer's manifest and .torrent.</summary>
-    /// <exception cref="ControlException">
-    /// No such proposal, no right to accept it, over the budget, or its content cannot be had or is another.
-    /// </exception>
+    /// <summary>Catalogues a proposed model after checking the proposer's manifest and .torrent.</summary>
+    /// <exception cref="ControlException">The proposal does not exist, this node may not accept it, it exceeds the
+    /// budget, or its content is unavailable or does not match.</exception>
     public async Task AcceptAsync(string model, int copies, CancellationToken cancellation)
     {
         var proposals = await FindAsync(model, cancellation);
@@ -51,15 +50,15 @@ internal sealed class ProposalService(
         if (content is null)
             throw new ControlException(
                 ControlExit.Incomplete, "no-content",
-                $"{entry.Model} is not accepted: {problem}; is the node that proposes it online?");
+                $"cannot accept {entry.Model}: {problem}; is the node that proposed it online?");
         await proofs.GetAsync(content, proposers, cancellation);
-        // A wrong proof is no reason against the model.
+        // An invalid commit proof is no reason to reject the model.
         if (proofs.RefusalOf(entry) is not null) entry = entry with { ProofHash = null };
         await catalogue.WriteAsync(key, entry, cancellation);
     }
 
-    /// <summary>Tells the proposers why not.</summary>
-    /// <exception cref="ControlException">No such proposal, or no right to refuse it.</exception>
+    /// <summary>Rejects a proposed model and publishes the reason for its proposers.</summary>
+    /// <exception cref="ControlException">The proposal does not exist, or this node may not reject it.</exception>
     public async Task RefuseAsync(string model, string reason, CancellationToken cancellation)
     {
         var proposals = await FindAsync(model, cancellation);
@@ -68,7 +67,7 @@ internal sealed class ProposalService(
         foreach (var proposal in proposals)
         {
             var now = clock.Now;
-            // A refusal answers what was proposed before it, whatever the two clocks say.
+            // A rejection applies only to earlier proposals, so date it after the proposal regardless of clock skew.
             var at = now with { UnixMs = Math.Max(now.UnixMs, proposal.ProposedMs + 1) };
             await inbox.PublishAsync(key.Author.Make(
                 RecordKind.Refusal, RecordBodies.RefusalSubject(entry.ModelId, proposal.Proposer),
@@ -89,11 +88,12 @@ internal sealed class ProposalService(
         if (found.Count == 0)
             throw new ControlException(
                 ControlExit.NotFound, "no-such-proposal",
-                $"no model '{model}' is proposed; {Nearness.Question(near)}`weightswarm proposals` lists what is");
+                $"there is no proposal for '{model}'; {Nearness.Question(near)}`weightswarm proposals` lists the " +
+                $"proposed models");
         List<Entry> different = [.. found.Select(p => p.Entry).DistinctBy(entry => entry.ModelId)];
         if (different.Count == 1) return found;
         throw new ControlException(
             ControlExit.Usage, "ambiguous",
-            $"'{model}' may mean {string.Join(", ", ModelSearch.Apart(different))}; name one of these");
+            $"'{model}' is ambiguous; specify one of {string.Join(", ", ModelSearch.Apart(different))}");
     }
 }

@@ -5,23 +5,23 @@ using WeightSwarm.Core.Content.Provenance;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>What comparing files on a disk with a commit has shown.</summary>
-/// <param name="Files">How many are the commit's.</param>
-/// <param name="Bytes">Theirs together.</param>
-/// <param name="Fault">In words, naming the first file that is another in the commit; empty: none is.</param>
+/// <summary>The result of comparing local files with a commit.</summary>
+/// <param name="Files">Number of files that match the commit.</param>
+/// <param name="Bytes">Total size of those files.</param>
+/// <param name="Fault">Names the first file that differs from the commit; empty if none does.</param>
 internal sealed record BytesCompared(int Files, long Bytes, string Fault);
 
 /// <summary>
-/// Compares the files of which a commit has no SHA-256 with the git ids that it has of them. They are small: larger
-/// ones lie beside a repository, and are named in it by their SHA-256.
+/// Compares files for which a commit has no SHA-256 with their git object ids. These files are small, because large
+/// ones are stored outside the repository and referenced by their SHA-256.
 /// </summary>
 internal static class BytesCheck
 {
-    /// <summary>Reads every such file that is on this disk.</summary>
-    /// <param name="chain">Followed to each file.</param>
-    /// <param name="pathOf">Where a file lies whole; null: not here.</param>
-    /// <param name="isHashed">The bytes there have just been found to have the manifest's SHA-256.</param>
-    /// <param name="cancellation">Ends it between two files.</param>
+    /// <summary>Reads and compares every such file that is stored locally.</summary>
+    /// <param name="chain">The commit, resolved to each file.</param>
+    /// <param name="pathOf">Returns the path of a complete local file, or null.</param>
+    /// <param name="isHashed">Whether the files have just been verified against the manifest's SHA-256.</param>
+    /// <param name="cancellation">Checked between files.</param>
     public static BytesCompared Run(
         CommitChain chain, Func<ManifestFile, string?> pathOf, bool isHashed, CancellationToken cancellation)
     {
@@ -34,23 +34,23 @@ internal static class BytesCheck
             {
                 if (Read(path, bound.File, isHashed) is not { } id) continue;
                 if (id != bound.Id)
-                    return new BytesCompared(files, bytes, $"'{bound.File.Path}' is another file in the commit");
+                    return new BytesCompared(files, bytes, $"'{bound.File.Path}' differs from the file in the commit");
             }
             (files, bytes) = (files + 1, bytes + bound.File.Bytes);
         }
         return new BytesCompared(files, bytes, "");
     }
 
-    /// <summary>The git id of a file; null where the model's file is not there, or not whole.</summary>
+    /// <summary>Returns the git object id of a file, or null if the file is missing, incomplete or damaged.</summary>
     private static string? Read(string path, ManifestFile expected, bool isHashed)
     {
-        // Disks do not always have a file for nothing.
+        // Empty files do not always exist on disk.
         if (expected.Bytes == 0) return GitObject.IdOf("blob", []);
         try
         {
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             if (file.Length != expected.Bytes) return null;
-            // What a disk has spoilt says nothing of the commit.
+            // Local corruption is no evidence against the commit.
             if (!isHashed && new Hash256(SHA256.HashData(file)) != expected.Sha256) return null;
             file.Position = 0;
             return GitObject.IdOfBlob(file, expected.Bytes);

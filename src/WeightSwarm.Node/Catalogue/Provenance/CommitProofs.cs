@@ -9,36 +9,36 @@ using WeightSwarm.Node.Networking.Manifests;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>A proof that was followed from its commit to every file.</summary>
-/// <param name="Proof">Its objects.</param>
-/// <param name="Chain">What they say.</param>
+/// <summary>A commit proof that has been verified from the commit down to every file.</summary>
+/// <param name="Proof">The git objects.</param>
+/// <param name="Chain">The files that they resolve to.</param>
 internal sealed record CheckedProof(CommitProof Proof, CommitChain Chain);
 
-/// <summary>What became of checking a model's proof, and its files against it.</summary>
-/// <param name="Proof">Null: there is none that holds.</param>
-/// <param name="Compared">The files that were read for it.</param>
-/// <param name="Problem">Why there is none, in words; empty where there is one, and where nobody kept one.</param>
+/// <summary>The result of checking a model's commit proof and comparing its files with it.</summary>
+/// <param name="Proof">The verified proof, or null if there is none.</param>
+/// <param name="Compared">The result of comparing the files.</param>
+/// <param name="Problem">Why there is no proof; empty if there is one, or if the entry has none.</param>
 internal sealed record ProofFinding(CheckedProof? Proof, BytesCompared Compared, string Problem)
 {
-    /// <summary>There is one, and it is wrong.</summary>
+    /// <summary>Whether a proof exists but is invalid.</summary>
     public bool IsRefused { get; init; }
 }
 
 /// <summary>
-/// The proofs that bind models to commits: gets them from this node or its peers, and follows each before anything is
-/// said of it. A wrong one is neither kept nor passed on, and the model is as it would be without one.
+/// Obtains commit proofs, which bind models to git commits, from this node or its peers and verifies them before use.
+/// An invalid proof is neither stored nor passed on, and the model is treated as having none.
 /// </summary>
 internal sealed partial class CommitProofs(ContentFetcher fetcher, ILogger<CommitProofs> log)
 {
-    // By proof and entry: what is wrong for one model may be right for another.
+    // Keyed by proof and entry, because a proof that is invalid for one model may be valid for another.
     private readonly ConcurrentDictionary<(Hash256 Proof, Hash256 Model, string Revision), string> _refused = new();
 
-    /// <summary>Gets the proof, follows it, and compares files on this disk with it.</summary>
+    /// <summary>Obtains and verifies a model's commit proof, and compares the local files with it.</summary>
     /// <param name="content">The model.</param>
-    /// <param name="holders">Nodes that ought to have the proof.</param>
-    /// <param name="pathOf">Where a file of the model lies whole; null: not here.</param>
-    /// <param name="isHashed">The bytes there have just been found to have the manifest's SHA-256.</param>
-    /// <param name="cancellation">Ends the call.</param>
+    /// <param name="holders">Nodes that should have the proof.</param>
+    /// <param name="pathOf">Returns the path of a complete local file, or null.</param>
+    /// <param name="isHashed">Whether the files have just been verified against the manifest's SHA-256.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     public async Task<ProofFinding> LookAsync(
         ModelContent content, IReadOnlyList<NodeId> holders, Func<ManifestFile, string?> pathOf, bool isHashed,
         CancellationToken cancellation)
@@ -54,12 +54,13 @@ internal sealed partial class CommitProofs(ContentFetcher fetcher, ILogger<Commi
             Refuse(content.Entry, compared.Fault);
         }
         return RefusalOf(content.Entry) is { } refusal
-            ? new ProofFinding(null, nothing, $"its proof is refused: {refusal}") { IsRefused = true }
-            : new ProofFinding(null, nothing, "no node that can be reached has its proof now");
+            ? new ProofFinding(null, nothing, $"its commit proof is invalid: {refusal}") { IsRefused = true }
+            : new ProofFinding(null, nothing, "no reachable node has its commit proof at the moment");
     }
 
-    /// <summary>The proof from this node or a peer, followed to each file; null where none that holds can be
-    /// had.</summary>
+    /// <summary>
+    /// Obtains a commit proof from this node or a peer and verifies it. Returns null if no valid one is available.
+    /// </summary>
     public async Task<CheckedProof?> GetAsync(
         ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
@@ -75,14 +76,14 @@ internal sealed partial class CommitProofs(ContentFetcher fetcher, ILogger<Commi
         return found;
     }
 
-    /// <summary>What is wrong with an entry's proof; null where nothing is known to be.</summary>
+    /// <summary>Returns why an entry's proof was rejected, or null if it was not.</summary>
     public string? RefusalOf(Entry entry) =>
         entry.ProofHash is { } hash ? _refused.GetValueOrDefault((hash, entry.ModelId, entry.Revision)) : null;
 
-    /// <summary>Follows a proof; null, and what is wrong with it.</summary>
+    /// <summary>Verifies a proof. On failure, returns null and the problem.</summary>
     public static (CheckedProof? Proof, string Problem) Check(byte[] bytes, string revision, Manifest manifest)
     {
-        if (CommitProof.Parse(bytes) is not { } proof) return (null, "its bytes are no proof");
+        if (CommitProof.Parse(bytes) is not { } proof) return (null, "the data is not a commit proof");
         var (chain, problem) = CommitCheck.Run(proof, revision, manifest);
         return chain is null ? (null, problem) : (new CheckedProof(proof, chain), "");
     }
@@ -93,6 +94,6 @@ internal sealed partial class CommitProofs(ContentFetcher fetcher, ILogger<Commi
             LogRefused(entry.Model, problem);
     }
 
-    [LoggerMessage(2501, LogLevel.Warning, "the proof of {Model} is refused: {Problem}")]
+    [LoggerMessage(2501, LogLevel.Warning, "Rejected the commit proof of {Model}: {Problem}")]
     private partial void LogRefused(string model, string problem);
 }

@@ -4,30 +4,30 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>Where a commit can be fetched from.</summary>
-/// <param name="Repository">http or https; without a user or a query.</param>
-/// <param name="Token">A bearer token for whoever answers there; empty: none.</param>
-/// <param name="Addresses">What the host's name leads to: git connects to these and to no other.</param>
+/// <summary>A git server from which a commit can be fetched.</summary>
+/// <param name="Repository">An http or https URL without user information or a query.</param>
+/// <param name="Token">A bearer token for the server, or empty.</param>
+/// <param name="Addresses">The resolved addresses of the host. Git connects only to these.</param>
 internal sealed record GitRemote(Uri Repository, string Token, IReadOnlyList<IPAddress> Addresses);
 
-/// <summary>Gets a commit's own objects by the program git: from a hub, or from a clone on the disk.</summary>
+/// <summary>Uses git to obtain a commit's objects from a server or a local clone.</summary>
 internal sealed class CommitSource(Clock clock)
 {
-    // Without its files a commit is small; a server that cannot leave them out sends the small ones, too.
+    // A commit without blobs is small, but a server that cannot filter them also sends the small files.
     private const long MaxFetched = 256 << 20;
 
-    // So often a server may fall silent, and go on.
+    // The overall timeout, as a multiple of the stall timeout.
     private const int Silences = 5;
 
-    /// <summary>Fetches one commit without its history, and without its files where the server can do that.</summary>
+    /// <summary>Fetches one commit without its history, and without blobs if the server supports filtering.</summary>
     /// <param name="remote">The server.</param>
     /// <param name="commit">40 hexadecimal digits.</param>
     /// <param name="paths">The model's files.</param>
-    /// <param name="folder">For git, on a disk with some room; is deleted.</param>
-    /// <param name="silence">A server that sends nothing for that long is given up.</param>
-    /// <param name="cancellation">Ends the call.</param>
-    /// <exception cref="GitException">It cannot be had.</exception>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <param name="folder">A scratch folder for git on a disk with some free space. It is deleted afterwards.</param>
+    /// <param name="silence">The fetch fails if the server sends nothing for this long.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
+    /// <exception cref="GitException">The commit cannot be fetched.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public async Task<CommitProof> FetchAsync(
         GitRemote remote, string commit, IReadOnlyList<string> paths, string folder, TimeSpan silence,
         CancellationToken cancellation)
@@ -39,17 +39,17 @@ internal sealed class CommitSource(Clock clock)
                 "--no-auto-maintenance", "--no-recurse-submodules", remote.Repository.AbsoluteUri, commit,
             ],
             SettingsOf(remote, silence), silence * Silences, MaxFetched, cancellation);
-        // A hub gives a link as the file that git keeps for it.
+        // Hugging Face serves a symbolic link as the blob that git stores for it.
         return await Task.Run(() => Gather(repository, commit, paths, followsLinks: false), cancellation);
     }
 
-    /// <summary>Reads one commit of a clone; its settings are not looked at.</summary>
-    /// <param name="objects">The folder with the clone's objects.</param>
+    /// <summary>Reads one commit from a clone, ignoring the clone's configuration.</summary>
+    /// <param name="objects">The clone's objects folder.</param>
     /// <param name="commit">40 hexadecimal digits.</param>
     /// <param name="paths">The model's files.</param>
-    /// <param name="cancellation">Ends the call.</param>
-    /// <exception cref="GitException">It cannot be had.</exception>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <param name="cancellation">Cancels the operation.</param>
+    /// <exception cref="GitException">The commit cannot be read.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public async Task<CommitProof> ReadAsync(
         string objects, string commit, IReadOnlyList<string> paths, CancellationToken cancellation)
     {
@@ -63,7 +63,7 @@ internal sealed class CommitSource(Clock clock)
     {
         using var objects = new GitObjects(repository);
         if (objects.Read("commit", commit) is not { } bytes)
-            throw new GitException($"git has no commit {commit} there");
+            throw new GitException($"git did not find commit {commit} in the repository");
         return CommitProof.Gather(
             bytes, paths, id => objects.Read("tree", id), id => followsLinks ? objects.Read("blob", id) : null);
     }
@@ -73,7 +73,7 @@ internal sealed class CommitSource(Clock clock)
         var url = remote.Repository;
         yield return ("protocol.version", "2");
         yield return ("http.proxy", "");
-        // A token would go along to wherever it is redirected.
+        // A redirect would leak the token to another host.
         yield return ("http.followRedirects", "false");
         yield return ("http.lowSpeedLimit", "1");
         yield return ("http.lowSpeedTime", FormattableString.Invariant($"{Math.Ceiling(silence.TotalSeconds):0}"));

@@ -4,27 +4,27 @@ using WeightSwarm.Core.Content.Provenance;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>Reads objects out of a repository, one after the other. See git-cat-file(1), --batch.</summary>
+/// <summary>Reads objects from a repository one at a time. See git-cat-file(1), --batch.</summary>
 internal sealed class GitObjects : IDisposable
 {
     private readonly Process _git;
 
-    // A few bytes in a pack may stand for very many.
+    // Limits the total size read, because a few bytes in a pack can expand enormously.
     private long _left = 2 * CommitProof.MaxBytes;
 
     /// <exception cref="GitException">Git cannot be started.</exception>
     public GitObjects(GitRepository repository)
     {
         _git = repository.Start(["cat-file", "--batch"]);
-        // Nobody reads it, and a full pipe would stop git.
+        // Drain stderr, because a full pipe would block git.
         _git.ErrorDataReceived += static (_, _) => { };
         _git.BeginErrorReadLine();
     }
 
-    /// <summary>An object's bytes; null where it is not here, is of another type, or is too large.</summary>
+    /// <summary>Returns an object's content, or null if it is missing or has another type.</summary>
     /// <param name="type">"commit", "tree" or "blob".</param>
     /// <param name="id">40 hexadecimal digits.</param>
-    /// <exception cref="GitException">Git has ended.</exception>
+    /// <exception cref="GitException">Git has exited, or the objects exceed the size limit.</exception>
     public ReadOnlyMemory<byte>? Read(string type, string id)
     {
         try
@@ -35,7 +35,7 @@ internal sealed class GitObjects : IDisposable
             if (ReadLine(output).Split(' ') is not [_, var found, var length]) return null;
             var bytes = long.Parse(length, NumberStyles.None, CultureInfo.InvariantCulture);
             if ((_left -= bytes) < 0)
-                throw new GitException("the folders of the commit are too large for a proof") { IsFinal = true };
+                throw new GitException("the commit's folder listings are too large for a proof") { IsFinal = true };
             var content = new byte[bytes];
             output.ReadExactly(content);
             _ = output.ReadByte();
@@ -44,7 +44,7 @@ internal sealed class GitObjects : IDisposable
         }
         catch (Exception e) when (e is IOException or FormatException)
         {
-            throw new GitException("git does not give its objects", e);
+            throw new GitException("cannot read objects from git", e);
         }
     }
 

@@ -4,16 +4,16 @@ using System.Text;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>The program git could not do what it was asked for.</summary>
+/// <summary>A git command failed.</summary>
 internal sealed class GitException(string message, Exception? inner = null) : Exception(message, inner)
 {
-    /// <summary>Trying again will not help.</summary>
+    /// <summary>Whether a retry would fail too.</summary>
     public bool IsFinal { get; init; }
 }
 
 /// <summary>
-/// An empty repository of our own, in which the program git works. So no setting of a user, a system or a clone counts:
-/// no hook runs, no filter, nothing asks, and nothing but http and https is spoken.
+/// An empty scratch repository in which git runs in isolation. No user, system or clone configuration applies: there
+/// are no hooks, filters or prompts, and only http and https are allowed.
 /// </summary>
 internal sealed class GitRepository : IDisposable
 {
@@ -22,9 +22,9 @@ internal sealed class GitRepository : IDisposable
     private readonly string _folder;
     private readonly TimeProvider _time;
 
-    /// <param name="folder">Is made, and deleted at the end.</param>
+    /// <param name="folder">The folder to create. It is deleted on disposal.</param>
     /// <param name="time">The clock.</param>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public GitRepository(string folder, TimeProvider time)
     {
         (_folder, _time) = (folder, time);
@@ -34,13 +34,14 @@ internal sealed class GitRepository : IDisposable
         File.WriteAllText(Path.Combine(folder, "HEAD"), "ref: refs/heads/main\n");
     }
 
-    /// <summary>A further folder with objects, such as that of an owner's clone; empty: none.</summary>
+    /// <summary>An additional objects folder, such as that of the owner's clone, or empty.</summary>
     public string Objects { get; init; } = "";
 
-    /// <summary>Starts git; whoever asked for it reads what it writes.</summary>
-    /// <param name="arguments">One by one: no shell reads them.</param>
-    /// <param name="settings">Of this call, by their names; they are not seen from outside.</param>
-    /// <exception cref="GitException">It cannot be started.</exception>
+    /// <summary>Starts git. The caller must read its output.</summary>
+    /// <param name="arguments">The arguments, which are passed without a shell.</param>
+    /// <param name="settings">Configuration for this call. It is passed in the environment to keep it off the command
+    /// line.</param>
+    /// <exception cref="GitException">Git cannot be started.</exception>
     public Process Start(IEnumerable<string> arguments, params IEnumerable<(string Name, string Value)> settings)
     {
         var start = new ProcessStartInfo("git", arguments)
@@ -57,21 +58,21 @@ internal sealed class GitRepository : IDisposable
             start.Environment[name] = value;
         try
         {
-            return Process.Start(start) ?? throw new GitException("git does not start");
+            return Process.Start(start) ?? throw new GitException("cannot start git");
         }
         catch (Win32Exception e)
         {
-            throw new GitException("the program git is not installed here", e) { IsFinal = true };
+            throw new GitException("git is not installed on this machine", e) { IsFinal = true };
         }
     }
 
-    /// <summary>Runs git to its end.</summary>
+    /// <summary>Runs git to completion.</summary>
     /// <param name="arguments">See <see cref="Start"/>.</param>
     /// <param name="settings">See <see cref="Start"/>.</param>
-    /// <param name="patience">After that it is ended.</param>
-    /// <param name="maxBytes">What the repository may grow to.</param>
-    /// <param name="cancellation">Ends it.</param>
-    /// <exception cref="GitException">It failed, was too slow, or brought too much.</exception>
+    /// <param name="patience">Git is killed after this time.</param>
+    /// <param name="maxBytes">Maximum size of the repository.</param>
+    /// <param name="cancellation">Kills git when cancelled.</param>
+    /// <exception cref="GitException">Git failed, timed out or exceeded the size limit.</exception>
     public async Task RunAsync(
         IEnumerable<string> arguments, IEnumerable<(string Name, string Value)> settings, TimeSpan patience,
         long maxBytes, CancellationToken cancellation)
@@ -88,16 +89,16 @@ internal sealed class GitRepository : IDisposable
             {
                 cancellation.ThrowIfCancellationRequested();
                 if (_time.GetElapsedTime(began) > patience)
-                    throw new GitException($"git got no answer within {patience.TotalSeconds:0} s");
+                    throw new GitException($"git timed out after {patience.TotalSeconds:0} s");
                 if (Size() > maxBytes)
-                    throw new GitException($"git got more than {maxBytes >> 20} MiB for one commit")
+                    throw new GitException($"git received more than {maxBytes >> 20} MiB for one commit")
                     {
                         IsFinal = true,
                     };
             }
             await ended;
             await output;
-            if (git.ExitCode != 0) throw new GitException($"git fails: {Reason(await errors)}");
+            if (git.ExitCode != 0) throw new GitException($"git failed: {Reason(await errors)}");
         }
         finally
         {
@@ -118,7 +119,7 @@ internal sealed class GitRepository : IDisposable
         }
         catch (IOException)
         {
-            // A process that was ended may have written a last file; whoever owns the place deletes it with that.
+            // A killed process may have written one last file. It is removed later with the parent folder.
         }
     }
 
@@ -155,7 +156,7 @@ internal sealed class GitRepository : IDisposable
         return variables;
     }
 
-    // The variable is a list with colons between its paths; a path in quotes may have some itself.
+    // The variable is a colon-separated list, so quote the path in case it contains a colon.
     private static string Quoted(string path) => "\"" + path.Replace("\\", "\\\\", StringComparison.Ordinal)
         .Replace("\"", "\\\"", StringComparison.Ordinal) + "\"";
 
@@ -167,7 +168,7 @@ internal sealed class GitRepository : IDisposable
         }
         catch (IOException)
         {
-            // Git has renamed a file meanwhile.
+            // Git renamed a file during the enumeration.
             return 0;
         }
     }
@@ -178,7 +179,7 @@ internal sealed class GitRepository : IDisposable
         const int Longest = 200;
         var lines = errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         var line = Array.Find(lines, line => line.StartsWith(Fatal, StringComparison.Ordinal))?[Fatal.Length..]
-            ?? lines.LastOrDefault("it does not say why");
+            ?? lines.LastOrDefault("no reason given");
         return line.Length > Longest ? line[..Longest] + "…" : line;
     }
 }

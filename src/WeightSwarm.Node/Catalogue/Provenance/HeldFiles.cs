@@ -4,10 +4,12 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>Tells where the files of a model lie that this node has whole.</summary>
+/// <summary>Locates the files of a model that this node holds completely.</summary>
 internal static class HeldFiles
 {
-    /// <summary>For each file its path on this disk; null where it is not here, or only in parts.</summary>
+    /// <summary>
+    /// Returns a function that gives a file's local path, or null if the file is missing or incomplete.
+    /// </summary>
     public static Func<ManifestFile, string?> Of(IHeldModels held, Hash256 model)
     {
         var paths = new Dictionary<string, string>(StringComparer.Ordinal);

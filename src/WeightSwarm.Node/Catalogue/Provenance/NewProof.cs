@@ -5,39 +5,39 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
-/// <summary>What became of making a proof.</summary>
-/// <param name="Hash">Under which it is kept; null: there is none.</param>
-/// <param name="Note">For the owner; empty where there is nothing to say.</param>
+/// <summary>The result of creating a commit proof.</summary>
+/// <param name="Hash">The hash under which the proof is stored, or null if there is none.</param>
+/// <param name="Note">A message for the owner, or empty.</param>
 internal sealed record NewProof(Hash256? Hash, string Note)
 {
-    /// <summary>There is none, for a reason that is no fault of the model.</summary>
+    /// <summary>Creates a result without a proof, for a reason that is not the model's fault.</summary>
     public static NewProof None(string reason) => new(null, $"no proof kept: {reason}");
 
-    /// <summary>Keeps a proof if every file of the model is the commit's, by the bytes that are here.</summary>
-    /// <param name="proof">As it was gathered.</param>
-    /// <param name="revision">The model's.</param>
-    /// <param name="manifest">The model's.</param>
-    /// <param name="pathOf">Where a file lies whole; null: not here.</param>
-    /// <param name="isHashed">The bytes there have just been found to have the manifest's SHA-256.</param>
-    /// <param name="store">Keeps it.</param>
-    /// <param name="cancellation">Ends it between two files.</param>
-    /// <exception cref="IOException">The disk refuses.</exception>
+    /// <summary>Stores a proof if the local data shows that every file of the model belongs to the commit.</summary>
+    /// <param name="proof">The gathered git objects.</param>
+    /// <param name="revision">The model's revision.</param>
+    /// <param name="manifest">The model's manifest.</param>
+    /// <param name="pathOf">Returns the path of a complete local file, or null.</param>
+    /// <param name="isHashed">Whether the files have just been verified against the manifest's SHA-256.</param>
+    /// <param name="store">The store for the proof.</param>
+    /// <param name="cancellation">Checked between files.</param>
+    /// <exception cref="IOException">A disk operation failed.</exception>
     public static NewProof Keep(
         CommitProof proof, string revision, Manifest manifest, Func<ManifestFile, string?> pathOf, bool isHashed,
         ContentStore store, CancellationToken cancellation)
     {
         var bytes = proof.ToBytes();
-        if (bytes.Length > CommitProof.MaxBytes) return None($"it would have {bytes.Length} bytes, too many");
+        if (bytes.Length > CommitProof.MaxBytes) return None($"it would be too large ({bytes.Length} bytes)");
         var (found, problem) = CommitProofs.Check(bytes, revision, manifest);
         if (found is null) return Wrong(problem);
         var compared = BytesCheck.Run(found.Chain, pathOf, isHashed, cancellation);
         if (compared.Fault.Length > 0) return Wrong(compared.Fault);
         var needed = isHashed ? manifest.Files.Length : found.Chain.Files.Count(file => !file.IsPointer);
         return compared.Files == needed
-            ? new NewProof(store.Put(bytes), $"proof kept: all files are those of the commit {found.Chain.Id}")
-            : None($"{needed - compared.Files} files that have to be read for it are not here whole");
+            ? new NewProof(store.Put(bytes), $"proof kept: all files match commit {found.Chain.Id}")
+            : None($"{needed - compared.Files} of the files needed to check it are missing or incomplete on this node");
     }
 
-    // The files are not what their place says: that is no matter of a server that is busy.
+    // Warn, because the files do not match their stated commit. That is more serious than a busy server.
     private static NewProof Wrong(string reason) => new(null, $"warning: no proof kept: {reason}");
 }

@@ -9,8 +9,8 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Catalogue.Provenance;
 
 /// <summary>
-/// Brings the proofs of the models that this node holds: whoever restores one of them in many years should find the
-/// proof with it, though the hub and the node that added it are gone.
+/// Fetches the commit proofs of the models that this node holds, so that a restore years later finds the proof even if
+/// Hugging Face and the node that added the model are gone.
 /// </summary>
 internal sealed class ProofKeeper(
     CommitProofs proofs, ModelContents contents, ContentStore store, SwarmInbox inbox, Clock clock, HostFailure failure)
@@ -21,7 +21,7 @@ internal sealed class ProofKeeper(
     {
         while (true)
         {
-            // Until the network has told its pace there is nothing to do, and soon there may be.
+            // Poll quickly until the network's timing profile is known.
             var pace = await inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping) ?? Pace.Drill;
             await Task.Delay(TimeSpan.FromMilliseconds(pace.ReconcileMs), clock.Time, stopping);
             foreach (var entry in await inbox.AskAsync(HeldWithProof, stopping))
@@ -46,7 +46,7 @@ internal sealed class ProofKeeper(
         }
         catch (IOException)
         {
-            // A full disk has other worries; the next round asks again.
+            // The disk may be full. The next round retries.
         }
     }
 }

@@ -9,14 +9,14 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// Takes each frame that the core leaves to others to the service that it is for: manifests and .torrents, proofs of
-/// what this node holds, and calls of nodes that have parts which this one fetches.
+/// Routes the frames that the core does not handle: requests for manifests and .torrents, challenges and answers, and
+/// calls from nodes that hold slices which this node is fetching.
 /// </summary>
 internal sealed class FrameRouter(
     SessionTable sessions, ContentServer content, ChallengeExchange exchange, ReceiptServer receipts,
     TimedServer timed, ProgressServer progress, FetchQueue fetches)
 {
-    /// <summary>Takes one frame to its service; an answer that nobody waits for is held against the peer.</summary>
+    /// <summary>Routes one frame. An unsolicited answer counts as a protocol violation.</summary>
     public void Route(SessionId session, Frame frame)
     {
         var stream = sessions.Find(session);
@@ -28,7 +28,7 @@ internal sealed class FrameRouter(
         };
         if (stream is null) return;
         if (isExpected) Serve(stream, frame);
-        else sessions.Report(stream, Offence.Unasked, $"a {frame.KindCase} that nobody asked for");
+        else sessions.Report(stream, Offence.Unasked, $"unsolicited {frame.KindCase}");
     }
 
     private void Serve(GossipStream stream, Frame frame)

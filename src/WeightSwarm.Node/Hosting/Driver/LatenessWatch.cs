@@ -6,14 +6,14 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// Notices that this machine is behind: a timer that rings late, or a queue that is worked off late. The core must
-/// know, so that it does not blame others for answers that it reads late itself.
+/// Detects local lag: a timer that fires late or a queue that is processed late. The core needs to know, so that it
+/// does not blame peers for answers that it reads late itself.
 /// </summary>
 internal sealed class LatenessWatch(Clock clock, SwarmInbox inbox)
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
-    /// <summary>Looks every second until it is cancelled.</summary>
+    /// <summary>Measures the lag every second until cancelled.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         using var timer = new PeriodicTimer(Every, clock.Time);

@@ -12,8 +12,8 @@ using WeightSwarm.Node.Storage.Replicas.Holdings;
 namespace WeightSwarm.Node.Hosting.Driver;
 
 /// <summary>
-/// The one thread that drives the core: it takes inputs in order, lets the core handle them, keeps the records that it
-/// accepted, and only then carries out what it asked for. Nothing else ever touches the core.
+/// The single thread that drives the core. It passes inputs to the core in order, persists the records that the core
+/// accepted, and only then performs the outputs. Nothing else accesses the core.
 /// </summary>
 internal sealed class SwarmLoop(
     Clock clock, SwarmInbox inbox, NodeStore store, SessionTable sessions, FrameRouter router, FetchQueue fetches,
@@ -24,7 +24,7 @@ internal sealed class SwarmLoop(
     private const int MaxInputsPerTurn = 256;
     private const long ScoresEveryMs = 60_000;
 
-    // In ticks: so old may be what the core says of the present.
+    // Maximum age of the core's state, in ticks, before a query forces a new tick.
     private const int MaxAge = 10;
 
     private long _scoresKeptMs, _tickedMs;
@@ -52,8 +52,9 @@ internal sealed class SwarmLoop(
         }
     }
 
-    /// <summary>Ticks lie at least so far apart; until the charter says how hurried the network is, it may be in a
-    /// hurry.</summary>
+    /// <summary>
+    /// Returns the minimum interval between ticks. Until the charter is known, assumes the fastest profile.
+    /// </summary>
     private static long TickMs(SwarmCore core) => (core.Charter?.Policy.Pace ?? Pace.Drill).TickMs;
 
     private SwarmCore? Turn(SwarmCore? core)
@@ -80,7 +81,8 @@ internal sealed class SwarmLoop(
             case SwarmInbox.Input input:
                 if (core is not null && IsNews(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
                 if (input.Value is CoreInput.Tick) (_tickedMs, _holdsMore) = (clock.Now.MonotonicMs, false);
-                // One tick publishes the thousands of models of a start; their stored holdings may have expired.
+                // After recovery, a single tick publishes all models found at startup, whose stored holdings may have
+                // expired.
                 _hasTakenUp |= input.Value is CoreInput.TakenUp;
                 _holdsMore |= _hasTakenUp && input.Value is CoreInput.SlicesHeld or CoreInput.TakenUp;
                 input.Handled?.Invoke();
@@ -111,8 +113,9 @@ internal sealed class SwarmLoop(
     private static bool ChangesCatalogue(CoreOutput output) =>
         output is CoreOutput.Persist { Record.Kind: RecordKind.Charter or RecordKind.Entry or RecordKind.Refusal };
 
-    /// <summary>The room on the disks is looked at every second: as long as it stays the same, the core may
-    /// sleep.</summary>
+    /// <summary>
+    /// Filters out unchanged free-space reports, which arrive every second, so that the core can sleep.
+    /// </summary>
     private bool IsNews(CoreInput input)
     {
         if (input is not CoreInput.RoomChanged room) return true;
@@ -124,8 +127,8 @@ internal sealed class SwarmLoop(
     }
 
     /// <summary>
-    /// Who asks the core sees today's state. It knows the time of its last input only, and may have slept since; and a
-    /// model that was just added has no copy in its view until a tick has published the holding.
+    /// Ticks the core before a query if its state is stale. It knows only the time of its last input, and a newly added
+    /// model has no replica in the view until a tick has published the holding.
     /// </summary>
     private IReadOnlyList<CoreOutput> CatchUp(SwarmCore core)
     {
@@ -135,7 +138,7 @@ internal sealed class SwarmLoop(
         return core.Handle(new CoreInput.Tick(), now);
     }
 
-    /// <summary>Every minute, while somebody has a bad score: they fade by half in eleven.</summary>
+    /// <summary>Saves negative peer scores once a minute. Their half-life is eleven minutes.</summary>
     private void KeepScores(SwarmCore? core)
     {
         var now = clock.Now;
@@ -144,10 +147,12 @@ internal sealed class SwarmLoop(
         store.Reputation.KeepScores([.. core.BadScores], now.UnixMs);
     }
 
-    /// <summary>Records first: nothing is told to anybody that a crash would make this node forget.</summary>
+    /// <summary>
+    /// Persists records before any output is performed, so that nothing is sent that a crash could lose.
+    /// </summary>
     private void Keep(List<CoreOutput> outputs)
     {
-        // Claims live for seconds or minutes; a node that restarts makes new ones.
+        // Claims are short-lived and are made again after a restart, so they are not stored.
         var kept = outputs.OfType<CoreOutput.Persist>().Select(p => p.Record).Where(r => r.Kind != RecordKind.Claim)
             .ToList();
         var gone = outputs.OfType<CoreOutput.Forget>().Select(f => f.Record).Where(r => r.Kind != RecordKind.Claim)
@@ -159,7 +164,7 @@ internal sealed class SwarmLoop(
             store.Membership.SaveCharter(charter.Bytes);
         var peers = kept.Where(r => r.Kind == RecordKind.Node).SelectMany(KnownAt).ToList();
         if (peers.Count > 0) store.Peers.Upsert(peers);
-        // A node whose record stays what it is only renews it: that is a sign of life as good.
+        // A node with an unchanged record only renews it, which counts as a heartbeat too.
         var renewed = kept.Where(r => r.Kind == RecordKind.Renewal).Select(r => r.Author).ToList();
         if (renewed.Count > 0) store.Peers.Seen(renewed, clock.Now.UnixMs);
         store.Reputation.Met(
@@ -171,8 +176,9 @@ internal sealed class SwarmLoop(
         foreach (var ban in outputs.OfType<CoreOutput.Ban>()) store.Reputation.Banned(ban.Details, clock.Now);
     }
 
-    /// <summary>Addresses outlive the leases of the records that named them: after a long absence they lead
-    /// back.</summary>
+    /// <summary>
+    /// Extracts a peer's address, which is kept beyond the lease so that this node can rejoin after a long absence.
+    /// </summary>
     private IEnumerable<KnownPeer> KnownAt(Record node) =>
         NodeAddresses.ForAll(RecordBodies.Node(node)).Concat(NodeAddresses.ForIPv6(RecordBodies.Node(node))).Take(1)
             .Select(address => new KnownPeer(node.Author, address, clock.Now.UnixMs));
