@@ -9,38 +9,39 @@ using ManifestFile = WeightSwarm.Core.Content.Models.ManifestFile;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Checked proofs as the command line gets them.</summary>
+/// <summary>Maps checked commit proofs to control API replies.</summary>
 internal static class ProofReplies
 {
-    // The bytes of small files go along, so that git finds nothing missing; of that many, and no larger ones.
+    // Small files are included, up to these limits, so that git finds no missing objects.
     private const long MaxFileBytes = 1 << 20, MaxAllBytes = 64 << 20;
 
-    /// <summary>For whoever asked for the proof.</summary>
+    /// <summary>Maps a proof that the client explicitly requested.</summary>
     /// <param name="entry">The model.</param>
-    /// <param name="found">What checking it has shown.</param>
-    /// <param name="pathOf">Where a file lies whole, when the objects of git are wanted, too; else null.</param>
-    /// <exception cref="ControlException">There is none that holds.</exception>
+    /// <param name="found">The result of checking the proof.</param>
+    /// <param name="pathOf">Returns the path of a complete local file; null unless the git objects are wanted
+    /// too.</param>
+    /// <exception cref="ControlException">There is no valid proof.</exception>
     public static ProofInfo Of(Entry entry, ProofFinding found, Func<ManifestFile, string?>? pathOf)
     {
         if (found.IsRefused)
             throw new ControlException(
                 ControlExit.VerificationFailed, "proof-refused",
-                $"{entry.Model} is not proven to be the original: {found.Problem}. The model itself is as it was "
-                    + "catalogued");
+                $"{entry.Model} could not be proven to be the original: {found.Problem}. The model itself is " +
+                $"unchanged since it was catalogued");
         if (found.Problem.Length > 0)
             throw new ControlException(
                 ControlExit.Incomplete, "proof-not-here", $"{entry.Model}: {found.Problem}; try again later");
         if (found.Proof is not { } proof)
             throw new ControlException(
                 ControlExit.NotFound, "no-proof",
-                $"nobody kept a proof of {entry.Model}@{entry.Revision} when it was added: its files are those that "
-                    + "were catalogued, and nothing here says where they came from");
+                $"no proof of {entry.Model}@{entry.Revision} was stored when it was added: its files match the " +
+                $"catalogue, but there is no record of where they came from");
         var info = Of(found);
         if (pathOf is not null) info.Objects.AddRange([.. ObjectsOf(proof), .. SmallFiles(proof.Chain, pathOf)]);
         return info;
     }
 
-    /// <summary>For whoever asked for something else.</summary>
+    /// <summary>Maps a proof that accompanies another result; a problem is reported instead of thrown.</summary>
     public static ProofInfo Of(ProofFinding found)
     {
         if (found.Proof is not { Chain: var chain }) return new ProofInfo { Problem = found.Problem };
@@ -64,7 +65,7 @@ internal static class ProofReplies
         };
     }
 
-    /// <summary>All that git needs to follow the chain itself, the pointers to large files included.</summary>
+    /// <summary>Lists the objects that git needs to verify the chain itself, including LFS pointers.</summary>
     private static IEnumerable<StoredObject> ObjectsOf(CheckedProof proof) =>
     [
         Stored("commit", proof.Proof.Commit.Span),
@@ -81,7 +82,7 @@ internal static class ProofReplies
         {
             left -= file.File.Bytes;
             if (left < 0) yield break;
-            // Disks do not always have a file for nothing.
+            // An empty file may not exist on disk.
             var bytes = file.File.Bytes == 0 ? [] : Read(pathOf(file.File));
             if (bytes is not null && Stored("blob", bytes) is var blob && blob.Id == file.Id)
                 yield return blob;

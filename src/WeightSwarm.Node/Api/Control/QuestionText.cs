@@ -2,12 +2,12 @@ using WeightSwarm.Core.Replication.Planning.Forecasts;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Questions of <c>plan --what-if</c>, for programs that have only this assembly.</summary>
+/// <summary>Validates <c>plan --what-if</c> questions for programs that reference only this assembly.</summary>
 public static class QuestionText
 {
-    /// <summary>The forms that can be answered, for people.</summary>
+    /// <summary>Human-readable list of the supported forms.</summary>
     public const string Forms = WhatIf.Forms;
 
-    /// <summary>Whether a text has one of the forms.</summary>
+    /// <summary>Whether the text is a valid question.</summary>
     public static bool IsOne(string text) => WhatIf.Parse(text) is not null;
 }

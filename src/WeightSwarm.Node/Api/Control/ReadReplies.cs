@@ -5,10 +5,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>When held models were last read, as the CLI gets it.</summary>
+/// <summary>Maps the times at which held models were last read to control API replies.</summary>
 internal static class ReadReplies
 {
-    /// <summary>Every model of which something is held, in doubt or being mended.</summary>
+    /// <summary>Maps every model with slices that are held, suspect or being repaired.</summary>
     public static IEnumerable<ModelReadInfo> All(IHeldModels models, ScrubProgress scrub)
     {
         var reads = scrub.Reads().ToLookup(read => read.Key);
@@ -16,7 +16,7 @@ internal static class ReadReplies
             .Select(model => Of(model, reads[model.Key])).OrderBy(info => info.Name, StringComparer.Ordinal);
     }
 
-    /// <summary>One model; null when nothing of it is held.</summary>
+    /// <summary>Maps one model; null if none of it is held.</summary>
     public static ModelReadInfo? Of(IHeldModels models, ScrubProgress scrub, Hash256 model) =>
         All(models, scrub).FirstOrDefault(info => info.InfoHashV2 == model.ToString());
 

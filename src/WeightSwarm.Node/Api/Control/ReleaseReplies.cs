@@ -8,10 +8,10 @@ using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Releases and the trash as the CLI gets them.</summary>
+/// <summary>Maps releases and the trash to control API replies.</summary>
 internal static class ReleaseReplies
 {
-    /// <summary>Consecutive slices that stand alike are one line.</summary>
+    /// <summary>Lists the core's releases, merging consecutive slices with the same state into one line.</summary>
     public static IReadOnlyList<ReleaseInfo> Of(SwarmCore? core) => Merge(
         from report in core?.Releases ?? []
         let entry = core!.View?.Find(report.Model)?.Entry

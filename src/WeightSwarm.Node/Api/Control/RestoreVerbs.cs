@@ -11,7 +11,7 @@ using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>restore, restore --verify and restore --drill.</summary>
+/// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
 internal sealed class RestoreVerbs(
     SwarmInbox inbox, Clock clock, ModelRestorer restorer, RestoreDrill drill, NodeStore store, CustodyTable table)
 {
@@ -37,16 +37,16 @@ internal sealed class RestoreVerbs(
     {
         if (request.Drill && (request.Verify || request.Files.Count > 0))
             throw ControlException.Usage(
-                "bad-drill", "a drill tries a whole model: it takes neither --verify nor --files");
+                "bad-drill", "a drill restores a complete model: it cannot be combined with --verify or --files");
         if (!(request.Drill && request.Folder.Length == 0) && !Path.IsPathRooted(request.Folder))
             throw ControlException.Usage("bad-path", $"{request.Folder} is not an absolute path");
         if (request.Folder.Length > 0) CheckSandbox(request.Folder, request.Verify);
         if (request.Files.Count > MaxGlobs)
             throw ControlException.Usage(
-                "too-many-globs", $"--files is given {request.Files.Count} times; {MaxGlobs} is the limit");
+                "too-many-globs", $"--files is given {request.Files.Count} times; the limit is {MaxGlobs}");
         if (request.Files.FirstOrDefault(g => g.Length is 0 or > ModelPath.LongestPath) is { } bad)
             throw ControlException.Usage(
-                "bad-glob", $"a glob has 1 to {ModelPath.LongestPath} characters; one has {bad.Length}");
+                "bad-glob", $"a glob must have 1 to {ModelPath.LongestPath} characters, but one has {bad.Length}");
     }
 
     private static void CheckSandbox(string folder, bool readsOnly)

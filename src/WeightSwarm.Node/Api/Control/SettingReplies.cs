@@ -3,10 +3,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Settings as the control protocol tells them.</summary>
+/// <summary>Maps settings to control API replies.</summary>
 public static class SettingReplies
 {
-    /// <summary>What a daemon that read these would do, and the faults that keep it from doing so.</summary>
+    /// <summary>Maps the effective value of every setting, and any configuration errors.</summary>
     public static SettingsReply Of(NodeSettings settings)
     {
         var reply = new SettingsReply { File = settings.Input.File, HasFile = settings.HasFile };
@@ -18,7 +18,7 @@ public static class SettingReplies
         return reply;
     }
 
-    /// <summary>One value.</summary>
+    /// <summary>Maps one setting's value.</summary>
     public static SettingInfo Of(SettingValue value) => new()
     {
         Name = value.Setting.Name,
@@ -28,7 +28,7 @@ public static class SettingReplies
         Place = $"{value.Place}",
     };
 
-    /// <summary>One fault.</summary>
+    /// <summary>Maps one configuration error.</summary>
     public static SettingFaultInfo Of(SettingFault fault) => new()
     {
         Place = $"{fault.Place}",

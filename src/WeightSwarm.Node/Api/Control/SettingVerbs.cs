@@ -6,7 +6,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>config show and config reload.</summary>
+/// <summary>Handles <c>config show</c> and <c>config reload</c>.</summary>
 internal sealed class SettingVerbs(
     LiveSettings settings, Bandwidth bandwidth, ConfiguredDonations donations)
 {
@@ -54,7 +54,7 @@ internal sealed class SettingVerbs(
         reply.Settings[at] = holds;
     }
 
-    /// <summary>A rule of a command, as the file would have it.</summary>
+    /// <summary>Converts a rule set by a command to the equivalent configuration values.</summary>
     private static IEnumerable<SettingValue> Commanded(LimitRule rule, int item)
     {
         var isDefault = rule.Windows.IsEmpty;

@@ -14,7 +14,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>status and peers: how this node is, and whom it knows.</summary>
+/// <summary>Handles <c>status</c> and <c>peers</c>.</summary>
 internal sealed class StatusVerbs(
     SwarmInbox inbox, Clock clock, DaemonFacts daemon, TroubleList troubles, NetworkVerbs network,
     DonationVerbs donations, LimitVerbs limits, PauseVerbs pausing, IHeldModels held, ScrubProgress scrub,
@@ -35,7 +35,7 @@ internal sealed class StatusVerbs(
         reply.Unlisted.AddRange(await inbox.AskAsync(
             core => ModelLookup.ListUnlisted(core, store).Select(e => ModelReplies.Describe(core, e, table)).ToList(),
             cancellation));
-        // Counting the copies takes a while: not on the core's thread.
+        // Counting replicas is slow, so do it outside the core's thread.
         if (await inbox.AskAsync(core => Count(core, reply), cancellation) is (var view, var slices))
             LastCopyReplies.AddTo(reply, view, slices, clock.Now);
         return reply;
@@ -44,7 +44,9 @@ internal sealed class StatusVerbs(
     public Task<PeersReply> PeersAsync(PeersRequest request, CancellationToken cancellation) =>
         inbox.AskNetworkAsync(core => PeerReplies.Of(core, clock.Now), cancellation);
 
-    /// <summary>What was counted; null while the network's rules are not known.</summary>
+    /// <summary>
+    /// Adds the core's counts to the reply and returns the state they came from; null until the charter is known.
+    /// </summary>
     private static (SwarmView View, ImmutableSortedDictionary<Hash256, SliceSet> Held)? Count(
         SwarmCore? core, StatusReply reply)
     {

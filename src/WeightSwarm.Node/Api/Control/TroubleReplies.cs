@@ -3,10 +3,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Troubles as the CLI gets them.</summary>
+/// <summary>Maps diagnostics to control API replies.</summary>
 public static class TroubleReplies
 {
-    /// <summary>One of them.</summary>
+    /// <summary>Maps one diagnostic.</summary>
     public static TroubleInfo Of(Trouble trouble) => new()
     {
         Name = trouble.Kind.Name,

@@ -15,7 +15,7 @@ public static class UnlistedWords
         _ => "",
     };
 
-    /// <summary>Returns a warning; it names the way to delete the model only if that was withdrawn.</summary>
+    /// <summary>Returns a warning, with the command to delete the model only if it was withdrawn.</summary>
     public static string Advise(ModelInfo model) => "Yours may be the last copy." + (model.State != "withdrawn" ? ""
         : $" To remove it anyway: `weightswarm unshare {model.InfoHashV2[..12]} --now`");
 }

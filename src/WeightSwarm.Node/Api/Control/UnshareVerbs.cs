@@ -13,12 +13,12 @@ using Entry = WeightSwarm.Core.Content.Models.Entry;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>unshare: the end of this node's part in one model.</summary>
+/// <summary>Handles <c>unshare</c>, which stops this node from sharing a model.</summary>
 internal sealed class UnshareVerbs(
     SwarmInbox inbox, ConsentService consent, NodeStore store, StateFolder state, FetchQueue custody,
     DonationLedger ledger)
 {
-    /// <summary>The reason of the rules that <c>unshare</c> adds.</summary>
+    /// <summary>The reason recorded in the rules that <c>unshare</c> adds.</summary>
     public const string Reason = "not shared any more";
 
     public async Task<UnshareReply> UnshareAsync(UnshareRequest request, CancellationToken cancellation)
@@ -41,7 +41,9 @@ internal sealed class UnshareVerbs(
         return reply;
     }
 
-    /// <summary>Rules by name are published, so the name of an unlisted model gets none.</summary>
+    /// <summary>
+    /// Adds the rule that declines the model. Rules by name are published, so an unlisted model gets a local rule.
+    /// </summary>
     private int AddRule(Entry entry, Listing listing)
     {
         if (listing.State != ListingState.Catalogued || entry.Model.Length > DeclineRule.LongestName

@@ -6,10 +6,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>Adds to what plan and why say that nobody takes a copy which is wanted.</summary>
+/// <summary>Adds a note to <c>plan</c> and <c>why</c> replies when no node will take a needed replica.</summary>
 internal static class UnwantedReplies
 {
-    private const string Words = "nobody takes a copy: ";
+    private const string Words = "no node will take a copy: ";
 
     public static void Note(SwarmCore core, PlanReply reply, Instant now)
     {

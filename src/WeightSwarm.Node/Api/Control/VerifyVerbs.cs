@@ -10,7 +10,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>verify.</summary>
+/// <summary>Handles <c>verify</c>.</summary>
 internal sealed class VerifyVerbs(
     SwarmInbox inbox, Clock clock, HeldVerifier verifier, NodeStore store, CustodyTable table, FetchQueue custody)
 {
@@ -21,15 +21,15 @@ internal sealed class VerifyVerbs(
         var stream = new ProgressStream<VerifyEvent>(responseStream, clock.Time);
         var only = request.Model.Length == 0 ? (Hash256?)null
             : await inbox.AskAsync(core => ModelLookup.FindEntry(core, store, request.Model).ModelId, cancellation);
-        // A model that is just being reloaded would be skipped.
+        // Reconcile first, or a model that is being reloaded would be skipped.
         await custody.ReconcileAsync().WaitAsync(cancellation);
         var models = await verifier.RunAsync(
             only, step => stream.Offer(new VerifyEvent { Progress = ProgressOf(step) }), cancellation);
         if (only is not null && models.Count == 0)
             throw new ControlException(
                 ControlExit.NotFound, "not-held",
-                $"this node holds nothing of {request.Model} that it could read; `weightswarm show " +
-                $"{ShellText.Word(request.Model)}` lists who does");
+                $"this node has no part of {request.Model} to verify; `weightswarm show " +
+                $"{ShellText.Word(request.Model)}` lists its holders");
         var result = new VerifyResult { Milliseconds = (ulong)clock.Now.Since(started) };
         foreach (var model in models) result.Models.Add(await ResultOfAsync(model, cancellation));
         await stream.FinishAsync(new VerifyEvent { Result = result });

@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>open: lets who may command the daemon do so in a browser.</summary>
+/// <summary>Handles <c>open</c>, which lets a user of the control socket control the daemon from a browser.</summary>
 internal sealed class WebVerbs(OwnerPass pass, LocalWebPort port)
 {
     public Task<OpenWebReply> OpenAsync() =>

@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>The answer to a what-if as the CLI gets it.</summary>
+/// <summary>Evaluates a what-if question and maps the result to a control API reply.</summary>
 internal static class WhatIfReplies
 {
     public static WhatIfReply Of(SwarmView view, WhatIf question, ulong seed, Instant now)
@@ -35,14 +35,14 @@ internal static class WhatIfReplies
         {
             case WhatIf.Lose lose:
                 return (WhatIfReport.OfLoss(view, lose.Percent, seed, now),
-                    $"{lose.Percent} % of the nodes are gone for good at once");
+                    $"{lose.Percent} % of the nodes are permanently lost at the same time");
             case WhatIf.Copies copies:
                 return (WhatIfReport.OfCopies(view, copies.Wanted, now),
-                    $"the network wants {copies.Wanted} copies, where an entry does not say how many");
+                    $"the network's target is {copies.Wanted} copies for models without their own target");
             default:
                 var node = NodeLookup.Find(((WhatIf.Leave)question).Node, view.Nodes.Keys, "node", "peers");
                 return (WhatIfReport.OfLeaving(view, node, now),
-                    $"node {node.Brief}… is gone for good and has handed nothing over");
+                    $"node {node.Brief}… leaves permanently without handing anything over");
         }
     }
 

@@ -6,7 +6,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>plan --what-if: what the planners of all nodes would do in a network that is not quite this one.</summary>
+/// <summary>
+/// Handles <c>plan --what-if</c>, which predicts what all planners would do in a hypothetical network.
+/// </summary>
 internal sealed class WhatIfVerbs(SwarmInbox inbox, Clock clock)
 {
     public async Task<WhatIfReply> WhatIfAsync(WhatIfRequest request, CancellationToken cancellation)
@@ -14,9 +16,10 @@ internal sealed class WhatIfVerbs(SwarmInbox inbox, Clock clock)
         var question = Core.Replication.Planning.Forecasts.WhatIf.Parse(request.Question)
             ?? throw ControlException.Usage(
             "bad-what-if",
-            $"'{request.Question}' cannot be answered: ask {Core.Replication.Planning.Forecasts.WhatIf.Forms}");
+            $"'{request.Question}' is not a supported question: use " +
+            $"{Core.Replication.Planning.Forecasts.WhatIf.Forms}");
         var view = await inbox.AskAsync(ViewToAsk, cancellation);
-        // Views are values: however long it takes, the core goes on meanwhile.
+        // Views are immutable, so the core keeps running during the computation.
         return await Task.Run(
             () => WhatIfReplies.Of(view, question, request.Seed, clock.Now), cancellation);
     }

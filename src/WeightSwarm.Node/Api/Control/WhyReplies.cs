@@ -8,7 +8,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Node.Api.Control;
 
-/// <summary>The reasons of the planner as the CLI gets them.</summary>
+/// <summary>Maps the planner's reasons to control API replies.</summary>
 internal static class WhyReplies
 {
     public static WhySlice Of(SwarmCore core, ModelView view, int slice, Instant now)
@@ -34,7 +34,9 @@ internal static class WhyReplies
         return why;
     }
 
-    /// <summary>The verdict stands in a field of its own; the words are the reason alone.</summary>
+    /// <summary>
+    /// Removes the verdict prefix that the core puts before a reason; the reply has a separate field for it.
+    /// </summary>
     private static string WithoutVerdict(string reason)
     {
         foreach (var verdict in new[] { "not counted: ", "counted: " })
@@ -58,14 +60,14 @@ internal static class WhyReplies
     private static string Next(SwarmCore core, ModelView view, int slice, SliceCount count)
     {
         var step = core.Plan.Steps.FirstOrDefault(s => s.Model == view.Entry.ModelId && s.Slice == slice);
-        // Whoever holds it can only look on.
+        // A node that already holds the slice has nothing to do.
         var looksOn = step?.Action == PlanAction.Keep || step?.Action == PlanAction.Blocked
             && core.Held.GetValueOrDefault(view.Entry.ModelId)?.Contains(slice) == true;
         if (step is not null && !looksOn) return $"here: {Word(step.Action)}: {step.Reason}";
         if (count.Need == 0 && count.Claims == 0)
-            return count.Durable >= count.Target ? "nothing: every copy is there"
-                : "nothing while the absent copies may come back";
+            return count.Durable >= count.Target ? "nothing: all copies exist"
+                : "nothing while the absent copies may still return";
         return count.Need == 0 ? $"{count.Claims} being fetched"
-            : $"{count.Need} more wanted; other nodes decide for themselves";
+            : $"{count.Need} more needed; other nodes decide independently";
     }
 }
