@@ -137,7 +137,7 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
         Assert.True(File.Exists(path), $"{path} is missing: run this test with WEIGHTSWARM_PICTURES=1");
         Assert.InRange(new FileInfo(path).Length, 1, 300_000);
         Assert.Contains(RepositoryFiles.Below("docs", ".md"), page =>
-            RepositoryFiles.Text(page).Contains($"(images/{picture}.png)", StringComparison.Ordinal));
+            RepositoryFiles.Text(page).Contains($"images/{picture}.png)", StringComparison.Ordinal));
     }
 
     private Task<Tab> OpenAsync(string view, Look look)

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Cli.Output;
 
 namespace WeightSwarm.Tests.Cli.Output;
@@ -15,16 +16,9 @@ public sealed class EverydayTests
     public void Time_IsLocal_AndNamesTheDayWhereItIsAnother(int hours, string words)
     {
         // Tuesday, 14:05 in a zone two hours ahead of UTC.
-        var clock = new Clock(new DateTimeOffset(2026, 6, 2, 12, 5, 0, TimeSpan.Zero));
+        var clock = new FakeTimeProvider(new DateTimeOffset(2026, 6, 2, 12, 5, 0, TimeSpan.Zero));
+        clock.SetLocalTimeZone(TimeZoneInfo.CreateCustomTimeZone("UTC+2", TimeSpan.FromHours(2), "UTC+2", "UTC+2"));
         var at = clock.GetUtcNow().AddHours(hours).ToUnixTimeMilliseconds();
         Assert.Equal(words, Everyday.Time((ulong)at, clock));
-    }
-
-    private sealed class Clock(DateTimeOffset now) : TimeProvider
-    {
-        public override TimeZoneInfo LocalTimeZone { get; } =
-            TimeZoneInfo.CreateCustomTimeZone("there", TimeSpan.FromHours(2), "there", "there");
-
-        public override DateTimeOffset GetUtcNow() => now;
     }
 }

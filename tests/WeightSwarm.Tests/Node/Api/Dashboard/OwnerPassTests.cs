@@ -11,7 +11,7 @@ public sealed class OwnerPassTests : IDisposable
     private const long Minute = 60_000;
 
     private readonly TempFolder _folder = new();
-    private readonly StandingTime _time = new(1_800_000_000_000);
+    private readonly ManualTime _time = new(1_800_000_000_000);
     private readonly StateFolder _state;
     private readonly OwnerPass _pass;
 

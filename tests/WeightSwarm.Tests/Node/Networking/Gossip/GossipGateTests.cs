@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Gossip;
@@ -16,13 +17,8 @@ public sealed class GossipGateTests : IDisposable
 
     public GossipGateTests()
     {
-        _clock = new Clock(new StoppedTime());
+        _clock = new Clock(new FakeTimeProvider());
         _gate = new GossipGate(_clock);
-    }
-
-    private sealed class StoppedTime : TimeProvider
-    {
-        public override long GetTimestamp() => 0;
     }
 
     public void Dispose() => _gate.Dispose();

@@ -12,7 +12,7 @@ namespace WeightSwarm.Tests.Node.Networking.Gossip;
 
 public sealed class SelfSignedCertificateTests
 {
-    private static readonly StandingTime Time = new(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+    private static readonly ManualTime Time = new(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
 
     [Fact]
     public void Create_Key_HasItsIdAndItsYears()

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Http.Features;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Protocol.Messages;
 using WeightSwarm.Node.Networking.Gossip;
-using WeightSwarm.Tests.Grpc;
+using WeightSwarm.Tests.Support;
 using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Node.Networking.Gossip;
@@ -40,7 +40,7 @@ public sealed class StreamEndTests
     [MemberData(nameof(Ends))]
     public async Task Dialler_TellsGarbageFromAnEnd(string end, bool garbage)
     {
-        await using var host = await ProbeHost.StartAsync(
+        await using var host = await GrpcTestHost.StartAsync(
             map: app => app.MapPost(Path, http => AnswerAsync(http, end)));
         using var call = new V1.Gossip.GossipClient(host.Channel(new GrpcChannelOptions
         {
@@ -63,7 +63,7 @@ public sealed class StreamEndTests
     public async Task Acceptor_TellsGarbageFromAnEnd(string end, bool garbage)
     {
         var service = new Acceptor();
-        await using var host = await ProbeHost.StartAsync(
+        await using var host = await GrpcTestHost.StartAsync(
             maxRequestBytes: GossipLimits.FrameBytes,
             map: app => app.MapGrpcService(V1.Gossip.BindService(service)));
         using (var http = new HttpClient())

@@ -10,7 +10,7 @@ public sealed class WorkGateTests : IDisposable
     private const long Noon = 1_800_014_400_000, Hour = 3_600_000;
 
     private readonly TempFolder _folder = new();
-    private readonly StandingTime _time = new(Noon);
+    private readonly ManualTime _time = new(Noon);
 
     [Fact]
     public void OwnersPause_OutlivesTheStore_AndEndsByItself()

@@ -59,9 +59,9 @@ public sealed class IngestStoreTests : IDisposable
     {
         var start = StoreFiles.Time.GetUtcNow().ToUnixTimeMilliseconds();
         using (var store = StoreFiles.Open(_folder)) store.Ingest.Keep(Key, [File("/m/a", 1)]);
-        using (var soon = NodeStore.Open(_folder.Root, new StandingTime(start + 7 * DayMs)))
+        using (var soon = NodeStore.Open(_folder.Root, new ManualTime(start + 7 * DayMs)))
             Assert.Single(soon.Ingest.Load(Key));
-        using var late = NodeStore.Open(_folder.Root, new StandingTime(start + 7 * DayMs + 1));
+        using var late = NodeStore.Open(_folder.Root, new ManualTime(start + 7 * DayMs + 1));
         Assert.Empty(late.Ingest.Load(Key));
     }
 

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Tests.Node.State.Store;
 
-/// <summary>A wall clock that can be set independently of the monotonic clock.</summary>
+/// <summary>A wall clock that can be set without moving the monotonic clock, which FakeTimeProvider cannot.</summary>
 internal sealed class ManualTime(long unixMs) : TimeProvider
 {
     private long _monotonicMs;

@@ -14,7 +14,7 @@ public sealed class PowerCutTests : IDisposable
     private static readonly Donation Donation = new(Guid.NewGuid(), "/d", 10, 1, 5, Returning: false);
 
     private readonly TempFolder _folder = new();
-    private readonly StandingTime _time = new(Start);
+    private readonly ManualTime _time = new(Start);
 
     public void Dispose() => _folder.Dispose();
 

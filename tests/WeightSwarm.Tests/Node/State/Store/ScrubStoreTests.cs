@@ -9,7 +9,7 @@ public sealed class ScrubStoreTests : IDisposable
     private static readonly LocalModelKey A = new(Hash256.Of("a"u8), "/d/a"), B = new(Hash256.Of("b"u8), "/d/b");
 
     private readonly TempFolder _folder = new();
-    private readonly StandingTime _time = new(1_800_000_000_000);
+    private readonly ManualTime _time = new(1_800_000_000_000);
     private NodeStore _store;
 
     public ScrubStoreTests()
@@ -75,13 +75,13 @@ public sealed class ScrubStoreTests : IDisposable
     [Fact]
     public void Progress_IsWrittenDownOnceAMinute_AndAtTheEnd()
     {
-        var progress = new ScrubProgress(_store.Scrubs, new SteppingTime(_time));
+        var progress = new ScrubProgress(_store.Scrubs, _time);
         progress.Ended(A, 0, 5);
         progress.At(new ScrubCursor(A, 1, 7, 77));
         progress.Save(now: false);
         Assert.Empty(_store.Scrubs.Cursors());
         Assert.Equal(5, progress.Reads().Single(r => r.Key == A && r.Slice == 0).ReadMs);
-        _time.UnixMs += 60_000;
+        _time.Advance(60_000);
         progress.Save(now: false);
         Assert.Single(_store.Scrubs.Cursors());
         Assert.Equal(5, _store.Scrubs.Reads().Single(r => r.Key == A && r.Slice == 0).ReadMs);
@@ -116,13 +116,5 @@ public sealed class ScrubStoreTests : IDisposable
     {
         _store.Dispose();
         _store = NodeStore.Open(_folder.Root, _time);
-    }
-
-    /// <summary>The monotonic clock of a standing one.</summary>
-    private sealed class SteppingTime(StandingTime time) : TimeProvider
-    {
-        public override long TimestampFrequency => 1000;
-
-        public override long GetTimestamp() => time.UnixMs;
     }
 }

@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Node.State.Store;
 /// <summary>What tests do to the files behind a store.</summary>
 internal static class StoreFiles
 {
-    internal static readonly StandingTime Time = new(1_800_000_000_000);
+    internal static readonly ManualTime Time = new(1_800_000_000_000);
 
     private static readonly string[] Suffixes = ["", "-wal"];
 

@@ -9,11 +9,3 @@ internal sealed class TempFolder : IDisposable
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 }
-
-/// <summary>A clock that stands where the test puts it.</summary>
-internal sealed class StandingTime(long unixMs) : TimeProvider
-{
-    internal long UnixMs { get; set; } = unixMs;
-
-    public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(UnixMs);
-}

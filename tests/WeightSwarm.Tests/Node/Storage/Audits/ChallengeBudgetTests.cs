@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Storage.Audits;
@@ -6,18 +7,9 @@ namespace WeightSwarm.Tests.Node.Storage.Audits;
 
 public sealed class ChallengeBudgetTests
 {
-    private readonly Stamps _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     private static NodeId Peer(byte number) => new(Hash256.Of([number]));
-
-    private sealed class Stamps : TimeProvider
-    {
-        public TimeSpan Now { get; set; } = TimeSpan.FromDays(1);
-
-        public override long GetTimestamp() => Now.Ticks;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-    }
 
     [Fact]
     public void TryTake_AfterTheBurst_RefusesThatPeerAloneUntilTimeHasPassed()
@@ -26,7 +18,7 @@ public sealed class ChallengeBudgetTests
         for (var i = 0; i < ChallengeBudget.Burst; i++) Assert.True(budget.TryTake(Peer(1)));
         Assert.False(budget.TryTake(Peer(1)));
         Assert.True(budget.TryTake(Peer(2)));
-        _time.Now += TimeSpan.FromSeconds(4);
+        _time.Advance(TimeSpan.FromSeconds(4));
         Assert.True(budget.TryTake(Peer(1)));
         Assert.True(budget.TryTake(Peer(1)));
         Assert.False(budget.TryTake(Peer(1)));
@@ -37,7 +29,7 @@ public sealed class ChallengeBudgetTests
     {
         var budget = new ChallengeBudget(_time);
         for (var i = 0; i < ChallengeBudget.Burst; i++) budget.TryTake(Peer(1));
-        _time.Now += TimeSpan.FromHours(5);
+        _time.Advance(TimeSpan.FromHours(5));
         for (var i = 0; i < ChallengeBudget.Burst; i++) Assert.True(budget.TryTake(Peer(1)));
         Assert.False(budget.TryTake(Peer(1)));
     }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Common.Identity;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Node.Storage.Audits;
@@ -6,18 +7,9 @@ namespace WeightSwarm.Tests.Node.Storage.Audits;
 
 public sealed class TimedBudgetTests
 {
-    private readonly Stamps _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     private static NodeId Peer(int number) => new(Hash256.Of([(byte)number]));
-
-    private sealed class Stamps : TimeProvider
-    {
-        public TimeSpan Now { get; set; } = TimeSpan.FromDays(1);
-
-        public override long GetTimestamp() => Now.Ticks;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-    }
 
     [Fact]
     public void TryTake_OfOnePeer_IsEightAndOneInNinetyMinutes()
@@ -26,9 +18,9 @@ public sealed class TimedBudgetTests
         for (var i = 0; i < TimedBudget.Burst; i++) Assert.True(budget.TryTake(Peer(1)));
         Assert.False(budget.TryTake(Peer(1)));
         Assert.True(budget.TryTake(Peer(2)));
-        _time.Now += TimeSpan.FromMinutes(89);
+        _time.Advance(TimeSpan.FromMinutes(89));
         Assert.False(budget.TryTake(Peer(1)));
-        _time.Now += TimeSpan.FromMinutes(1);
+        _time.Advance(TimeSpan.FromMinutes(1));
         Assert.True(budget.TryTake(Peer(1)));
         Assert.False(budget.TryTake(Peer(1)));
     }
@@ -38,13 +30,13 @@ public sealed class TimedBudgetTests
     {
         var budget = new TimedBudget(_time);
         Assert.Equal(TimedBudget.BurstOfAll, Enumerable.Range(0, 100).Count(n => budget.TryTake(Peer(n))));
-        _time.Now += TimeSpan.FromMinutes(10);
+        _time.Advance(TimeSpan.FromMinutes(10));
         Assert.Equal(2, Enumerable.Range(0, 100).Count(n => budget.TryTake(Peer(n))));
         // Ten days of asking all the time: one in five minutes.
         var made = 0;
         for (var minute = 0; minute < 14_400; minute++)
         {
-            _time.Now += TimeSpan.FromMinutes(1);
+            _time.Advance(TimeSpan.FromMinutes(1));
             for (var n = 0; n < 100; n++)
                 if (budget.TryTake(Peer(n)))
                     made++;

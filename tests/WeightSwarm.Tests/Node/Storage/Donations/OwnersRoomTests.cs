@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Time.Testing;
 using WeightSwarm.Core.Common.Policies;
 using WeightSwarm.Core.Common.Values;
 using WeightSwarm.Core.Content.Models;
@@ -16,7 +17,7 @@ public sealed class OwnersRoomTests : IDisposable
 
     private readonly Guid _donation = Guid.NewGuid();
     private readonly TempFolder _folder = new();
-    private readonly RunningTime _time = new(Start);
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.FromUnixTimeMilliseconds(Start));
     private readonly NodeStore _store;
     private OwnersRoom _room;
 
@@ -50,7 +51,7 @@ public sealed class OwnersRoomTests : IDisposable
     {
         After(0);
         After(2 * Day);
-        _time.Advance(30 * Day);
+        _time.Advance(TimeSpan.FromMilliseconds(30 * Day));
         _room = new OwnersRoom(_store.Shortages, new Clock(_time));
         Assert.Equal(Start + 37 * Day + Hour, After(0)!.DeadlineUnixMs);
     }
@@ -70,24 +71,10 @@ public sealed class OwnersRoomTests : IDisposable
 
     private ReleaseDemand? After(long ms)
     {
-        _time.Advance(ms);
+        _time.Advance(TimeSpan.FromMilliseconds(ms));
         return _room.Consider(_donation, Demand(ReleaseReason.LowSpace), Pace.Real);
     }
 
     private static ReleaseDemand Demand(ReleaseReason reason) =>
         new("/disk", reason, 1, null, ImmutableSortedDictionary<Hash256, SliceSet>.Empty);
-
-    /// <summary>Both clocks stand until they are moved on.</summary>
-    private sealed class RunningTime(long unixMs) : TimeProvider
-    {
-        private long _passedMs;
-
-        public override long TimestampFrequency => 1000;
-
-        public void Advance(long ms) => _passedMs += ms;
-
-        public override long GetTimestamp() => _passedMs;
-
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(unixMs + _passedMs);
-    }
 }

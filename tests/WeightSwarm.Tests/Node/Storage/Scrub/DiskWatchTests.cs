@@ -17,7 +17,7 @@ public sealed class DiskWatchTests : IDisposable
     private readonly TempFolder _folder = new();
     private readonly TempFolder _disk = new();
     private readonly TempFolder _other = new();
-    private readonly StandingTime _time = new(1_800_000_000_000);
+    private readonly ManualTime _time = new(1_800_000_000_000);
     private readonly FakeVolumes _volumes = new();
     private readonly NodeStore _store;
     private readonly DonationLedger _ledger;

@@ -14,7 +14,7 @@ public sealed class QuarantineTests : IDisposable
 
     private readonly TempFolder _state = new();
     private readonly TempFolder _disk = new();
-    private readonly StandingTime _time = new(1_800_000_000_000);
+    private readonly ManualTime _time = new(1_800_000_000_000);
     private readonly NodeStore _store;
     private readonly DonationLedger _ledger;
     private readonly Quarantine _quarantine;

@@ -1,0 +1,69 @@
+using Microsoft.Extensions.Time.Testing;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Hosting.Driver;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Tests.Node.Hosting.Driver;
+
+public class CoreTimerTests
+{
+    private readonly FakeTimeProvider _time = new();
+    private readonly SwarmInbox _inbox = new();
+    private readonly Clock _clock;
+
+    public CoreTimerTests() => _clock = new Clock(_time);
+
+    [Fact]
+    public async Task Input_Comes_AtItsMoment_AndNotBefore()
+    {
+        await using var timer = new CoreTimer(_clock, _inbox, new CoreInput.Tick());
+        timer.Set(_clock.Now.MonotonicMs + 5_000);
+        _time.Advance(TimeSpan.FromMilliseconds(4_999));
+        Assert.Equal(0, Handle());
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal(1, Handle());
+        _time.Advance(TimeSpan.FromMilliseconds(60_000));
+        Assert.Equal(0, Handle());
+    }
+
+    [Fact]
+    public async Task Moment_ThatIsPutOffOrGivenUp_DoesNotWake()
+    {
+        await using var timer = new CoreTimer(_clock, _inbox, new CoreInput.Tick());
+        timer.Set(_clock.Now.MonotonicMs + 1_000);
+        timer.Set(_clock.Now.MonotonicMs + 9_000);
+        _time.Advance(TimeSpan.FromMilliseconds(8_000));
+        Assert.Equal(0, Handle());
+        timer.Set(long.MaxValue);
+        _time.Advance(TimeSpan.FromMilliseconds(8_000));
+        Assert.Equal(0, Handle());
+    }
+
+    [Fact]
+    public async Task Core_ThatIsBehind_FindsOneInputInTheQueue()
+    {
+        await using var timer = new CoreTimer(_clock, _inbox, new CoreInput.Tick());
+        for (var n = 0; n < 10; n++)
+        {
+            timer.Set(long.MinValue);
+            _time.Advance(TimeSpan.FromMilliseconds(1_000));
+        }
+        Assert.Equal(1, Handle());
+        timer.Set(_clock.Now.MonotonicMs);
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal(1, Handle());
+    }
+
+    /// <summary>Handles what is queued, as the loop does, and answers how many inputs that were.</summary>
+    private int Handle()
+    {
+        var count = 0;
+        while (_inbox.Reader.TryRead(out var work))
+        {
+            ((SwarmInbox.Input)work).Handled?.Invoke();
+            count++;
+        }
+        return count;
+    }
+}
