@@ -107,7 +107,7 @@ public interface ITorrentEngine : IAsyncDisposable
     /// <summary>
     /// Bootstraps the DHT again, for an engine that started while offline. Does nothing if the DHT is disabled.
     /// </summary>
-    Task EnterDhtAsync(CancellationToken cancellation);
+    Task BootstrapDhtAsync(CancellationToken cancellation);
 
     /// <summary>
     /// Saves the known DHT nodes and the engine's DHT id for <see cref="TorrentEngineOptions.SavedState"/>.
@@ -125,7 +125,7 @@ public interface ITorrentEngine : IAsyncDisposable
 
     /// <summary>
     /// Asks the router (UPnP, NAT-PMP) to forward an external TCP port to a second local port besides the engine's, and
-    /// renews the mapping. Replaces any earlier request. <see cref="OutsidePortOf"/> returns the result.
+    /// renews the mapping. Replaces any earlier request. <see cref="GetExternalPort"/> returns the result.
     /// </summary>
     Task MapPortAsync(int localPort, CancellationToken cancellation);
 
@@ -133,7 +133,7 @@ public interface ITorrentEngine : IAsyncDisposable
     /// Returns the external TCP port that the router last reported for the engine's port or that of
     /// <see cref="MapPortAsync"/>; null if there is none.
     /// </summary>
-    int? OutsidePortOf(int localPort);
+    int? GetExternalPort(int localPort);
 }
 
 /// <summary>The configuration of an engine. Immutable.</summary>
@@ -145,9 +145,9 @@ public sealed record TorrentEngineOptions
     /// Enables the DHT, local discovery, UPnP, NAT-PMP and uTP. Must be false on loopback, so that no packet leaves the
     /// machine unless <see cref="ITorrentEngine.ConnectPeerAsync"/> is given a remote address.
     /// </summary>
-    public required bool TouchesTheInternet { get; init; }
+    public required bool UsesInternet { get; init; }
     /// <summary>
-    /// Runs a DHT without bootstrap nodes even if <see cref="TouchesTheInternet"/> is false. For tests.
+    /// Runs a DHT without bootstrap nodes even if <see cref="UsesInternet"/> is false. For tests.
     /// </summary>
     public bool PrivateDht { get; init; }
     /// <summary>
@@ -160,7 +160,7 @@ public sealed record TorrentEngineOptions
     /// <see cref="ITorrentEngine.AnnounceAsync"/>. Otherwise the engine announces all torrents in turn, at most one per
     /// second.
     /// </summary>
-    public bool AnnouncesWhenAsked { get; init; }
+    public bool AnnounceOnDemand { get; init; }
     /// <summary>The version used in the user agent and the peer id prefix.</summary>
     public string Version { get; init; } = typeof(TorrentEngineOptions).Assembly.GetName().Version!.ToString(3);
     /// <summary>Number of disk I/O threads; 0 means four per processor.</summary>
@@ -211,7 +211,7 @@ public sealed record TorrentSpec
     /// A caller-chosen number that this torrent's events carry. It identifies stale events that are still in flight
     /// after a torrent has been removed and added again.
     /// </summary>
-    public long Addition { get; init; }
+    public long AdditionId { get; init; }
 }
 
 /// <summary>A snapshot of one torrent's state.</summary>
@@ -248,8 +248,8 @@ public enum TorrentState
 /// <param name="Key">The torrent's key.</param>
 public abstract record TorrentEvent(string Key)
 {
-    /// <summary>The <see cref="TorrentSpec.Addition"/> with which the torrent was added.</summary>
-    public long Addition { get; init; }
+    /// <summary>The <see cref="TorrentSpec.AdditionId"/> with which the torrent was added.</summary>
+    public long AdditionId { get; init; }
 }
 
 /// <summary>

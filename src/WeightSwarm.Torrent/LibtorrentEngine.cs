@@ -17,7 +17,7 @@ namespace WeightSwarm.Torrent;
 /// </remarks>
 public sealed class LibtorrentEngine : ITorrentEngine
 {
-    private static readonly TimeSpan ListenWait = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _listenTimeout = TimeSpan.FromSeconds(10);
 
     private readonly NativeSession _session;
     private readonly TorrentTable _torrents;
@@ -31,7 +31,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     {
         _events = Channel.CreateUnbounded<TorrentEvent>(new UnboundedChannelOptions { SingleWriter = true });
         _session = NativeSession.Create(
-            EngineSettings.From(options), options.SavedState.Span, plainPeers: !options.TouchesTheInternet);
+            EngineSettings.FromOptions(options), options.SavedState.Span, plainPeers: !options.UsesInternet);
         _torrents = new TorrentTable(_session);
         _network = new EngineNetwork(_session, _replies, options);
         _reader = new AlertReader(_session, _torrents, _replies, _events);
@@ -47,15 +47,16 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public static async Task<LibtorrentEngine> CreateAsync(TorrentEngineOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        if (options.TouchesTheInternet && IPAddress.IsLoopback(options.Listen.Address))
+        if (options.UsesInternet && IPAddress.IsLoopback(options.Listen.Address))
             throw new TorrentEngineException(
                 $"An engine on {options.Listen} must not use the internet; listen on another address, or disable " +
                 $"internet access.");
-        options = options with { Listen = ListenAddress.WithOnePort(options.Listen) };
+        options = options with { Listen = ListenAddress.ResolveWildcardPort(options.Listen) };
         var engine = await Task.Run(() => new LibtorrentEngine(options)).ConfigureAwait(false);
         try
         {
-            engine.ListenPort = await engine._replies.ListeningAsync().WaitAsync(ListenWait).ConfigureAwait(false);
+            engine.ListenPort = await engine._replies.WaitUntilListeningAsync().WaitAsync(_listenTimeout)
+                .ConfigureAwait(false);
             return engine;
         }
         catch (Exception error) when (error is TorrentEngineException or TimeoutException)
@@ -86,9 +87,9 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public async Task RemoveAsync(string key, CancellationToken cancellation)
     {
         ThrowIfDisposed();
-        if (_torrents.Take(key) is not { } torrent)
+        if (_torrents.RemoveByKey(key) is not { } torrent)
             return;
-        torrent.Leave();
+        torrent.MarkRemoving();
         await Task.Run(torrent.Native.Remove, CancellationToken.None).ConfigureAwait(false);
         torrent.Fail(new TorrentEngineException($"Torrent {key} was removed."));
         await torrent.Removed.Task.WaitAsync(cancellation).ConfigureAwait(false);
@@ -98,20 +99,20 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task SetPiecePrioritiesAsync(string key, ReadOnlyMemory<byte> priorities, CancellationToken cancellation) =>
         RunAsync(() =>
         {
-            var torrent = _torrents.Find(key);
+            var torrent = _torrents.GetRequired(key);
             TorrentTable.CheckPriorities(key, torrent.Pieces, priorities.Span);
             torrent.Native.SetPriorities(priorities.Span);
         }, cancellation);
 
     /// <summary>Returns the current piece priorities; null if the torrent is unknown.</summary>
     public Task<byte[]?> GetPiecePrioritiesAsync(string key, CancellationToken cancellation) =>
-        LookAsync(key, torrent => torrent.Native.Priorities(torrent.Pieces), cancellation);
+        QueryTorrentAsync(key, torrent => torrent.Native.GetPriorities(torrent.Pieces), cancellation);
 
     /// <inheritdoc />
     public Task SetPieceDeadlineAsync(string key, int piece, TimeSpan deadline, CancellationToken cancellation) =>
         RunAsync(() =>
         {
-            var torrent = _torrents.Find(key);
+            var torrent = _torrents.GetRequired(key);
             if (piece < 0 || piece >= torrent.Pieces)
                 throw new TorrentEngineException(string.Create(CultureInfo.InvariantCulture,
                     $"Torrent {key} has pieces 0 to {torrent.Pieces - 1}; {piece} was requested."));
@@ -122,21 +123,21 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task ConnectPeerAsync(string key, IPEndPoint peer, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(peer);
-        return RunAsync(() => _torrents.Find(key).Native.Connect(peer), cancellation);
+        return RunAsync(() => _torrents.GetRequired(key).Native.Connect(peer), cancellation);
     }
 
     /// <summary>Returns the connected peers; null if the torrent is unknown.</summary>
     public Task<IReadOnlyList<TorrentPeer>?> GetPeersAsync(string key, CancellationToken cancellation) =>
-        LookAsync<IReadOnlyList<TorrentPeer>>(key, torrent => Array.ConvertAll(
-            torrent.Native.Peers(), static peer => new TorrentPeer(
-                peer.Endpoint.ToEndPoint(), peer.ClientText(), peer.Pieces, peer.Downloaded, peer.Uploaded)),
+        QueryTorrentAsync<IReadOnlyList<TorrentPeer>>(key, torrent => Array.ConvertAll(
+            torrent.Native.GetPeers(), static peer => new TorrentPeer(
+                peer.Endpoint.ToEndPoint(), peer.GetClientName(), peer.Pieces, peer.Downloaded, peer.Uploaded)),
             cancellation);
 
     /// <inheritdoc />
     public Task AddWebSeedAsync(string key, Uri url, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(url);
-        return RunAsync(() => _torrents.Find(key).Native.AddWebSeed(url.AbsoluteUri), cancellation);
+        return RunAsync(() => _torrents.GetRequired(key).Native.AddWebSeed(url.AbsoluteUri), cancellation);
     }
 
     /// <inheritdoc />
@@ -145,7 +146,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
         ArgumentNullException.ThrowIfNull(url);
         return RunAsync(() =>
         {
-            if (_torrents.WithKey(key) is { Leaving: false } torrent)
+            if (_torrents.FindByKey(key) is { IsRemoving: false } torrent)
                 torrent.Native.RemoveWebSeed(url.AbsoluteUri);
         }, cancellation);
     }
@@ -153,35 +154,36 @@ public sealed class LibtorrentEngine : ITorrentEngine
     /// <summary>Sets one torrent's rate limits in bytes per second; 0 is unlimited.</summary>
     public Task SetTorrentLimitsAsync(
         string key, int uploadBytesPerSecond, int downloadBytesPerSecond, CancellationToken cancellation) => RunAsync(
-            () => _torrents.Find(key).Native.SetLimits(uploadBytesPerSecond, downloadBytesPerSecond), cancellation);
+            () => _torrents.GetRequired(key).Native.SetLimits(uploadBytesPerSecond, downloadBytesPerSecond),
+            cancellation);
 
     /// <inheritdoc />
     public Task<TorrentStatus?> GetStatusAsync(string key, CancellationToken cancellation) =>
-        LookAsync(key, static torrent => torrent.Status(), cancellation);
+        QueryTorrentAsync(key, static torrent => torrent.GetStatus(), cancellation);
 
     /// <inheritdoc />
     public Task<bool[]?> GetPiecesAsync(string key, CancellationToken cancellation) =>
-        LookAsync(key, static torrent => torrent.Native.Have(torrent.Pieces), cancellation);
+        QueryTorrentAsync(key, static torrent => torrent.Native.GetHave(torrent.Pieces), cancellation);
 
     /// <inheritdoc />
     public async Task FlushAsync(string key, CancellationToken cancellation)
     {
         ThrowIfDisposed();
-        await _torrents.Find(key).FlushAsync(cancellation).ConfigureAwait(false);
+        await _torrents.GetRequired(key).FlushAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <inheritdoc />
     public async Task<byte[]> SaveResumeDataAsync(string key, CancellationToken cancellation)
     {
         ThrowIfDisposed();
-        return await _torrents.Find(key).SaveResumeDataAsync(cancellation).ConfigureAwait(false);
+        return await _torrents.GetRequired(key).SaveResumeDataAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <inheritdoc />
     public Task RecheckAsync(string key, CancellationToken cancellation) => RunAsync(() =>
     {
-        var torrent = _torrents.Find(key);
-        torrent.BeginCheck();
+        var torrent = _torrents.GetRequired(key);
+        torrent.StartCheck();
         torrent.Native.Recheck(torrent.ReadOnly);
     }, cancellation);
 
@@ -193,7 +195,8 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public Task SetLimitsAsync(
         int uploadBytesPerSecond, int downloadBytesPerSecond, CancellationToken cancellation) =>
         RunAsync(
-            () => _session.Apply(EngineSettings.Limits(uploadBytesPerSecond, downloadBytesPerSecond)), cancellation);
+            () => _session.Apply(EngineSettings.FormatLimits(uploadBytesPerSecond, downloadBytesPerSecond)),
+            cancellation);
 
     /// <inheritdoc />
     public Task SetPausedAsync(bool isPaused, CancellationToken cancellation) =>
@@ -203,7 +206,7 @@ public sealed class LibtorrentEngine : ITorrentEngine
     public async Task<IReadOnlyDictionary<string, long>> GetCountersAsync(CancellationToken cancellation)
     {
         ThrowIfDisposed();
-        var reply = _replies.Counters.Join();
+        var reply = _replies.Counters.Enqueue();
         await RunAsync(_session.PostCounters, CancellationToken.None).ConfigureAwait(false);
         return await reply.WaitAsync(cancellation).ConfigureAwait(false);
     }
@@ -219,14 +222,14 @@ public sealed class LibtorrentEngine : ITorrentEngine
     }
 
     /// <inheritdoc />
-    public Task AnnounceAsync(string key, CancellationToken cancellation) => LookAsync<object>(key, torrent =>
+    public Task AnnounceAsync(string key, CancellationToken cancellation) => QueryTorrentAsync<object>(key, torrent =>
     {
         torrent.Native.Announce();
         return torrent;
     }, cancellation);
 
     /// <inheritdoc />
-    public Task EnterDhtAsync(CancellationToken cancellation) => RunAsync(_network.EnterDht, cancellation);
+    public Task BootstrapDhtAsync(CancellationToken cancellation) => RunAsync(_network.BootstrapDht, cancellation);
 
     /// <inheritdoc />
     public Task DhtAnnounceAsync(ReadOnlyMemory<byte> key, int port, CancellationToken cancellation)
@@ -249,9 +252,9 @@ public sealed class LibtorrentEngine : ITorrentEngine
         RunAsync(() => _network.MapPort(localPort, ListenPort), cancellation);
 
     /// <inheritdoc />
-    public int? OutsidePortOf(int localPort) =>
-        localPort == ListenPort ? _replies.Ports.Of(isOther: false)
-        : localPort == _replies.Ports.OtherPort ? _replies.Ports.Of(isOther: true) : null;
+    public int? GetExternalPort(int localPort) =>
+        localPort == ListenPort ? _replies.Ports.GetExternalPort(isOther: false)
+        : localPort == _replies.Ports.OtherPort ? _replies.Ports.GetExternalPort(isOther: true) : null;
 
     /// <inheritdoc />
     public async ValueTask DisposeAsync()
@@ -264,26 +267,26 @@ public sealed class LibtorrentEngine : ITorrentEngine
             _reader.Stop();
             _session.Dispose();
         }).ConfigureAwait(false);
-        var gone = new ObjectDisposedException(nameof(LibtorrentEngine));
-        _replies.Fail(gone);
+        var disposed = new ObjectDisposedException(nameof(LibtorrentEngine));
+        _replies.Fail(disposed);
         foreach (var torrent in _torrents.All)
         {
-            torrent.Fail(gone);
+            torrent.Fail(disposed);
             torrent.Removed.TrySetResult();
         }
     }
 
     // Returns null if the torrent is unknown or is removed during the call.
-    private Task<T?> LookAsync<T>(string key, Func<EngineTorrent, T> look, CancellationToken cancellation)
+    private Task<T?> QueryTorrentAsync<T>(string key, Func<EngineTorrent, T> query, CancellationToken cancellation)
         where T : class => RunAsync(() =>
     {
-        if (_torrents.WithKey(key) is not { } torrent)
+        if (_torrents.FindByKey(key) is not { } torrent)
             return null;
         try
         {
-            return look(torrent);
+            return query(torrent);
         }
-        catch (TorrentEngineException) when (torrent.Leaving)
+        catch (TorrentEngineException) when (torrent.IsRemoving)
         {
             return null;
         }

@@ -35,7 +35,7 @@ public static unsafe class LibtorrentMetainfo
             NativeMetainfo result;
             var code = NativeMethods.ws_metainfo_describe(new NativeSpan(bytes, metainfo.Length), &result, &error);
             Check(code, &error, "read the metainfo");
-            return new MetainfoSummary(result.Key(), result.Pieces, result.PieceLength, result.TotalBytes);
+            return new MetainfoSummary(result.GetKey(), result.Pieces, result.PieceLength, result.TotalBytes);
         }
     }
 
@@ -55,11 +55,11 @@ public static unsafe class LibtorrentMetainfo
         for (var i = 0; i < files.Count; i++)
             natives[i] = new NativeNewFile
             {
-                Path = arena.Keep(Encoding.UTF8.GetBytes(files[i].Path)),
+                Path = arena.Pin(Encoding.UTF8.GetBytes(files[i].Path)),
                 Length = files[i].Length,
-                PieceHashes = arena.Keep(files[i].PieceHashes),
+                PieceHashes = arena.Pin(files[i].PieceHashes),
             };
-        var nameSpan = arena.Keep(Encoding.UTF8.GetBytes(name));
+        var nameSpan = arena.Pin(Encoding.UTF8.GetBytes(name));
         fixed (NativeNewFile* first = natives)
         fixed (byte* hashes = v1Hashes)
         {
@@ -68,7 +68,7 @@ public static unsafe class LibtorrentMetainfo
             var code = NativeMethods.ws_metainfo_create(
                 nameSpan, pieceLength, first, natives.Length, new NativeSpan(hashes, v1Hashes.Length), &result, &error);
             Check(code, &error, $"create the metainfo for {name}");
-            return Take(&result);
+            return CopyAndFree(&result);
         }
     }
 }

@@ -12,7 +12,7 @@ namespace WeightSwarm.Cli;
 internal sealed class CommandLine
 {
     private readonly Terminal _terminal;
-    private readonly Verbs _verbs;
+    private readonly CommandFactory _commands;
 
     private readonly Option<string?> _state = new("--state")
     {
@@ -40,22 +40,22 @@ internal sealed class CommandLine
     public CommandLine(Terminal terminal, Machine machine, DaemonRunner? daemon)
     {
         _terminal = terminal;
-        _verbs = new Verbs(this, machine, daemon);
+        _commands = new CommandFactory(this, machine, daemon);
     }
 
     /// <summary>The root command with all subcommands.</summary>
-    public RootCommand Root => field ??= RootWith(_verbs.All);
+    public RootCommand Root => field ??= CreateRoot(_commands.All);
 
     /// <summary>Parses and runs a command line and returns the exit code.</summary>
     public async Task<int> RunAsync(string[] args, CancellationToken cancellation)
     {
         if (args.Length == 0 && _terminal.OutIsTerminal)
         {
-            Overview.Write(Root, _terminal);
+            RootHelp.Write(Root, _terminal);
             return (int)ExitCode.Usage;
         }
         var parsed = Parse(args);
-        if (UsageProblem.Of(parsed) is { } problem)
+        if (UsageProblem.Describe(parsed) is { } problem)
             return (int)Report(
                 new CliException(ExitCode.Usage, "usage", problem), parsed.Tokens.Any(t => t.Value == "--json"));
         var configuration = new InvocationConfiguration
@@ -99,23 +99,24 @@ internal sealed class CommandLine
             }
         });
 
-    private RootCommand RootWith(IEnumerable<Command> verbs)
+    private RootCommand CreateRoot(IEnumerable<Command> commands)
     {
         var root = new RootCommand(
             "Keeps open model weights available by sharing them and maintaining enough copies.")
         {
             _state, _json, _wide,
         };
-        foreach (var verb in verbs) root.Subcommands.Add(verb);
-        Overview.Attach(root, _terminal);
+        foreach (var command in commands) root.Subcommands.Add(command);
+        RootHelp.Attach(root, _terminal);
         return root;
     }
 
     /// <summary>Parses with only the commands named in the arguments; falls back to all if that fails.</summary>
     private ParseResult Parse(string[] args)
     {
-        var parsed = Parse(RootWith(_verbs.Named(args)), args);
-        return parsed.CommandResult.Parent is not null && UsageProblem.Of(parsed) is null ? parsed : Parse(Root, args);
+        var parsed = Parse(CreateRoot(_commands.CreateNamed(args)), args);
+        return parsed.CommandResult.Parent is not null && UsageProblem.Describe(parsed) is null
+            ? parsed : Parse(Root, args);
     }
 
     // Disable response files: '@' is a valid character in a file name.
@@ -130,7 +131,7 @@ internal sealed class CommandLine
         if (json) JsonOutput.WriteError(_terminal.Error, error.Code, error.Message, error.Details);
         else
         {
-            var text = _terminal.Aside();
+            var text = _terminal.CreateErrorOutput();
             text.Line($"weightswarm: {error.Message}");
             foreach (var detail in error.Details) text.Line($"  {detail}");
         }

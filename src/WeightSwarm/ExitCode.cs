@@ -17,7 +17,7 @@ internal enum ExitCode
     BelowThin = 10,
 
     /// <summary><c>doctor</c> found a problem that needs attention.</summary>
-    NeedsOwner = 11,
+    NeedsAttention = 11,
 
     /// <summary>128 + SIGINT, by shell convention.</summary>
     Interrupted = 130,

@@ -13,8 +13,8 @@ using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 var utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
 var terminal = new Terminal
 {
-    Out = Writer(Console.OpenStandardOutput()),
-    Error = Writer(Console.OpenStandardError()),
+    Out = CreateWriter(Console.OpenStandardOutput()),
+    Error = CreateWriter(Console.OpenStandardError()),
     In = new StreamReader(Console.OpenStandardInput(), utf8),
     InIsTerminal = !Console.IsInputRedirected,
     OutIsTerminal = !Console.IsOutputRedirected,
@@ -24,9 +24,9 @@ var terminal = new Terminal
     Environment = Environment.GetEnvironmentVariable,
     Clock = TimeProvider.System,
 };
-return await new CommandLine(terminal, Machine.This, DaemonHost.RunAsync).RunAsync(args, stop.Token);
+return await new CommandLine(terminal, Machine.Current, DaemonHost.RunAsync).RunAsync(args, stop.Token);
 
-TextWriter Writer(Stream stream) => TextWriter.Synchronized(new StreamWriter(stream, utf8) { AutoFlush = true });
+TextWriter CreateWriter(Stream stream) => TextWriter.Synchronized(new StreamWriter(stream, utf8) { AutoFlush = true });
 
 void Stop(PosixSignalContext signal)
 {

@@ -27,14 +27,14 @@ internal sealed class Session(
     public static bool IsRoot => Environment.IsPrivilegedProcess;
 
     /// <summary>Absolute path of the state folder for a daemon started by this user.</summary>
-    public string StateFolder => StateFolderChoice.Of(stateOption, terminal.Environment, IsRoot);
+    public string StateFolder => StateFolderResolver.Resolve(stateOption, terminal.Environment, IsRoot);
 
     /// <summary>Absolute path of the state folder of the daemon to connect to.</summary>
     public string DaemonFolder =>
-        StateFolderChoice.OfDaemon(stateOption, terminal.Environment, IsRoot, Directory.Exists);
+        StateFolderResolver.ResolveForClient(stateOption, terminal.Environment, IsRoot, Directory.Exists);
 
     /// <summary>Returns a copy of this session that prints to another terminal.</summary>
-    public Session On(Terminal other) => new(other, json, isWide, stateOption, cancellation);
+    public Session WithTerminal(Terminal other) => new(other, json, isWide, stateOption, cancellation);
 
     /// <summary>A hint to print after Ctrl-C; empty for none.</summary>
     public string AfterInterrupt { get; set; } = "";
@@ -58,19 +58,19 @@ internal sealed class Session(
         if (json) JsonOutput.Write(terminal.Out, schema, fields);
         else
         {
-            var output = terminal.Text(isWide);
+            var output = terminal.CreateOutput(isWide);
             text(output);
-            output.End();
+            output.WriteHiddenColumns();
         }
         terminal.Out.Flush();
     }
 
     /// <summary>Prints a hint on stderr, except with <c>--json</c>.</summary>
-    public void Hint(string message)
+    public void PrintHint(string message)
     {
-        if (!json) Say(message);
+        if (!json) PrintMessage(message);
     }
 
     /// <summary>Prints a message on stderr.</summary>
-    public void Say(string message) => terminal.Aside().Line(message);
+    public void PrintMessage(string message) => terminal.CreateErrorOutput().Line(message);
 }

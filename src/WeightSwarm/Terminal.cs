@@ -37,11 +37,11 @@ internal sealed record Terminal
 
     /// <summary>Creates a text writer for stdout.</summary>
     /// <param name="isWide">Whether tables show all columns regardless of the terminal width.</param>
-    public TextOutput Text(bool isWide) =>
-        new(Out, OutIsTerminal && !NoColour, WidthOf(OutIsTerminal)) { IsWide = isWide };
+    public TextOutput CreateOutput(bool isWide) =>
+        new(Out, OutIsTerminal && !NoColour, GetWrapWidth(OutIsTerminal)) { IsWide = isWide };
 
     /// <summary>Creates a text writer for stderr.</summary>
-    public TextOutput Aside() => new(Error, colour: false, WidthOf(ErrorIsTerminal));
+    public TextOutput CreateErrorOutput() => new(Error, colour: false, GetWrapWidth(ErrorIsTerminal));
 
-    private int WidthOf(bool isTerminal) => isTerminal ? Columns : int.MaxValue;
+    private int GetWrapWidth(bool isTerminal) => isTerminal ? Columns : int.MaxValue;
 }

@@ -8,64 +8,67 @@ namespace WeightSwarm.Cli;
 internal static class UsageProblem
 {
     /// <summary>Returns an error message that ends with a pointer to the help, or null if there is no error.</summary>
-    public static string? Of(ParseResult parsed)
+    public static string? Describe(ParseResult parsed)
     {
         var command = parsed.CommandResult;
-        var help = $"see '{string.Join(' ', Path(command).Prepend("weightswarm"))} --help'";
+        var help = $"see '{string.Join(' ', GetPath(command).Prepend("weightswarm"))} --help'";
         // The parser reports an unknown command as a missing one, and may take an unknown option for an argument.
         var unknown = parsed.UnmatchedTokens.Concat(parsed.Tokens
             .TakeWhile(token => token.Type != TokenType.DoubleDash)
             .Where(token => token.Type == TokenType.Argument && token.Value is ['-', _, ..])
             .Select(token => token.Value)).FirstOrDefault();
         if (unknown is not null)
-            return $"unknown command or option '{unknown}': {Nearness.Question(Meant(unknown, command))}{help}";
+            return $"unknown command or option '{unknown}': " +
+                $"{NameSuggestions.FormatQuestion(Suggest(unknown, command))}{help}";
         if (parsed.Errors.Count == 0) return null;
         var words = parsed.Errors[0].Message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         return $"{string.Join(' ', words).TrimEnd('.')}: {help}";
     }
 
-    private static IReadOnlyList<string> Meant(string typed, CommandResult at)
+    private static IReadOnlyList<string> Suggest(string typed, CommandResult at)
     {
-        if (typed.StartsWith('-')) return Nearness.Of(typed.Split('=')[0], Options(at));
+        if (typed.StartsWith('-')) return NameSuggestions.Find(typed.Split('=')[0], ListOptions(at));
         if (at.Command.Subcommands.Count == 0) return [];
-        var here = Verbs(at.Command, Path(at), isDeep: false).ToList();
-        var everywhere = Verbs(Ancestry(at).Last().Command, [], isDeep: true).ToList();
+        var here = ListSubcommands(at.Command, GetPath(at), recursive: false).ToList();
+        var everywhere = ListSubcommands(GetAncestors(at).Last().Command, [], recursive: true).ToList();
         // Prefer exact matches at any level: "join" more likely means "network join" than "jobs".
-        return new[] { Same(typed, here), Same(typed, everywhere), here, everywhere }
-            .Select(verbs => Meant(typed, verbs)).FirstOrDefault(near => near.Count > 0) ?? [];
+        return new[] { FindExactMatches(typed, here), FindExactMatches(typed, everywhere), here, everywhere }
+            .Select(commands => Suggest(typed, commands)).FirstOrDefault(near => near.Count > 0) ?? [];
     }
 
-    private static IEnumerable<(string Word, string Whole)> Same(
-        string typed, IEnumerable<(string Word, string Whole)> verbs) =>
-        verbs.Where(verb => verb.Word.Equals(typed, StringComparison.OrdinalIgnoreCase));
+    private static IEnumerable<(string Word, string Whole)> FindExactMatches(
+        string typed, IEnumerable<(string Word, string Whole)> commands) =>
+        commands.Where(verb => verb.Word.Equals(typed, StringComparison.OrdinalIgnoreCase));
 
-    private static IReadOnlyList<string> Meant(string typed, IEnumerable<(string Word, string Whole)> verbs)
+    private static IReadOnlyList<string> Suggest(string typed, IEnumerable<(string Word, string Whole)> commands)
     {
-        var byWord = verbs.ToLookup(verb => verb.Word, verb => verb.Whole);
-        return [.. Nearness.Of(typed, byWord.Select(verb => verb.Key)).SelectMany(word => byWord[word]).Distinct()];
+        var byWord = commands.ToLookup(verb => verb.Word, verb => verb.Whole);
+        return [.. NameSuggestions.Find(typed, byWord.Select(verb => verb.Key)).SelectMany(word => byWord[word])
+            .Distinct()];
     }
 
     /// <summary>Returns each subcommand's name and aliases, paired with its full command path.</summary>
-    private static IEnumerable<(string Word, string Whole)> Verbs(Command command, string[] path, bool isDeep)
+    private static IEnumerable<(string Word, string Whole)> ListSubcommands(
+        Command command, string[] path, bool recursive)
     {
         foreach (var verb in command.Subcommands)
         {
-            string[] whole = [.. path, verb.Name];
-            foreach (var word in verb.Aliases.Prepend(verb.Name)) yield return (word, string.Join(' ', whole));
-            if (!isDeep) continue;
-            foreach (var below in Verbs(verb, whole, isDeep)) yield return below;
+            string[] fullPath = [.. path, verb.Name];
+            foreach (var word in verb.Aliases.Prepend(verb.Name)) yield return (word, string.Join(' ', fullPath));
+            if (!recursive) continue;
+            foreach (var below in ListSubcommands(verb, fullPath, recursive)) yield return below;
         }
     }
 
-    private static IEnumerable<string> Options(CommandResult at) => Ancestry(at)
+    private static IEnumerable<string> ListOptions(CommandResult at) => GetAncestors(at)
         .SelectMany(result => result.Command.Options.Where(option => result == at || option.Recursive))
         .Select(option => option.Name);
 
     /// <summary>Returns the command path, without the program name.</summary>
-    private static string[] Path(CommandResult at) =>
-        [.. Ancestry(at).Select(result => result.Command.Name).SkipLast(1).Reverse()];
+    private static string[] GetPath(CommandResult at) =>
+        [.. GetAncestors(at).Select(result => result.Command.Name).SkipLast(1).Reverse()];
 
-    private static IEnumerable<CommandResult> Ancestry(CommandResult result)
+    private static IEnumerable<CommandResult> GetAncestors(CommandResult result)
     {
         for (var at = result; at is not null; at = at.Parent as CommandResult) yield return at;
     }

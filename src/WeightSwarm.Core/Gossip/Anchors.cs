@@ -13,18 +13,18 @@ internal sealed class Anchors(Sessions sessions, Overlay overlay, Outbox outbox)
     /// <summary>Emits the anchors if they have changed.</summary>
     public void Update()
     {
-        Session? eldest = null, second = null;
+        Session? oldest = null, second = null;
         foreach (var session in sessions.All)
             if (session.Active && overlay.IsOwnChoice(session))
             {
-                if (eldest is null || session.OpenedMs < eldest.OpenedMs) (eldest, second) = (session, eldest);
+                if (oldest is null || session.OpenedMs < oldest.OpenedMs) (oldest, second) = (session, oldest);
                 else if (second is null || session.OpenedMs < second.OpenedMs) second = session;
             }
-        var found = second is not null ? 2 : eldest is not null ? 1 : 0;
+        var found = second is not null ? 2 : oldest is not null ? 1 : 0;
         // Keep the previous anchors rather than replace them with fewer.
         if (found < _anchors.Count) return;
-        if (found == _anchors.Count && IsAnchor(0, eldest) && IsAnchor(1, second)) return;
-        _anchors = [.. new[] { eldest, second }.OfType<Session>().Select(s => new Anchor(s.Peer, s.Remote))];
+        if (found == _anchors.Count && IsAnchor(0, oldest) && IsAnchor(1, second)) return;
+        _anchors = [.. new[] { oldest, second }.OfType<Session>().Select(s => new Anchor(s.Peer, s.Remote))];
         outbox.Add(new CoreOutput.AnchorsChanged(_anchors));
     }
 

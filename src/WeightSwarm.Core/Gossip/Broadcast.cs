@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Gossip;
 /// arrive makes the announcing link eager. The eager links form a self-repairing tree.
 /// </summary>
 internal sealed class Broadcast(
-    Sessions sessions, RecordSet records, BucketBook? buckets, RecordSender sender, Outbox outbox)
+    Sessions sessions, RecordSet records, SubscriptionTracker? buckets, RecordSender sender, Outbox outbox)
 {
     /// <summary>Maximum number of records in a push, or of ids in a message.</summary>
     public const int MaxIds = 1024;
@@ -29,7 +29,7 @@ internal sealed class Broadcast(
         public long DueMs { get; set; } = dueMs;
         public List<SessionId> From { get; } = [];
         /// <summary>The session from which it was last requested.</summary>
-        public SessionId? Asked { get; set; }
+        public SessionId? RequestedFrom { get; set; }
     }
 
     /// <summary>
@@ -38,12 +38,12 @@ internal sealed class Broadcast(
     /// </summary>
     public long NextDueMs => Math.Min(_announceDueMs, _graftDueMs);
 
-    private Pace Pace => records.Pace;
+    private Timings Timings => records.Timings;
 
     /// <summary>Forwards an accepted record. <paramref name="from"/> is null for this node's own records.</summary>
-    public void Spread(Record record, SessionId? from, Instant now)
+    public void Forward(Record record, SessionId? from, Instant now)
     {
-        var bucket = buckets is { IsNeeded: true } ? buckets.Of(record) : Bucket.None;
+        var bucket = buckets is { IsNeeded: true } ? buckets.GetBucket(record) : Bucket.None;
         foreach (var session in sessions.All)
         {
             if (!session.Active || session.Id == from) continue;
@@ -52,7 +52,7 @@ internal sealed class Broadcast(
             // Push own records to every neighbour, so that a single peer cannot censor this node. The link stays eager
             // until it is pruned, because a peer that receives the record here first prunes its other link.
             session.Tree.Eager |= from is null;
-            if (from is not null && IsOldNews(record, now)) AnnounceOld(session, record, now);
+            if (from is not null && IsOldRecord(record, now)) AnnounceOld(session, record, now);
             else if (session.Tree.Eager) outbox.Push(session.Id, record);
             else Announce(session, record, now);
         }
@@ -62,15 +62,15 @@ internal sealed class Broadcast(
     /// Whether a record is older than the allowed clock skew, and so presumably came through reconciliation. Such
     /// records are only announced; otherwise a new node would push everything it learns to all of its neighbours.
     /// </summary>
-    public bool IsOldNews(Record record, Instant now) => record.IssuedMs + Pace.ClockSkewMs < now.UnixMs;
+    public bool IsOldRecord(Record record, Instant now) => record.IssuedMs + Timings.ClockSkewMs < now.UnixMs;
 
     /// <summary>Cancels any pending request for a record that has arrived, new or not.</summary>
-    public void Came(Record record) => _missing.Remove(record.Id.Prefix);
+    public void OnRecordArrived(Record record) => _missing.Remove(record.Id.Prefix);
 
     /// <summary>Handles a peer's announcement of record ids.</summary>
-    public Complaint? OnIHave(Session session, V1.IHave have, Instant now)
+    public ViolationReport? OnIHave(Session session, V1.IHave have, Instant now)
     {
-        if (Complaint.AboutLength("list of announced ids", have.Ids.Count, MaxIds) is { } tooLong) return tooLong;
+        if (ViolationReport.CheckLength("list of announced ids", have.Ids.Count, MaxIds) is { } tooLong) return tooLong;
         foreach (var id in have.Ids)
         {
             if (records.FindShort(id) is not null) continue;
@@ -78,7 +78,7 @@ internal sealed class Broadcast(
             {
                 // Leave the overflow to reconciliation.
                 if (_missing.Count >= MaxMissing) return null;
-                _missing.Add(id, missing = new Missing(now.MonotonicMs + Pace.GraftMs));
+                _missing.Add(id, missing = new Missing(now.MonotonicMs + Timings.GraftMs));
                 _graftDueMs = Math.Min(_graftDueMs, missing.DueMs);
             }
             if (missing.From.Count < MaxAnnouncers && !missing.From.Contains(session.Id)) missing.From.Add(session.Id);
@@ -87,9 +87,9 @@ internal sealed class Broadcast(
     }
 
     /// <summary>Handles a graft: sends the requested records and makes the link eager.</summary>
-    public Complaint? OnGraft(Session session, V1.Graft graft, Instant now)
+    public ViolationReport? OnGraft(Session session, V1.Graft graft, Instant now)
     {
-        if (Complaint.AboutLength("list of grafted ids", graft.Ids.Count, MaxIds) is { } tooLong) return tooLong;
+        if (ViolationReport.CheckLength("list of grafted ids", graft.Ids.Count, MaxIds) is { } tooLong) return tooLong;
         MakeEager(session);
         sender.Push(session, graft.Ids.Select(records.FindShort).OfType<Record>(), now);
         return null;
@@ -101,7 +101,7 @@ internal sealed class Broadcast(
     /// </summary>
     public void Prune(Session session, Instant now)
     {
-        if (!session.Tree.Eager && !Timing.IsDue(session.Tree.PrunedMs, Pace.GraftMs, now)) return;
+        if (!session.Tree.Eager && !Periodic.IsDue(session.Tree.PrunedMs, Timings.GraftMs, now)) return;
         (session.Tree.Eager, session.Tree.PrunedMs) = (false, now.MonotonicMs);
         outbox.Send(session.Id, new V1.Frame { Prune = new V1.Prune() });
     }
@@ -112,15 +112,15 @@ internal sealed class Broadcast(
     /// </summary>
     public void OnPrune(Session session)
     {
-        var was = session.Tree.Eager;
+        var wasEager = session.Tree.Eager;
         session.Tree.Eager = false;
-        if (!was || !session.Active) return;
+        if (!wasEager || !session.Active) return;
         Session? nearest = null;
         foreach (var other in sessions.All)
         {
             if (!other.Active) continue;
             if (other.Tree.Eager) return;
-            if (other != session && (nearest is null || Nearness(other) < Nearness(nearest))) nearest = other;
+            if (other != session && (nearest is null || GetRttMs(other) < GetRttMs(nearest))) nearest = other;
         }
         if (nearest is not null) MakeEager(nearest);
     }
@@ -155,14 +155,14 @@ internal sealed class Broadcast(
         (_announceDueMs, _announcedMs) = (long.MaxValue, now.MonotonicMs);
         foreach (var session in sessions.All)
         {
-            if (session.Tree.Announce.Count == 0) continue;
-            foreach (var ids in session.Tree.Announce.Chunk(MaxIds))
+            if (session.Tree.PendingAnnouncements.Count == 0) continue;
+            foreach (var ids in session.Tree.PendingAnnouncements.Chunk(MaxIds))
             {
                 var have = new V1.IHave();
                 have.Ids.AddRange(ids);
                 outbox.Send(session.Id, new V1.Frame { IHave = have });
             }
-            session.Tree.Announce.Clear();
+            session.Tree.PendingAnnouncements.Clear();
         }
     }
 
@@ -172,10 +172,10 @@ internal sealed class Broadcast(
     {
         if (_graftDueMs > now.MonotonicMs) return [];
         SortedDictionary<SessionId, V1.Graft> grafts = [];
-        List<SessionId> broke = [];
+        List<SessionId> defaulters = [];
         foreach (var (id, missing) in _missing.Where(m => m.Value.DueMs <= now.MonotonicMs).Take(MaxIds).ToList())
         {
-            if (missing.Asked is { } asked) broke.Add(asked);
+            if (missing.RequestedFrom is { } asked) defaulters.Add(asked);
             missing.From.RemoveAll(from => sessions.Find(from) is null);
             if (missing.From.Count == 0)
             {
@@ -184,8 +184,8 @@ internal sealed class Broadcast(
             }
             var next = missing.From[0];
             missing.From.RemoveAt(0);
-            missing.Asked = next;
-            missing.DueMs = now.MonotonicMs + Pace.GraftAgainMs;
+            missing.RequestedFrom = next;
+            missing.DueMs = now.MonotonicMs + Timings.GraftRetryMs;
             if (!grafts.TryGetValue(next, out var graft)) grafts.Add(next, graft = new V1.Graft());
             graft.Ids.Add(id);
         }
@@ -193,11 +193,11 @@ internal sealed class Broadcast(
         {
             var session = sessions.Find(from)!;
             session.Tree.Eager = true;
-            session.Budget.Ordered(graft.Ids.Count);
+            session.Budget.AllowRequested(graft.Ids.Count);
             outbox.Send(from, new V1.Frame { Graft = graft });
         }
         _graftDueMs = _missing.Count == 0 ? long.MaxValue : _missing.Values.Min(m => m.DueMs);
-        return broke;
+        return defaulters;
     }
 
     /// <summary>
@@ -205,8 +205,8 @@ internal sealed class Broadcast(
     /// </summary>
     private void AnnounceOld(Session session, Record record, Instant now)
     {
-        var isTooMuch = session.Comparison.AgainSoon || session.Tree.Announce.Count >= MaxIds;
-        if (isTooMuch) session.Comparison.RepeatSoon(Pace, now);
+        var isTooMuch = session.ReconcileState.RepeatScheduled || session.Tree.PendingAnnouncements.Count >= MaxIds;
+        if (isTooMuch) session.ReconcileState.RepeatSoon(Timings, now);
         else Announce(session, record, now);
     }
 
@@ -215,11 +215,11 @@ internal sealed class Broadcast(
     /// </summary>
     private void Announce(Session session, Record record, Instant now)
     {
-        session.Tree.Announce.Add(record.Id.Prefix);
+        session.Tree.PendingAnnouncements.Add(record.Id.Prefix);
         if (_announceDueMs == long.MaxValue)
-            _announceDueMs = Math.Max(now.MonotonicMs, Timing.After(_announcedMs, Pace.AnnounceMs));
+            _announceDueMs = Math.Max(now.MonotonicMs, Periodic.GetNextDueMs(_announcedMs, Timings.AnnounceMs));
     }
 
     /// <summary>Returns the round-trip time in milliseconds; unmeasured sessions sort last.</summary>
-    private static long Nearness(Session session) => session.RttMs < 0 ? long.MaxValue : session.RttMs;
+    private static long GetRttMs(Session session) => session.RttMs < 0 ? long.MaxValue : session.RttMs;
 }

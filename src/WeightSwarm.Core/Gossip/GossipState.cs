@@ -20,7 +20,7 @@ internal sealed class GossipState
     /// <summary>Maximum duration of a dial: 10 s to connect and another 10 s for the hellos.</summary>
     private const long MaxDialMs = 20_000;
 
-    private readonly GossipParts _parts;
+    private readonly GossipDependencies _dependencies;
     private readonly Outbox _outbox;
     private readonly RecordSet _records;
     private readonly Sessions _sessions = new();
@@ -32,68 +32,70 @@ internal sealed class GossipState
     private readonly Dialler _dialler;
     private readonly RecordSender _sender;
     private readonly AntiEntropy _antiEntropy;
-    private readonly BucketComparisons _bucketComparisons;
+    private readonly BucketReconciliation _bucketReconciliation;
     private readonly BucketLinks _bucketLinks;
-    private readonly GossipTimes _times;
+    private readonly GossipSchedule _schedule;
 
-    public GossipState(GossipParts parts)
+    public GossipState(GossipDependencies dependencies)
     {
-        var (self, records, outbox, random, secret, members, _, clocks, patience) = parts;
-        (_parts, _outbox, _records) = (parts, outbox, records);
+        var (self, records, outbox, random, secret, members, _, clocks, timeout) = dependencies;
+        (_dependencies, _outbox, _records) = (dependencies, outbox, records);
         Handshake = new Handshake(self, records, outbox);
         Admission = new AdmissionControl(records, _sessions, members, outbox, secret);
-        Addresses = new Addresses(self, records, members, outbox, random, secret);
+        Addresses = new AddressDirectory(self, records, members, outbox, random, secret);
         Reachability = new Reachability(_sessions, outbox);
-        _probes = new Probes(_sessions, records, patience, clocks, outbox, random);
+        _probes = new Probes(_sessions, records, timeout, clocks, outbox, random);
         _idle = new IdleStreams(_sessions, records, members);
         _sender = new RecordSender(records, outbox);
-        _broadcast = new Broadcast(_sessions, records, parts.Buckets, _sender, outbox);
-        _overlay = new Overlay(_sessions, _broadcast, Admission, members, parts.Buckets, records, outbox, random);
+        _broadcast = new Broadcast(_sessions, records, dependencies.Buckets, _sender, outbox);
+        _overlay = new Overlay(
+            _sessions, _broadcast, Admission, members, dependencies.Buckets, records, outbox, random);
         _anchors = new Anchors(_sessions, _overlay, outbox);
         _dialler = new Dialler(_sessions, Addresses, Admission, _overlay, members, records, random);
-        var comparisons = new Comparisons(records, _sender, outbox, secret, parts.TrustsPeers);
-        _antiEntropy = new AntiEntropy(records, _sessions, comparisons);
-        _bucketComparisons = new BucketComparisons(records, _sessions, parts.Buckets, comparisons);
+        var exchange = new ReconciliationExchange(records, _sender, outbox, secret, dependencies.TrustsPeers);
+        _antiEntropy = new AntiEntropy(records, _sessions, exchange);
+        _bucketReconciliation = new BucketReconciliation(records, _sessions, dependencies.Buckets, exchange);
         _bucketLinks = new BucketLinks(
-            self, records, _sessions, parts.Buckets, _overlay, Addresses, _dialler, random);
-        _times = new GossipTimes(_sessions, records, _probes, _idle, _antiEntropy, _bucketComparisons, _overlay,
+            self, records, _sessions, dependencies.Buckets, _overlay, Addresses, _dialler, random);
+        _schedule = new GossipSchedule(
+            _sessions, records, _probes, _idle, _antiEntropy, _bucketReconciliation, _overlay,
             _dialler, Addresses);
     }
 
     public Handshake Handshake { get; }
     /// <summary>Scores and bans.</summary>
     public AdmissionControl Admission { get; }
-    public Addresses Addresses { get; }
+    public AddressDirectory Addresses { get; }
     public Reachability Reachability { get; }
 
     /// <summary>The peers that have completed the handshake.</summary>
     public IEnumerable<PeerSession> Peers =>
-        _sessions.All.Where(s => s.Greeted).Select(s => new PeerSession(s.Peer, s.Remote, s.Active, s.RttMs));
+        _sessions.All.Where(s => s.IsEstablished).Select(s => new PeerSession(s.Peer, s.Remote, s.Active, s.RttMs));
 
     public int SessionCount => _sessions.Count;
 
     /// <summary>Whether a stream to the peer has completed the handshake.</summary>
-    public bool HasSessionWith(NodeId peer) => _sessions.With(peer) is not null;
+    public bool HasSessionWith(NodeId peer) => _sessions.FindByPeer(peer) is not null;
 
     /// <summary>Whether an early reconciliation is scheduled with any peer.</summary>
-    public bool ComparesSoon => Array.Exists(_sessions.All, static s => s.Comparison.AgainSoon);
+    public bool HasEarlyReconciliation => Array.Exists(_sessions.All, static s => s.ReconcileState.RepeatScheduled);
 
     /// <summary>
     /// Monotonic time at which <see cref="UpdateBroadcast"/> is due; <see cref="long.MaxValue"/> for never.
     /// </summary>
     public long NextBroadcastMs => _broadcast.NextDueMs;
 
-    /// <inheritdoc cref="GossipTimes.NextDueMs"/>
-    public long NextDueMs(Instant now, bool isPutOff = false) => _times.NextDueMs(now, isPutOff);
+    /// <inheritdoc cref="GossipSchedule.GetNextDueMs"/>
+    public long GetNextDueMs(Instant now, bool onlyPostponed = false) => _schedule.GetNextDueMs(now, onlyPostponed);
 
     /// <summary>Handles a new incoming or outgoing stream.</summary>
-    public void Opened(CoreInput.SessionOpened input, Instant now)
+    public void OnOpened(CoreInput.SessionOpened input, Instant now)
     {
-        if (input.Outbound) Addresses.Answered(input.Remote, input.Peer);
-        if (input.Outbound && input.Peer == _parts.Self) Addresses.IsMine(input.Remote);
-        if (WhyRefused(input, now) is { } reason)
+        if (input.Outbound) Addresses.OnConnected(input.Remote, input.Peer);
+        if (input.Outbound && input.Peer == _dependencies.Self) Addresses.MarkOwn(input.Remote);
+        if (GetRejectionReason(input, now) is { } reason)
         {
-            if (input.Outbound) Addresses.DialFailed(input.Remote, now);
+            if (input.Outbound) Addresses.OnDialFailed(input.Remote, now);
             _outbox.Close(input.Session, reason);
             return;
         }
@@ -101,11 +103,11 @@ internal sealed class GossipState
     }
 
     /// <summary>Handles a stream closed by either side.</summary>
-    public void Closed(SessionId id)
+    public void OnClosed(SessionId id)
     {
         if (_sessions.Find(id) is not { } session) return;
-        if (_sessions.Remove(session)) _parts.Clocks.Forget(session.Peer);
-        if (session.Outbound) Addresses.Ended(session);
+        if (_sessions.Remove(session)) _dependencies.Clocks.Forget(session.Peer);
+        if (session.Outbound) Addresses.OnClosed(session);
         if (session.Active && session.Tree.Eager) _broadcast.Reroute();
     }
 
@@ -113,22 +115,22 @@ internal sealed class GossipState
     /// Handles a frame and lazily yields its new records; nothing happens until the result is enumerated. The caller
     /// must apply each record before taking the next, whose acceptance may depend on it.
     /// </summary>
-    public IEnumerable<NewRecord> Arrived(SessionId id, V1.Frame frame, Instant now)
+    public IEnumerable<NewRecord> OnFrame(SessionId id, V1.Frame frame, Instant now)
     {
         if (_sessions.Find(id) is not { } session || !Admit(session, frame, now)) yield break;
         session.LastHeardMs = now.MonotonicMs;
-        if (session.Pulse is { } pulse) _parts.Liveness.Seen(pulse, now.MonotonicMs);
+        if (session.Liveness is { } pulse) _dependencies.Liveness.OnFrame(pulse, now.MonotonicMs);
         if (frame.KindCase == V1.Frame.KindOneofCase.Push)
-            foreach (var record in TakePush(session, frame.Push, now))
+            foreach (var record in HandlePush(session, frame.Push, now))
                 yield return record;
-        else if (Handle(session, frame, now) is { } complaint) Blame(session, complaint, now);
+        else if (Handle(session, frame, now) is { } violation) Penalise(session, violation, now);
         _broadcast.SendAnnouncements(now);
     }
 
     /// <summary>Runs the periodic work that is due.</summary>
     public void Tick(Instant now)
     {
-        var soon = _times.SoonAt(now);
+        var soon = _schedule.GetHorizon(now);
         foreach (var silent in _probes.Update(now, soon)) Drop(silent, "silent");
         _overlay.Update(now);
         _dialler.Update(now);
@@ -136,8 +138,8 @@ internal sealed class GossipState
         foreach (var idle in _idle.Find(now)) Drop(idle, "idle");
         UpdateBroadcast(now);
         _antiEntropy.Update(now, soon);
-        VisitSomebody(now);
-        _bucketComparisons.ForgetScopes(now);
+        ReconcileWithRandomPeer(now);
+        _bucketReconciliation.ForgetScopes(now);
     }
 
     /// <summary>Runs the broadcast work that is due at <see cref="NextBroadcastMs"/>.</summary>
@@ -145,16 +147,16 @@ internal sealed class GossipState
     {
         _broadcast.SendAnnouncements(now);
         foreach (var id in _broadcast.GraftMissing(now))
-            if (_sessions.Find(id) is { } session && Admission.AboutBrokenPromise(session, now) is { } complaint)
-                Blame(session, complaint, now);
+            if (_sessions.Find(id) is { } session && Admission.CheckBrokenPromise(session, now) is { } violation)
+                Penalise(session, violation, now);
     }
 
     /// <summary>Reconciles the subscribed buckets and maintains links to their other subscribers.</summary>
     /// <returns>Whether links are still missing.</returns>
     public bool UpdateBuckets(Instant now)
     {
-        if (!_records.IsParted) return false;
-        _bucketComparisons.Update(now);
+        if (!_records.IsSharded) return false;
+        _bucketReconciliation.Update(now);
         return _bucketLinks.Update(now);
     }
 
@@ -162,12 +164,12 @@ internal sealed class GossipState
     public void UnlinkBuckets() => _bucketLinks.UnlinkAll();
 
     /// <summary>Broadcasts one of this node's own records.</summary>
-    public void Spread(Record record, Instant now) => _broadcast.Spread(record, from: null, now);
+    public void Publish(Record record, Instant now) => _broadcast.Forward(record, from: null, now);
 
     /// <summary>
     /// Reconciles after a new charter, to get the records that were rejected under the old one or without one.
     /// </summary>
-    public void CharterChanged(Instant now) => _antiEntropy.CompareWithAll(now);
+    public void OnCharterChanged(Instant now) => _antiEntropy.ReconcileWithAll(now);
 
     /// <summary>Pings all peers after a clock change, to compare clocks without waiting up to a probe period.</summary>
     public void OnClockSet(Instant now) => _probes.PingAll(now);
@@ -179,51 +181,51 @@ internal sealed class GossipState
     {
         // Include non-neighbours, because a wrong clock causes overlay links to be dropped.
         foreach (var session in _sessions.All)
-            if (session.Greeted)
-                session.Comparison.RepeatSoon(_records.Pace, now);
+            if (session.IsEstablished)
+                session.ReconcileState.RepeatSoon(_records.Timings, now);
     }
 
     /// <summary>Whether a reconciliation with a connected peer had completed by a monotonic time.</summary>
     public bool HasReconciledBy(long monotonicMs) =>
-        Array.Exists(_sessions.All, s => s.Comparison.FirstCompletedMs <= monotonicMs);
+        Array.Exists(_sessions.All, s => s.ReconcileState.FirstCompletedMs <= monotonicMs);
 
     /// <summary>Restarts reconciliation after this node's bucket subscriptions change.</summary>
-    public void ScopeChanged(Instant now)
+    public void OnScopeChanged(Instant now)
     {
-        foreach (var session in _sessions.All) session.Comparison.Forget();
-        _antiEntropy.CompareWithAll(now);
+        foreach (var session in _sessions.All) session.ReconcileState.Reset();
+        _antiEntropy.ReconcileWithAll(now);
     }
 
     /// <summary>Handles a violation that the driver detected on an open or just-closed stream.</summary>
-    public void Offended(CoreInput.Offended input, Instant now)
+    public void OnViolation(CoreInput.ViolationDetected input, Instant now)
     {
-        var complaint = new Complaint(input.Offence, input.What);
-        if (_sessions.Find(input.Session) is { } session) Blame(session, complaint, now);
-        else Blame(input.Peer, input.Remote, complaint, now);
+        var violation = new ViolationReport(input.Violation, input.Detail);
+        if (_sessions.Find(input.Session) is { } session) Penalise(session, violation, now);
+        else Penalise(input.Peer, input.Remote, violation, now);
     }
 
-    private string? WhyRefused(CoreInput.SessionOpened input, Instant now)
+    private string? GetRejectionReason(CoreInput.SessionOpened input, Instant now)
     {
-        if (input.Peer == _parts.Self) return "this is my own address";
-        if (Admission.WhyRefused(input.Peer, input.Remote.Address, now) is { } reason) return reason;
-        if (input.Outbound || Admission.HasRoomFor(input.Peer)) return null;
-        if (Admission.ToEvict() is not { } guest) return "too many streams";
-        Drop(guest, "evicted in favour of another stream");
+        if (input.Peer == _dependencies.Self) return "this is my own address";
+        if (Admission.GetRejectionReason(input.Peer, input.Remote.Address, now) is { } reason) return reason;
+        if (input.Outbound || Admission.HasCapacityFor(input.Peer)) return null;
+        if (Admission.SelectForEviction() is not { } evicted) return "too many streams";
+        Drop(evicted, "evicted in favour of another stream");
         return null;
     }
 
     private bool Admit(Session session, V1.Frame frame, Instant now)
     {
-        Complaint? complaint = new Complaint(Offence.OutOfTurn, "the first frame must be a hello");
-        var isInTurn = session.Greeted ||
+        ViolationReport? violation = new ViolationReport(Violation.OutOfTurn, "the first frame must be a hello");
+        var isInTurn = session.IsEstablished ||
             frame.KindCase is V1.Frame.KindOneofCase.Hello or V1.Frame.KindOneofCase.Close
                 or V1.Frame.KindOneofCase.Membership;
-        if (isInTurn && Admission.Admits(session, frame, now, out complaint)) return true;
-        if (complaint is { } known) Blame(session, known, now);
+        if (isInTurn && Admission.TryAdmit(session, frame, now, out violation)) return true;
+        if (violation is { } known) Penalise(session, known, now);
         return false;
     }
 
-    private Complaint? Handle(Session session, V1.Frame frame, Instant now)
+    private ViolationReport? Handle(Session session, V1.Frame frame, Instant now)
     {
         switch (frame.KindCase)
         {
@@ -238,7 +240,7 @@ internal sealed class GossipState
             case V1.Frame.KindOneofCase.Reconcile when frame.Reconcile.Scope == _antiEntropy.MainScope:
                 return _antiEntropy.OnReconcile(session, frame.Reconcile, now);
             case V1.Frame.KindOneofCase.Reconcile:
-                return _bucketComparisons.OnReconcile(session, frame.Reconcile, now);
+                return _bucketReconciliation.OnReconcile(session, frame.Reconcile, now);
             case V1.Frame.KindOneofCase.Want: return _sender.OnWant(session, frame.Want, now);
             case V1.Frame.KindOneofCase.ContentGet:
             case V1.Frame.KindOneofCase.ContentPart:
@@ -256,17 +258,17 @@ internal sealed class GossipState
         return null;
     }
 
-    private Complaint? OnMembership(Session session, V1.Membership membership)
+    private ViolationReport? OnMembership(Session session, V1.Membership membership)
     {
-        if (session.Outbound || session.Greeted || session.ProofReceived)
-            return new Complaint(Offence.OutOfTurn, "a membership proof that is not the dialler's first frame");
+        if (session.Outbound || session.IsEstablished || session.ProofReceived)
+            return new ViolationReport(Violation.OutOfTurn, "a membership proof that is not the dialler's first frame");
         session.ProofReceived = true;
         if (Handshake.IsValid(session, membership)) Handshake.SendHello(session);
         else Drop(session, "another network");
         return null;
     }
 
-    private Complaint? OnHello(Session session, V1.Hello hello, Instant now)
+    private ViolationReport? OnHello(Session session, V1.Hello hello, Instant now)
     {
         if (!Handshake.IsOwnNetwork(hello))
         {
@@ -274,25 +276,25 @@ internal sealed class GossipState
             Drop(session, "another network");
             return null;
         }
-        if (session.Greeted) return new Complaint(Offence.OutOfTurn, "a second hello");
+        if (session.IsEstablished) return new ViolationReport(Violation.OutOfTurn, "a second hello");
         if (hello.Protocol < 1)
         {
             Drop(session, $"protocol {hello.Protocol} is not supported");
             return null;
         }
         Handshake.SendHello(session);
-        if (!Settle(session)) return null;
+        if (!ResolveDuplicateStream(session)) return null;
         session.KeepsCatalogue = hello.KeepsCatalogue;
-        _sessions.Greet(session);
-        if (session.Outbound) Addresses.Greeted(session, now);
-        session.Pulse = _parts.Liveness.PulseOf(session.Peer);
-        _parts.Liveness.Seen(session.Pulse, now.MonotonicMs);
-        if (hello.ObservedIp.Length is 4 or 16) Reachability.SeenAt(new IPAddress(hello.ObservedIp.Span));
-        Reachability.Greeted(session, hello);
-        _overlay.AskIfWanted(session, now);
-        _bucketLinks.Greeted(session, now);
+        _sessions.MarkEstablished(session);
+        if (session.Outbound) Addresses.OnHandshakeCompleted(session, now);
+        session.Liveness = _dependencies.Liveness.GetPulse(session.Peer);
+        _dependencies.Liveness.OnFrame(session.Liveness, now.MonotonicMs);
+        if (hello.ObservedIp.Length is 4 or 16) Reachability.OnAddressObserved(new IPAddress(hello.ObservedIp.Span));
+        Reachability.OnHandshakeCompleted(session, hello);
+        _overlay.RequestIfWanted(session, now);
+        _bucketLinks.OnHandshakeCompleted(session, now);
         // Only the dialler initiates; one session covers both directions.
-        if (session.Outbound) _antiEntropy.CompareInTurn(session, now);
+        if (session.Outbound) _antiEntropy.ReconcileInTurn(session, now);
         return null;
     }
 
@@ -302,78 +304,78 @@ internal sealed class GossipState
     /// than a dial can take, the newer wins: the peer has restarted, or a second node is using its key and must be
     /// detected.
     /// </summary>
-    private bool Settle(Session session)
+    private bool ResolveDuplicateStream(Session session)
     {
-        if (_sessions.With(session.Peer) is not { } other) return true;
-        var atOnce = session.Outbound != other.Outbound && session.OpenedMs - other.OpenedMs < MaxDialMs;
-        var keepOutbound = _parts.Self.CompareTo(session.Peer) < 0;
-        var loser = !atOnce || session.Outbound == keepOutbound ? other : session;
+        if (_sessions.FindByPeer(session.Peer) is not { } other) return true;
+        var isSimultaneous = session.Outbound != other.Outbound && session.OpenedMs - other.OpenedMs < MaxDialMs;
+        var keepOutbound = _dependencies.Self.CompareTo(session.Peer) < 0;
+        var loser = !isSimultaneous || session.Outbound == keepOutbound ? other : session;
         Drop(loser, "a second stream between the same two nodes");
         return loser != session;
     }
 
-    private IEnumerable<NewRecord> TakePush(Session session, V1.Push push, Instant now)
+    private IEnumerable<NewRecord> HandlePush(Session session, V1.Push push, Instant now)
     {
-        if (Complaint.AboutLength("push", push.Envelopes.Count, Broadcast.MaxIds) is { } tooLong)
+        if (ViolationReport.CheckLength("push", push.Envelopes.Count, Broadcast.MaxIds) is { } tooLong)
         {
-            Blame(session, tooLong, now);
+            Penalise(session, tooLong, now);
             yield break;
         }
         foreach (var envelope in push.Envelopes)
         {
-            var pushed = PushedRecord.Take(envelope.Memory, session, _records, Admission, now);
+            var pushed = PushedRecord.Process(envelope.Memory, session, _records, Admission, now);
             if (pushed.Record is { } record)
             {
-                _broadcast.Came(record);
+                _broadcast.OnRecordArrived(record);
                 if (pushed.IsNew)
                 {
                     if (session.Active) _broadcast.MakeEager(session);
                     yield return new NewRecord(record, session.Remote.Address);
-                    if (_broadcast.IsOldNews(record, now)) _antiEntropy.Filled(session, now);
+                    if (_broadcast.IsOldRecord(record, now)) _antiEntropy.OnOldRecord(session, now);
                     // Records from nodes over their address range's limit are not broadcast, only reconciled.
-                    if (_parts.Members.IsAdmitted(record.Author)) _broadcast.Spread(record, session.Id, now);
+                    if (_dependencies.Members.IsAdmitted(record.Author)) _broadcast.Forward(record, session.Id, now);
                 }
                 // Duplicates are expected during reconciliation, since another peer may have delivered them first.
-                else if (pushed.IsDuplicate && session.Active && !session.Comparison.IsOpen)
+                else if (pushed.IsDuplicate && session.Active && !session.ReconcileState.IsOpen)
                     _broadcast.Prune(session, now);
             }
-            if (pushed.Complaint is { } complaint) Blame(session, complaint, now);
-            if (pushed.Equivocates) BlameAuthor(pushed.Record!, now);
+            if (pushed.Report is { } violation) Penalise(session, violation, now);
+            if (pushed.Equivocates) PenaliseAuthor(pushed.Record!, now);
             // Skip the rest of the frame if a record caused the stream to close.
             if (_sessions.Find(session.Id) is null) yield break;
         }
     }
 
     /// <summary>Reconciles with a random member, over an existing stream or a new one.</summary>
-    private void VisitSomebody(Instant now)
+    private void ReconcileWithRandomPeer(Instant now)
     {
-        if (_antiEntropy.VisitDueMs > now.MonotonicMs || !Addresses.HasPeers) return;
+        if (_antiEntropy.RandomPeerDueMs > now.MonotonicMs || !Addresses.HasPeers) return;
         _overlay.Rotate(now);
         var peer = Addresses.DrawPeer();
-        if (_sessions.With(peer) is { } open) _antiEntropy.CompareInTurn(open, now);
+        if (_sessions.FindByPeer(peer) is { } open) _antiEntropy.ReconcileInTurn(open, now);
         // A new stream starts with a reconciliation.
         else if (!_dialler.Dial(peer, now)) return;
-        _antiEntropy.Visited(now);
+        _antiEntropy.OnRandomPeerReconciled(now);
     }
 
     private void Drop(Session session, string reason)
     {
-        Closed(session.Id);
+        OnClosed(session.Id);
         _outbox.Close(session.Id, reason);
     }
 
-    private void Blame(Session session, Complaint complaint, Instant now)
+    private void Penalise(Session session, ViolationReport violation, Instant now)
     {
-        if (Blame(session.Peer, session.Remote.Address, complaint, now)) return;
-        if (PeerScore.IsInvalid(complaint.Offence)) Drop(session, complaint.What);
+        if (Penalise(session.Peer, session.Remote.Address, violation, now)) return;
+        if (PeerScore.IsInvalid(violation.Violation)) Drop(session, violation.Detail);
         else if (session.Active && !Admission.MayLink(session.Peer, now)) _overlay.Unlink(session);
     }
 
     /// <summary>Scores a violation; returns whether the peer is now banned.</summary>
-    private bool Blame(NodeId peer, IPAddress remote, Complaint complaint, Instant now)
+    private bool Penalise(NodeId peer, IPAddress remote, ViolationReport violation, Instant now)
     {
         if (Admission.IsBanned(peer, now)) return true;
-        if (Admission.Punish(peer, remote, complaint, now) is not { } ban) return false;
+        if (Admission.Penalise(peer, remote, violation, now) is not { } ban) return false;
         foreach (var session in _sessions.All.Where(s => s.Peer == peer).ToList())
             Drop(session, $"banned for {(ban.UntilMs - now.MonotonicMs) / 1000} s: {ban.Reason}");
         return true;
@@ -382,13 +384,13 @@ internal sealed class GossipState
     /// <summary>
     /// Penalises an author that signed two records with one sequence number. The forwarder is not at fault.
     /// </summary>
-    private void BlameAuthor(Record record, Instant now)
+    private void PenaliseAuthor(Record record, Instant now)
     {
         // A node does not ban itself because a clone uses its key.
-        if (record.Author == _parts.Self) return;
-        var complaint = new Complaint(
-            Offence.Equivocation, $"two {record.Kind} records with sequence number {record.Seq}");
-        if (_sessions.With(record.Author) is { } session) Blame(session, complaint, now);
-        else Blame(record.Author, IPAddress.None, complaint, now);
+        if (record.Author == _dependencies.Self) return;
+        var violation = new ViolationReport(
+            Violation.Equivocation, $"two {record.Kind} records with sequence number {record.Seq}");
+        if (_sessions.FindByPeer(record.Author) is { } session) Penalise(session, violation, now);
+        else Penalise(record.Author, IPAddress.None, violation, now);
     }
 }

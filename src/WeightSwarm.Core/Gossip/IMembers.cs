@@ -17,8 +17,8 @@ internal interface IMembers
     bool IsAdmitted(NodeId node);
 
     /// <summary>Whether a node is on probation, because it has not been known long enough to be trusted.</summary>
-    bool IsYoung(NodeId node);
+    bool IsOnProbation(NodeId node);
 
     /// <summary>Whether either of this node and the peer monitors the other.</summary>
-    bool IsTied(NodeId peer);
+    bool HasMonitoringLink(NodeId peer);
 }

@@ -11,18 +11,18 @@ internal sealed class IdleStreams(Sessions sessions, RecordSet records, IMembers
     {
         List<Session>? idle = null;
         foreach (var session in sessions.All)
-            if (session.Greeted && DueMs(session, now) <= now.MonotonicMs)
+            if (session.IsEstablished && GetDueMs(session, now) <= now.MonotonicMs)
                 (idle ??= []).Add(session);
         return idle ?? [];
     }
 
     /// <summary>Returns the monotonic time at which an unused stream is closed. Monitoring counts as use.</summary>
-    public long DueMs(Session session, Instant now)
+    public long GetDueMs(Session session, Instant now)
     {
-        if (!session.Outbound || session.WeAskedActive) return long.MaxValue;
-        var patienceMs = records.Pace.ReconcileFarMs;
-        if (session.UsedMs + patienceMs < now.MonotonicMs && members.IsTied(session.Peer))
+        if (!session.Outbound || session.WeWantLink) return long.MaxValue;
+        var timeoutMs = records.Timings.ReconcileFarMs;
+        if (session.UsedMs + timeoutMs < now.MonotonicMs && members.HasMonitoringLink(session.Peer))
             session.UsedMs = now.MonotonicMs;
-        return session.UsedMs + patienceMs + 1;
+        return session.UsedMs + timeoutMs + 1;
     }
 }

@@ -9,28 +9,28 @@ internal sealed class LinkCount
     public int Active { get; private set; }
 
     /// <summary>Links that this node wants among its six neighbours.</summary>
-    public int Asked { get; private set; }
+    public int Requested { get; private set; }
 
     /// <summary>Invalidates the counts after a stream closes.</summary>
-    public void Forget() => _isStale = true;
+    public void Invalidate() => _isStale = true;
 
     /// <summary>Invalidates the counts if a link flag changes.</summary>
     /// <returns>The flag's new value.</returns>
-    public bool Note(bool before, bool after)
+    public bool Track(bool before, bool after)
     {
         _isStale |= before != after;
         return after;
     }
 
     /// <summary>Recounts if necessary and returns this instance.</summary>
-    public LinkCount Of(Session[] all)
+    public LinkCount Refresh(Session[] all)
     {
         if (!_isStale) return this;
-        (_isStale, Active, Asked) = (false, 0, 0);
+        (_isStale, Active, Requested) = (false, 0, 0);
         foreach (var session in all)
         {
             if (session.Active) Active++;
-            if (session.WeAskedActive && !session.ForBucket) Asked++;
+            if (session.WeWantLink && !session.ForBucket) Requested++;
         }
         return this;
     }

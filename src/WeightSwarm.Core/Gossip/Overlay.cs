@@ -15,14 +15,14 @@ namespace WeightSwarm.Core.Gossip;
 /// twelve links, and twelve more to nodes that have none.
 /// </summary>
 internal sealed class Overlay(
-    Sessions sessions, Broadcast broadcast, AdmissionControl admission, IMembers members, BucketBook? buckets,
+    Sessions sessions, Broadcast broadcast, AdmissionControl admission, IMembers members, SubscriptionTracker? buckets,
     RecordSet records, Outbox outbox, SplitMix64 random)
 {
-    private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursParted = 64;
-    private const int WantedOwnChoices = 2, MaxOfNetwork = 3;
+    private const int WantedNeighbours = 6, MaxNeighbours = 12, MaxUrgent = 24, MaxNeighboursSharded = 64;
+    private const int WantedOwnChoices = 2, MaxPerWideRange = 3;
 
     /// <summary>Whether fewer links than wanted are pending or accepted.</summary>
-    public bool WantsAnyNeighbours => sessions.Asked < WantedNeighbours;
+    public bool WantsAnyNeighbours => sessions.RequestedLinks < WantedNeighbours;
 
     /// <summary>Whether another neighbour is needed, if only one that this node chooses itself.</summary>
     public bool WantsNeighbours => WantsAnyNeighbours || LacksOwnChoice;
@@ -34,51 +34,51 @@ internal sealed class Overlay(
         {
             var lacking = WantedOwnChoices;
             foreach (var session in sessions.All)
-                if (session.WeAskedActive && IsOwnChoice(session) && --lacking == 0)
+                if (session.WeWantLink && IsOwnChoice(session) && --lacking == 0)
                     return false;
             return true;
         }
     }
 
-    private Pace Pace => records.Pace;
+    private Timings Timings => records.Timings;
 
     /// <summary>Whether this node dialled the peer itself and the peer is not on probation.</summary>
-    public bool IsOwnChoice(Session session) => session.Outbound && !members.IsYoung(session.Peer);
+    public bool IsOwnChoice(Session session) => session.Outbound && !members.IsOnProbation(session.Peer);
 
     /// <summary>Requests links from peers that are already connected.</summary>
     public void Update(Instant now)
     {
         if (sessions.Links >= WantedNeighbours && !LacksOwnChoice) return;
         foreach (var session in sessions.All)
-            if (session.Greeted)
-                AskIfWanted(session, now);
+            if (session.IsEstablished)
+                RequestIfWanted(session, now);
     }
 
     /// <summary>Returns the monotonic time at which a link can next be requested from a connected peer.</summary>
-    public long AskDueMs()
+    public long GetRequestDueMs()
     {
         var due = long.MaxValue;
         var lacksOwn = LacksOwnChoice;
         if (!WantsAnyNeighbours && !lacksOwn || sessions.Links >= WantedNeighbours && !lacksOwn) return due;
         foreach (var session in sessions.All)
-            if (session.Greeted && !session.WeAskedActive && WantsLinkTo(session))
-                due = Math.Min(due, Timing.After(session.AskedMs, Pace.ReconcileMs));
+            if (session.IsEstablished && !session.WeWantLink && WantsLinkTo(session))
+                due = Math.Min(due, Periodic.GetNextDueMs(session.LinkRequestedMs, Timings.ReconcileMs));
         return due;
     }
 
     /// <summary>Requests a link if another neighbour is needed.</summary>
-    public void AskIfWanted(Session session, Instant now)
+    public void RequestIfWanted(Session session, Instant now)
     {
-        if (!session.WeAskedActive && WantsLinkTo(session)) Ask(session, now);
+        if (!session.WeWantLink && WantsLinkTo(session)) RequestLink(session, now);
     }
 
     /// <summary>Requests a link, unless one was requested recently or the peer's score is too low.</summary>
     /// <returns>Whether the request was sent.</returns>
-    public bool Ask(Session session, Instant now)
+    public bool RequestLink(Session session, Instant now)
     {
-        if (!Timing.IsDue(session.AskedMs, Pace.ReconcileMs, now)) return false;
+        if (!Periodic.IsDue(session.LinkRequestedMs, Timings.ReconcileMs, now)) return false;
         if (!admission.MayLink(session.Peer, now)) return false;
-        (session.WeAskedActive, session.AskedMs, session.ForBucket) = (true, now.MonotonicMs, false);
+        (session.WeWantLink, session.LinkRequestedMs, session.ForBucket) = (true, now.MonotonicMs, false);
         outbox.Send(session.Id, new V1.Frame
         {
             Neighbour = new V1.Neighbour { Active = true, Urgent = sessions.Links == 0 },
@@ -87,33 +87,33 @@ internal sealed class Overlay(
     }
 
     /// <summary>Handles a peer's request, acceptance, rejection or termination of a link.</summary>
-    public void OnNeighbour(Session session, V1.Neighbour ask, Instant now)
+    public void OnNeighbour(Session session, V1.Neighbour message, Instant now)
     {
         var before = session.Active;
-        session.TheyAskedActive = ask.Active;
-        if (!ask.Active)
+        session.PeerWantsLink = message.Active;
+        if (!message.Active)
         {
-            session.WeAskedActive = false;
+            session.WeWantLink = false;
         }
-        else if (!session.WeAskedActive)
+        else if (!session.WeWantLink)
         {
             // Reject explicitly, or the requester would count on this link and not look for another.
-            session.WeAskedActive = session.TheyAskedActive =
-                HasRoomFor(session, MaxGranted(ask.Urgent)) && admission.MayLink(session.Peer, now);
-            session.ForBucket = session.WeAskedActive && ServesBucket(session.Peer);
-            var answer = new V1.Neighbour { Active = session.WeAskedActive };
+            session.WeWantLink = session.PeerWantsLink =
+                HasCapacityFor(session, GetMaxGranted(message.Urgent)) && admission.MayLink(session.Peer, now);
+            session.ForBucket = session.WeWantLink && ServesBucket(session.Peer);
+            var answer = new V1.Neighbour { Active = session.WeWantLink };
             outbox.Send(session.Id, new V1.Frame { Neighbour = answer });
         }
         if (before && !session.Active && session.Tree.Eager) broadcast.Reroute();
         if (before || !session.Active) return;
         session.Tree.Eager = true;
-        session.Comparison.RepeatSoon(Pace, now);
+        session.ReconcileState.RepeatSoon(Timings, now);
     }
 
     /// <summary>Ends a link but keeps the stream open.</summary>
     public void Unlink(Session link)
     {
-        link.WeAskedActive = link.TheyAskedActive = false;
+        link.WeWantLink = link.PeerWantsLink = false;
         outbox.Send(link.Id, new V1.Frame { Neighbour = new V1.Neighbour() });
         if (link.Tree.Eager) broadcast.Reroute();
     }
@@ -124,40 +124,41 @@ internal sealed class Overlay(
     /// </summary>
     public void Rotate(Instant now)
     {
-        var others = sessions.All.Where(s => s.Greeted && !s.WeAskedActive && !s.TheyAskedActive).ToList();
+        var others = sessions.All.Where(s => s.IsEstablished && !s.WeWantLink && !s.PeerWantsLink).ToList();
         var links = sessions.All.Where(s => s.Active).ToList();
         if (others.Count == 0) return;
         if (links.Count >= WantedNeighbours)
         {
             // Keep the minimum number of links that this node chose itself.
-            var choices = sessions.CountWhere(s => s.WeAskedActive && IsOwnChoice(s));
+            var choices = sessions.CountWhere(s => s.WeWantLink && IsOwnChoice(s));
             var spare = links.Where(s => !IsOwnChoice(s) || choices > WantedOwnChoices).ToList();
             if (spare.Count == 0) return;
-            Unlink(spare[(int)random.Below(spare.Count)]);
+            Unlink(spare[(int)random.NextBelow(spare.Count)]);
         }
-        AskIfWanted(others[(int)random.Below(others.Count)], now);
+        RequestIfWanted(others[(int)random.NextBelow(others.Count)], now);
     }
 
     /// <summary>
     /// Whether a link to the peer serves one of this node's buckets, and so is not counted among the six.
     /// </summary>
-    public bool ServesBucket(NodeId peer) => records.IsParted && buckets!.Own.Own.Any(b => buckets.Has(peer, b));
+    public bool ServesBucket(NodeId peer) =>
+        records.IsSharded && buckets!.Own.Own.Any(b => buckets.IsSubscribed(peer, b));
 
     private bool WantsLinkTo(Session session) => WantsAnyNeighbours || IsOwnChoice(session) && LacksOwnChoice;
 
-    private int MaxGranted(bool urgent) =>
-        records.IsParted ? MaxNeighboursParted : urgent ? MaxUrgent : MaxNeighbours;
+    private int GetMaxGranted(bool urgent) =>
+        records.IsSharded ? MaxNeighboursSharded : urgent ? MaxUrgent : MaxNeighbours;
 
     /// <summary>
     /// Whether a link can be granted. Nodes on probation get at most half of the links, and each wide address range
     /// only a few, so an attacker with many nodes cannot crowd out peers that have no alternative.
     /// </summary>
-    private bool HasRoomFor(Session session, int max)
+    private bool HasCapacityFor(Session session, int max)
     {
         if (sessions.Links >= max) return false;
-        if (members.IsYoung(session.Peer) &&
-            sessions.CountWhere(s => s.Active && members.IsYoung(s.Peer)) >= max / 2) return false;
-        return AddressGroup.WideOf(session.Remote.Address) is not { } wide ||
-            sessions.CountWhere(s => s.Active && AddressGroup.WideOf(s.Remote.Address) == wide) < MaxOfNetwork;
+        if (members.IsOnProbation(session.Peer) &&
+            sessions.CountWhere(s => s.Active && members.IsOnProbation(s.Peer)) >= max / 2) return false;
+        return AddressGroup.GetWideRange(session.Remote.Address) is not { } wide ||
+            sessions.CountWhere(s => s.Active && AddressGroup.GetWideRange(s.Remote.Address) == wide) < MaxPerWideRange;
     }
 }

@@ -6,7 +6,7 @@ internal sealed class PingTimes
     /// <summary>When this node last pinged.</summary>
     public long LastMs { get; set; } = long.MinValue;
     /// <summary>When the peer last pinged.</summary>
-    public long LastOfPeerMs { get; set; } = long.MinValue;
+    public long LastFromPeerMs { get; set; } = long.MinValue;
     /// <summary>The nonce of this node's last ping, which the pong must repeat.</summary>
     public ulong Nonce { get; set; }
 }

@@ -10,9 +10,9 @@ namespace WeightSwarm.Core.Gossip;
 /// that have timed out.
 /// </summary>
 internal sealed class Probes(
-    Sessions sessions, RecordSet records, Patience patience, ClockWatch clocks, Outbox outbox, SplitMix64 random)
+    Sessions sessions, RecordSet records, SilenceTimeout timeout, ClockMonitor clocks, Outbox outbox, SplitMix64 random)
 {
-    private const long HelloMs = 10_000;
+    private const long HelloTimeoutMs = 10_000;
 
     /// <summary>
     /// Sends the pings that are due by <paramref name="soon"/>, and returns the streams that have timed out.
@@ -22,8 +22,8 @@ internal sealed class Probes(
         List<Session>? silent = null;
         foreach (var session in sessions.All)
         {
-            if (now.MonotonicMs - session.LastHeardMs > PatienceMs(session)) (silent ??= []).Add(session);
-            if (session.Greeted && DueMs(session) <= soon.MonotonicMs) Ping(session, now);
+            if (now.MonotonicMs - session.LastHeardMs > GetTimeoutMs(session)) (silent ??= []).Add(session);
+            if (session.IsEstablished && GetPingDueMs(session) <= soon.MonotonicMs) Ping(session, now);
         }
         return silent ?? [];
     }
@@ -32,7 +32,7 @@ internal sealed class Probes(
     public void PingAll(Instant now)
     {
         foreach (var session in sessions.All)
-            if (session.Greeted)
+            if (session.IsEstablished)
                 Ping(session, now);
     }
 
@@ -40,19 +40,19 @@ internal sealed class Probes(
     /// Returns the monotonic time of a stream's next ping. One ping and pong confirm liveness to both ends, so
     /// receiving a ping resets the timer, and each stream carries one exchange per period.
     /// </summary>
-    public long DueMs(Session session) => session.Pings.LastMs == long.MinValue
+    public long GetPingDueMs(Session session) => session.Pings.LastMs == long.MinValue
         ? long.MinValue
-        : Math.Max(session.Pings.LastMs, session.Pings.LastOfPeerMs) + records.Pace.ProbeMs;
+        : Math.Max(session.Pings.LastMs, session.Pings.LastFromPeerMs) + records.Timings.ProbeMs;
 
     /// <summary>
     /// Returns the monotonic time at which a silent stream times out, which is sooner before the handshake.
     /// </summary>
-    public long SilentDueMs(Session session) => session.LastHeardMs + PatienceMs(session) + 1;
+    public long GetSilenceDeadlineMs(Session session) => session.LastHeardMs + GetTimeoutMs(session) + 1;
 
     public void OnPing(Session session, V1.Ping ping, Instant now)
     {
-        session.Pings.LastOfPeerMs = now.MonotonicMs;
-        Compare(session, ping.UnixMs, now);
+        session.Pings.LastFromPeerMs = now.MonotonicMs;
+        RecordPeerClock(session, ping.UnixMs, now);
         outbox.Send(session.Id, new V1.Frame
         {
             Pong = new V1.Pong { Nonce = ping.Nonce, UnixMs = (ulong)now.UnixMs },
@@ -63,7 +63,7 @@ internal sealed class Probes(
     {
         if (pong.Nonce != session.Pings.Nonce) return;
         session.RttMs = now.MonotonicMs - session.Pings.LastMs;
-        Compare(session, pong.UnixMs, now);
+        RecordPeerClock(session, pong.UnixMs, now);
     }
 
     private void Ping(Session session, Instant now)
@@ -76,14 +76,14 @@ internal sealed class Probes(
         });
     }
 
-    private void Compare(Session session, ulong unixMs, Instant now)
+    private void RecordPeerClock(Session session, ulong unixMs, Instant now)
     {
-        if (unixMs > 0) clocks.Heard(session.Peer, (long)Math.Min(unixMs, 1UL << 53), now);
+        if (unixMs > 0) clocks.OnPeerClock(session.Peer, (long)Math.Min(unixMs, 1UL << 53), now);
     }
 
-    private long PatienceMs(Session session)
+    private long GetTimeoutMs(Session session)
     {
-        var silenceMs = patience.SilenceMs(records.Pace);
-        return session.Greeted ? silenceMs : Math.Min(silenceMs, HelloMs);
+        var silenceMs = timeout.GetSilenceMs(records.Timings);
+        return session.IsEstablished ? silenceMs : Math.Min(silenceMs, HelloTimeoutMs);
     }
 }

@@ -8,10 +8,10 @@ namespace WeightSwarm.Core.Gossip;
 /// <summary>The result of processing one record that a peer pushed.</summary>
 /// <param name="Record">The record; null if it could not be decoded.</param>
 /// <param name="Verdict">The acceptance verdict; null if the record was not offered to the set.</param>
-/// <param name="Complaint">The peer's violation, if any.</param>
+/// <param name="Report">The peer's violation, if any.</param>
 /// <param name="Equivocates">Whether its author signed a different record with the same sequence number.</param>
 internal readonly record struct PushedRecord(
-    Record? Record, Acceptance? Verdict, Complaint? Complaint = null, bool Equivocates = false)
+    Record? Record, Acceptance? Verdict, ViolationReport? Report = null, bool Equivocates = false)
 {
     /// <summary>Whether the record was newly added to the set.</summary>
     public bool IsNew => Verdict is Acceptance.Accepted or Acceptance.Equivocation;
@@ -20,31 +20,32 @@ internal readonly record struct PushedRecord(
     public bool IsDuplicate => Verdict == Acceptance.Duplicate;
 
     /// <summary>Decodes a record and, if it is within its author's rate limit, offers it to the set.</summary>
-    public static PushedRecord Take(
+    public static PushedRecord Process(
         ReadOnlyMemory<byte> envelope, Session from, RecordSet records, AdmissionControl admission, Instant now)
     {
         if (records.Read(envelope) is not { } record)
-            return new PushedRecord(null, null, Refused(Offence.Malformed, Acceptance.Malformed));
+            return new PushedRecord(null, null, CreateRejection(Violation.Malformed, Acceptance.Malformed));
         if (!admission.Allows(record, now))
             // A forwarding peer's token bucket differs from ours, so only the author is penalised.
             return new PushedRecord(record, null, record.Author != from.Peer ? null
-                : new Complaint(Offence.OverBudget, $"exceeded the per-author rate limit for {record.Kind} records"));
+                : new ViolationReport(
+                    Violation.OverBudget, $"exceeded the per-author rate limit for {record.Kind} records"));
         var equivocators = records.Equivocators.Count;
         var verdict = records.Offer(record, now);
         var equivocates = verdict == Acceptance.Equivocation || records.Equivocators.Count > equivocators;
-        var pushed = new PushedRecord(record, verdict, About(verdict), equivocates);
+        var pushed = new PushedRecord(record, verdict, ToViolation(verdict), equivocates);
         if (pushed.IsNew) admission.Credit(from, record, now);
         return pushed;
     }
 
-    private static Complaint? About(Acceptance verdict) => verdict switch
+    private static ViolationReport? ToViolation(Acceptance verdict) => verdict switch
     {
-        Acceptance.Malformed => Refused(Offence.Malformed, verdict),
-        Acceptance.BadSignature => Refused(Offence.BadSignature, verdict),
-        Acceptance.Future => new Complaint(Offence.Future, "a record from the future"),
+        Acceptance.Malformed => CreateRejection(Violation.Malformed, verdict),
+        Acceptance.BadSignature => CreateRejection(Violation.BadSignature, verdict),
+        Acceptance.Future => new ViolationReport(Violation.Future, "a record from the future"),
         _ => null,
     };
 
-    private static Complaint Refused(Offence offence, Acceptance verdict) =>
-        new(offence, $"a record was rejected: {verdict}");
+    private static ViolationReport CreateRejection(Violation violation, Acceptance verdict) =>
+        new(violation, $"a record was rejected: {verdict}");
 }

@@ -28,7 +28,7 @@ internal sealed class Session(
     /// <summary>When the stream was last used for anything other than probes.</summary>
     public long UsedMs { get; set; } = now.MonotonicMs;
     /// <summary>When the stream last delivered a new record.</summary>
-    public long BroughtMs { get; set; } = long.MinValue;
+    public long LastDeliveryMs { get; set; } = long.MinValue;
     /// <summary>The latest round-trip time in milliseconds; -1 if unknown.</summary>
     public long RttMs { get; set; } = -1;
 
@@ -37,22 +37,22 @@ internal sealed class Session(
     /// <summary>Whether the peer has sent a membership proof.</summary>
     public bool ProofReceived { get; set; }
     /// <summary>Whether the peer's hello has been accepted.</summary>
-    public bool Greeted { get; set => field = links.Note(field, value); }
+    public bool IsEstablished { get; set => field = links.Track(field, value); }
     /// <summary>Whether the peer keeps charters and entries after their lease; false for version 0.1.</summary>
     public bool KeepsCatalogue { get; set; }
     /// <summary>The peer's shared liveness state; set after the handshake.</summary>
-    public Pulse? Pulse { get; set; }
+    public NodeLiveness? Liveness { get; set; }
 
     /// <summary>Whether this side wants the stream to be an overlay link.</summary>
-    public bool WeAskedActive { get; set => field = links.Note(field, value); }
+    public bool WeWantLink { get; set => field = links.Track(field, value); }
     /// <summary>Whether the peer wants the stream to be an overlay link.</summary>
-    public bool TheyAskedActive { get; set => field = links.Note(field, value); }
+    public bool PeerWantsLink { get; set => field = links.Track(field, value); }
     /// <summary>Whether the stream is an overlay link, which requires both sides to want it.</summary>
-    public bool Active => Greeted && WeAskedActive && TheyAskedActive;
+    public bool Active => IsEstablished && WeWantLink && PeerWantsLink;
     /// <summary>When this side last requested a link. A rejected request is not repeated for a while.</summary>
-    public long AskedMs { get; set; } = long.MinValue;
+    public long LinkRequestedMs { get; set; } = long.MinValue;
     /// <summary>Whether the link serves a bucket and is not counted among the six neighbours.</summary>
-    public bool ForBucket { get; set => field = links.Note(field, value); }
+    public bool ForBucket { get; set => field = links.Track(field, value); }
 
     /// <summary>The peer's rate limits.</summary>
     public SessionBudget Budget { get; } = new();
@@ -60,7 +60,7 @@ internal sealed class Session(
     /// <summary>The link's broadcast state.</summary>
     public TreeLink Tree { get; } = new();
     /// <summary>The reconciliation state for this peer.</summary>
-    public PeerComparison Comparison { get; } = new();
+    public PeerReconcileState ReconcileState { get; } = new();
     /// <summary>The recently pushed renewals; null for none.</summary>
     public SentRenewals? Renewals { get; set; }
 }

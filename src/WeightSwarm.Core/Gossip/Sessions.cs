@@ -10,7 +10,7 @@ internal sealed class Sessions
 {
     private readonly SortedDictionary<SessionId, Session> _inOrder = [];
     private readonly FlatMap<SessionId, Session> _byId = new(salt: 0);
-    private readonly FlatMap<NodeId, Session> _greeted = new(salt: 0);
+    private readonly FlatMap<NodeId, Session> _established = new(salt: 0);
     private readonly SortedDictionary<NodeId, int> _streamsTo = [];
     private readonly LinkCount _links = new();
     private Session[]? _all;
@@ -21,27 +21,27 @@ internal sealed class Sessions
     public int Count => _inOrder.Count;
 
     /// <summary>Number of streams closed since startup.</summary>
-    public int Closed { get; private set; }
+    public int ClosedCount { get; private set; }
 
     /// <summary>Number of active overlay links.</summary>
-    public int Links => _links.Of(All).Active;
+    public int Links => _links.Refresh(All).Active;
 
     /// <summary>Number of links, pending or accepted, that this side wants among its six neighbours.</summary>
-    public int Asked => _links.Of(All).Asked;
+    public int RequestedLinks => _links.Refresh(All).Requested;
 
     public Session? Find(SessionId id) => _byId.Find(id);
 
     /// <summary>Finds the established stream to a peer; null if there is none.</summary>
-    public Session? With(NodeId peer) => _greeted.Find(peer);
+    public Session? FindByPeer(NodeId peer) => _established.Find(peer);
 
     /// <summary>Counts the streams to a peer, including those still in the handshake.</summary>
-    public int CountOf(NodeId peer) => _streamsTo.GetValueOrDefault(peer);
+    public int CountStreams(NodeId peer) => _streamsTo.GetValueOrDefault(peer);
 
-    public int CountWhere(Predicate<Session> which)
+    public int CountWhere(Predicate<Session> predicate)
     {
         var count = 0;
         foreach (var session in All)
-            if (which(session))
+            if (predicate(session))
                 count++;
         return count;
     }
@@ -50,17 +50,17 @@ internal sealed class Sessions
     {
         var session = new Session(opened.Session, opened.Peer, opened.Outbound, opened.Remote, _links, now);
         _inOrder.Add(session.Id, session);
-        _byId.At(session.Id) = session;
+        _byId.GetOrAddRef(session.Id) = session;
         _all = null;
-        _streamsTo[session.Peer] = CountOf(session.Peer) + 1;
+        _streamsTo[session.Peer] = CountStreams(session.Peer) + 1;
         return session;
     }
 
     /// <summary>Marks a stream as the established one for its peer.</summary>
-    public void Greet(Session session)
+    public void MarkEstablished(Session session)
     {
-        session.Greeted = true;
-        _greeted.At(session.Peer) = session;
+        session.IsEstablished = true;
+        _established.GetOrAddRef(session.Peer) = session;
     }
 
     /// <summary>Removes a stream.</summary>
@@ -70,11 +70,11 @@ internal sealed class Sessions
         _inOrder.Remove(session.Id);
         _byId.Remove(session.Id);
         _all = null;
-        _links.Forget();
-        Closed++;
+        _links.Invalidate();
+        ClosedCount++;
         if (--_streamsTo[session.Peer] == 0) _streamsTo.Remove(session.Peer);
-        if (With(session.Peer) != session) return false;
-        _greeted.Remove(session.Peer);
+        if (FindByPeer(session.Peer) != session) return false;
+        _established.Remove(session.Peer);
         return true;
     }
 }

@@ -10,5 +10,5 @@ internal sealed class TreeLink
     public long PrunedMs { get; set; } = long.MinValue;
 
     /// <summary>Short ids queued for the next announcement.</summary>
-    public SortedSet<ulong> Announce { get; } = [];
+    public SortedSet<ulong> PendingAnnouncements { get; } = [];
 }

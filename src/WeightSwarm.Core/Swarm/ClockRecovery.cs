@@ -4,7 +4,7 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>Repairs the effects of a wrong wall clock on this node's records and sequence numbers.</summary>
-internal sealed class ClockRecovery(SwarmParts parts, ISequence sequence)
+internal sealed class ClockRecovery(SwarmComponents parts, ISequence sequence)
 {
     // Without peers, a clock that is behind looks the same as one that was ahead when the records were stored.
     private const long ReportBehindForMs = 86_400_000;
@@ -35,8 +35,8 @@ internal sealed class ClockRecovery(SwarmParts parts, ISequence sequence)
     public bool Update(Instant now)
     {
         var records = parts.Records;
-        var wasSet = parts.Clocks.Read(now, records.Pace);
-        records.AheadMs = Math.Max(0, -parts.Clocks.PeersAheadMs(now, records.Pace));
+        var wasSet = parts.Clocks.Sample(now, records.Timings);
+        records.AheadMs = Math.Max(0, -parts.Clocks.GetPeersAheadMs(now, records.Timings));
         if (!wasSet) return false;
         _awaitsConfirmation = true;
         parts.Clones.AllowUntil(now.UnixMs);
@@ -50,7 +50,7 @@ internal sealed class ClockRecovery(SwarmParts parts, ISequence sequence)
     /// <returns>Whether this node has records to publish again.</returns>
     public bool Recover(Instant now)
     {
-        var confirmed = parts.Clocks.IsConfirmed(now, parts.Records.Pace);
+        var confirmed = parts.Clocks.IsConfirmed(now, parts.Records.Timings);
         parts.Records.IsClockConfirmed = confirmed == true;
         // A node without peers has only its own clock to go by.
         var rewound = (confirmed ?? parts.Gossip.SessionCount == 0) && TryRewind(now);
@@ -84,15 +84,15 @@ internal sealed class ClockRecovery(SwarmParts parts, ISequence sequence)
     /// </summary>
     private void Republish(Instant now)
     {
-        parts.Leases.PublishAgain();
-        foreach (var record in parts.Records.TakeOutFuture(parts.Self, now))
+        parts.Leases.Republish();
+        foreach (var record in parts.Records.RemoveFutureDated(parts.Self, now))
         {
             parts.Clones.AllowUntil(record.IssuedMs);
-            parts.Updater.End(record, now);
+            parts.Updater.OnRemoved(record, now);
             // A release that is still wanted announces a new intent by itself.
-            if (record.Kind != RecordKind.ReleaseIntent) parts.Publisher.PublishAgain(record);
+            if (record.Kind != RecordKind.ReleaseIntent) parts.Publisher.Republish(record);
         }
-        parts.PublishAgain();
-        parts.Watch.PublishAgain();
+        parts.Republish();
+        parts.Watch.ScheduleRepublish();
     }
 }

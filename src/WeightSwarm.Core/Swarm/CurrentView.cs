@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Swarm;
 /// <summary>
 /// Builds the current view on demand rather than for every record, since the planner reads it once a minute.
 /// </summary>
-internal sealed class CurrentView(SwarmViewBuilder views, LivenessState liveness, Watch watch)
+internal sealed class CurrentView(SwarmViewBuilder views, LivenessState liveness, FailureDetector watch)
 {
     private SwarmView? _view;
     private long _liveness = -1;
@@ -18,10 +18,10 @@ internal sealed class CurrentView(SwarmViewBuilder views, LivenessState liveness
     {
         if (_view?.Version == views.Version && _liveness == liveness.Version) return _view;
         _liveness = liveness.Version;
-        return _view = views.Build(AbsentSinceMs, liveness.Doubted)!;
+        return _view = views.Build(GetAbsentSinceMs, liveness.Suspects)!;
     }
 
     /// <summary>Returns when (monotonic) a node became absent, or null if it is present.</summary>
-    public long? AbsentSinceMs(NodeId node) =>
-        liveness.Doubted.Contains(node) ? liveness.AbsentSinceMs(node, watch.MonitorsOf(node)) : null;
+    public long? GetAbsentSinceMs(NodeId node) =>
+        liveness.Suspects.Contains(node) ? liveness.GetAbsentSinceMs(node, watch.GetMonitors(node)) : null;
 }

@@ -7,15 +7,15 @@ using WeightSwarm.Core.Gossip;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>Provides gossip with membership information from the node records.</summary>
-internal sealed class KnownMembers(NodeId self, Members members, Watch watch, CoreTime time) : IMembers
+internal sealed class KnownMembers(NodeId self, Members members, FailureDetector watch, CoreTime time) : IMembers
 {
-    public IReadOnlyList<NodeId> OwnMonitors => watch.MonitorsOf(self);
+    public IReadOnlyList<NodeId> OwnMonitors => watch.GetMonitors(self);
 
-    public bool IsMember(NodeId node) => members.Knows(node);
+    public bool IsMember(NodeId node) => members.Contains(node);
 
-    public bool IsAdmitted(NodeId node) => members.Census.IsAdmitted(node);
+    public bool IsAdmitted(NodeId node) => members.Admission.IsAdmitted(node);
 
-    public bool IsYoung(NodeId node) => members.Census.YoungUntilMs(node) > time.Now.MonotonicMs;
+    public bool IsOnProbation(NodeId node) => members.Admission.GetProbationEndMs(node) > time.Now.MonotonicMs;
 
-    public bool IsTied(NodeId peer) => watch.IsTied(peer);
+    public bool HasMonitoringLink(NodeId peer) => watch.HasMonitoringLink(peer);
 }

@@ -21,36 +21,36 @@ internal sealed class ModelBuckets(
     GossipState gossip, ReplicationState replication, OwnNode node, SelfTrust trust, CurrentView view)
 {
     private ImmutableSortedSet<Hash256> _wanted = [];
-    private IReadOnlyList<int> _relieved = [];
-    private long _reliefMs;
+    private IReadOnlyList<int> _underserved = [];
+    private long _underservedCheckedMs;
 
     /// <summary>Time (monotonic) of the next update, or <see cref="long.MaxValue"/> for never.</summary>
     public long NextDueMs { get; private set; } = long.MaxValue;
 
     /// <summary>The buckets that this node subscribes to, ascending, or null for all.</summary>
-    public IReadOnlyCollection<int>? Own => subscriptions.IsParted ? [.. subscriptions.Own] : null;
+    public IReadOnlyCollection<int>? Own => subscriptions.IsSharded ? [.. subscriptions.Own] : null;
 
-    private Pace Pace => records.Pace;
+    private Timings Timings => records.Timings;
 
     /// <summary>Returns a model's bucket in this network.</summary>
-    public int Of(Hash256 model) => Bucket.Of(model, subscriptions.Rules.Bits);
+    public int GetBucket(Hash256 model) => Bucket.Compute(model, subscriptions.Rules.Bits);
 
     /// <summary>Sets the models that this node must keep regardless of other replicas.</summary>
-    public void Want(ImmutableSortedSet<Hash256> models) => _wanted = models;
+    public void SetWantedModels(ImmutableSortedSet<Hash256> models) => _wanted = models;
 
     /// <summary>
     /// Schedules a subscription update for the next tick if an input may have changed the relevant models.
     /// </summary>
-    public void Note(CoreInput input, Instant now)
+    public void OnInput(CoreInput input, Instant now)
     {
-        if (subscriptions.IsParted && input is CoreInput.SlicesHeld or CoreInput.TrashHeld or CoreInput.ModelsWanted)
+        if (subscriptions.IsSharded && input is CoreInput.SlicesHeld or CoreInput.TrashHeld or CoreInput.ModelsWanted)
             NextDueMs = now.MonotonicMs;
     }
 
     /// <summary>Explains why this node does not know a model's health, or returns null if it does.</summary>
-    public string? WhyNotWatched(Hash256 model)
+    public string? ExplainUntracked(Hash256 model)
     {
-        var bucket = Of(model);
+        var bucket = GetBucket(model);
         if (subscriptions.IsWatched(bucket)) return null;
         if (subscriptions.Has(bucket))
             return "this node has only just started to track this model and does not know yet who holds it";
@@ -63,64 +63,67 @@ internal sealed class ModelBuckets(
     public void Update(Instant now)
     {
         // Creating thousands of keys in a few subnets must not be enough to shard the network.
-        var members = views.Members.Nodes.Count - views.Members.Census.Over;
-        if (subscriptions.MustPart(members, views.Members.OfSomeBuckets)) Part(now);
-        else if (subscriptions.MustJoin(members)) Join(now);
+        var members = views.Members.Nodes.Count - views.Members.Admission.OverLimitCount;
+        if (subscriptions.ShouldShard(members, views.Members.ShardedCount)) StartSharding(now);
+        else if (subscriptions.ShouldUnshard(members)) StopSharding(now);
         if (now.MonotonicMs < NextDueMs) return;
-        Relieve(now);
-        if (subscriptions.Renew(Wanted(), Pace, now)) Resubscribe(now);
-        var wasBusy = subscriptions.IsBusy;
-        if (subscriptions.Watch(Pace, now)) views.Watch(subscriptions.Watched);
-        if (wasBusy && !subscriptions.IsBusy) gossip.UnlinkBuckets();
+        FindUnderservedBuckets(now);
+        if (subscriptions.Renew(GetWantedBuckets(), Timings, now)) Resubscribe(now);
+        var wasBusy = subscriptions.IsActive;
+        if (subscriptions.UpdateWatched(Timings, now)) views.SetWatchedBuckets(subscriptions.Watched);
+        if (wasBusy && !subscriptions.IsActive) gossip.UnlinkBuckets();
         var lacksLinks = gossip.UpdateBuckets(now);
-        NextDueMs = subscriptions.IsBusy
-            ? now.MonotonicMs + Pace.ReconcileMs / (lacksLinks ? 50 : 10) : long.MaxValue;
+        NextDueMs = subscriptions.IsActive
+            ? now.MonotonicMs + Timings.ReconcileMs / (lacksLinks ? 50 : 10) : long.MaxValue;
     }
 
     /// <summary>
     /// Returns buckets by priority: those of held models, of wanted models, then those short of candidates.
     /// </summary>
-    private IEnumerable<int> Wanted() => replication.Concerns.Concat(_wanted).Select(Of).Concat(_relieved);
+    private IEnumerable<int> GetWantedBuckets() =>
+        replication.RelevantModels.Concat(_wanted).Select(GetBucket).Concat(_underserved);
 
     /// <summary>
     /// Finds buckets that lack candidates, once other nodes have had time to publish their subscriptions.
     /// </summary>
-    private void Relieve(Instant now)
+    private void FindUnderservedBuckets(Instant now)
     {
-        if (!subscriptions.IsParted || trust.IsQuiet(now) || now.MonotonicMs - _reliefMs < Pace.ReconcileMs) return;
-        (_relieved, _reliefMs) = (Relief.Of(view.Get(), subscriptions, now), now.MonotonicMs);
+        if (!subscriptions.IsSharded || trust.IsQuiet(now)
+            || now.MonotonicMs - _underservedCheckedMs < Timings.ReconcileMs) return;
+        (_underserved, _underservedCheckedMs) =
+            (BucketShortfall.SelectBuckets(view.Get(), subscriptions, now), now.MonotonicMs);
     }
 
-    private void Part(Instant now)
+    private void StartSharding(Instant now)
     {
-        (_relieved, _reliefMs) = ([], now.MonotonicMs);
-        subscriptions.Part(Wanted(), Pace, now);
-        KeepOwn(now);
-        ScopeChanged(now);
+        (_underserved, _underservedCheckedMs) = ([], now.MonotonicMs);
+        subscriptions.Shard(GetWantedBuckets(), Timings, now);
+        KeepOwnBuckets(now);
+        OnScopeChanged(now);
     }
 
-    private void Join(Instant now)
+    private void StopSharding(Instant now)
     {
-        subscriptions.Join(now);
+        subscriptions.Unshard(now);
         records.KeepAll();
-        ScopeChanged(now);
+        OnScopeChanged(now);
     }
 
-    private void ScopeChanged(Instant now)
+    private void OnScopeChanged(Instant now)
     {
         NextDueMs = now.MonotonicMs;
-        node.BucketsChanged();
-        views.Watch(subscriptions.Watched);
-        gossip.ScopeChanged(now);
+        node.OnBucketsChanged();
+        views.SetWatchedBuckets(subscriptions.Watched);
+        gossip.OnScopeChanged(now);
     }
 
     private void Resubscribe(Instant now)
     {
-        KeepOwn(now);
-        node.BucketsChanged();
-        views.Watch(subscriptions.Watched);
+        KeepOwnBuckets(now);
+        node.OnBucketsChanged();
+        views.SetWatchedBuckets(subscriptions.Watched);
     }
 
-    private void KeepOwn(Instant now) =>
-        updater.Keep(new KeptBuckets(self, subscriptions.Rules.Bits, subscriptions.Own), now);
+    private void KeepOwnBuckets(Instant now) =>
+        updater.Restrict(new BucketFilter(self, subscriptions.Rules.Bits, subscriptions.Own), now);
 }

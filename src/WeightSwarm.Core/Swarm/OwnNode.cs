@@ -12,19 +12,20 @@ namespace WeightSwarm.Core.Swarm;
 
 /// <summary>Builds and publishes this node's node record.</summary>
 internal sealed class OwnNode(
-    RecordSet records, Publisher publisher, Reachability reachability, Subscriptions subscriptions, CloneWatch clones)
+    RecordSet records, Publisher publisher, Reachability reachability, Subscriptions subscriptions,
+    CloneDetector clones)
 {
     private SelfDescription? _self;
     private long _freeBytes, _donatedBytes;
     // The cached record body, or null if it must be rebuilt, followed by the inputs it was built from.
     private V1.Node? _body;
-    private (Way IPv4, Way IPv6) _ways;
+    private (FamilyReachability IPv4, FamilyReachability IPv6) _paths;
     private bool _isPrivate;
     // The last published body, or null if it must be republished.
     private V1.Node? _published;
     private Hash256 _publishedId;
     private long _publishedMs = long.MinValue;
-    private bool _refutes;
+    private bool _mustRefute;
     private long _latestStartMs = long.MaxValue;
 
     /// <summary>
@@ -32,41 +33,41 @@ internal sealed class OwnNode(
     /// </summary>
     public long PublishedMs => _published is null ? long.MaxValue : _publishedMs;
 
-    public void Describe(SelfDescription self) => (_self, _body) = (self, null);
+    public void SetDescription(SelfDescription self) => (_self, _body) = (self, null);
 
-    public void RoomChanged(CoreInput.RoomChanged room) =>
-        (_freeBytes, _donatedBytes, _body) = (room.FreeBytes, room.DonatedBytes, null);
+    public void OnFreeSpaceChanged(CoreInput.CapacityChanged space) =>
+        (_freeBytes, _donatedBytes, _body) = (space.FreeBytes, space.DonatedBytes, null);
 
     /// <summary>Keeps a start time that was read from a wrong clock from staying in the future.</summary>
     public void OnClockSet(Instant now) => (_latestStartMs, _body) = (now.UnixMs, null);
 
     /// <summary>Invalidates the record after a change of subscriptions.</summary>
-    public void BucketsChanged() => _body = null;
+    public void OnBucketsChanged() => _body = null;
 
     /// <summary>Refutes a report that this node is down. A newer record proves to all nodes that it is alive.</summary>
-    public void Refute() => _refutes = true;
+    public void Refute() => _mustRefute = true;
 
     /// <summary>Republishes the record even if it is unchanged.</summary>
-    public void PublishAgain() => _published = null;
+    public void Republish() => _published = null;
 
     /// <summary>Publishes the node record if it has changed.</summary>
     public void Update(Instant now)
     {
         if (_self is null) return;
-        var body = Body(_self);
+        var body = GetBody(_self);
         var age = now.MonotonicMs - _publishedMs;
-        if (_published is not null && (!_refutes && body.Equals(_published) || age < clones.RefuteGapMs)) return;
-        _refutes = false;
+        if (_published is not null && (!_mustRefute && body.Equals(_published) || age < clones.RefuteGapMs)) return;
+        _mustRefute = false;
         (_published, _publishedMs) = (body, now.MonotonicMs);
-        _publishedId = publisher.Publish(RecordKind.Node, [], body, records.Pace.LeaseTtlMs).Id;
+        _publishedId = publisher.Publish(RecordKind.Node, [], body, records.Timings.LeaseTtlMs).Id;
     }
 
     /// <summary>Returns the time (monotonic) at which the node record is next due.</summary>
-    public long NextDueMs()
+    public long GetNextDueMs()
     {
         if (_self is null) return long.MaxValue;
         if (_published is null) return long.MinValue;
-        var isSettled = !_refutes && Body(_self).Equals(_published);
+        var isSettled = !_mustRefute && GetBody(_self).Equals(_published);
         return isSettled ? long.MaxValue : _publishedMs + clones.RefuteGapMs;
     }
 
@@ -74,29 +75,29 @@ internal sealed class OwnNode(
     /// Returns the node record if this run published it or, before this run has a description, an earlier run did.
     /// Otherwise returns null and schedules a republication.
     /// </summary>
-    public Record? Standing()
+    public Record? GetCurrentRecord()
     {
         if (publisher.Find(RecordKind.Node, []) is { } node && (_self is null || node.Id == _publishedId)) return node;
         _published = null;
         return null;
     }
 
-    private V1.Node Body(SelfDescription self)
+    private V1.Node GetBody(SelfDescription self)
     {
-        var ways = (reachability.IPv4, reachability.IPv6);
-        if (_ways != ways) (_ways, _body) = (ways, null);
+        var paths = (reachability.IPv4, reachability.IPv6);
+        if (_paths != paths) (_paths, _body) = (paths, null);
         var isPrivate = records.Charter?.Policy.IsPrivate == true;
         if (_isPrivate != isPrivate) (_isPrivate, _body) = (isPrivate, null);
-        return _body ??= Write(self);
+        return _body ??= BuildBody(self);
     }
 
-    private V1.Node Write(SelfDescription self)
+    private V1.Node BuildBody(SelfDescription self)
     {
         var node = new V1.Node
         {
             // Not quantised: it changes only when the owner sets another size, and is shown to users.
             DonatedBytes = (ulong)Math.Max(0, _donatedBytes),
-            FreeBytes = (ulong)Quantity.Quantise(_freeBytes),
+            FreeBytes = (ulong)SizeQuantiser.Quantise(_freeBytes),
             Operator = self.Operator,
             Site = self.Site,
             Asn = self.Asn,
@@ -106,9 +107,9 @@ internal sealed class OwnNode(
             StartedMs = (ulong)Math.Min(self.StartedMs, _latestStartMs),
             KeepsPrivate = _isPrivate,
         };
-        if (subscriptions.IsParted) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));
-        node.Declines.AddRange(self.Declines.Select(DeclineBodies.Decline));
-        node.Endpoints.AddRange(self.Endpoints.Select(Endpoint).OfType<V1.Endpoint>());
+        if (subscriptions.IsSharded) node.Buckets.AddRange(subscriptions.Own.Select(b => (uint)b));
+        node.Declines.AddRange(self.Declines.Select(DeclineBodies.Encode));
+        node.Endpoints.AddRange(self.Endpoints.Select(ToEndpoint).OfType<V1.Endpoint>());
         // A monitor must be dialable by every node, and not every node has IPv6.
         if (HasIPv4(self))
             foreach (var endpoint in node.Endpoints.Where(e => e.Ip.Length == 16))
@@ -119,18 +120,18 @@ internal sealed class OwnNode(
     /// <summary>Assumes IPv4 connectivity unless peers have seen this node over IPv6 only.</summary>
     private bool HasIPv4(SelfDescription self) =>
         self.Endpoints.Any(e => e.Ip.AddressFamily == AddressFamily.InterNetwork) &&
-        (reachability.IPv4.Seen is not null || reachability.IPv6.Seen is null);
+        (reachability.IPv4.ObservedAddress is not null || reachability.IPv6.ObservedAddress is null);
 
-    private V1.Endpoint? Endpoint((IPAddress Ip, int GossipPort, int TorrentPort) own)
+    private V1.Endpoint? ToEndpoint((IPAddress Ip, int GossipPort, int TorrentPort) own)
     {
-        var way = reachability.Of(own.Ip);
+        var path = reachability.GetForFamily(own.Ip);
         // A node that listens on all addresses learns its visible address from its peers.
-        var seen = own.Ip.Equals(IPAddress.Any) || own.Ip.Equals(IPAddress.IPv6Any) ? way.Seen : own.Ip;
+        var seen = own.Ip.Equals(IPAddress.Any) || own.Ip.Equals(IPAddress.IPv6Any) ? path.ObservedAddress : own.Ip;
         return seen is null ? null : new V1.Endpoint
         {
             Ip = ByteString.CopyFrom(seen.GetAddressBytes()),
             // Port 0 tells other nodes not to dial a node behind NAT or choose it as a monitor.
-            GossipPort = way.IsHidden ? 0 : (uint)own.GossipPort,
+            GossipPort = path.IsBehindNat ? 0 : (uint)own.GossipPort,
             TorrentPort = (uint)own.TorrentPort,
         };
     }

@@ -8,30 +8,30 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>Applies accepted records to the components of this node.</summary>
-internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
+internal sealed class RecordIntake(SwarmComponents parts, ClockRecovery clock)
 {
     // Stored curator entries on a node whose charter was dropped by a 0.1 daemon when its lease expired.
     private readonly List<Record> _awaitingCharter = [];
 
     /// <summary>Applies a new record from a peer.</summary>
     /// <returns>Whether this node must republish all its records, because the network has newer ones from it.</returns>
-    public bool Take(NewRecord news, Instant now)
+    public bool Apply(NewRecord received, Instant now)
     {
-        var record = news.Record;
+        var record = received.Record;
         parts.Outbox.Add(new CoreOutput.Persist(record));
-        Absorb(record, news.Source, now);
+        Dispatch(record, received.Source, now);
         if (record.Kind == RecordKind.Charter)
         {
             foreach (var entry in _awaitingCharter) Restore(entry, now);
             _awaitingCharter.Clear();
-            parts.Gossip.CharterChanged(now);
+            parts.Gossip.OnCharterChanged(now);
         }
         if (record.Author != parts.Self) return false;
         // This run did not create the record: advance the sequence past it and republish. Do not republish against a
         // known clone, since the two would overwrite each other endlessly.
         parts.Publisher.JumpAbove(record);
         var knewOfClone = parts.Clones.IsCloned(now);
-        parts.Clones.Came(record, now);
+        parts.Clones.OnUnknownOwnRecord(record, now);
         return !knewOfClone;
     }
 
@@ -43,7 +43,7 @@ internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
         var records = envelopes.Select(e => EnvelopeCodec.Read(e, parts.Records.Network)).OfType<Record>();
         foreach (var record in records.OrderBy(r => r.Kind != RecordKind.Charter)
             .ThenBy(r => r.Kind != RecordKind.Renewal)
-            .ThenBy(r => parts.Views.Members.Census.FirstMs(r.Author)))
+            .ThenBy(r => parts.Views.Members.Admission.GetFirstSeenMs(r.Author)))
             Restore(record, now);
     }
 
@@ -55,7 +55,7 @@ internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
             case Acceptance.Accepted or Acceptance.Equivocation:
                 // The sequence may have been rewound before the stored records were known.
                 if (record.Author == parts.Self) parts.Publisher.JumpAbove(record);
-                Absorb(record, null, now);
+                Dispatch(record, null, now);
                 break;
             case Acceptance.NotAuthorised when parts.Records.Charter is null:
                 _awaitingCharter.Add(record);
@@ -69,52 +69,52 @@ internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
         }
     }
 
-    private void Absorb(Record record, IPAddress? source, Instant now)
+    private void Dispatch(Record record, IPAddress? source, Instant now)
     {
-        parts.Updater.Accepted(record, now);
+        parts.Updater.OnAccepted(record, now);
         var issuedMs = now.MonotonicMs - Math.Max(0, now.UnixMs - parts.Records.AheadMs - record.IssuedMs);
-        if (!record.IsPermanent) parts.Liveness.Heard(record.Author, issuedMs);
+        if (!record.IsPermanent) parts.Liveness.MarkAlive(record.Author, issuedMs);
         if (record.Kind == RecordKind.Node) parts.Gossip.Addresses.Learn(record, source, now);
-        if (record.Kind == RecordKind.Renewal) TakeRenewal(record, source, now);
-        if (record.Kind == RecordKind.Observation) Observe(record, issuedMs, now);
-        if (record.Author == parts.Self) Recall(record);
+        if (record.Kind == RecordKind.Renewal) ApplyRenewal(record, source, now);
+        if (record.Kind == RecordKind.Observation) ApplyObservation(record, issuedMs, now);
+        if (record.Author == parts.Self) RestoreOwn(record);
     }
 
     /// <summary>Treats a renewal that lists its author's node record as a fresh copy of that record.</summary>
-    private void TakeRenewal(Record renewal, IPAddress? source, Instant now)
+    private void ApplyRenewal(Record renewal, IPAddress? source, Instant now)
     {
-        if (parts.Records.Find(RecordKey.Of(renewal.Author, RecordKind.Node, [])) is not { } node) return;
+        if (parts.Records.Find(RecordKey.Create(renewal.Author, RecordKind.Node, [])) is not { } node) return;
         if (!Renewals.Lists(renewal, node)) return;
-        parts.Views.Accepted(node, now);
+        parts.Views.OnAccepted(node, now);
         parts.Gossip.Addresses.Learn(node, source, now);
     }
 
     /// <summary>Handles this node's record from an earlier run, which must be either maintained or retracted.</summary>
-    private void Recall(Record record)
+    private void RestoreOwn(Record record)
     {
-        if (record.Kind == RecordKind.Claim && !RecordBodies.Claim(record).Cancelled)
-            parts.Replication.RecallClaim(RecordBodies.ModelOf(record), RecordBodies.SliceOf(record));
+        if (record.Kind == RecordKind.Claim && !RecordBodies.ReadClaim(record).Cancelled)
+            parts.Replication.WithdrawStaleClaim(RecordBodies.GetModel(record), RecordBodies.GetSlice(record));
         else if (record.Kind == RecordKind.Holding)
-            parts.Replication.RecallHolding(
-                RecordBodies.ModelOf(record), (long)RecordBodies.Holding(record).AwaySinceMs);
-        else if (record.Kind == RecordKind.ReleaseIntent && !RecordBodies.ReleaseIntent(record).Cancelled)
-            parts.Releases.Recall(RecordBodies.ModelOf(record), RecordBodies.SliceOf(record));
+            parts.Replication.RestoreHolding(
+                RecordBodies.GetModel(record), (long)RecordBodies.ReadHolding(record).AwaySinceMs);
+        else if (record.Kind == RecordKind.ReleaseIntent && !RecordBodies.ReadReleaseIntent(record).Cancelled)
+            parts.Releases.WithdrawStaleIntent(RecordBodies.GetModel(record), RecordBodies.GetSlice(record));
         else if (record.Kind == RecordKind.Observation)
-            parts.Watch.Recall(new NodeId(RecordBodies.ModelOf(record)), RecordBodies.Observation(record).Down);
+            parts.Watch.Restore(new NodeId(RecordBodies.GetModel(record)), RecordBodies.ReadObservation(record).Down);
     }
 
-    private void Observe(Record record, long castMs, Instant now)
+    private void ApplyObservation(Record record, long issuedAtMs, Instant now)
     {
-        var body = RecordBodies.Observation(record);
+        var body = RecordBodies.ReadObservation(record);
         // Both times come from the observer's clock, so only their difference is used.
         var agoMs = record.IssuedMs - (long)Math.Min(body.SinceMs, (ulong)record.IssuedMs);
-        var subject = new NodeId(RecordBodies.ModelOf(record));
+        var subject = new NodeId(RecordBodies.GetModel(record));
         if (subject == parts.Self && body.Down) parts.Node.Refute();
         // The observer's clock may be behind ours or the subject's. Its report holds until it retracts it.
-        var standsMs = Math.Min(now.MonotonicMs, castMs + parts.Records.ClockSkewMs);
+        var assertedMs = Math.Min(now.MonotonicMs, issuedAtMs + parts.Records.ClockSkewMs);
         if (IsRefuted(record, subject))
-            standsMs = Math.Min(standsMs, parts.Liveness.LastHeardMs(subject) ?? standsMs);
-        parts.Liveness.Observed(record.Author, subject, body.Down, castMs - agoMs, standsMs);
+            assertedMs = Math.Min(assertedMs, parts.Liveness.GetLastHeardMs(subject) ?? assertedMs);
+        parts.Liveness.AddObservation(record.Author, subject, body.Down, issuedAtMs - agoMs, assertedMs);
     }
 
     /// <summary>
@@ -122,6 +122,6 @@ internal sealed class RecordIntake(SwarmParts parts, ClockRecovery clock)
     /// apart, a clock is wrong instead, and the observation stands.
     /// </summary>
     private bool IsRefuted(Record observation, NodeId subject) =>
-        parts.Records.Find(RecordKey.Of(subject, RecordKind.Node, [])) is { } node &&
-        node.IssuedMs - observation.IssuedMs is >= 0 and var later && later <= parts.Records.Pace.ProbeMs / 2;
+        parts.Records.Find(RecordKey.Create(subject, RecordKind.Node, [])) is { } node &&
+        node.IssuedMs - observation.IssuedMs is >= 0 and var later && later <= parts.Records.Timings.ProbeMs / 2;
 }

@@ -22,21 +22,21 @@ namespace WeightSwarm.Core.Swarm;
 /// </summary>
 public sealed class SwarmCore
 {
-    private readonly SwarmParts _parts;
+    private readonly SwarmComponents _parts;
     private readonly ClockRecovery _clock;
     private readonly RecordIntake _intake;
-    private readonly PlanRound _plan;
-    private readonly AuditRound _audits;
+    private readonly PlanScheduler _plan;
+    private readonly AuditCoordinator _audits;
     private readonly WakeTimes _wake;
 
     /// <summary>Creates a core without any records.</summary>
-    public SwarmCore(CoreParts parts, Instant now)
+    public SwarmCore(CoreDependencies parts, Instant now)
     {
-        _parts = new SwarmParts(parts, now);
+        _parts = new SwarmComponents(parts, now);
         _clock = new ClockRecovery(_parts, parts.Sequence);
         _intake = new RecordIntake(_parts, _clock);
-        _plan = new PlanRound(_parts);
-        _audits = new AuditRound(_parts);
+        _plan = new PlanScheduler(_parts);
+        _audits = new AuditCoordinator(_parts);
         _wake = new WakeTimes(_parts, _plan, _audits);
     }
 
@@ -45,70 +45,74 @@ public sealed class SwarmCore
     {
         _parts.Time.Now = now;
         var wasSet = _clock.Update(now);
-        _plan.Note(input);
-        _parts.Buckets.Note(input, now);
+        _plan.OnInput(input);
+        _parts.Buckets.OnInput(input, now);
         Dispatch(input, now);
-        _wake.Handled(input, now);
+        _wake.OnInputHandled(input, now);
         if (_clock.Recover(now) || wasSet) _wake.RequestTick(now);
         return _parts.Outbox.Drain();
     }
 
     private void Dispatch(CoreInput input, Instant now)
     {
-        var (gossip, replication, pace) = (_parts.Gossip, _parts.Replication, _parts.Records.Pace);
+        var (gossip, replication, timings) = (_parts.Gossip, _parts.Replication, _parts.Records.Timings);
         switch (input)
         {
             case CoreInput.Tick: Tick(now); break;
             case CoreInput.BroadcastDue: gossip.UpdateBroadcast(now); break;
 
-            case CoreInput.SessionOpened opened: gossip.Opened(opened, now); break;
-            case CoreInput.SessionClosed closed: gossip.Closed(closed.Session); break;
+            case CoreInput.SessionOpened opened: gossip.OnOpened(opened, now); break;
+            case CoreInput.SessionClosed closed: gossip.OnClosed(closed.Session); break;
             case CoreInput.FrameArrived arrived:
-                foreach (var news in gossip.Arrived(arrived.Session, arrived.Frame, now)) Take(news, now);
+                foreach (var received in gossip.OnFrame(arrived.Session, arrived.Frame, now))
+                    OnNewRecord(received, now);
                 break;
-            case CoreInput.Offended offended: gossip.Offended(offended, now); break;
-            case CoreInput.DialFailed failed: gossip.Addresses.DialFailed(failed.Address, now); break;
-            case CoreInput.Knocked knocked: gossip.Reachability.Knocked(knocked); break;
-            case CoreInput.Found found: gossip.Addresses.Found(found.Addresses, now); break;
+            case CoreInput.ViolationDetected offended: gossip.OnViolation(offended, now); break;
+            case CoreInput.DialFailed failed: gossip.Addresses.OnDialFailed(failed.Address, now); break;
+            case CoreInput.DialBackEnded knocked: gossip.Reachability.OnDialBackEnded(knocked); break;
+            case CoreInput.AddressesDiscovered found: gossip.Addresses.AddDiscovered(found.Addresses, now); break;
             case CoreInput.Bootstrap bootstrap:
-                foreach (var address in bootstrap.Addresses) gossip.Addresses.Invited(address, now);
+                foreach (var address in bootstrap.Addresses) gossip.Addresses.AddInvited(address, now);
                 break;
 
-            case CoreInput.Remembered remembered: Remember(remembered.Run, now); break;
-            case CoreInput.Restored restored: _intake.Restore(restored.Envelopes, now); break;
-            case CoreInput.AuditsRemembered kept: _audits.Remember(kept); break;
-            case CoreInput.TakenUp: _parts.Trust.HasTakenUp = true; break;
+            case CoreInput.PeersRestored remembered: RestoreEarlierRun(remembered.Run, now); break;
+            case CoreInput.RecordsRestored restored: _intake.Restore(restored.Envelopes, now); break;
+            case CoreInput.AuditsRestored kept: _audits.Restore(kept); break;
+            case CoreInput.StartupLoadCompleted: _parts.Trust.HasRecovered = true; break;
 
             case CoreInput.Publish publish: _parts.Publisher.Publish(publish.Record); break;
-            case CoreInput.Described described: Describe(described.Self, now); break;
-            case CoreInput.Lagged lagged: _parts.Trust.Lagged(lagged.Ms, now); break;
-            case CoreInput.ModelsWanted wanted: _parts.Buckets.Want(wanted.Models); break;
+            case CoreInput.DescriptionChanged described: ApplyDescription(described.Self, now); break;
+            case CoreInput.Lagged lagged: _parts.Trust.OnLagged(lagged.Ms, now); break;
+            case CoreInput.ModelsWanted wanted: _parts.Buckets.SetWantedModels(wanted.Models); break;
             case CoreInput.OriginsUsable origins: replication.Origins = origins.Models; break;
             case CoreInput.OriginSeen seen:
                 _parts.Publisher.Publish(
-                    RecordKind.OriginReport, seen.Model.ToArray(), OriginReports.Write(seen.Finding), pace.LeaseTtlMs);
+                    RecordKind.OriginReport, seen.Model.ToArray(), OriginReports.Write(seen.Finding),
+                    timings.LeaseTtlMs);
                 break;
-            case CoreInput.RoomChanged room:
-                _parts.Node.RoomChanged(room);
-                replication.RoomChanged(room);
+            case CoreInput.CapacityChanged room:
+                _parts.Node.OnFreeSpaceChanged(room);
+                replication.OnFreeSpaceChanged(room);
                 break;
 
-            case CoreInput.SlicesHeld held: replication.SlicesHeld(held.Model, held.Slices, held.InPlace); break;
-            case CoreInput.SlicesAway away: replication.SlicesAway(away.Model, away.Slices, pace, now); break;
-            case CoreInput.SliceVerified done: replication.SliceVerified(done.Model, done.Slice); break;
-            case CoreInput.SliceLost lost: replication.SliceLost(lost.Model, lost.Slice, pace, now); break;
-            case CoreInput.ModelDropped dropped: replication.DropModel(dropped.Model, pace, now); break;
-            case CoreInput.SliceProgress progress: replication.Progress(progress); break;
-            case CoreInput.FetchFailed failed: replication.FetchFailed(failed.Model, failed.Slice, pace, now); break;
-            case CoreInput.TrashHeld trash: replication.TrashHeld(trash.Model, trash.Slices); break;
+            case CoreInput.SlicesHeld held: replication.AddHeldSlices(held.Model, held.Slices, held.InPlace); break;
+            case CoreInput.SlicesAway away: replication.SetUnavailableSlices(
+                away.Model, away.Slices, timings, now); break;
+            case CoreInput.SliceVerified done: replication.OnSliceVerified(done.Model, done.Slice); break;
+            case CoreInput.SliceLost lost: replication.OnSliceLost(lost.Model, lost.Slice, timings, now); break;
+            case CoreInput.ModelDropped dropped: replication.DropModel(dropped.Model, timings, now); break;
+            case CoreInput.SliceProgress progress: replication.OnProgress(progress); break;
+            case CoreInput.FetchFailed failed: replication.OnFetchFailed(
+                failed.Model, failed.Slice, timings, now); break;
+            case CoreInput.TrashHeld trash: replication.SetTrash(trash.Model, trash.Slices); break;
 
-            case CoreInput.ReleaseDemanded demanded: _parts.Releases.Demanded(demanded.Demands); break;
-            case CoreInput.ReceiptArrived receipt:
-                _parts.Releases.Received(receipt, View, _plan.Circumstances(now), now);
+            case CoreInput.ReleaseDemanded demanded: _parts.Releases.SetDemands(demanded.Demands); break;
+            case CoreInput.ProofEnded receipt:
+                _parts.Releases.OnProofReceived(receipt, View, _plan.GetReleaseConditions(now), now);
                 break;
-            case CoreInput.AuditEnded ended: _audits.Ended(ended, now); break;
-            case CoreInput.TimedEnded ended: _audits.Ended(ended, now); break;
-            case CoreInput.ProgressEnded ended: _parts.Progress.Ended(ended, pace, now); break;
+            case CoreInput.AuditEnded ended: _audits.OnEnded(ended, now); break;
+            case CoreInput.TimedEnded ended: _audits.OnEnded(ended, now); break;
+            case CoreInput.ProgressEnded ended: _parts.Progress.OnChallengeEnded(ended, timings, now); break;
         }
     }
 
@@ -117,51 +121,51 @@ public sealed class SwarmCore
         _parts.Updater.Expire(now);
         _parts.Gossip.Tick(now);
         _parts.Clones.Update(now);
-        Watch(now);
+        MonitorPeers(now);
         if (Charter is null) return;
         _parts.Buckets.Update(now);
         _parts.Node.Update(now);
-        _parts.Replication.Update(_parts.Records.Pace, _parts.Trust.TakesUp(now), now);
+        _parts.Replication.Update(_parts.Records.Timings, _parts.Trust.IsRecovering(now), now);
         _parts.Leases.Update(now);
         var planned = _plan.Update(now);
         _audits.Update(planned, now);
     }
 
     /// <summary>Detects unresponsive peers, with timeouts scaled by the local health score.</summary>
-    private void Watch(Instant now)
+    private void MonitorPeers(Instant now)
     {
-        _parts.Trust.Listen(now);
-        _parts.Replication.Health = _parts.Watch.Health = _parts.Trust.HealthAt(now);
+        _parts.Trust.UpdateReach(now);
+        _parts.Replication.Health = _parts.Watch.Health = _parts.Trust.GetHealth(now);
         var mayJudge = !_parts.Trust.IsQuiet(now) && !_parts.Clones.IsCloned(now);
-        foreach (var change in _parts.Watch.Update(_parts.Records.Pace, now, mayJudge, _parts.Gossip.Peers.Any()))
+        foreach (var change in _parts.Watch.Update(_parts.Records.Timings, now, mayJudge, _parts.Gossip.Peers.Any()))
             _parts.Publisher.Publish(RecordKind.Observation, change.Subject.Hash.ToArray(), change.Body, change.TtlMs);
-        _parts.Trust.Listen(now);
+        _parts.Trust.UpdateReach(now);
     }
 
-    private void Take(NewRecord news, Instant now)
+    private void OnNewRecord(NewRecord received, Instant now)
     {
-        _wake.Took(news.Record);
-        if (_intake.Take(news, now)) _parts.PublishAgain();
+        _wake.OnRecord(received.Record);
+        if (_intake.Apply(received, now)) _parts.Republish();
     }
 
-    private void Describe(SelfDescription self, Instant now)
+    private void ApplyDescription(SelfDescription self, Instant now)
     {
-        _parts.Node.Describe(self);
-        var port = self.GossipPortFor(IPAddress.Any);
-        if (port != _parts.Gossip.Handshake.GossipPort) _parts.Gossip.Reachability.PortChanged(now);
+        _parts.Node.SetDescription(self);
+        var port = self.GetGossipPort(IPAddress.Any);
+        if (port != _parts.Gossip.Handshake.GossipPort) _parts.Gossip.Reachability.OnPortChanged(now);
         _parts.Gossip.Handshake.GossipPort = port;
-        _parts.Gossip.Handshake.IPv6GossipPort = self.GossipPortFor(IPAddress.IPv6Any);
-        _parts.Gossip.Addresses.SpeakIPv6(self.HasIPv6, now);
+        _parts.Gossip.Handshake.IPv6GossipPort = self.GetGossipPort(IPAddress.IPv6Any);
+        _parts.Gossip.Addresses.SetIPv6Enabled(self.HasIPv6, now);
         _parts.Gossip.Handshake.Version = self.Version;
-        (_parts.Replication.Draining, _parts.Replication.Declines) = (self.Draining, new Declines(self.Declines));
+        (_parts.Replication.Draining, _parts.Replication.Declines) = (self.Draining, new DeclineRuleSet(self.Declines));
     }
 
-    private void Remember(EarlierRun run, Instant now)
+    private void RestoreEarlierRun(SavedPeerState run, Instant now)
     {
         foreach (var (node, since) in run.Known)
-            _parts.Views.Members.Census.Knew(node, now.MonotonicMs - Math.Max(0, now.UnixMs - since));
+            _parts.Views.Members.Admission.RestoreFirstSeen(node, now.MonotonicMs - Math.Max(0, now.UnixMs - since));
         _parts.Gossip.Addresses.Remember(run.Anchors, run.Reached, now);
-        _parts.Gossip.Admission.Remember(run.Bans, run.Scores, now);
+        _parts.Gossip.Admission.Restore(run.Bans, run.Scores, now);
     }
 
     // The remaining members are read-only queries for the driver and for display.
@@ -181,8 +185,8 @@ public sealed class SwarmCore
 
     /// <summary>
     /// Time (monotonic) at which the core needs its next <see cref="CoreInput.Tick"/>; an earlier tick would do
-    /// nothing. A driver reads it after every input and ticks at the first multiple of <see cref="Pace.TickMs"/> that
-    /// is not earlier. Ticking more often only costs time. A change of the wall clock cannot be foreseen: the core
+    /// nothing. A driver reads it after every input and ticks at the first multiple of <see cref="Timings.TickMs"/>
+    /// that is not earlier. Ticking more often only costs time. A change of the wall clock cannot be foreseen: the core
     /// detects it at the next input, and at the next probe at the latest.
     /// </summary>
     public long NextWakeMs => _wake.NextMs;
@@ -209,27 +213,27 @@ public sealed class SwarmCore
     /// <summary>The slices that this node has released but not yet deleted.</summary>
     public ImmutableSortedDictionary<Hash256, SliceSet> Trashed => _parts.Replication.TrashedSlices;
     /// <summary>The status of each of this node's releases.</summary>
-    public ImmutableArray<ReleaseReport> Releases => _parts.Releases.Report(View, Now);
+    public ImmutableArray<SliceReleaseStatus> Releases => _parts.Releases.GetStatuses(View, Now);
     /// <summary>Returns the issue time of this node's pending intent for a slice in Unix milliseconds, or 0.</summary>
-    public long ReleaseTicketMs(Hash256 model, int slice) => _parts.Releases.TicketOf(model, slice);
+    public long GetReleaseTicketMs(Hash256 model, int slice) => _parts.Releases.GetTicketMs(model, slice);
 
     /// <summary>Every live record.</summary>
     public IEnumerable<Record> Records => _parts.Records.Records;
     /// <summary>Returns the live record whose id starts with the given eight bytes (big-endian), or null.</summary>
-    public Record? RecordOf(ulong shortId) => _parts.Records.FindShort(shortId);
+    public Record? FindRecordByShortId(ulong shortId) => _parts.Records.FindShort(shortId);
     /// <summary>The owner's rules for models that this node must not store.</summary>
-    public Declines Declines => _parts.Replication.Declines;
+    public DeclineRuleSet Declines => _parts.Replication.Declines;
     /// <summary>Returns the live record in a register, or null.</summary>
     public Record? FindRecord(RecordKey key) => _parts.Records.Find(key);
     /// <summary>Returns all live records of an author.</summary>
     public IReadOnlyList<Record> ListRecords(NodeId author) => _parts.Records.ListByAuthor(author);
     /// <summary>The signed charter, or null until it is known.</summary>
-    public Record? CharterRecord => FindRecord(RecordKey.Of(new NodeId(Network.Hash), RecordKind.Charter, []));
+    public Record? CharterRecord => FindRecord(RecordKey.Create(new NodeId(Network.Hash), RecordKind.Charter, []));
     /// <summary>Returns every author's entry for a model, including withdrawals.</summary>
     public IReadOnlyList<CuratedEntry> GetEntries(Hash256 model) => [.. _parts.Views.GetEntries(model)];
     /// <summary>Returns the signed entry that catalogues or withdraws a model, or null.</summary>
     public Record? FindEntryRecord(Hash256 model) => _parts.Views.FindDecidingEntry(model) is { } entry
-        ? FindRecord(RecordKey.Of(entry.Author, RecordKind.Entry, model.ToArray())) : null;
+        ? FindRecord(RecordKey.Create(entry.Author, RecordKind.Entry, model.ToArray())) : null;
     /// <summary>Returns a model's withdrawal, or null if it is catalogued or was never withdrawn.</summary>
     public Withdrawal? FindWithdrawal(Hash256 model) =>
         _parts.Views.FindDecidingEntry(model) is { Entry.Active: false } withdrawn
@@ -237,7 +241,7 @@ public sealed class SwarmCore
     /// <summary>Live proposals whose model is not catalogued and has not been withdrawn since, oldest first.</summary>
     public IReadOnlyList<Proposal> Proposals =>
     [
-        .. ProposalList.Of(Records, View).Where(
+        .. ProposalList.Build(Records, View).Where(
             p => !GetEntries(p.Entry.ModelId).Any(e => !e.Entry.Active && e.Dates.ChangedMs > p.ProposedMs)),
     ];
     /// <summary>Each curator's additions and remaining budget.</summary>
@@ -247,55 +251,55 @@ public sealed class SwarmCore
     /// <summary>
     /// Returns a node's public key as SubjectPublicKeyInfo (DER), or empty if no record of it is known.
     /// </summary>
-    public ImmutableArray<byte> KeyOf(NodeId node) =>
-        _parts.Records.OfAuthor(node) is { } record ? [.. record.PublicKey] : [];
+    public ImmutableArray<byte> GetPublicKey(NodeId node) =>
+        _parts.Records.FindByAuthor(node) is { } record ? [.. record.PublicKey] : [];
     /// <summary>Returns when (monotonic) a node became absent, or null if it is present.</summary>
-    public long? AbsentSinceMs(NodeId node) => _parts.View.AbsentSinceMs(node);
+    public long? GetAbsentSinceMs(NodeId node) => _parts.View.GetAbsentSinceMs(node);
 
     /// <summary>Returns the time (monotonic) since which there has been no evidence that a node is alive.</summary>
-    public long UnheardSinceMs(NodeId node) => _parts.Liveness.UnheardSinceMs(node);
+    public long GetUnheardSinceMs(NodeId node) => _parts.Liveness.GetSilentSinceMs(node);
 
     /// <summary>Peers with an open stream.</summary>
     public IEnumerable<PeerSession> Peers => _parts.Gossip.Peers;
     /// <summary>Number of open streams, including those still in the handshake.</summary>
     public int SessionCount => _parts.Gossip.SessionCount;
     /// <summary>Whether this node is behind NAT: peers have tried to dial it and none succeeded.</summary>
-    public bool IsHidden => _parts.Gossip.Reachability.IsHidden;
+    public bool IsBehindNat => _parts.Gossip.Reachability.IsBehindNat;
     /// <summary>This node's IPv4 address as peers see it, or null.</summary>
-    public IPAddress? PublicIPv4 => _parts.Gossip.Reachability.IPv4.Seen;
+    public IPAddress? PublicIPv4 => _parts.Gossip.Reachability.IPv4.ObservedAddress;
     /// <summary>Currently banned peers.</summary>
-    public IEnumerable<Ban> Bans => _parts.Gossip.Admission.Bans(Now);
+    public IEnumerable<Ban> Bans => _parts.Gossip.Admission.GetActiveBans(Now);
     /// <summary>Peers with a negative score, and their scores.</summary>
-    public IEnumerable<(NodeId Peer, int Points)> BadScores => _parts.Gossip.Admission.BadScores(Now);
+    public IEnumerable<(NodeId Peer, int Points)> BadScores => _parts.Gossip.Admission.GetNegativeScores(Now);
     /// <summary>Returns a peer's score: 0 is neutral, and -40 causes a ban.</summary>
-    public int ScoreOf(NodeId peer) => _parts.Gossip.Admission.ScoreOf(peer, Now);
+    public int GetPeerScore(NodeId peer) => _parts.Gossip.Admission.GetScore(peer, Now);
     /// <summary>Number of protocol violations by all peers since startup, by kind.</summary>
-    public IReadOnlyDictionary<Offence, long> Offences => _parts.Gossip.Admission.Offences;
+    public IReadOnlyDictionary<Violation, long> Violations => _parts.Gossip.Admission.Violations;
 
     /// <summary>The buckets that this node subscribes to, ascending, or null for all.</summary>
     public IReadOnlyCollection<int>? Buckets => _parts.Buckets.Own;
     /// <summary>Returns a model's bucket in this network.</summary>
-    public int BucketOf(Hash256 model) => _parts.Buckets.Of(model);
+    public int GetBucket(Hash256 model) => _parts.Buckets.GetBucket(model);
     /// <summary>Explains why this node does not know a model's health, or returns null if it does.</summary>
-    public string? WhyNotWatched(Hash256 model) => _parts.Buckets.WhyNotWatched(model);
+    public string? ExplainUntracked(Hash256 model) => _parts.Buckets.ExplainUntracked(model);
 
     /// <summary>Whether the circuit breaker for mass outages is open, so that only urgent repairs run.</summary>
-    public bool StormBreakerOpen => _parts.Replication.StormBreakerOpen;
+    public bool CircuitBreakerOpen => _parts.Replication.CircuitBreakerOpen;
     /// <summary>The local health score, from 0 (healthy) to 8.</summary>
-    public int Health => _parts.Trust.HealthAt(Now);
+    public int Health => _parts.Trust.GetHealth(Now);
     /// <summary>Explains why this node is degraded; null if it is not.</summary>
-    public string? WhySick => _parts.Trust.WhySick(Now);
+    public string? DegradedReason => _parts.Trust.ExplainDegraded(Now);
     /// <summary>Explains why the wall clock is suspect; null if it is not.</summary>
-    public string? WhyClockSuspect => _parts.Trust.WhyClockSuspect(Now);
+    public string? ClockSuspectReason => _parts.Trust.ExplainClockSuspect(Now);
     /// <summary>
     /// How far most peers' clocks are ahead of this node's; negative if they are behind. It is 0 within the accepted
     /// skew, and just after the local clock was set.
     /// </summary>
-    public long PeersAheadMs => _parts.Clocks.PeersAheadMs(Now, _parts.Records.Pace);
+    public long PeersAheadMs => _parts.Clocks.GetPeersAheadMs(Now, _parts.Records.Timings);
     /// <summary>How far the clock is behind the stored records while no peer confirms it; otherwise 0.</summary>
     public long ClockBehindStoreMs => _clock.GetBehindMs(Now);
     /// <summary>Whether this node has reconciled with a peer, and so knows about as much as that peer.</summary>
-    public bool HasReconciled => _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Pace.TickMs);
+    public bool HasReconciled => _parts.Gossip.HasReconciledBy(Now.MonotonicMs - 2 * _parts.Records.Timings.TickMs);
     /// <summary>Whether the peers heard since the clock was last set agree with it.</summary>
     public bool IsClockConfirmed => _parts.Records.IsClockConfirmed;
     /// <summary>
@@ -306,7 +310,7 @@ public sealed class SwarmCore
     {
         get
         {
-            var settledMs = Now.MonotonicMs - 2 * _parts.Records.Pace.ProbeMs;
+            var settledMs = Now.MonotonicMs - 2 * _parts.Records.Timings.ProbeMs;
             return IsClockConfirmed && (_parts.Clocks.JumpedMs ?? settledMs) <= settledMs &&
                 _parts.Gossip.HasReconciledBy(settledMs);
         }
@@ -315,19 +319,19 @@ public sealed class SwarmCore
     /// Explains that another node is using this node's key; null if none is. The condition lasts for one lease period
     /// after the last evidence.
     /// </summary>
-    public string? WhyCloned => _parts.Clones.WhyCloned(Now);
+    public string? CloneReason => _parts.Clones.DescribeClone(Now);
 
     /// <summary>This node's own audit verdicts.</summary>
-    public AuditBook Audits => _parts.Audits.Book;
+    public AuditTracker Audits => _parts.Audits.Tracker;
     /// <summary>Results of timed challenges since startup.</summary>
-    public TimedBook TimedHashes => _parts.Timed.Book;
+    public TimedChallengeTracker TimedHashes => _parts.Timed.Tracker;
     /// <summary>Number of audit challenges and leaves requested since startup.</summary>
-    public (long Challenges, long Leaves) AuditsAsked => _parts.Audits.Asked;
+    public (long Challenges, long Leaves) AuditsIssued => _parts.Audits.Issued;
     /// <summary>
     /// Number of progress challenges since startup, and how many were answered with the correct leaf.
     /// </summary>
-    public (long Challenges, long Shown) ProgressAsked => _parts.Progress.Count;
+    public (long Challenges, long Shown) ProgressChallenges => _parts.Progress.Count;
     /// <summary>Determines which replicas were audited recently; null until the charter is known.</summary>
     public AuditFreshness? AuditFreshness => View is not { } view ? null
-        : new AuditFreshness(view, Audits, auditor => AuditReports.Of(_parts.Records, auditor), Now);
+        : new AuditFreshness(view, Audits, auditor => AuditReports.Find(_parts.Records, auditor), Now);
 }

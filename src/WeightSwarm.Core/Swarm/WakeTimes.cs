@@ -5,21 +5,21 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Core.Swarm;
 
 /// <summary>Computes when a core next needs a tick, so that idle ticks can be skipped.</summary>
-internal sealed class WakeTimes(SwarmParts parts, PlanRound plan, AuditRound audits)
+internal sealed class WakeTimes(SwarmComponents parts, PlanScheduler plan, AuditCoordinator audits)
 {
     /// <summary>The work required by the inputs since the last tick.</summary>
-    private enum Asks
+    private enum WakeNeed
     {
         /// <summary>Nothing has become due earlier.</summary>
-        Nothing,
+        None,
         /// <summary>Something may be due earlier, and the components can report whether it is.</summary>
-        Look,
+        Recheck,
         /// <summary>Only a tick can determine what is due.</summary>
         Tick,
     }
 
-    private long _apartFromGossipMs = long.MinValue;
-    private Asks _asked = Asks.Tick, _taken;
+    private long _nonGossipDueMs = long.MinValue;
+    private WakeNeed _need = WakeNeed.Tick, _recordNeed;
     private int _streamsSeen;
 
     /// <summary>Time (monotonic) at which the next tick is needed.</summary>
@@ -28,10 +28,10 @@ internal sealed class WakeTimes(SwarmParts parts, PlanRound plan, AuditRound aud
     /// <summary>Recomputes <see cref="NextMs"/> and returns whether a tick would do anything now.</summary>
     public bool IsDue(Instant now)
     {
-        if (_apartFromGossipMs <= now.MonotonicMs && _asked != Asks.Tick)
-            _apartFromGossipMs = DueApartFromGossipMs(now, parts.Watch.MovedDueMs(parts.Records.Pace, now));
-        NextMs = Math.Min(_apartFromGossipMs, parts.Gossip.NextDueMs(now, isPutOff: _asked == Asks.Nothing));
-        if (_asked == Asks.Look) _asked = Asks.Nothing;
+        if (_nonGossipDueMs <= now.MonotonicMs && _need != WakeNeed.Tick)
+            _nonGossipDueMs = GetNonGossipDueMs(now, parts.Watch.RefreshDueMs(parts.Records.Timings, now));
+        NextMs = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now, onlyPostponed: _need == WakeNeed.None));
+        if (_need == WakeNeed.Recheck) _need = WakeNeed.None;
         return NextMs <= now.MonotonicMs;
     }
 
@@ -39,77 +39,78 @@ internal sealed class WakeTimes(SwarmParts parts, PlanRound plan, AuditRound aud
     /// Notes a new record. Another node's holding, claim or audit report may change the plan, but whether a pass is due
     /// can be checked without a tick.
     /// </summary>
-    public void Took(Record record)
+    public void OnRecord(Record record)
     {
-        var asks = record.Author != parts.Self &&
-            record.Kind is RecordKind.AuditReport or RecordKind.Holding or RecordKind.Claim ? Asks.Look : Asks.Tick;
-        if (asks > _taken) _taken = asks;
+        var need = record.Author != parts.Self &&
+            record.Kind is RecordKind.AuditReport or RecordKind.Holding or RecordKind.Claim
+                ? WakeNeed.Recheck : WakeNeed.Tick;
+        if (need > _recordNeed) _recordNeed = need;
     }
 
     /// <summary>
     /// Updates the wake time after an input. A tick leaves only future work. Any other input may make work due, except
     /// frames that only postpone it, provided they close no stream and revive no peer.
     /// </summary>
-    public void Handled(CoreInput input, Instant now)
+    public void OnInputHandled(CoreInput input, Instant now)
     {
         if (input is CoreInput.Tick)
         {
-            _apartFromGossipMs = DueApartFromGossipMs(now, parts.Watch.NextDueMs(parts.Records.Pace, now));
-            var due = Math.Min(_apartFromGossipMs, parts.Gossip.NextDueMs(now));
+            _nonGossipDueMs = GetNonGossipDueMs(now, parts.Watch.GetNextDueMs(parts.Records.Timings, now));
+            var due = Math.Min(_nonGossipDueMs, parts.Gossip.GetNextDueMs(now));
             NextMs = Math.Max(due, now.MonotonicMs + 1);
             // No peer is reported down during the quiet period, so a tick must catch up when it ends.
-            _asked = parts.Trust.IsQuiet(now) ? Asks.Tick : Asks.Nothing;
+            _need = parts.Trust.IsQuiet(now) ? WakeNeed.Tick : WakeNeed.None;
         }
-        else if (AskedBy(input) is not Asks.Nothing and var asks)
+        else if (GetNeed(input) is not WakeNeed.None and var need)
         {
-            if (asks > _asked) _asked = asks;
-            NextMs = _apartFromGossipMs = now.MonotonicMs;
+            if (need > _need) _need = need;
+            NextMs = _nonGossipDueMs = now.MonotonicMs;
         }
-        (_streamsSeen, _taken) = (parts.Gossip.SessionCount, Asks.Nothing);
+        (_streamsSeen, _recordNeed) = (parts.Gossip.SessionCount, WakeNeed.None);
     }
 
     /// <summary>Requests a tick as soon as possible.</summary>
     public void RequestTick(Instant now) =>
-        (_asked, NextMs, _apartFromGossipMs) = (Asks.Tick, now.MonotonicMs, now.MonotonicMs);
+        (_need, NextMs, _nonGossipDueMs) = (WakeNeed.Tick, now.MonotonicMs, now.MonotonicMs);
 
-    private Asks AskedBy(CoreInput input) =>
-        parts.Trust.IsDeaf || plan.IsLivenessNew || _streamsSeen != parts.Gossip.SessionCount ||
-        ComparesSoon(input) ? Asks.Tick
-        : PutsOff(input) ? Asks.Nothing
-        : input is CoreInput.FrameArrived { Frame.Push: not null } ? _taken
-        : input is CoreInput.DialFailed ? Asks.Look
-        : Asks.Tick;
+    private WakeNeed GetNeed(CoreInput input) =>
+        parts.Trust.HearsTooFew || plan.HasLivenessChanged || _streamsSeen != parts.Gossip.SessionCount ||
+        ReconcilesSoon(input) ? WakeNeed.Tick
+        : OnlyPostpones(input) ? WakeNeed.None
+        : input is CoreInput.FrameArrived { Frame.Push: not null } ? _recordNeed
+        : input is CoreInput.DialFailed ? WakeNeed.Recheck
+        : WakeNeed.Tick;
 
     /// <summary>
     /// Whether a reconciliation message may cause another round soon: it may be deferred while this node is busy, end a
     /// long exchange with differences left, or compare everything with a sharded node.
     /// </summary>
-    private bool ComparesSoon(CoreInput input) => input is CoreInput.FrameArrived { Frame.Reconcile: not null } &&
-        (parts.Records.IsParted || parts.Gossip.ComparesSoon);
+    private bool ReconcilesSoon(CoreInput input) => input is CoreInput.FrameArrived { Frame.Reconcile: not null } &&
+        (parts.Records.IsSharded || parts.Gossip.HasEarlyReconciliation);
 
-    private static bool PutsOff(CoreInput input) => input is CoreInput.BroadcastDue or CoreInput.FrameArrived
+    private static bool OnlyPostpones(CoreInput input) => input is CoreInput.BroadcastDue or CoreInput.FrameArrived
     {
         Frame.KindCase: V1.Frame.KindOneofCase.Ping or V1.Frame.KindOneofCase.Pong
             or V1.Frame.KindOneofCase.Reconcile or V1.Frame.KindOneofCase.Want or V1.Frame.KindOneofCase.Graft
             or V1.Frame.KindOneofCase.Prune or V1.Frame.KindOneofCase.IHave,
     };
 
-    private long DueApartFromGossipMs(Instant now, long watchMs)
+    private long GetNonGossipDueMs(Instant now, long watchMs)
     {
         if (parts.Clones.MayBeCloned) return now.MonotonicMs;
-        var (pace, isQuiet) = (parts.Records.Pace, parts.Trust.IsQuiet(now));
+        var (timings, isQuiet) = (parts.Records.Timings, parts.Trust.IsQuiet(now));
         var due = Math.Min(parts.Records.NextExpiryMs, watchMs);
         if (isQuiet) due = Math.Min(due, parts.Trust.QuietUntilMs);
-        due = Math.Min(due, parts.Trust.NextDueMs(now));
+        due = Math.Min(due, parts.Trust.GetNextDueMs(now));
         if (parts.Records.Charter is null) return due;
-        due = Math.Min(due, parts.Node.NextDueMs());
-        due = Math.Min(due, parts.Leases.NextDueMs());
+        due = Math.Min(due, parts.Node.GetNextDueMs());
+        due = Math.Min(due, parts.Leases.GetNextDueMs());
         due = Math.Min(due, parts.Buckets.NextDueMs);
-        due = Math.Min(due, parts.Replication.NextDueMs(pace, parts.Trust.TakesUp(now), now));
+        due = Math.Min(due, parts.Replication.GetNextDueMs(timings, parts.Trust.IsRecovering(now), now));
         if (parts.Releases.IsBusy) return now.MonotonicMs;
-        due = Math.Min(due, parts.Audits.ReportDueMs(pace));
+        due = Math.Min(due, parts.Audits.GetReportDueMs(timings));
         due = Math.Min(due, parts.Progress.NextDueMs);
         if (!isQuiet) due = Math.Min(due, audits.NextDueMs);
-        return Math.Min(due, plan.NextDueMs(now));
+        return Math.Min(due, plan.GetNextDueMs(now));
     }
 }

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Hosting;
 /// <summary>The composition root: builds and runs the daemon.</summary>
 public static class DaemonHost
 {
-    private static readonly TimeSpan StopWithin = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan _shutdownTimeout = TimeSpan.FromSeconds(4);
 
     /// <summary>Runs the daemon until it is stopped, and returns the process exit code.</summary>
     /// <param name="options">The startup options.</param>
@@ -37,7 +37,7 @@ public static class DaemonHost
             var failure = host.Services.GetRequiredService<HostFailure>();
             var systemd = host.Services.GetRequiredService<SystemdNotifier>();
             var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
-            using var stopping = lifetime.ApplicationStopping.Register(() => systemd.Stopping());
+            using var stopping = lifetime.ApplicationStopping.Register(() => systemd.NotifyStopping());
             await host.RunAsync(cancellation);
             return failure.ExitCode;
         }
@@ -51,7 +51,7 @@ public static class DaemonHost
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         AddLogging(builder.Logging, settings.Get<LogLevel>(SettingTable.LogLevel));
-        builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = StopWithin);
+        builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = _shutdownTimeout);
         builder.Services
             .AddMachine(options, settings)
             .AddStore()
@@ -66,7 +66,7 @@ public static class DaemonHost
             .AddCuration()
             .AddUpstream(options)
             .AddScrub()
-            .AddTroubles()
+            .AddDiagnostics()
             .AddNotices()
             .AddWeb(options)
             .AddControl();

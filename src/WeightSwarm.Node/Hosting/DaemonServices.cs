@@ -67,73 +67,73 @@ internal static class DaemonServices
         var ledger = new DonationLedger(
             store.Donations, s.GetRequiredService<NodeKey>().Id, s.GetRequiredService<StateFolder>().FolderPath,
             s.GetRequiredService<IVolumes>(), s.GetRequiredService<TimeProvider>());
-        if (store.IsAnew) ledger.FindDefault();
+        if (store.WasRebuilt) ledger.RecoverDefault();
         return ledger;
     });
 
     public static IServiceCollection AddTorrents(this IServiceCollection services) => services
         .AddSingleton<IEngineFactory, LibtorrentFactory>()
         .AddSingleton<EngineHost>()
-        .AddSingleton<Bandwidth>()
+        .AddSingleton<BandwidthLimiter>()
         .AddHosted<BandwidthLoop>()
-        .AddSingleton<Traffic>()
+        .AddSingleton<TrafficMeter>()
         .AddHosted<TrafficLoop>();
 
     public static IServiceCollection AddPausing(this IServiceCollection services, DaemonOptions options)
     {
-        services.AddSingleton<OwnersPause>().AddSingleton<IPauseSource>(s => s.GetRequiredService<OwnersPause>());
+        services.AddSingleton<ManualPause>().AddSingleton<IPauseSource>(s => s.GetRequiredService<ManualPause>());
         // A loopback-only daemon is for testing, so it ignores metered links and the battery.
-        if (!options.StaysOnLoopback)
+        if (!options.IsLoopbackOnly)
             services.AddSingleton<IMeteredLink, NetworkManagerLink>()
                 .AddSingleton<IPauseSource, MeteredPause>()
                 .AddSingleton<IPauseSource>(
-                    s => new Battery(Battery.SystemFolder, s.GetRequiredService<LiveSettings>()));
+                    s => new BatteryPause(BatteryPause.SystemFolder, s.GetRequiredService<LiveSettings>()));
         return services.AddSingleton<WorkGate>().AddHosted<PauseLoop>();
     }
 
     public static IServiceCollection AddOrigins(this IServiceCollection services) => services
-        .AddSingleton<OriginBook>()
+        .AddSingleton<OriginTracker>()
         .AddHosted<WebSeedShim>();
 
     public static IServiceCollection AddWeights(this IServiceCollection services) => services
         .AddSingleton<SourceGuard>()
         .AddSingleton<ModelAdder>()
-        .AddSingleton<CommitEntries>()
+        .AddSingleton<CommitEntryMatcher>()
         .AddSingleton<PrivacyCheck>()
         .AddSingleton<CatalogueSurvey>()
-        .AddSingleton<PartAdoption>()
-        .AddSingleton<ModelAdoption>()
-        .AddSingleton<ModelWants>()
+        .AddSingleton<PartialModelAdopter>()
+        .AddSingleton<ModelAdopter>()
+        .AddSingleton<ModelInterestTracker>()
         .AddSingleton<ModelRestorer>()
         .AddHosted<RestoreDrill>();
 
     public static IServiceCollection AddGossip(this IServiceCollection services) => services
         .AddSingleton<SwarmInbox>()
-        .AddSingleton<Reach>()
+        .AddSingleton<ReachabilityTracker>()
         .AddSingleton<OwnEndpoints>()
         .AddSingleton<ContentServer>()
         .AddSingleton<ContentFetcher>()
         .AddSingleton<GossipGate>()
         .AddSingleton<GossipDialer>()
-        .AddHosted<ReceiptServer>()
+        .AddHosted<PossessionProofServer>()
         .AddHosted<GossipServer>()
         .AddHosted<SessionTable>()
         .AddSingleton<ChallengeExchange>()
         .AddSingleton<LeafChallenger>()
         .AddSingleton<AuditLayouts>()
-        .AddHosted<ReceiptAsker>()
-        .AddHosted<AuditAsker>()
-        .AddHosted<TimedServer>()
-        .AddHosted<TimedAsker>()
+        .AddHosted<ReleaseProofRequester>()
+        .AddHosted<AuditSender>()
+        .AddHosted<TimedChallengeServer>()
+        .AddHosted<TimedChallengeSender>()
         .AddHosted<ProgressServer>()
-        .AddHosted<ProgressAsker>()
+        .AddHosted<ProgressChallengeSender>()
         .AddSingleton<FrameRouter>()
         .AddHosted<ProposalImport>()
         .AddHosted<SwarmLoop>()
         .AddHosted<NetworkService>()
         .AddHosted<DhtRendezvous>()
         .AddHosted<PortMapper>()
-        .AddHosted<AddressWatch>();
+        .AddHosted<AddressMonitor>();
 
     public static IServiceCollection AddCuration(this IServiceCollection services) => services
         .AddSingleton<CatalogueKeys>()
@@ -141,42 +141,43 @@ internal static class DaemonServices
         .AddHosted<CatalogueMaintenance>()
         .AddSingleton<CuratorService>()
         .AddSingleton<ProposalService>()
-        .AddSingleton<ConsentService>();
+        .AddSingleton<DeclineService>();
 
     public static IServiceCollection AddReplication(this IServiceCollection services) => services
-        .AddSingleton<HiddenHolders>()
-        .AddSingleton<ModelContents>()
+        .AddSingleton<NatHolderCaller>()
+        .AddSingleton<ModelContentProvider>()
         .AddSingleton<CommitProofs>()
         .AddSingleton<Quarantine>()
-        .AddSingleton<DiskWatch>()
+        .AddSingleton<DiskHealthMonitor>()
         .AddSingleton<IHeldModels, HeldModels>()
-        .AddCustody()
+        .AddReplica()
         .AddHosted<EntryRebuilder>()
-        .AddHosted<ProofKeeper>();
+        .AddHosted<CommitProofFetcher>();
 
     // A loopback-only daemon contacts no server on its own, unless the owner has enabled local origins.
     public static IServiceCollection AddUpstream(this IServiceCollection services, DaemonOptions options) =>
-        options is { StaysOnLoopback: true, LocalOrigins: false } ? services : services
-            .AddSingleton<HubLook>()
-            .AddSingleton<WebLook>()
-            .AddHosted<OriginWatch>();
+        options is { IsLoopbackOnly: true, LocalOrigins: false } ? services : services
+            .AddSingleton<HubOriginProbe>()
+            .AddSingleton<WebOriginProbe>()
+            .AddHosted<OriginMonitor>();
 
     public static IServiceCollection AddScrub(this IServiceCollection services) => services
         .AddSingleton<ILoadGauge, LoadGauge>()
         .AddSingleton<Func<IScrubReader>>(() => new DiskReader())
-        .AddSingleton(PaceOf)
+        .AddSingleton(CreateScrubTimings)
         .AddSingleton<ScrubProgress>()
         .AddSingleton<ReadSpeed>()
         .AddSingleton<HeldVerifier>()
         .AddHosted<ScrubLoop>();
 
     // Resolve eagerly: after a failed start, a loop that is still running would find the container disposed.
-    private static ScrubPace PaceOf(IServiceProvider services)
+    private static ScrubTimingsProvider CreateScrubTimings(IServiceProvider services)
     {
         var (inbox, gate) = (services.GetRequiredService<SwarmInbox>(), services.GetRequiredService<WorkGate>());
-        var table = services.GetRequiredService<CustodyTable>();
-        return cancellation => inbox.AskAsync(
-            core => gate.IsPaused ? null : core?.Charter?.Policy.Pace ?? (table.Models.IsEmpty ? null : Pace.Real),
+        var table = services.GetRequiredService<ReplicaTable>();
+        return cancellation => inbox.QueryAsync(
+            core => gate.IsPaused
+                ? null : core?.Charter?.Policy.Timings ?? (table.Models.IsEmpty ? null : Timings.Real),
             cancellation);
     }
 
@@ -185,96 +186,96 @@ internal static class DaemonServices
         services
             .AddSingleton<LocalWebPort>()
             .AddSingleton<Metrics>()
-            .AddSingleton<ReadyLook>()
+            .AddSingleton<ReadinessCheck>()
             .AddHosted<CopyRecorder>()
-            .AddSingleton<OwnerPass>()
-            .AddSingleton<TrialRestore>()
-            .AddSingleton<IWebPart, OwnerDoor>()
+            .AddSingleton<OwnerAuthenticator>()
+            .AddSingleton<TestRestoreRunner>()
+            .AddSingleton<IWebPart, OwnerSignIn>()
             .AddSingleton<IWebPart, PageAssets>()
             .AddSingleton<IWebPart, OverviewPage>()
-            .AddSingleton<IWebPart, Changes>()
-            .AddSingleton<ProofLook>()
+            .AddSingleton<IWebPart, DashboardActions>()
+            .AddSingleton<CommitProofCache>()
             .AddSingleton<IWebPart, ModelPage>()
             .AddLoading()
-            .AddHosted<LocalWeb>();
-        return options.LanPort is null ? services : services.AddHosted<LanWeb>();
+            .AddHosted<LocalHttpServer>();
+        return options.LanPort is null ? services : services.AddHosted<LanHttpServer>();
     }
 
     private static IServiceCollection AddLoading(this IServiceCollection services) => services
         .AddSingleton<ModelLibrary>()
-        .AddSingleton<MissingPieces>()
+        .AddSingleton<OnDemandFetcher>()
         .AddSingleton<PieceStream>()
-        .AddSingleton<FileReplies>()
+        .AddSingleton<FileRequestHandler>()
         .AddSingleton<HubEndpoint>();
 
-    public static IServiceCollection AddTroubles(this IServiceCollection services) => services
-        .AddSingleton<ITroubleSource, DonationTroubles>()
-        .AddSingleton<ITroubleSource, CustodyTroubles>()
-        .AddSingleton<ITroubleSource, StateTroubles>()
-        .AddSingleton<ITroubleSource, SpeedTroubles>()
-        .AddSingleton<ITroubleSource, WorkTroubles>()
-        .AddSingleton<ITroubleSource, SelfTroubles>()
-        .AddSingleton<ITroubleSource, NetworkTroubles>()
-        .AddSingleton<ITroubleSource, PortTroubles>()
-        .AddSingleton<ITroubleSource, MemberTroubles>()
-        .AddSingleton<ITroubleSource, AuditTroubles>()
-        .AddSingleton<ITroubleSource, ModelTroubles>()
-        .AddSingleton<ITroubleSource, SettingTroubles>()
-        .AddSingleton<ITroubleSource>(s => s.GetRequiredService<ConfiguredDonations>())
-        .AddSingleton<ITroubleSource, PauseTroubles>()
-        .AddSingleton<ITroubleSource, ProposalTroubles>()
-        .AddSingleton<ITroubleSource, CheckTroubles>()
-        .AddSingleton<ITroubleSource>(s => s.GetRequiredService<Deliveries>())
-        .AddSingleton<TroubleList>()
-        .AddSingleton<LatestTroubles>()
-        .AddHosted<TroubleWatch>();
+    public static IServiceCollection AddDiagnostics(this IServiceCollection services) => services
+        .AddSingleton<IDiagnosticSource, DonationDiagnostics>()
+        .AddSingleton<IDiagnosticSource, ReplicaDiagnostics>()
+        .AddSingleton<IDiagnosticSource, StateDiagnostics>()
+        .AddSingleton<IDiagnosticSource, SpeedDiagnostics>()
+        .AddSingleton<IDiagnosticSource, WorkDiagnostics>()
+        .AddSingleton<IDiagnosticSource, SelfDiagnostics>()
+        .AddSingleton<IDiagnosticSource, NetworkDiagnostics>()
+        .AddSingleton<IDiagnosticSource, PortDiagnostics>()
+        .AddSingleton<IDiagnosticSource, VersionDiagnostics>()
+        .AddSingleton<IDiagnosticSource, AuditDiagnostics>()
+        .AddSingleton<IDiagnosticSource, ModelDiagnostics>()
+        .AddSingleton<IDiagnosticSource, SettingDiagnostics>()
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<ConfiguredDonations>())
+        .AddSingleton<IDiagnosticSource, PauseDiagnostics>()
+        .AddSingleton<IDiagnosticSource, ProposalDiagnostics>()
+        .AddSingleton<IDiagnosticSource, ScrubDiagnostics>()
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<DeliveryTracker>())
+        .AddSingleton<DiagnosticList>()
+        .AddSingleton<LatestDiagnostics>()
+        .AddHosted<DiagnosticMonitor>();
 
     public static IServiceCollection AddNotices(this IServiceCollection services) => services
-        .AddSingleton<Deliveries>()
+        .AddSingleton<DeliveryTracker>()
         .AddSingleton<Receivers>()
-        .AddSingleton<Messenger>()
+        .AddSingleton<NotificationSender>()
         .AddHosted<NoticeLoop>();
 
     public static IServiceCollection AddControl(this IServiceCollection services) => services
         .AddSingleton<DaemonFacts>()
         .AddSingleton<HealthReader>()
-        .AddSingleton<Movement>()
-        .AddSingleton<StatusVerbs>()
+        .AddSingleton<TransferMapper>()
+        .AddSingleton<StatusHandler>()
         .AddHosted<OfferQueue>()
         .AddSingleton<NetworkSwitch>()
         .AddSingleton<RuleChanges>()
-        .AddSingleton<NetworkVerbs>()
+        .AddSingleton<NetworkHandler>()
         .AddSingleton<LeaveHandler>()
         .AddSingleton<OfferHandler>()
-        .AddSingleton<DonationVerbs>()
+        .AddSingleton<DonationHandler>()
         .AddSingleton<ClientLinks>()
-        .AddSingleton<ModelVerbs>()
-        .AddSingleton<RestoreVerbs>()
-        .AddSingleton<VerifyVerbs>()
-        .AddSingleton<PlanVerbs>()
-        .AddSingleton<WhatIfVerbs>()
-        .AddSingleton<CurationVerbs>()
-        .AddSingleton<ConsentVerbs>()
-        .AddSingleton<UnshareVerbs>()
-        .AddSingleton<LimitVerbs>()
-        .AddSingleton<SettingVerbs>()
-        .AddSingleton<PauseVerbs>()
-        .AddSingleton<NotifyVerbs>()
-        .AddSingleton<LabelVerbs>()
-        .AddSingleton<WebVerbs>()
-        .AddSingleton<LateProof>()
-        .AddSingleton<HubVerbs>()
-        .AddSingleton<AdoptVerbs>()
+        .AddSingleton<ModelHandler>()
+        .AddSingleton<RestoreHandler>()
+        .AddSingleton<VerifyHandler>()
+        .AddSingleton<PlanHandler>()
+        .AddSingleton<WhatIfHandler>()
+        .AddSingleton<CurationHandler>()
+        .AddSingleton<ConsentHandler>()
+        .AddSingleton<UnshareHandler>()
+        .AddSingleton<LimitHandler>()
+        .AddSingleton<SettingHandler>()
+        .AddSingleton<PauseHandler>()
+        .AddSingleton<NotifyHandler>()
+        .AddSingleton<LabelHandler>()
+        .AddSingleton<OpenWebHandler>()
+        .AddSingleton<CommitProofBackfill>()
+        .AddSingleton<DownloadHandler>()
+        .AddSingleton<AdoptHandler>()
         .AddSingleton<FileFinder>()
-        .AddSingleton<FindVerbs>()
-        .AddSingleton<LocateVerb>()
-        .AddSingleton<TorrentDownload>()
-        .AddHosted<HubJobs>()
+        .AddSingleton<FindHandler>()
+        .AddSingleton<LocateHandler>()
+        .AddSingleton<TorrentDownloader>()
+        .AddHosted<DownloadJobs>()
         .AddSingleton<ControlService>()
         .AddHosted<ControlServer>()
         .AddHosted<ReloadLoop>()
         .AddHosted<ConfiguredDonations>()
-        .AddHosted<StoreUpkeep>()
+        .AddHosted<DatabaseBackupLoop>()
         .AddHosted<DeadlineLoop>()
-        .AddHosted<Readiness>();
+        .AddHosted<ReadinessNotifier>();
 }

@@ -16,8 +16,8 @@ internal sealed partial class DeadlineLoop(
     {
         while (true)
         {
-            var (pace, confirmedMs) = await inbox.AskAsync(
-                core => (core?.Charter?.Policy.Pace, core is { IsCaughtUp: true } ? core.Now.UnixMs : (long?)null),
+            var (timings, confirmedMs) = await inbox.QueryAsync(
+                core => (core?.Charter?.Policy.Timings, core is { IsCaughtUp: true } ? core.Now.UnixMs : (long?)null),
                 stopping);
             try
             {
@@ -27,7 +27,7 @@ internal sealed partial class DeadlineLoop(
             {
                 LogNotSaved(e.Message);
             }
-            await Task.Delay(TimeSpan.FromMilliseconds((pace ?? Pace.Drill).PlanMs), clock.Time, stopping);
+            await Task.Delay(TimeSpan.FromMilliseconds((timings ?? Timings.Drill).PlanMs), clock.Time, stopping);
         }
     }
 

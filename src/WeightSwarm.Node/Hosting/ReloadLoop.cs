@@ -15,19 +15,19 @@ internal sealed class ReloadLoop(LiveSettings settings, IHostApplicationLifetime
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        settings.TellFile();
-        using var asked = new SemaphoreSlim(0);
+        settings.LogConfigFile();
+        using var requested = new SemaphoreSlim(0);
         var hadTerminal = Posix.HasTerminal();
         using var signal = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context =>
         {
             context.Cancel = true;
             if (hadTerminal && !Posix.HasTerminal()) lifetime.StopApplication();
-            else asked.Release();
+            else requested.Release();
         });
         while (true)
         {
-            await asked.WaitAsync(stopping);
-            settings.ReadAgain();
+            await requested.WaitAsync(stopping);
+            settings.Reload();
         }
     }
 }

@@ -10,7 +10,7 @@ internal enum NotifyOutcome
     /// <summary>The datagram was sent to the service manager.</summary>
     Sent,
     /// <summary>No service manager requested notifications.</summary>
-    NotAsked,
+    Disabled,
     /// <summary>The socket is gone or full, which is not fatal.</summary>
     Failed,
 }
@@ -26,7 +26,7 @@ internal sealed class SystemdNotifier
     /// <summary>Creates a notifier.</summary>
     /// <param name="socket">$NOTIFY_SOCKET. A leading '@' denotes Linux's abstract namespace; empty disables
     /// notifications.</param>
-    /// <param name="watchdog">How long systemd waits for <see cref="Watchdog"/>, or null if the watchdog is
+    /// <param name="watchdog">How long systemd waits for <see cref="PingWatchdog"/>, or null if the watchdog is
     /// off.</param>
     public SystemdNotifier(string socket, TimeSpan? watchdog) => (_socket, WatchdogTimeout) = (socket, watchdog);
 
@@ -46,22 +46,22 @@ internal sealed class SystemdNotifier
     }
 
     /// <summary>
-    /// Time without <see cref="Watchdog"/> after which systemd kills the daemon, or null if the watchdog is off. Ping
-    /// at half this interval.
+    /// Time without <see cref="PingWatchdog"/> after which systemd kills the daemon, or null if the watchdog is off.
+    /// Ping at half this interval.
     /// </summary>
     public TimeSpan? WatchdogTimeout { get; }
 
     /// <summary>Sends READY=1 and a status line, once the configuration, database and sockets are up.</summary>
-    public NotifyOutcome Ready(string status) => Send($"READY=1\nSTATUS={OneLine(status)}");
+    public NotifyOutcome NotifyReady(string status) => Send($"READY=1\nSTATUS={ToSingleLine(status)}");
 
     /// <summary>Sends STATUS=, the line shown by `systemctl status`.</summary>
-    public NotifyOutcome Status(string status) => Send($"STATUS={OneLine(status)}");
+    public NotifyOutcome NotifyStatus(string status) => Send($"STATUS={ToSingleLine(status)}");
 
     /// <summary>Sends STOPPING=1.</summary>
-    public NotifyOutcome Stopping() => Send("STOPPING=1");
+    public NotifyOutcome NotifyStopping() => Send("STOPPING=1");
 
     /// <summary>Sends WATCHDOG=1.</summary>
-    public NotifyOutcome Watchdog() => Send("WATCHDOG=1");
+    public NotifyOutcome PingWatchdog() => Send("WATCHDOG=1");
 
     /// <summary>Sends EXTEND_TIMEOUT_USEC=, allowing the start or stop this much more time from now.</summary>
     public NotifyOutcome ExtendTimeout(TimeSpan by) => Send(
@@ -69,7 +69,7 @@ internal sealed class SystemdNotifier
 
     private NotifyOutcome Send(string message)
     {
-        if (_socket.Length == 0) return NotifyOutcome.NotAsked;
+        if (_socket.Length == 0) return NotifyOutcome.Disabled;
         try
         {
             using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
@@ -84,5 +84,5 @@ internal sealed class SystemdNotifier
         }
     }
 
-    private static string OneLine(string text) => text.ReplaceLineEndings(" ");
+    private static string ToSingleLine(string text) => text.ReplaceLineEndings(" ");
 }

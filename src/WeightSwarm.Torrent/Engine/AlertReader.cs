@@ -63,7 +63,7 @@ internal sealed class AlertReader
     {
         if (alert.Type == NativeAlertType.Dropped)
             CatchUp();
-        else if (_torrents.WithTag(alert.Tag) is { } torrent)
+        else if (_torrents.FindByTag(alert.Tag) is { } torrent)
             HandleTorrent(torrent, in alert);
         else
             _replies.Handle(in alert);
@@ -74,7 +74,7 @@ internal sealed class AlertReader
         switch (alert.Type)
         {
             case NativeAlertType.PieceVerified:
-                if (torrent.Announce((int)alert.A))
+                if (torrent.TryAnnounce((int)alert.A))
                     Publish(torrent, new PieceVerified(torrent.Key, (int)alert.A));
                 break;
             case NativeAlertType.PieceFailed:
@@ -109,14 +109,14 @@ internal sealed class AlertReader
                 torrent.Flushes.Expect();
                 break;
             case NativeAlertType.Flushed:
-                if (torrent.Flushes.Report())
-                    IfStillThere(torrent.Native.Flush, torrent);
+                if (torrent.Flushes.OnFlushed())
+                    RunUnlessRemoved(torrent.Native.Flush, torrent);
                 break;
             case NativeAlertType.ResumeData:
-                torrent.ResumeData.Reply(alert.Data.Bytes.ToArray());
+                torrent.ResumeData.CompleteNext(alert.Data.Bytes.ToArray());
                 break;
             case NativeAlertType.ResumeDataFailed:
-                torrent.ResumeData.Refuse(new TorrentEngineException(
+                torrent.ResumeData.FailNext(new TorrentEngineException(
                     $"Torrent {torrent.Key} cannot save resume data: {alert.Message.Text}"));
                 break;
         }
@@ -124,9 +124,9 @@ internal sealed class AlertReader
 
     private void EndCheck(EngineTorrent torrent)
     {
-        IfStillThere(() =>
+        RunUnlessRemoved(() =>
         {
-            var (pieces, finished) = torrent.EndCheck(torrent.Native.Have(torrent.Pieces));
+            var (pieces, finished) = torrent.EndCheck(torrent.Native.GetHave(torrent.Pieces));
             foreach (var piece in pieces)
                 Publish(torrent, new PieceVerified(torrent.Key, piece));
             Publish(torrent, new TorrentChecked(torrent.Key));
@@ -139,7 +139,7 @@ internal sealed class AlertReader
     private void ReportError(EngineTorrent torrent, in NativeAlert alert)
     {
         var file = alert.Text.Text;
-        IfStillThere(() => StopIfItGoesOn(torrent), torrent);
+        RunUnlessRemoved(() => StopIfRunning(torrent), torrent);
         var message = alert.Message.Text;
         if (!torrent.Stop(file.Length == 0 ? message : $"{file}: {message}"))
             return;
@@ -152,34 +152,34 @@ internal sealed class AlertReader
     }
 
     // libtorrent stops requesting when a write fails, but keeps serving when a read fails.
-    private static void StopIfItGoesOn(EngineTorrent torrent)
+    private static void StopIfRunning(EngineTorrent torrent)
     {
-        if (!torrent.Native.Status().IsStopped(torrent.ReadOnly))
+        if (!torrent.Native.GetStatus().IsStopped(torrent.ReadOnly))
             torrent.Native.Stop();
     }
 
     private void CatchUp()
     {
         foreach (var torrent in _torrents.All)
-            IfStillThere(() =>
+            RunUnlessRemoved(() =>
             {
-                foreach (var piece in torrent.CatchUp(torrent.Native.Have(torrent.Pieces)))
+                foreach (var piece in torrent.CatchUp(torrent.Native.GetHave(torrent.Pieces)))
                     Publish(torrent, new PieceVerified(torrent.Key, piece));
             }, torrent);
     }
 
     // Another thread may remove the torrent between an alert and the resulting call.
-    private static void IfStillThere(Action call, EngineTorrent torrent)
+    private static void RunUnlessRemoved(Action call, EngineTorrent torrent)
     {
         try
         {
             call();
         }
-        catch (TorrentEngineException) when (torrent.Leaving)
+        catch (TorrentEngineException) when (torrent.IsRemoving)
         {
         }
     }
 
-    private void Publish(EngineTorrent torrent, TorrentEvent what) =>
-        _events.Writer.TryWrite(what with { Addition = torrent.Addition });
+    private void Publish(EngineTorrent torrent, TorrentEvent torrentEvent) =>
+        _events.Writer.TryWrite(torrentEvent with { AdditionId = torrent.AdditionId });
 }

@@ -11,7 +11,7 @@ internal sealed class DhtLookup(byte[] key)
     public ReadOnlySpan<byte> Key => key;
 
     /// <summary>Completes when the first peers arrive.</summary>
-    public Task First => _first.Task;
+    public Task FirstPeers => _first.Task;
 
     public void Add(IReadOnlyCollection<IPEndPoint> peers)
     {
@@ -22,7 +22,7 @@ internal sealed class DhtLookup(byte[] key)
         _first.TrySetResult();
     }
 
-    public IReadOnlyList<IPEndPoint> Peers()
+    public IReadOnlyList<IPEndPoint> GetPeers()
     {
         lock (_peers)
             return [.. _peers];

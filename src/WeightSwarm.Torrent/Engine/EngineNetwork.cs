@@ -15,49 +15,49 @@ internal sealed class EngineNetwork(NativeSession session, SessionReplies replie
     private HashSet<string> _mappedFor = [];
 
     /// <summary>How long to wait for slower nodes after the first reply to a lookup.</summary>
-    private static readonly TimeSpan MorePeersWait = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _morePeersWait = TimeSpan.FromSeconds(1);
 
-    /// <inheritdoc cref="ITorrentEngine.EnterDhtAsync" />
-    public void EnterDht()
+    /// <inheritdoc cref="ITorrentEngine.BootstrapDhtAsync" />
+    public void BootstrapDht()
     {
         // libtorrent resolves the names only when the setting changes.
-        session.Apply(EngineSettings.DhtEntrances(""));
-        session.Apply(EngineSettings.DhtEntrances(EngineSettings.EntrancesOf(options)));
+        session.Apply(EngineSettings.FormatDhtBootstrap(""));
+        session.Apply(EngineSettings.FormatDhtBootstrap(EngineSettings.GetBootstrapNodes(options)));
     }
 
     /// <inheritdoc cref="ITorrentEngine.DhtLookupAsync" />
     public async Task<IReadOnlyList<IPEndPoint>> LookupAsync(
         ReadOnlyMemory<byte> key, TimeSpan wait, CancellationToken cancellation)
     {
-        var begun = Stopwatch.GetTimestamp();
-        var lookup = replies.BeginLookup(key.Span);
+        var started = Stopwatch.GetTimestamp();
+        var lookup = replies.StartLookup(key.Span);
         try
         {
             await Task.Run(() => session.DhtGetPeers(key.Span), cancellation).ConfigureAwait(false);
-            if (await EndsWithinAsync(lookup.First, wait, cancellation).ConfigureAwait(false))
-                await Task.Delay(Rest(wait, begun), cancellation).ConfigureAwait(false);
-            return lookup.Peers();
+            if (await CompletesWithinAsync(lookup.FirstPeers, wait, cancellation).ConfigureAwait(false))
+                await Task.Delay(GetExtraWait(wait, started), cancellation).ConfigureAwait(false);
+            return lookup.GetPeers();
         }
         finally
         {
-            replies.End(lookup);
+            replies.EndLookup(lookup);
         }
     }
 
     /// <inheritdoc cref="ITorrentEngine.MapPortAsync" />
     public void MapPort(int port, int enginePort)
     {
-        if (!options.TouchesTheInternet)
+        if (!options.UsesInternet)
             return;
         lock (_mapping)
         {
-            foreach (var mapping in replies.Ports.GiveUp())
+            foreach (var mapping in replies.Ports.ReleaseAll())
                 session.UnmapPort(mapping);
-            _mappedFor = Addresses();
+            _mappedFor = GetLocalAddresses();
             var others = session.MapPort(port);
             // libtorrent treats the most recently mapped external port as its own, and advertises it to trackers and
             // peers. So always map the engine's port again after the other port.
-            replies.Ports.Ask(port, others, session.MapPort(enginePort));
+            replies.Ports.RecordRequest(port, others, session.MapPort(enginePort));
         }
     }
 
@@ -65,12 +65,12 @@ internal sealed class EngineNetwork(NativeSession session, SessionReplies replie
     public void ListenAgain(int enginePort)
     {
         session.ListenAgain();
-        var addresses = Addresses();
-        replies.Ports.Keep(addresses);
+        var addresses = GetLocalAddresses();
+        replies.Ports.RetainAddresses(addresses);
         // Sockets on new addresses have no mapping for the other port. Remapping may change the external ports, so do
         // it only when needed.
         if (replies.Ports.OtherPort is > 0 and var port &&
-            (replies.Ports.Of(isOther: true) is null || !addresses.IsSubsetOf(_mappedFor)))
+            (replies.Ports.GetExternalPort(isOther: true) is null || !addresses.IsSubsetOf(_mappedFor)))
             MapPort(port, enginePort);
     }
 
@@ -82,16 +82,16 @@ internal sealed class EngineNetwork(NativeSession session, SessionReplies replie
                 $"A DHT key must have {DhtKeySize} bytes; this one has {key.Length}."), nameof(key));
     }
 
-    private static HashSet<string> Addresses() => [.. NetworkInterface.GetAllNetworkInterfaces()
+    private static HashSet<string> GetLocalAddresses() => [.. NetworkInterface.GetAllNetworkInterfaces()
         .SelectMany(i => i.GetIPProperties().UnicastAddresses).Select(a => a.Address.ToString())];
 
-    private static TimeSpan Rest(TimeSpan wait, long begun)
+    private static TimeSpan GetExtraWait(TimeSpan wait, long started)
     {
-        var left = wait - Stopwatch.GetElapsedTime(begun);
-        return left <= TimeSpan.Zero ? TimeSpan.Zero : left < MorePeersWait ? left : MorePeersWait;
+        var left = wait - Stopwatch.GetElapsedTime(started);
+        return left <= TimeSpan.Zero ? TimeSpan.Zero : left < _morePeersWait ? left : _morePeersWait;
     }
 
-    private static async Task<bool> EndsWithinAsync(Task task, TimeSpan wait, CancellationToken cancellation)
+    private static async Task<bool> CompletesWithinAsync(Task task, TimeSpan wait, CancellationToken cancellation)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var ended = await Task.WhenAny(task, Task.Delay(wait, ending.Token)).ConfigureAwait(false);

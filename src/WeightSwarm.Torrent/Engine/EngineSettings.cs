@@ -11,19 +11,19 @@ internal static class EngineSettings
     private const string BootstrapNodes =
         "dht.libtorrent.org:25401,router.bittorrent.com:6881,dht.transmissionbt.com:6881";
 
-    private const int DiskThreadsEach = 4, DhtBytesPerSecond = 32_000;
+    private const int DiskThreadsPerCore = 4, DhtBytesPerSecond = 32_000;
 
     // libtorrent spreads this interval over all torrents: with four thousand, one announces every ten minutes.
     private const int NeverSeconds = 30 * 24 * 3600;
 
     /// <summary>Builds the engine's initial settings.</summary>
-    public static string From(TorrentEngineOptions options)
+    public static string FromOptions(TorrentEngineOptions options)
     {
         var text = new StringBuilder();
         AddDisk(text, options);
         AddPeers(text, options);
         AddNetwork(text, options);
-        if (options.PrivateDht && !options.TouchesTheInternet)
+        if (options.PrivateDht && !options.UsesInternet)
             AddPrivateDht(text);
         // If a name appears twice, the last line wins.
         text.AppendJoin('\n', options.Settings);
@@ -31,7 +31,7 @@ internal static class EngineSettings
     }
 
     /// <summary>Formats the two rate limits, in bytes per second; 0 is unlimited.</summary>
-    public static string Limits(int upload, int download)
+    public static string FormatLimits(int upload, int download)
     {
         var text = new StringBuilder();
         Add(text, "upload_rate_limit", upload);
@@ -40,19 +40,19 @@ internal static class EngineSettings
     }
 
     /// <summary>Formats the setting for the DHT bootstrap nodes.</summary>
-    public static string DhtEntrances(string nodes) => $"dht_bootstrap_nodes={nodes}\n";
+    public static string FormatDhtBootstrap(string nodes) => $"dht_bootstrap_nodes={nodes}\n";
 
     /// <summary>
     /// Returns the bootstrap nodes as comma-separated HOST:PORT; empty if no traffic may leave the machine.
     /// </summary>
-    public static string EntrancesOf(TorrentEngineOptions options) => !options.TouchesTheInternet ? ""
+    public static string GetBootstrapNodes(TorrentEngineOptions options) => !options.UsesInternet ? ""
         : options.DhtNodes.Count > 0 ? string.Join(',', options.DhtNodes) : BootstrapNodes;
 
     // The values were chosen with `tests/bench engine`; see docs/measurements/engine-settings.md. With models of
     // several GiB the kernel blocks writers, and spare threads keep reading and hashing going.
     private static void AddDisk(StringBuilder text, TorrentEngineOptions options)
     {
-        var threads = options.DiskThreads > 0 ? options.DiskThreads : DiskThreadsEach * Environment.ProcessorCount;
+        var threads = options.DiskThreads > 0 ? options.DiskThreads : DiskThreadsPerCore * Environment.ProcessorCount;
         Add(text, "aio_threads", threads);
         Add(text, "hashing_threads", 1);
         // Use plain reads and writes, never memory-mapped files, so that a full volume or a truncated file is an
@@ -66,41 +66,41 @@ internal static class EngineSettings
 
     private static void AddPeers(StringBuilder text, TorrentEngineOptions options)
     {
-        var near = !options.TouchesTheInternet;
+        var localOnly = !options.UsesInternet;
         Add(text, "user_agent", $"WeightSwarm/{options.Version}");
-        Add(text, "peer_fingerprint", Fingerprint(options.Version));
+        Add(text, "peer_fingerprint", FormatFingerprint(options.Version));
         Add(text, "allow_multiple_connections_per_ip", 1);
         Add(text, "no_connect_privileged_ports", 0);
         Add(text, "connections_limit", 800);
         // Serve every interested peer: the planner, not the choker, decides who gets what.
         Add(text, "unchoke_slots_limit", -1);
-        Add(text, "connection_speed", near ? 500 : 50);
+        Add(text, "connection_speed", localOnly ? 500 : 50);
         Add(text, "smooth_connects", 0);
         // Peers are connected once per tick, and half a second is too long for local peers.
-        Add(text, "tick_interval", near ? 100 : 500);
+        Add(text, "tick_interval", localOnly ? 100 : 500);
         Add(text, "torrent_connect_boost", 255);
-        Add(text, "min_reconnect_time", near ? 1 : 30);
-        Add(text, "max_failcount", near ? 1000 : 10);
-        Add(text, "peer_connect_timeout", near ? 3 : 15);
+        Add(text, "min_reconnect_time", localOnly ? 1 : 30);
+        Add(text, "max_failcount", localOnly ? 1000 : 10);
+        Add(text, "peer_connect_timeout", localOnly ? 3 : 15);
         Add(text, "peer_turnover", 0);
         Add(text, "alert_queue_size", 200_000);
-        AddWebSeeds(text, near);
+        AddWebSeeds(text, localOnly);
     }
 
     // A web seed is the daemon's own server on loopback. It holds a request open while the origin is slow, and closes
     // the connection when the request should be retried later.
-    private static void AddWebSeeds(StringBuilder text, bool near)
+    private static void AddWebSeeds(StringBuilder text, bool localOnly)
     {
         Add(text, "urlseed_timeout", 120);
         Add(text, "urlseed_pipeline_size", 4);
-        Add(text, "urlseed_wait_retry", near ? 1 : 15);
+        Add(text, "urlseed_wait_retry", localOnly ? 1 : 15);
         Add(text, "max_web_seed_connections", 3);
     }
 
     private static void AddNetwork(StringBuilder text, TorrentEngineOptions options)
     {
-        var internet = options.TouchesTheInternet;
-        Add(text, "listen_interfaces", Interfaces(options.Listen));
+        var internet = options.UsesInternet;
+        Add(text, "listen_interfaces", FormatInterfaces(options.Listen));
         // Fail if the port is in use, rather than listen on another one.
         Add(text, "max_retry_port_bind", 0);
         Add(text, "listen_system_port_fallback", 0);
@@ -112,10 +112,10 @@ internal static class EngineSettings
         Add(text, "enable_outgoing_utp", internet);
         Add(text, "enable_incoming_utp", internet);
         Add(text, "mixed_mode_algorithm", 0);
-        if (options.AnnouncesWhenAsked) Add(text, "dht_announce_interval", NeverSeconds);
+        if (options.AnnounceOnDemand) Add(text, "dht_announce_interval", NeverSeconds);
         // If a large node's announces exhaust this limit, it stops responding to other nodes' queries.
         Add(text, "dht_upload_rate_limit", DhtBytesPerSecond);
-        text.Append(DhtEntrances(EntrancesOf(options)));
+        text.Append(FormatDhtBootstrap(GetBootstrapNodes(options)));
     }
 
     // By default libtorrent restricts DHT nodes from the same subnet, distrusts unverified ids and limits its rate.
@@ -130,11 +130,11 @@ internal static class EngineSettings
     }
 
     // libtorrent's IPv6 sockets are IPv6-only, so listening on all addresses needs both families.
-    private static string Interfaces(IPEndPoint listen) =>
+    private static string FormatInterfaces(IPEndPoint listen) =>
         listen.Address.Equals(IPAddress.IPv6Any) ? $"{IPAddress.Any}:{listen.Port},{listen}" : $"{listen}";
 
     // Azureus style: -WS, then a digit each for major, minor and patch, then 0.
-    private static string Fingerprint(string version)
+    private static string FormatFingerprint(string version)
     {
         var parts = version.Split('.', '-', '+');
         var digits = new StringBuilder("-WS");

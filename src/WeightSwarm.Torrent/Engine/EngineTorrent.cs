@@ -7,7 +7,7 @@ internal sealed class EngineTorrent
 {
     private readonly Lock _lock = new();
     private readonly bool[] _announced;
-    private volatile bool _leaving;
+    private volatile bool _removing;
     private bool _checking = true;
     private bool _finishedWhileChecking;
     private string _error = "";
@@ -17,22 +17,22 @@ internal sealed class EngineTorrent
         Native = native;
         Key = key;
         ReadOnly = spec.ReadOnly;
-        Addition = spec.Addition;
+        AdditionId = spec.AdditionId;
         _announced = new bool[pieces];
     }
 
     public NativeTorrent Native { get; }
     public string Key { get; }
     public bool ReadOnly { get; }
-    public long Addition { get; }
+    public long AdditionId { get; }
     public int Pieces => _announced.Length;
 
-    public FlushLine Flushes { get; } = new();
-    public ReplyLine<byte[]> ResumeData { get; } = new();
+    public FlushWaitQueue Flushes { get; } = new();
+    public ReplyWaitQueue<byte[]> ResumeData { get; } = new();
     public TaskCompletionSource Removed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Whether the torrent is being removed, in which case failing calls are expected.</summary>
-    public bool Leaving => _leaving;
+    public bool IsRemoving => _removing;
 
     /// <summary>The error that stopped the torrent; empty if there is none.</summary>
     public string Error
@@ -45,10 +45,10 @@ internal sealed class EngineTorrent
     }
 
     /// <summary>Marks the torrent as being removed.</summary>
-    public void Leave() => _leaving = true;
+    public void MarkRemoving() => _removing = true;
 
     /// <summary>Starts a full recheck, after which all pieces are announced again.</summary>
-    public void BeginCheck()
+    public void StartCheck()
     {
         lock (_lock)
         {
@@ -65,14 +65,14 @@ internal sealed class EngineTorrent
         lock (_lock)
         {
             _checking = false;
-            return (TakeNew(have), _finishedWhileChecking);
+            return (CollectUnannounced(have), _finishedWhileChecking);
         }
     }
 
     /// <summary>
     /// Returns true if the piece should be announced now. During a check, announcements wait until it ends.
     /// </summary>
-    public bool Announce(int piece)
+    public bool TryAnnounce(int piece)
     {
         lock (_lock)
         {
@@ -86,7 +86,7 @@ internal sealed class EngineTorrent
     public List<int> CatchUp(bool[] have)
     {
         lock (_lock)
-            return _checking ? [] : TakeNew(have);
+            return _checking ? [] : CollectUnannounced(have);
     }
 
     /// <summary>Returns true if the finished event should be published now.</summary>
@@ -118,11 +118,11 @@ internal sealed class EngineTorrent
     }
 
     /// <summary>Returns the current status.</summary>
-    public TorrentStatus Status()
+    public TorrentStatus GetStatus()
     {
-        var native = Native.Status();
+        var native = Native.GetStatus();
         var stopped = native.ErrorCode != 0 || native.IsStopped(ReadOnly);
-        var error = Error is { Length: > 0 } known ? known : native.ErrorText();
+        var error = Error is { Length: > 0 } known ? known : native.GetErrorText();
         return new TorrentStatus(
             Key, stopped ? TorrentState.Error : (TorrentState)native.State, stopped ? error : "", native.Peers,
             native.DownloadRate, native.UploadRate, native.TotalWanted, native.TotalWantedDone,
@@ -132,7 +132,7 @@ internal sealed class EngineTorrent
     /// <inheritdoc cref="ITorrentEngine.FlushAsync" />
     public async Task FlushAsync(CancellationToken cancellation)
     {
-        var done = Flushes.Join();
+        var done = Flushes.Enqueue();
         await Task.Run(Native.Flush, CancellationToken.None).ConfigureAwait(false);
         await done.WaitAsync(cancellation).ConfigureAwait(false);
         ThrowIfStopped();
@@ -142,7 +142,7 @@ internal sealed class EngineTorrent
     public async Task<byte[]> SaveResumeDataAsync(CancellationToken cancellation)
     {
         ThrowIfStopped();
-        var reply = ResumeData.Join();
+        var reply = ResumeData.Enqueue();
         await Task.Run(Native.SaveResumeData, CancellationToken.None).ConfigureAwait(false);
         return await reply.WaitAsync(cancellation).ConfigureAwait(false);
     }
@@ -155,7 +155,7 @@ internal sealed class EngineTorrent
                 $"Torrent {Key} has stopped: {error}. Remove the cause, then check it again.");
     }
 
-    private List<int> TakeNew(bool[] have)
+    private List<int> CollectUnannounced(bool[] have)
     {
         var found = new List<int>();
         for (var piece = 0; piece < have.Length; piece++)

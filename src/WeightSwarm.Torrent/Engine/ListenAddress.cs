@@ -10,7 +10,7 @@ internal static class ListenAddress
     /// Replaces port 0 on a wildcard address (0.0.0.0 or ::) with a currently free port. Otherwise libtorrent would
     /// pick a different port for each interface.
     /// </summary>
-    public static IPEndPoint WithOnePort(IPEndPoint listen)
+    public static IPEndPoint ResolveWildcardPort(IPEndPoint listen)
     {
         var all = listen.Address.Equals(IPAddress.Any) || listen.Address.Equals(IPAddress.IPv6Any);
         if (!all || listen.Port != 0)

@@ -11,23 +11,23 @@ internal sealed class SessionReplies
 
     private readonly Lock _lock = new();
     private readonly List<DhtLookup> _lookups = [];
-    private readonly string[] _counterNames = NativeSession.CounterNames();
+    private readonly string[] _counterNames = NativeSession.GetCounterNames();
     private readonly TaskCompletionSource<int> _tcp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<int> _udp = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public ReplyLine<IReadOnlyDictionary<string, long>> Counters { get; } = new();
+    public ReplyWaitQueue<IReadOnlyDictionary<string, long>> Counters { get; } = new();
 
-    public OutsidePorts Ports { get; } = new();
+    public PortMappings Ports { get; } = new();
 
     /// <summary>Waits until both the TCP and UDP sockets are open, and returns their port.</summary>
-    public async Task<int> ListeningAsync()
+    public async Task<int> WaitUntilListeningAsync()
     {
         var port = await _tcp.Task.ConfigureAwait(false);
         await _udp.Task.ConfigureAwait(false);
         return port;
     }
 
-    public DhtLookup BeginLookup(ReadOnlySpan<byte> key)
+    public DhtLookup StartLookup(ReadOnlySpan<byte> key)
     {
         var lookup = new DhtLookup(key.ToArray());
         lock (_lock)
@@ -35,7 +35,7 @@ internal sealed class SessionReplies
         return lookup;
     }
 
-    public void End(DhtLookup lookup)
+    public void EndLookup(DhtLookup lookup)
     {
         lock (_lock)
             _lookups.Remove(lookup);
@@ -53,27 +53,27 @@ internal sealed class SessionReplies
         switch (alert.Type)
         {
             case NativeAlertType.Listening:
-                Socket(alert.B).TrySetResult((int)alert.A);
+                GetListenSource(alert.B).TrySetResult((int)alert.A);
                 break;
             case NativeAlertType.NotListening:
-                Socket(alert.B).TrySetException(new TorrentEngineException(alert.Message.Text));
+                GetListenSource(alert.B).TrySetException(new TorrentEngineException(alert.Message.Text));
                 break;
             case NativeAlertType.Counters:
-                Counters.Reply(ReadCounters(alert.Data.Bytes));
+                Counters.CompleteNext(ReadCounters(alert.Data.Bytes));
                 break;
             case NativeAlertType.DhtPeers:
                 AddPeers(alert.Data.Bytes);
                 break;
             case NativeAlertType.PortMapped:
-                Ports.Mapped(MappingOf(alert), (int)alert.B);
+                Ports.OnMapped(ToMapping(alert), (int)alert.B);
                 break;
             case NativeAlertType.PortNotMapped:
-                Ports.NotMapped(MappingOf(alert));
+                Ports.OnMappingFailed(ToMapping(alert));
                 break;
         }
     }
 
-    private TaskCompletionSource<int> Socket(long protocol) => protocol == 0 ? _tcp : _udp;
+    private TaskCompletionSource<int> GetListenSource(long protocol) => protocol == 0 ? _tcp : _udp;
 
     private Dictionary<string, long> ReadCounters(ReadOnlySpan<byte> bytes)
     {
@@ -96,6 +96,6 @@ internal sealed class SessionReplies
                     lookup.Add(peers);
     }
 
-    private static OutsidePorts.Mapping MappingOf(in NativeAlert alert) =>
+    private static PortMappings.Mapping ToMapping(in NativeAlert alert) =>
         new(alert.Tag, alert.Text.Text, (int)alert.A);
 }

@@ -16,17 +16,17 @@ internal sealed class TorrentTable(NativeSession session)
     public ICollection<EngineTorrent> All => _byTag.Values;
 
     /// <summary>Finds a torrent by key; null if it was removed or never added.</summary>
-    public EngineTorrent? WithKey(string key) => _byKey.GetValueOrDefault(key);
+    public EngineTorrent? FindByKey(string key) => _byKey.GetValueOrDefault(key);
 
     /// <summary>Finds a torrent by tag; null if libtorrent no longer has it.</summary>
-    public EngineTorrent? WithTag(ulong tag) => _byTag.GetValueOrDefault(tag);
+    public EngineTorrent? FindByTag(ulong tag) => _byTag.GetValueOrDefault(tag);
 
     /// <exception cref="TorrentEngineException">The torrent is unknown.</exception>
-    public EngineTorrent Find(string key) =>
-        WithKey(key) ?? throw new TorrentEngineException($"Torrent {key} is unknown; add it first.");
+    public EngineTorrent GetRequired(string key) =>
+        FindByKey(key) ?? throw new TorrentEngineException($"Torrent {key} is unknown; add it first.");
 
     /// <summary>Hides a torrent from callers while its alerts still arrive. Returns null if it is unknown.</summary>
-    public EngineTorrent? Take(string key) => _byKey.TryRemove(key, out var torrent) ? torrent : null;
+    public EngineTorrent? RemoveByKey(string key) => _byKey.TryRemove(key, out var torrent) ? torrent : null;
 
     /// <summary>Drops a torrent that libtorrent has removed.</summary>
     public void Forget(EngineTorrent torrent) => _byTag.TryRemove(torrent.Native.Tag, out _);
@@ -41,13 +41,13 @@ internal sealed class TorrentTable(NativeSession session)
         {
             if (_byKey.ContainsKey(metainfo.Key))
                 return metainfo.Key;
-            var native = session.Torrent(++_lastTag);
+            var native = session.GetTorrent(++_lastTag);
             var torrent = new EngineTorrent(native, metainfo.Key, metainfo.Pieces, spec);
             // Register it before adding it to libtorrent, because its first alerts may arrive immediately.
             _byTag[native.Tag] = torrent;
             try
             {
-                var have = spec.VerifiedPieces.Select(static here => here ? (byte)1 : (byte)0);
+                var have = spec.VerifiedPieces.Select(static verified => verified ? (byte)1 : (byte)0);
                 native.Add(spec, [.. have]);
             }
             catch (TorrentEngineException)

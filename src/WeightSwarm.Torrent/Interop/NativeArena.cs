@@ -7,7 +7,7 @@ internal sealed unsafe class NativeArena : IDisposable
 {
     private readonly List<MemoryHandle> _pins = [];
 
-    public NativeSpan Keep(ReadOnlyMemory<byte> memory)
+    public NativeSpan Pin(ReadOnlyMemory<byte> memory)
     {
         var pin = memory.Pin();
         _pins.Add(pin);

@@ -54,7 +54,7 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport(Library)]
     public static partial int ws_map_port(
-        SessionHandle session, int port, int* mappings, int room, NativeError* error);
+        SessionHandle session, int port, int* mappings, int capacity, NativeError* error);
 
     [LibraryImport(Library)]
     public static partial int ws_unmap_port(SessionHandle session, int mapping, NativeError* error);
@@ -95,11 +95,11 @@ internal static unsafe partial class NativeMethods
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_have(
-        SessionHandle session, ulong tag, byte* pieces, long room, NativeError* error);
+        SessionHandle session, ulong tag, byte* pieces, long capacity, NativeError* error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_priorities(
-        SessionHandle session, ulong tag, byte* priorities, long room, NativeError* error);
+        SessionHandle session, ulong tag, byte* priorities, long capacity, NativeError* error);
 
     [LibraryImport(Library)]
     public static partial int ws_torrent_set_priorities(

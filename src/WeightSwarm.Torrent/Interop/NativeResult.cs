@@ -6,14 +6,14 @@ internal static unsafe class NativeResult
     /// <summary>Returns the result of a successful call, and throws for a failed one.</summary>
     /// <param name="result">The return value; negative on failure.</param>
     /// <param name="error">The error that the call wrote on failure.</param>
-    /// <param name="doing">The operation, as in "Cannot OPERATION: ...".</param>
+    /// <param name="operation">The operation, as in "Cannot OPERATION: ...".</param>
     /// <exception cref="TorrentEngineException">The call failed.</exception>
-    public static int Check(int result, NativeError* error, string doing) => result >= 0
+    public static int Check(int result, NativeError* error, string operation) => result >= 0
         ? result
-        : throw new TorrentEngineException($"Cannot {doing}: {error->Text()}");
+        : throw new TorrentEngineException($"Cannot {operation}: {error->GetMessage()}");
 
     /// <summary>Copies and frees a buffer that a native call allocated.</summary>
-    public static byte[] Take(NativeBuffer* buffer)
+    public static byte[] CopyAndFree(NativeBuffer* buffer)
     {
         try
         {

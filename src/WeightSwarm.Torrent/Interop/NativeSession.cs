@@ -31,7 +31,7 @@ internal sealed unsafe class NativeSession : IDisposable
     public void Dispose() => _handle.Dispose();
 
     /// <summary>Returns a wrapper for the torrent with the given tag, whether or not it has been added yet.</summary>
-    public NativeTorrent Torrent(ulong tag) => new(_handle, tag);
+    public NativeTorrent GetTorrent(ulong tag) => new(_handle, tag);
 
     /// <summary>Adds a torrent from a magnet link to fetch only its metadata.</summary>
     public NativeTorrent AddMagnet(ulong tag, string magnet)
@@ -42,7 +42,7 @@ internal sealed unsafe class NativeSession : IDisposable
             NativeError error;
             var result = NativeMethods.ws_magnet_add(_handle, tag, new NativeSpan(text, bytes.Length), &error);
             Check(result, &error, $"look for {magnet}");
-            return Torrent(tag);
+            return GetTorrent(tag);
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed unsafe class NativeSession : IDisposable
         NativeError error;
         NativeBuffer state;
         Check(NativeMethods.ws_session_save_state(_handle, &state, &error), &error, "save the engine's state");
-        return Take(&state);
+        return CopyAndFree(&state);
     }
 
     public void ListenAgain()
@@ -105,12 +105,12 @@ internal sealed unsafe class NativeSession : IDisposable
         Check(NativeMethods.ws_wake(_handle, &error), &error, "wake the alert reader");
     }
 
-    public static string[] CounterNames()
+    public static string[] GetCounterNames()
     {
         NativeError error;
         NativeBuffer names;
         Check(NativeMethods.ws_counter_names(&names, &error), &error, "read the counter names");
-        return Encoding.UTF8.GetString(Take(&names)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        return Encoding.UTF8.GetString(CopyAndFree(&names)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
     public void PostCounters()
@@ -122,10 +122,10 @@ internal sealed unsafe class NativeSession : IDisposable
     public int[] MapPort(int port)
     {
         Span<int> mappings = stackalloc int[64];
-        fixed (int* room = mappings)
+        fixed (int* buffer = mappings)
         {
             NativeError error;
-            var result = NativeMethods.ws_map_port(_handle, port, room, mappings.Length, &error);
+            var result = NativeMethods.ws_map_port(_handle, port, buffer, mappings.Length, &error);
             var count = Check(result, &error, $"map port {port}");
             return [.. mappings[..Math.Min(count, mappings.Length)].ToArray().Where(mapping => mapping >= 0)];
         }
@@ -140,7 +140,7 @@ internal sealed unsafe class NativeSession : IDisposable
     public void DhtAddNode(IPEndPoint node)
     {
         NativeError error;
-        var endpoint = NativeEndpoint.From(node);
+        var endpoint = NativeEndpoint.FromEndPoint(node);
         Check(NativeMethods.ws_dht_add_node(_handle, &endpoint, &error), &error, $"add the DHT node {node}");
     }
 

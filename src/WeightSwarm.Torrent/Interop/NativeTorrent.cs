@@ -42,7 +42,7 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
         Check(NativeMethods.ws_torrent_remove(session, tag, &error), &error, "remove a torrent");
     }
 
-    public NativeStatus Status()
+    public NativeStatus GetStatus()
     {
         NativeError error;
         NativeStatus status;
@@ -50,13 +50,14 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
         return status;
     }
 
-    public bool[] Have(int pieces)
+    public bool[] GetHave(int pieces)
     {
         var bytes = new byte[pieces];
-        fixed (byte* room = bytes)
+        fixed (byte* buffer = bytes)
         {
             NativeError error;
-            Check(NativeMethods.ws_torrent_have(session, tag, room, pieces, &error), &error, "read a torrent's pieces");
+            Check(NativeMethods.ws_torrent_have(session, tag, buffer, pieces, &error), &error,
+                "read a torrent's pieces");
         }
         return Array.ConvertAll(bytes, static piece => piece != 0);
     }
@@ -72,13 +73,13 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
         }
     }
 
-    public byte[] Priorities(int pieces)
+    public byte[] GetPriorities(int pieces)
     {
         var priorities = new byte[pieces];
-        fixed (byte* room = priorities)
+        fixed (byte* buffer = priorities)
         {
             NativeError error;
-            var result = NativeMethods.ws_torrent_priorities(session, tag, room, pieces, &error);
+            var result = NativeMethods.ws_torrent_priorities(session, tag, buffer, pieces, &error);
             Check(result, &error, "read piece priorities");
         }
         return priorities;
@@ -94,7 +95,7 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
     public void Connect(IPEndPoint peer)
     {
         NativeError error;
-        var endpoint = NativeEndpoint.From(peer);
+        var endpoint = NativeEndpoint.FromEndPoint(peer);
         Check(NativeMethods.ws_torrent_connect(session, tag, &endpoint, &error), &error, $"connect to {peer}");
     }
 
@@ -104,12 +105,12 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
         Check(NativeMethods.ws_torrent_announce(session, tag, &error), &error, "announce a torrent");
     }
 
-    public NativePeer[] Peers()
+    public NativePeer[] GetPeers()
     {
         NativeError error;
         NativeBuffer peers;
         Check(NativeMethods.ws_torrent_peers(session, tag, &peers, &error), &error, "list a torrent's peers");
-        return MemoryMarshal.Cast<byte, NativePeer>(Take(&peers)).ToArray();
+        return MemoryMarshal.Cast<byte, NativePeer>(CopyAndFree(&peers)).ToArray();
     }
 
     public void SetLimits(int upload, int download)
@@ -144,12 +145,12 @@ internal sealed unsafe class NativeTorrent(SessionHandle session, ulong tag)
     }
 
     /// <summary>Returns the .torrent of a magnet link; empty until a peer has sent it.</summary>
-    public byte[] Metainfo()
+    public byte[] GetMetainfo()
     {
         NativeError error;
         NativeBuffer metainfo;
         Check(NativeMethods.ws_magnet_metainfo(session, tag, &metainfo, &error), &error, "read a torrent's metainfo");
-        return Take(&metainfo);
+        return CopyAndFree(&metainfo);
     }
 
     public void RemoveWebSeed(string url)

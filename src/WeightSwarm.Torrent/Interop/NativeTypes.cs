@@ -18,7 +18,7 @@ internal unsafe struct NativeError
     public fixed byte Category[28];
     public fixed byte Message[MessageSize];
 
-    public readonly string Text()
+    public readonly string GetMessage()
     {
         fixed (byte* message = Message)
             return NativeText.Read(message, MessageSize);
@@ -57,7 +57,7 @@ internal unsafe struct NativeEndpoint
     public ushort Family;
     public uint Reserved;
 
-    public static NativeEndpoint From(IPEndPoint endpoint)
+    public static NativeEndpoint FromEndPoint(IPEndPoint endpoint)
     {
         var native = new NativeEndpoint { Port = (ushort)endpoint.Port };
         var address = endpoint.Address.IsIPv4MappedToIPv6 ? endpoint.Address.MapToIPv4() : endpoint.Address;
@@ -138,7 +138,7 @@ internal unsafe struct NativeMetainfo
     public long PieceLength;
     public long TotalBytes;
 
-    public readonly string Key()
+    public readonly string GetKey()
     {
         fixed (byte* v1 = V1, v2 = V2)
             return Convert.ToHexStringLower(
@@ -167,7 +167,7 @@ internal unsafe struct NativeStatus
     // After a failed write, a torrent still serves but requests nothing. That counts as stopped.
     public readonly bool IsStopped(bool readOnly) => (StopFlags & (readOnly ? Stopped : Stopped | UploadOnly)) != 0;
 
-    public readonly string ErrorText()
+    public readonly string GetErrorText()
     {
         fixed (byte* error = Error)
             return NativeText.Read(error, NativeError.MessageSize);
@@ -186,7 +186,7 @@ internal unsafe struct NativePeer
     public int Seed;
     public fixed byte Client[ClientSize];
 
-    public readonly string ClientText()
+    public readonly string GetClientName()
     {
         fixed (byte* client = Client)
             return NativeText.Read(client, ClientSize);
@@ -204,9 +204,9 @@ internal struct NativeNewFile
 internal static unsafe class NativeText
 {
     // Reads text that is zero-terminated or fills its buffer.
-    public static string Read(byte* text, int room)
+    public static string Read(byte* text, int capacity)
     {
-        var bytes = new ReadOnlySpan<byte>(text, room);
+        var bytes = new ReadOnlySpan<byte>(text, capacity);
         var end = bytes.IndexOf((byte)0);
         return Encoding.UTF8.GetString(end < 0 ? bytes : bytes[..end]);
     }

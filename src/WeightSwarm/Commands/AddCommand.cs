@@ -52,24 +52,26 @@ internal static class AddCommand
             "folder, a single file or a Hugging Face cache (never modified); or a magnet link or .torrent file",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var from = Text("--from", "FILE", "Read Hugging Face models from FILE, one per line; '#' starts a comment");
-        var name = Text("--name", "ORG/MODEL", "Model name (default: inferred from the folder)");
-        var licence = Text(
+        var from = CreateTextOption(
+            "--from", "FILE", "Read Hugging Face models from FILE, one per line; '#' starts a comment");
+        var name = CreateTextOption("--name", "ORG/MODEL", "Model name (default: inferred from the folder)");
+        var licence = CreateTextOption(
             "--licence", "SPDX", "Licence, such as Apache-2.0 or LicenseRef-Llama (default: from the model card)");
         licence.Aliases.Add("--license");
-        var revision = Text(
+        var revision = CreateTextOption(
             "--revision", "R", "Revision (default: inferred from the folder, or derived from the content)");
         var copies = CommonOptions.Copies("Number of copies to keep, 1 to 64 (default: from the network rules)");
         var force = new Option<bool>("--force") { Description = "Add the model even if a weight file is broken" };
-        var origin = Text(
+        var origin = CreateTextOption(
             "--origin", "URL",
             "Base URL of the files, such as https://huggingface.co/ORG/MODEL/resolve/COMMIT/; nodes download from it " +
             "while too few peers have them");
-        var include = Globs("--include", "Include files that are skipped by default, such as .env; may be repeated");
-        var exclude = Globs("--exclude", "Exclude matching files; may be repeated");
-        var hub = Text(
+        var include = CreateGlobOption(
+            "--include", "Include files that are skipped by default, such as .env; may be repeated");
+        var exclude = CreateGlobOption("--exclude", "Exclude matching files; may be repeated");
+        var hub = CreateTextOption(
             "--hub", "URL", "Hugging Face server or mirror to use (default: HF_ENDPOINT, or https://huggingface.co)");
-        var files = Globs("--files", "Download only matching files, such as '*Q4_K_M*'; may be repeated");
+        var files = CreateGlobOption("--files", "Download only matching files, such as '*Q4_K_M*'; may be repeated");
         var withNeeded = new Option<bool>("--with-needed")
         {
             Description = "Also add, from Hugging Face, any required models that the network does not have",
@@ -85,7 +87,7 @@ internal static class AddCommand
         };
         commandLine.Bind(command, parsed =>
         {
-            var models = AddFromHub.WithList(parsed.GetValue(path) ?? [], parsed.GetValue(from) ?? "");
+            var models = AddFromHub.MergeListFile(parsed.GetValue(path) ?? [], parsed.GetValue(from) ?? "");
             return new Options(
                 Path.GetFullPath(models[0]), parsed.GetValue(name) ?? "", parsed.GetValue(licence) ?? "",
                 parsed.GetValue(revision) ?? "", parsed.GetValue(copies), parsed.GetValue(force),
@@ -93,7 +95,7 @@ internal static class AddCommand
             {
                 Include = parsed.GetValue(include) ?? [],
                 Exclude = parsed.GetValue(exclude) ?? [],
-                Models = AddFromHub.Among(
+                Models = AddFromHub.SelectRemoteModels(
                     models, parsed.GetValue(name) ?? "", parsed.GetValue(hub) is { Length: > 0 }),
                 Hub = parsed.GetValue(hub) ?? "",
                 Files = parsed.GetValue(files) ?? [],
@@ -113,18 +115,18 @@ internal static class AddCommand
                 ExitCode.Usage, "usage",
                 $"--hub and --files apply only to Hugging Face models, but '{options.Path}' is a path");
         using var daemon = await session.ConnectAsync();
-        var asks = Asks(options, session);
+        var shouldConfirm = ShouldConfirm(options, session);
         // An older daemon ignores patterns and would publish everything; it rejects the preview instead.
-        var needsPreview = options.DryRun || asks || options.WithNeeded || options.Name.Length == 0
+        var needsPreview = options.DryRun || shouldConfirm || options.WithNeeded || options.Name.Length == 0
             || options.Include.Length + options.Exclude.Length > 0;
         if (!needsPreview) return AddReport.Print(session, [await AddAsync(daemon, session, options, options.Path)]);
-        var preview = await daemon.Client.PreviewAsync(Request(options, options.Path), daemon.Streaming());
-        var needed = await NeededAsync(daemon, session, options, preview);
+        var preview = await daemon.Client.PreviewAsync(CreateRequest(options, options.Path), daemon.Streaming());
+        var needed = await FindNeededAsync(daemon, session, options, preview);
         var shown = preview.Clone();
         if (options.WithNeeded) shown.Models.AddRange(needed);
         if (options.DryRun) return PreviewReport.Print(session, shown);
-        if (asks && shown.Models.Any(model => !model.Held && model.Problem is null)) Confirm(session, shown);
-        var withNeeded = options.WithNeeded || asks && NeededModels.AreWanted(session, needed);
+        if (shouldConfirm && shown.Models.Any(model => !model.Held && model.Problem is null)) Confirm(session, shown);
+        var withNeeded = options.WithNeeded || shouldConfirm && MissingDependencies.AskToAdd(session, needed);
         var results = new List<AddResult>();
         var worst = ExitCode.Ok;
         foreach (var model in preview.Models)
@@ -135,17 +137,19 @@ internal static class AddCommand
                     throw new CliException((ExitCode)problem.ExitCode, problem.Code, problem.Message);
                 results.Add(await AddAsync(daemon, session, options, model.Path));
             }
-            catch (Exception e) when (preview.Models.Count > 1 && ErrorOf(e) is { ExitCode: not ExitCode.Interrupted })
+            catch (Exception e)
+                when (preview.Models.Count > 1 && ToCliException(e) is { ExitCode: not ExitCode.Interrupted })
             {
                 // One failure does not stop the other models from being added.
-                var error = ErrorOf(e)!;
-                session.Say(PreviewReport.Of(model.Path, error.Message));
+                var error = ToCliException(e)!;
+                session.PrintMessage(PreviewReport.FormatProblem(model.Path, error.Message));
                 if (worst == ExitCode.Ok) worst = error.ExitCode;
             }
         }
         if (withNeeded && needed.Count > 0)
         {
-            var requests = needed.Select(model => AddFromHub.NeededBy(options, model.Name, session)).ToList();
+            var requests = needed.Select(model => AddFromHub.CreateDependencyRequest(options, model.Name, session))
+                .ToList();
             var fetched = await AddFromHub.FetchAsync(daemon, session, requests, results);
             return worst == ExitCode.Ok ? fetched : worst;
         }
@@ -154,33 +158,33 @@ internal static class AddCommand
     }
 
     /// <summary>Whether to ask the user for confirmation.</summary>
-    public static bool Asks(Options options, Session session) => session.CanAsk && !options.Yes;
+    public static bool ShouldConfirm(Options options, Session session) => session.CanAsk && !options.Yes;
 
     /// <summary>
     /// Finds required models that are missing. Returns none if they would be neither added nor offered.
     /// </summary>
-    public static async Task<IReadOnlyList<PreviewInfo>> NeededAsync(
+    public static async Task<IReadOnlyList<PreviewInfo>> FindNeededAsync(
         DaemonConnection daemon, Session session, Options options, PreviewReply preview) =>
-        options.WithNeeded || Asks(options, session) && !options.DryRun
-            ? await NeededModels.FindAsync(
-                daemon, session, preview, model => AddFromHub.NeededBy(options, model, session))
+        options.WithNeeded || ShouldConfirm(options, session) && !options.DryRun
+            ? await MissingDependencies.FindAsync(
+                daemon, session, preview, model => AddFromHub.CreateDependencyRequest(options, model, session))
             : [];
 
-    private static CliException? ErrorOf(Exception e) =>
+    private static CliException? ToCliException(Exception e) =>
         e as CliException ?? (e is RpcException failed ? DaemonErrors.From(failed) : null);
 
     /// <summary>Shows what would be published and asks for confirmation.</summary>
     /// <exception cref="CliException">The user did not confirm.</exception>
     public static void Confirm(Session session, PreviewReply preview)
     {
-        PreviewReport.Write(session.Terminal.Aside(), preview);
-        session.Say(PreviewReport.DescribeAudience(preview.PrivateNetwork));
-        if (!IsYes(session, "Publish it?"))
+        PreviewReport.Write(session.Terminal.CreateErrorOutput(), preview);
+        session.PrintMessage(PreviewReport.DescribeAudience(preview.PrivateNetwork));
+        if (!AskYesNo(session, "Publish it?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was published");
     }
 
     /// <summary>Asks a yes/no question on the terminal.</summary>
-    public static bool IsYes(Session session, string question)
+    public static bool AskYesNo(Session session, string question)
     {
         session.Terminal.Error.Write(question + " [y/N] ");
         session.Terminal.Error.Flush();
@@ -188,15 +192,15 @@ internal static class AddCommand
     }
 
     private static Task<AddResult> AddAsync(DaemonConnection daemon, Session session, Options options, string path) =>
-        FollowAsync(session, () => daemon.Client.Add(Request(options, path), daemon.Streaming()));
+        FollowAsync(session, () => daemon.Client.Add(CreateRequest(options, path), daemon.Streaming()));
 
     /// <summary>Shows progress while a model is added, and returns the result.</summary>
-    public static Task<AddResult> FollowAsync(Session session, Func<AsyncServerStreamingCall<AddEvent>> begin)
+    public static Task<AddResult> FollowAsync(Session session, Func<AsyncServerStreamingCall<AddEvent>> start)
     {
         session.AfterInterrupt = "run the same command again to resume";
         return ProgressDisplay.ShowAsync(session.Terminal, async report =>
         {
-            using var call = begin();
+            using var call = start();
             AddResult? result = null;
             await foreach (var step in call.ResponseStream.ReadAllAsync())
             {
@@ -208,7 +212,7 @@ internal static class AddCommand
         });
     }
 
-    private static AddRequest Request(Options options, string path) => new()
+    private static AddRequest CreateRequest(Options options, string path) => new()
     {
         Path = path,
         Name = options.Name,
@@ -221,14 +225,14 @@ internal static class AddCommand
         Exclude = { options.Exclude },
     };
 
-    private static Option<string> Text(string name, string helpName, string description) => new(name)
+    private static Option<string> CreateTextOption(string name, string helpName, string description) => new(name)
     {
         Description = description,
         HelpName = helpName,
         DefaultValueFactory = _ => "",
     };
 
-    private static Option<string[]> Globs(string name, string description) => new(name)
+    private static Option<string[]> CreateGlobOption(string name, string description) => new(name)
     {
         Description = description,
         HelpName = "GLOB",

@@ -11,7 +11,7 @@ namespace WeightSwarm.Cli.Commands;
 internal static class AddFromHub
 {
     /// <summary>The outcome for one model.</summary>
-    private sealed record End(AddResult? Result, CliException? Problem);
+    private sealed record Outcome(AddResult? Result, CliException? Problem);
 
     /// <summary>
     /// Returns the arguments of <c>add</c> followed by the lines of the list file, without duplicates.
@@ -19,9 +19,9 @@ internal static class AddFromHub
     /// <param name="arguments">May be empty if a file is given.</param>
     /// <param name="file">Path of the list file; empty for none.</param>
     /// <exception cref="CliException">There is nothing to add, or the file cannot be read.</exception>
-    public static string[] WithList(string[] arguments, string file)
+    public static string[] MergeListFile(string[] arguments, string file)
     {
-        string[] all = [.. arguments, .. file.Length > 0 ? Lines(file) : []];
+        string[] all = [.. arguments, .. file.Length > 0 ? ReadListFile(file) : []];
         if (all.Length > 0) return [.. all.Distinct(StringComparer.Ordinal)];
         throw new CliException(
             ExitCode.Usage, "usage",
@@ -35,13 +35,14 @@ internal static class AddFromHub
     /// path if it exists or a name is given.
     /// </summary>
     /// <exception cref="CliException">There are several arguments and one is a path or a torrent.</exception>
-    public static string[] Among(string[] arguments, string name, bool hasHub)
+    public static string[] SelectRemoteModels(string[] arguments, string name, bool hasHub)
     {
-        if (arguments.Any(TorrentArgument.IsOne))
+        if (arguments.Any(TorrentArgument.IsTorrent))
             return arguments.Length == 1 ? arguments : throw new CliException(
                 ExitCode.Usage, "usage", "add torrents one at a time, each with its own --name");
         var models = name.Length > 0 ? []
-            : arguments.Where(argument => !Path.Exists(argument) && (hasHub || HubNames.IsOne(argument))).ToArray();
+            : arguments.Where(argument => !Path.Exists(argument) && (hasHub || HubNames.IsModelReference(argument)))
+                .ToArray();
         if (models.Length == arguments.Length || arguments.Length == 1) return models;
         throw new CliException(
             ExitCode.Usage, "usage",
@@ -55,29 +56,29 @@ internal static class AddFromHub
     {
         using var daemon = await session.ConnectAsync();
         var requests = options.Models
-            .Select(model => RequestOf(options, model, session.Terminal.Environment)).ToList();
-        var asks = AddCommand.Asks(options, session);
+            .Select(model => CreateRequest(options, model, session.Terminal.Environment)).ToList();
+        var asks = AddCommand.ShouldConfirm(options, session);
         if (options.DryRun || asks || options.WithNeeded)
         {
             var preview = new PreviewReply();
             foreach (var request in requests)
                 preview.MergeFrom(await daemon.Client.PreviewAsync(request, daemon.Streaming()));
-            var needed = await AddCommand.NeededAsync(daemon, session, options, preview);
+            var needed = await AddCommand.FindNeededAsync(daemon, session, options, preview);
             if (options.WithNeeded) preview.Models.AddRange(needed);
             if (options.DryRun) return PreviewReport.Print(session, preview);
             // A catalogued model is already public and needs no confirmation.
             if (asks && preview.Models.Any(model => model.Alike.Length == 0)) AddCommand.Confirm(session, preview);
-            if (options.WithNeeded || asks && NeededModels.AreWanted(session, needed))
-                requests.AddRange(needed.Select(model => NeededBy(options, model.Name, session)));
+            if (options.WithNeeded || asks && MissingDependencies.AskToAdd(session, needed))
+                requests.AddRange(needed.Select(model => CreateDependencyRequest(options, model.Name, session)));
         }
         return await FetchAsync(daemon, session, requests, []);
     }
 
     /// <summary>Creates the request for a required model: all files of its latest revision.</summary>
-    public static AddRequest NeededBy(AddCommand.Options options, string model, Session session)
+    public static AddRequest CreateDependencyRequest(AddCommand.Options options, string model, Session session)
     {
         var own = options with { Licence = "", Revision = "", Origin = "", Force = false, Include = [], Exclude = [] };
-        return RequestOf(own with { Files = [] }, model, session.Terminal.Environment);
+        return CreateRequest(own with { Files = [] }, model, session.Terminal.Environment);
     }
 
     /// <summary>Downloads and adds models, and prints their results together with the earlier ones.</summary>
@@ -89,9 +90,9 @@ internal static class AddFromHub
         try
         {
             // Start all jobs now, so that the terminal can be closed before the first one finishes.
-            var ends = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.WhenAll(requests.Select(
+            var outcomes = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.WhenAll(requests.Select(
                 request => AddAsync(daemon, request, job => Report(report, jobs, request.Path, job)))));
-            return Print(session, requests, ends, earlier);
+            return Print(session, requests, outcomes, earlier);
         }
         catch (Exception) when (session.Cancellation.IsCancellationRequested)
         {
@@ -128,7 +129,7 @@ internal static class AddFromHub
             : [],
     };
 
-    private static IEnumerable<string> Lines(string file)
+    private static IEnumerable<string> ReadListFile(string file)
     {
         try
         {
@@ -141,21 +142,21 @@ internal static class AddFromHub
     }
 
     private static ExitCode Print(
-        Session session, IReadOnlyList<AddRequest> requests, End[] ends, IReadOnlyList<AddResult> earlier)
+        Session session, IReadOnlyList<AddRequest> requests, Outcome[] outcomes, IReadOnlyList<AddResult> earlier)
     {
-        if (ends is [{ Problem: { } only }] && earlier.Count == 0) throw only;
+        if (outcomes is [{ Problem: { } only }] && earlier.Count == 0) throw only;
         var worst = ExitCode.Ok;
-        foreach (var (request, end) in requests.Zip(ends))
+        foreach (var (request, outcome) in requests.Zip(outcomes))
         {
-            if (end.Problem is not { } problem) continue;
-            session.Say(PreviewReport.Of(request.Path, problem.Message));
+            if (outcome.Problem is not { } problem) continue;
+            session.PrintMessage(PreviewReport.FormatProblem(request.Path, problem.Message));
             if (worst == ExitCode.Ok) worst = problem.ExitCode;
         }
-        AddReport.Print(session, [.. earlier, .. ends.Select(end => end.Result).OfType<AddResult>()]);
+        AddReport.Print(session, [.. earlier, .. outcomes.Select(outcome => outcome.Result).OfType<AddResult>()]);
         return worst;
     }
 
-    private static async Task<End> AddAsync(DaemonConnection daemon, AddRequest request, Action<JobInfo> report)
+    private static async Task<Outcome> AddAsync(DaemonConnection daemon, AddRequest request, Action<JobInfo> report)
     {
         try
         {
@@ -166,15 +167,15 @@ internal static class AddFromHub
                 result = step.Result ?? result;
                 if (step.Job is not null) report(step.Job);
             }
-            return new End(result ?? throw DaemonErrors.NoResult("add"), null);
+            return new Outcome(result ?? throw DaemonErrors.NoResult("add"), null);
         }
         catch (CliException e)
         {
-            return new End(null, e);
+            return new Outcome(null, e);
         }
         catch (RpcException e) when (e.StatusCode != StatusCode.Cancelled)
         {
-            return new End(null, DaemonErrors.From(e));
+            return new Outcome(null, DaemonErrors.From(e));
         }
     }
 
@@ -183,24 +184,25 @@ internal static class AddFromHub
     {
         jobs[model] = job;
         var all = jobs.Values.ToList();
-        var doing = all.Count > 1 ? $"{job.Phase} {all.Count} models"
+        var activity = all.Count > 1 ? $"{job.Phase} {all.Count} models"
             : job.Reason.Length > 0 ? job.Reason : $"{job.Phase} {job.Model}";
-        report(doing, (ulong)all.Sum(j => (long)j.BytesDone), (ulong)all.Sum(j => (long)j.BytesTotal));
+        report(activity, (ulong)all.Sum(j => (long)j.BytesDone), (ulong)all.Sum(j => (long)j.BytesTotal));
     }
 
-    private static AddRequest RequestOf(
+    private static AddRequest CreateRequest(
         AddCommand.Options options, string model, Func<string, string?> environment)
     {
-        var isTorrent = TorrentArgument.IsOne(model);
-        var useless = options.Origin.Length > 0 ? "--origin"
+        var isTorrent = TorrentArgument.IsTorrent(model);
+        var unsupported = options.Origin.Length > 0 ? "--origin"
             : options.Include.Length > 0 ? "--include" : options.Exclude.Length > 0 ? "--exclude"
             : isTorrent && options.WithNeeded ? "--with-needed"
             : isTorrent && options.Hub.Length > 0 ? "--hub" : isTorrent && options.Files.Length > 0 ? "--files" : null;
-        if (useless is not null)
+        if (unsupported is not null)
             throw new CliException(
                 ExitCode.Usage, "usage",
-                isTorrent ? $"{useless} cannot be used with a torrent, which is always added in full"
-                    : $"{useless} applies only to folders, and '{model}' is not a path: use --files to select files " +
+                isTorrent ? $"{unsupported} cannot be used with a torrent, which is always added in full"
+                    : $"{unsupported} applies only to folders, and '{model}' is not a path: use --files to select " +
+                        $"files " +
                         $"from Hugging Face");
         if (isTorrent)
             return new AddRequest
@@ -212,7 +214,7 @@ internal static class AddFromHub
                 Revision = options.Revision,
                 Copies = options.Copies,
                 Force = options.Force,
-                FromTorrent = TorrentArgument.Of(model),
+                FromTorrent = TorrentArgument.ToSource(model),
             };
         return new AddRequest
         {

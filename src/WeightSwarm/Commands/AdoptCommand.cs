@@ -50,36 +50,37 @@ internal static class AdoptCommand
     private static async Task<ExitCode> RunAsync(Options options, Session session)
     {
         string[] folders = [.. options.Models.Where(Path.Exists).Select(path => Path.GetFullPath(path))];
-        var search = await Task.Run(() => MachineSearch.Run(StoresOf(session, folders), session.Cancellation));
-        var choice = AdoptChoice.Resolve(search.Models, options.Models, options.Scan);
-        using var daemon = choice.Models.IsEmpty ? null : await session.ConnectAsync();
-        var survey = daemon is null ? new SurveyReply() : await SurveyAsync(daemon, choice, options, session);
-        var rows = AdoptRow.Sorted(choice.Models.Zip(survey.Models, (model, found) => new AdoptRow(model, found)));
+        var search = await Task.Run(() => MachineSearch.Run(GetStores(session, folders), session.Cancellation));
+        var selection = AdoptSelection.Resolve(search.Models, options.Models, options.Scan);
+        using var daemon = selection.Models.IsEmpty ? null : await session.ConnectAsync();
+        var survey = daemon is null ? new SurveyReply() : await SurveyAsync(daemon, selection, options, session);
+        var rows = AdoptRow.Sort(selection.Models.Zip(survey.Models, (model, found) => new AdoptRow(model, found)));
         if (options.Scan || rows.IsEmpty) return AdoptReport.Print(session, search, rows);
         var skipped = rows.RemoveAll(
-            row => !row.CanBeShared || row.PrivateReason.Length == 0 || choice.IsNamed(row.Model));
-        foreach (var row in skipped) session.Hint(row.SkipNotice);
-        var wanted = WantedOf(rows.RemoveRange(skipped), options, survey.PrivateNetwork, session);
-        var refused = options.Models.Length > 0 ? Explain(session, rows.Where(row => !row.CanBeShared)) : ExitCode.Ok;
-        if (wanted.IsEmpty && refused == ExitCode.Ok) session.Say("no new models were shared");
+            row => !row.CanBeShared || row.PrivateReason.Length == 0 || selection.IsNamed(row.Model));
+        foreach (var row in skipped) session.PrintHint(row.SkipNotice);
+        var wanted = SelectModels(rows.RemoveRange(skipped), options, survey.PrivateNetwork, session);
+        var skipCode = options.Models.Length > 0 ? ExplainSkipped(session, rows.Where(row => !row.CanBeShared))
+            : ExitCode.Ok;
+        if (wanted.IsEmpty && skipCode == ExitCode.Ok) session.PrintMessage("no new models were shared");
         var (results, code) = await AdoptAsync(daemon!, wanted, options, session);
         AddReport.PrintAdopted(session, results, skipped);
-        return code == ExitCode.Ok ? refused : code;
+        return code == ExitCode.Ok ? skipCode : code;
     }
 
-    private static IEnumerable<ModelStore> StoresOf(Session session, string[] folders)
+    private static IEnumerable<ModelStore> GetStores(Session session, string[] folders)
     {
         var environment = session.Terminal.Environment;
         return folders.Select(folder => new ModelStore("folder", folder))
-            .Concat(UsualStores.Of(environment, TypistHome.Of(environment, Session.IsRoot)));
+            .Concat(KnownStores.List(environment, InvokingUserHome.Find(environment, Session.IsRoot)));
     }
 
     private static async Task<SurveyReply> SurveyAsync(
-        DaemonConnection daemon, AdoptChoice choice, Options options, Session session)
+        DaemonConnection daemon, AdoptSelection selection, Options options, Session session)
     {
-        var request = new SurveyRequest { Models = { choice.Models.Select(Message) } };
+        var request = new SurveyRequest { Models = { selection.Models.Select(ToMessage) } };
         // Send model names to Hugging Face only if models the user did not name are about to be published.
-        if (!options.Scan && !choice.Models.All(choice.IsNamed))
+        if (!options.Scan && !selection.Models.All(selection.IsNamed))
         {
             request.Endpoint = session.Terminal.Environment("HF_ENDPOINT") ?? "";
             request.Token = HubToken.Find(session.Terminal.Environment, isOtherHub: false);
@@ -90,20 +91,20 @@ internal static class AdoptCommand
     /// <summary>Selects the models to share, asking the user when interactive.</summary>
     /// <exception cref="CliException">The run is not interactive, and neither a model nor <c>--yes</c> was
     /// given.</exception>
-    private static ImmutableArray<AdoptRow> WantedOf(
+    private static ImmutableArray<AdoptRow> SelectModels(
         ImmutableArray<AdoptRow> rows, Options options, bool isPrivateNetwork, Session session)
     {
         var isNamed = options.Models.Length > 0;
         // Unless the user named it, skip a model that would be rejected for lacking a name or licence.
-        var able = rows.Where(row => row.CanBeShared && (isNamed || row.IsLacking && !row.HasNoName
+        var eligible = rows.Where(row => row.CanBeShared && (isNamed || row.NeedsCopy && !row.HasNoName
             && (options.Licence.Length > 0 || !row.HasNoLicence))).ToImmutableArray();
-        var asks = session.CanAsk && !options.Yes;
-        if (!asks && !isNamed && !options.Yes)
+        var shouldAsk = session.CanAsk && !options.Yes;
+        if (!shouldAsk && !isNamed && !options.Yes)
             throw new CliException(
                 ExitCode.Usage, "usage",
                 "specify the models to share, or --yes for all that the network lacks; 'weightswarm adopt --scan' " +
                 "lists them");
-        return asks && !able.IsEmpty ? AdoptQuestion.Ask(session, able, isPrivateNetwork) : able;
+        return shouldAsk && !eligible.IsEmpty ? AdoptPrompt.Ask(session, eligible, isPrivateNetwork) : eligible;
     }
 
     private static async Task<(List<AddResult> Results, ExitCode Worst)> AdoptAsync(
@@ -115,7 +116,7 @@ internal static class AdoptCommand
         {
             try
             {
-                var request = new AdoptRequest { Model = Message(row.Model), Licence = options.Licence };
+                var request = new AdoptRequest { Model = ToMessage(row.Model), Licence = options.Licence };
                 results.Add(await AddCommand.FollowAsync(
                     session, () => daemon.Client.Adopt(request, daemon.Streaming())));
             }
@@ -123,7 +124,7 @@ internal static class AdoptCommand
             {
                 // One failure does not stop the other models from being shared.
                 var error = DaemonErrors.From(e);
-                session.Say($"{row.Title}: {error.Message}");
+                session.PrintMessage($"{row.Title}: {error.Message}");
                 if (worst == ExitCode.Ok) worst = error.ExitCode;
             }
         }
@@ -131,18 +132,18 @@ internal static class AdoptCommand
     }
 
     /// <summary>Reports why named models are not being added. An incomplete model makes the command fail.</summary>
-    private static ExitCode Explain(Session session, IEnumerable<AdoptRow> left)
+    private static ExitCode ExplainSkipped(Session session, IEnumerable<AdoptRow> rows)
     {
         var code = ExitCode.Ok;
-        foreach (var row in left)
+        foreach (var row in rows)
         {
-            session.Say(row.IsShared ? $"{row.Title}: {row.StandingText}" : $"{row.Title} {row.Reason}");
+            session.PrintMessage(row.IsShared ? $"{row.Title}: {row.StatusText}" : $"{row.Title} {row.Reason}");
             if (!row.IsShared) code = ExitCode.VerificationFailed;
         }
         return code;
     }
 
-    private static FoundModelInfo Message(FoundModel model) => new()
+    private static FoundModelInfo ToMessage(FoundModel model) => new()
     {
         Name = model.Name,
         Revision = model.Revision,
@@ -150,14 +151,14 @@ internal static class AdoptCommand
         Source = model.Source,
         Path = model.Path,
         Plain = model.IsPlain,
-        WholeCommit = model.IsWholeCommit,
+        WholeCommit = model.IsCompleteCommit,
         Store = model.Store.Path,
         Files =
         {
             model.Files.Select(file => new FoundFileInfo
             {
                 Path = file.Path,
-                Place = file.Place,
+                Place = file.FullPath,
                 Bytes = (ulong)file.Bytes,
                 Sha256 = file.Sha256,
             }),

@@ -41,7 +41,7 @@ internal static class CommonOptions
     }
 
     /// <summary>Makes the option parse its value as a size.</summary>
-    public static Option<ulong> Size(Option<ulong> option)
+    public static Option<ulong> WithSizeParser(Option<ulong> option)
     {
         option.CustomParser = ParseSize;
         return option;

@@ -20,12 +20,12 @@ internal static class CompletionCommand
         };
         commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(shell)), (options, session) =>
         {
-            var program = VerbUsage.Of(commandLine.Root);
+            var program = CommandUsage.From(commandLine.Root);
             return Print(session, "completion", "script", options.Shell switch
             {
-                "bash" => BashCompletion.Write(program),
-                "zsh" => ZshCompletion.Write(program),
-                _ => FishCompletion.Write(program),
+                "bash" => BashCompletion.Generate(program),
+                "zsh" => ZshCompletion.Generate(program),
+                _ => FishCompletion.Generate(program),
             });
         });
         return command;
@@ -35,7 +35,8 @@ internal static class CompletionCommand
     {
         var command = new Command("manual", "Print the manual page, for 'man -l -'");
         commandLine.Bind(command, _ => new ManualOptions(), (_, session) => Print(
-            session, "manual", "page", ManualPage.Write(VerbUsage.Of(commandLine.Root), VersionCommand.OfProgram)));
+            session, "manual", "page",
+            ManualPage.Generate(CommandUsage.From(commandLine.Root), VersionCommand.ProgramVersion)));
         return command;
     }
 

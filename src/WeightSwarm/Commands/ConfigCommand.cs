@@ -16,9 +16,9 @@ internal static class ConfigCommand
     internal sealed record NoOptions;
 
     /// <summary>The --config option.</summary>
-    public static Option<string?> File() => new("--config")
+    public static Option<string?> CreateFileOption() => new("--config")
     {
-        Description = $"Configuration file (default: {SettingInput.FileVariable}, else {SettingInput.FileOfSystem} " +
+        Description = $"Configuration file (default: {SettingInput.FileVariable}, else {SettingInput.SystemFile} " +
         $"for the system service or ~/.config/weightswarm/weightswarm.toml for a user's daemon)",
         HelpName = "FILE",
     };
@@ -36,8 +36,8 @@ internal static class ConfigCommand
     /// <summary>Shows the running daemon's settings, or reads the file if one is given or no daemon runs.</summary>
     public static async Task<ExitCode> ShowAsync(FileOptions options, Session session)
     {
-        using var daemon = options.File is null ? await ConnectAsync(session, mayBeBarred: false) : null;
-        var reply = daemon is null ? SettingReplies.Of(Read(options.File, session))
+        using var daemon = options.File is null ? await ConnectAsync(session, mayBeDenied: false) : null;
+        var reply = daemon is null ? SettingMapper.Map(ReadSettings(options.File, session))
             : await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
         SettingsReport.Print(session, reply, isRunning: daemon is not null);
         return ExitCode.Ok;
@@ -46,14 +46,14 @@ internal static class ConfigCommand
     /// <summary>Reports errors in the file, and whether the running daemon has loaded it.</summary>
     public static async Task<ExitCode> CheckAsync(FileOptions options, Session session)
     {
-        using var daemon = await ConnectAsync(session, mayBeBarred: true);
+        using var daemon = await ConnectAsync(session, mayBeDenied: true);
         var running = daemon is null ? null
             : await daemon.Client.ShowSettingsAsync(new ShowSettingsRequest(), daemon.Unary());
         // The daemon has its own environment and may have been started with a different file.
-        var settings = running is null || options.File is not null ? Read(options.File, session)
-            : NodeSettings.Read(SettingInput.Nothing with { File = running.File });
+        var settings = running is null || options.File is not null ? ReadSettings(options.File, session)
+            : NodeSettings.Read(SettingInput.Empty with { File = running.File });
         var isSame = running?.File == settings.Input.File;
-        return SettingsReport.PrintCheck(session, SettingReplies.Of(settings), isSame ? running : null);
+        return SettingsReport.PrintCheck(session, SettingMapper.Map(settings), isSame ? running : null);
     }
 
     /// <summary>Makes the daemon reload its settings.</summary>
@@ -64,32 +64,32 @@ internal static class ConfigCommand
         if (reply.Faults.Count > 0)
             throw new CliException(ExitCode.Usage, "configuration", "nothing was changed: the configuration has errors")
             {
-                Details = [.. reply.Faults.Select(SettingsReport.Text)],
+                Details = [.. reply.Faults.Select(SettingsReport.FormatFault)],
             };
         SettingsReport.PrintReload(session, reply);
         return ExitCode.Ok;
     }
 
-    private static Task<ExitCode> SampleAsync(NoOptions options, Session session)
+    private static Task<ExitCode> PrintSampleAsync(NoOptions options, Session session)
     {
-        session.Print("config-sample", json => json.WriteString("text", SampleFile.Text()), text =>
+        session.Print("config-sample", json => json.WriteString("text", SampleConfig.Generate()), text =>
         {
-            foreach (var line in SampleFile.Text().TrimEnd('\n').Split('\n')) text.Whole(line);
+            foreach (var line in SampleConfig.Generate().TrimEnd('\n').Split('\n')) text.Unwrapped(line);
         });
         return Task.FromResult(ExitCode.Ok);
     }
 
-    private static NodeSettings Read(string? file, Session session) =>
-        NodeSettings.Read(SettingInput.Of(file, session.DaemonFolder, session.Terminal.Environment));
+    private static NodeSettings ReadSettings(string? file, Session session) =>
+        NodeSettings.Read(SettingInput.Resolve(file, session.DaemonFolder, session.Terminal.Environment));
 
     /// <summary>Returns null if no daemon is running, or on any failure if <c>mayBeDenied</c> is set.</summary>
-    private static async Task<DaemonConnection?> ConnectAsync(Session session, bool mayBeBarred)
+    private static async Task<DaemonConnection?> ConnectAsync(Session session, bool mayBeDenied)
     {
         try
         {
             return await session.ConnectAsync();
         }
-        catch (CliException e) when (e.Code == "daemon-unreachable" || mayBeBarred)
+        catch (CliException e) when (e.Code == "daemon-unreachable" || mayBeDenied)
         {
             return null;
         }
@@ -97,7 +97,7 @@ internal static class ConfigCommand
 
     private static Command CreateShow(CommandLine commandLine)
     {
-        var file = File();
+        var file = CreateFileOption();
         var command = new Command("show", "Show all settings and their sources") { file };
         commandLine.Bind(command, parsed => new FileOptions(parsed.GetValue(file)), ShowAsync);
         return command;
@@ -125,7 +125,7 @@ internal static class ConfigCommand
     private static Command CreateSample(CommandLine commandLine)
     {
         var command = new Command("sample", "Print a sample configuration file that documents every setting");
-        commandLine.Bind(command, _ => new NoOptions(), SampleAsync);
+        commandLine.Bind(command, _ => new NoOptions(), PrintSampleAsync);
         return command;
     }
 }

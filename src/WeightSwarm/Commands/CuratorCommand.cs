@@ -35,14 +35,14 @@ internal static class CuratorCommand
 
     private static Command CreateAdd(CommandLine commandLine)
     {
-        var node = Node();
+        var node = CreateNodeArgument();
         var scope = new Option<string>("--scope")
         {
             Description = "Allow only models whose name starts with PREFIX, such as mistralai/ (default: all)",
             HelpName = "PREFIX",
             DefaultValueFactory = _ => "",
         };
-        var budget = CommonOptions.Size(new Option<ulong>("--budget")
+        var budget = CommonOptions.WithSizeParser(new Option<ulong>("--budget")
         {
             Description = "Maximum total size of the curator's active models, such as 2TB; models beyond it are not " +
             "preserved (default: no limit)",
@@ -66,7 +66,7 @@ internal static class CuratorCommand
 
     private static Command CreateRemove(CommandLine commandLine)
     {
-        var node = Node();
+        var node = CreateNodeArgument();
         var since = new Option<ulong>("--since")
         {
             Description = "Drop models added since TIME, such as 2027-03-01T12:00Z, if the key was stolen (default: " +
@@ -81,7 +81,7 @@ internal static class CuratorCommand
         return command;
     }
 
-    private static Argument<string> Node() => new("NODE")
+    private static Argument<string> CreateNodeArgument() => new("NODE")
     {
         Description = "Node id, or its first 8 or more characters, as listed by 'weightswarm peers'",
     };
@@ -119,7 +119,7 @@ internal static class CuratorCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.RemoveCuratorAsync(
             new RemoveCuratorRequest { Node = options.Node, SinceMs = options.SinceMs }, daemon.Unary());
-        session.Say(
+        session.PrintMessage(
             $"{Plural.Format(reply.TakenOver, "model")} taken over by the founder, {reply.Dropped} dropped from the " +
             $"catalogue; no copies were deleted");
         return Print(session, reply);
@@ -155,15 +155,16 @@ internal static class CuratorCommand
         var table = new Table("CURATOR", "SCOPE", ">MODELS", ">SIZE", ">?BUDGET", ">?OVER IT", "UNTIL");
         foreach (var curator in reply.Curators)
             table.Add(
-                Words.Brief(curator.NodeId) + (curator.Founder ? " (founder)" : "")
+                DisplayText.Abbreviate(curator.NodeId) + (curator.Founder ? " (founder)" : "")
                     + (curator.Self ? " (this node)" : ""),
-                curator.Scope.Length == 0 ? "all" : curator.Scope + "*", Cell.Of(curator.Entries),
+                curator.Scope.Length == 0 ? "all" : curator.Scope + "*", Cell.FromNumber(curator.Entries),
                 ByteSize.FormatCompact(curator.Bytes), curator.BudgetBytes == 0
                     ? "-" : ByteSize.FormatCompact(curator.BudgetBytes),
-                Cell.Of(curator.OverBudget), Until(curator, clock));
+                Cell.FromNumber(curator.OverBudget), FormatExpiry(curator, clock));
         text.Table(table);
     }
 
-    private static string Until(CuratorInfo curator, TimeProvider clock) =>
-        curator.ExpiresMs == 0 ? "-" : Everyday.Time(curator.ExpiresMs, clock) + (curator.Expired ? " (over)" : "");
+    private static string FormatExpiry(CuratorInfo curator, TimeProvider clock) =>
+        curator.ExpiresMs == 0
+            ? "-" : FriendlyTime.Format(curator.ExpiresMs, clock) + (curator.Expired ? " (over)" : "");
 }

@@ -20,13 +20,13 @@ internal static class DaemonCommand
 
     public static Command Create(CommandLine commandLine, DaemonRunner daemon)
     {
-        var config = ConfigCommand.File();
-        var flags = SettingTable.All.Where(setting => setting.Flag.Length > 0).Select(Flag).ToList();
+        var config = ConfigCommand.CreateFileOption();
+        var flags = SettingTable.All.Where(setting => setting.Flag.Length > 0).Select(CreateOption).ToList();
         var command = new Command("daemon", "Run a node in the foreground") { config };
         foreach (var flag in flags) command.Options.Add(flag);
         commandLine.Bind(command, parsed => new Options(parsed.GetValue(config), flags
                 .Where(flag => parsed.GetResult(flag) is { Implicit: false })
-                .ToImmutableDictionary(flag => flag.Name, flag => Texts(parsed.GetResult(flag)!.Tokens))),
+                .ToImmutableDictionary(flag => flag.Name, flag => GetValues(parsed.GetResult(flag)!.Tokens))),
             (options, session) => RunAsync(options, session, daemon));
         return command;
     }
@@ -34,21 +34,22 @@ internal static class DaemonCommand
     /// <exception cref="CliException">The daemon cannot start; the message gives the cause and a remedy.</exception>
     public static async Task<ExitCode> RunAsync(Options options, Session session, DaemonRunner daemon)
     {
-        var input = SettingInput.Of(options.Config, session.StateFolder, session.Terminal.Environment);
+        var input = SettingInput.Resolve(options.Config, session.StateFolder, session.Terminal.Environment);
         var settings = NodeSettings.Read(input with { Flags = options.Flags });
-        if (settings.Faults.Count > 0) throw Refusal(settings.Faults);
+        if (settings.Faults.Count > 0) throw CreateSettingsError(settings.Faults);
         try
         {
-            return (ExitCode)await daemon(Of(settings, session.StateFolder), settings, session.Cancellation);
+            return (ExitCode)await daemon(
+                ToDaemonOptions(settings, session.StateFolder), settings, session.Cancellation);
         }
-        catch (Exception e) when (CodeOf(e) is { } code)
+        catch (Exception e) when (GetErrorCode(e) is { } code)
         {
             throw new CliException(ExitCode.Failure, code, e.Message);
         }
     }
 
     /// <summary>Converts the settings to the daemon's startup options.</summary>
-    private static DaemonOptions Of(NodeSettings settings, string stateFolder)
+    private static DaemonOptions ToDaemonOptions(NodeSettings settings, string stateFolder)
     {
         var listen = settings.IsSet(SettingTable.Listen) ? settings.Get<IPAddress>(SettingTable.Listen) : null;
         return new DaemonOptions
@@ -65,7 +66,7 @@ internal static class DaemonCommand
         };
     }
 
-    private static CliException Refusal(IReadOnlyList<SettingFault> faults)
+    private static CliException CreateSettingsError(IReadOnlyList<SettingError> faults)
     {
         var code = faults.All(fault => fault.Place.Source == SettingSource.Flag) ? "usage" : "configuration";
         return faults.Count == 1
@@ -76,7 +77,7 @@ internal static class DaemonCommand
             };
     }
 
-    private static string? CodeOf(Exception e) => e switch
+    private static string? GetErrorCode(Exception e) => e switch
     {
         SetupException => "setup",
         StoreCorruptException => "store-damaged",
@@ -87,19 +88,19 @@ internal static class DaemonCommand
     /// <summary>
     /// Creates a setting's option. Its value is validated with the file, so all errors are reported together.
     /// </summary>
-    private static Option Flag(Setting setting)
+    private static Option CreateOption(Setting setting)
     {
-        var isSwitch = setting.Kind == SettingKind.YesOrNo;
+        var isSwitch = setting.Kind == SettingKind.Boolean;
         Option flag = setting.IsList ? new Option<string[]>(setting.Flag) { Arity = ArgumentArity.OneOrMore }
             : isSwitch ? new Option<bool>(setting.Flag)
             : new Option<string>(setting.Flag);
-        flag.Description = setting.Sentence + (setting.IsList ? "; may be repeated" : "")
-            + (isSwitch || setting.Standard.Length == 0 ? "" : $" (default: {setting.Standard})");
+        flag.Description = setting.Description + (setting.IsList ? "; may be repeated" : "")
+            + (isSwitch || setting.Default.Length == 0 ? "" : $" (default: {setting.Default})");
         if (!isSwitch) flag.HelpName = setting.Kind.Placeholder;
         return flag;
     }
 
     /// <summary>An option without a value means true.</summary>
-    private static ImmutableArray<string> Texts(IReadOnlyList<Token> tokens) =>
+    private static ImmutableArray<string> GetValues(IReadOnlyList<Token> tokens) =>
         tokens.Count == 0 ? ["true"] : [.. tokens.Select(token => token.Value)];
 }

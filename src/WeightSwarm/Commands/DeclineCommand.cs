@@ -16,18 +16,19 @@ internal static class DeclineCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var licence = Text(
+        var licence = CreateTextOption(
             "--licence", "PATTERN", "Match by licence: an SPDX identifier, or a pattern such as CC-BY-NC-*");
-        var larger = CommonOptions.Size(new Option<ulong>("--larger-than")
+        var larger = CommonOptions.WithSizeParser(new Option<ulong>("--larger-than")
         {
             Description = "Match models larger than SIZE, such as 200GB",
             HelpName = "SIZE",
         });
-        var name = Text("--name", "GLOB", "Match by name: ORG/MODEL, or a pattern such as 'acme/*'");
-        var hazard = Text("--hazard", "LABEL", "Match by hazard: contains-pickle, dangerous-pickle, contains-code");
+        var name = CreateTextOption("--name", "GLOB", "Match by name: ORG/MODEL, or a pattern such as 'acme/*'");
+        var hazard = CreateTextOption(
+            "--hazard", "LABEL", "Match by hazard: contains-pickle, dangerous-pickle, contains-code");
         hazard.CompletionSources.Add(
             "contains-pickle", "dangerous-pickle", "contains-code", "unknown", "safe-formats-only");
-        var reason = Text("--reason", "TEXT", "Reason for the rule (visible to other nodes)");
+        var reason = CreateTextOption("--reason", "TEXT", "Reason for the rule (visible to other nodes)");
         var command = new Command(
             "decline", "Refuse to store models by licence, size, name or hazard; all given conditions must match")
         {
@@ -57,10 +58,10 @@ internal static class DeclineCommand
                 Reason = options.Reason,
             },
             daemon.Unary());
-        DeclineReport.Print("decline", session, reply, text => DeclineReport.WriteOne(text, reply));
+        DeclineReport.Print("decline", session, reply, text => DeclineReport.WriteNewRule(text, reply));
         return ExitCode.Ok;
     }
 
-    private static Option<string> Text(string name, string help, string description) =>
+    private static Option<string> CreateTextOption(string name, string help, string description) =>
         new(name) { Description = description, HelpName = help };
 }

@@ -13,16 +13,16 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>doctor</c>: diagnoses problems and suggests fixes, even if the daemon is unreachable.</summary>
 internal static class DoctorCommand
 {
-    private const string NetworkUnseen = "the network, donations, ports and clock";
+    private const string NetworkUnchecked = "the network, donations, ports and clock";
 
     // A daemon with a hung disk is slow to respond.
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(40);
 
     internal sealed record Options;
 
-    /// <param name="Troubles">Most severe first.</param>
-    /// <param name="Unseen">Descriptions of what could not be checked.</param>
-    private sealed record Findings(IReadOnlyList<TroubleInfo> Troubles, IReadOnlyList<string> Unseen);
+    /// <param name="Diagnostics">Most severe first.</param>
+    /// <param name="NotChecked">Descriptions of what could not be checked.</param>
+    private sealed record Findings(IReadOnlyList<TroubleInfo> Diagnostics, IReadOnlyList<string> NotChecked);
 
     public static Command Create(CommandLine commandLine, Machine machine)
     {
@@ -33,71 +33,73 @@ internal static class DoctorCommand
 
     public static async Task<ExitCode> RunAsync(Session session, Machine machine)
     {
-        var (troubles, unseen) = await LookAsync(session, machine);
-        troubles = [.. troubles.Select(trouble => TroubleReport.For(session, trouble))];
-        var need = TroubleReport.NeedOwner(troubles);
+        var (diagnostics, notChecked) = await DiagnoseAsync(session, machine);
+        diagnostics = [.. diagnostics.Select(diagnostic => DiagnosticReport.WithStateOption(session, diagnostic))];
+        var needAttention = DiagnosticReport.CountActionable(diagnostics);
         session.Print("doctor",
             json =>
             {
-                json.WriteBoolean("all_well", need == 0);
-                json.WriteNumber("need_you", need);
-                TroubleReport.WriteFields(json, troubles);
-                json.WriteStrings("not_looked_at", unseen);
+                json.WriteBoolean("all_well", needAttention == 0);
+                json.WriteNumber("need_you", needAttention);
+                DiagnosticReport.WriteFields(json, diagnostics);
+                json.WriteStrings("not_looked_at", notChecked);
             },
             text =>
             {
                 var now = session.Terminal.Clock.GetUtcNow();
-                TroubleReport.WriteAnswer(text, troubles);
-                TroubleReport.WriteNeeds(text, troubles, now);
-                TroubleReport.WriteNotes(text, troubles, now);
-                if (unseen.Count > 0) text.Line();
-                foreach (var what in unseen) text.Hanging("Not checked: ", what);
+                DiagnosticReport.WriteSummary(text, diagnostics);
+                DiagnosticReport.WriteActionable(text, diagnostics, now);
+                DiagnosticReport.WriteNotes(text, diagnostics, now);
+                if (notChecked.Count > 0) text.Line();
+                foreach (var what in notChecked) text.Hanging("Not checked: ", what);
             });
-        return need > 0 ? ExitCode.NeedsOwner : ExitCode.Ok;
+        return needAttention > 0 ? ExitCode.NeedsAttention : ExitCode.Ok;
     }
 
-    private static async Task<Findings> LookAsync(Session session, Machine machine)
+    private static async Task<Findings> DiagnoseAsync(Session session, Machine machine)
     {
-        var look = new ServiceLook(machine, session.DaemonFolder, session.Cancellation);
-        var ahead = (await look.LookAheadAsync()).Select(TroubleReplies.Of);
+        var check = new ServiceCheck(machine, session.DaemonFolder, session.Cancellation);
+        var warnings = (await check.CheckEnabledAsync()).Select(DiagnosticMapper.Map);
         try
         {
             using var daemon = await session.ConnectAsync();
-            var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary(_patience));
-            return new Findings([.. reply.Troubles, .. OldDaemon(reply), .. ahead], []);
+            var reply = await daemon.Client.StatusAsync(new StatusRequest(), daemon.Unary(_timeout));
+            return new Findings([.. reply.Troubles, .. CheckDaemonVersion(reply), .. warnings], []);
         }
         catch (CliException e) when (e.ExitCode == ExitCode.DaemonUnreachable)
         {
-            var folder = look.LookAtFolder();
-            var settings = NodeSettings.Read(SettingInput.Of(null, session.DaemonFolder, session.Terminal.Environment));
-            List<Trouble> troubles =
+            var folder = check.CheckStateFolder();
+            var settings = NodeSettings.Read(
+                SettingInput.Resolve(null, session.DaemonFolder, session.Terminal.Environment));
+            List<Diagnostic> diagnostics =
             [
-                await look.WhyDownAsync(e), .. folder ?? [],
-                .. SettingTroubles.Of(settings.Faults, "the daemon cannot start"),
+                await check.DiagnoseUnreachableAsync(e), .. folder ?? [],
+                .. SettingDiagnostics.FromFaults(settings.Faults, "the daemon cannot start"),
             ];
             return new Findings(
-                [.. troubles.OrderByDescending(t => t.Kind.Gravity).Select(TroubleReplies.Of), .. ahead],
+                [.. diagnostics.OrderByDescending(t => t.Kind.Severity).Select(DiagnosticMapper.Map), .. warnings],
                 folder is null
-                    ? [$"{session.DaemonFolder} (permission denied: use sudo)", NetworkUnseen] : [NetworkUnseen]);
+                    ? [$"{session.DaemonFolder} (permission denied: use sudo)", NetworkUnchecked] : [NetworkUnchecked]);
         }
         catch (RpcException e) when (e.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Unavailable)
         {
-            var silent = new Trouble(
-                TroubleKinds.DaemonSilent, session.DaemonFolder,
+            var silent = new Diagnostic(
+                DiagnosticKinds.DaemonUnresponsive, session.DaemonFolder,
                 $"The daemon for {session.DaemonFolder} accepted a request but is not responding",
                 "Check its log: `journalctl -u weightswarm -n 50`. To restart it: `sudo systemctl restart " +
                 "weightswarm`");
-            return new Findings([TroubleReplies.Of(silent), .. ahead], [NetworkUnseen]);
+            return new Findings([DiagnosticMapper.Map(silent), .. warnings], [NetworkUnchecked]);
         }
     }
 
     /// <summary>Reports a daemon that still runs the old version after an upgrade.</summary>
-    private static IEnumerable<TroubleInfo> OldDaemon(StatusReply reply)
+    private static IEnumerable<TroubleInfo> CheckDaemonVersion(StatusReply reply)
     {
-        if (Version.TryParse(reply.Version, out var runs) && Version.TryParse(DaemonVersion.Text, out var installed)
-            && runs < installed)
-            yield return TroubleReplies.Of(new Trouble(
-                TroubleKinds.OldDaemon, "", $"The daemon is still running version {runs}, but {installed} is installed",
+        if (Version.TryParse(reply.Version, out var running) && Version.TryParse(DaemonVersion.Text, out var installed)
+            && running < installed)
+            yield return DiagnosticMapper.Map(new Diagnostic(
+                DiagnosticKinds.OldDaemon, "",
+                $"The daemon is still running version {running}, but {installed} is installed",
                 "Restart it: `sudo systemctl restart weightswarm`"));
     }
 }

@@ -44,12 +44,12 @@ internal static class DonateCommand
                 if (result.GetResult(takeOver) is { Implicit: false }) result.AddError("--take-over requires SIZE");
                 return;
             }
-            DonationSize.Read(result.GetValue(size)!, result.GetValue(path), result.GetValue(last), out var problem);
+            DonationSize.Parse(result.GetValue(size)!, result.GetValue(path), result.GetValue(last), out var problem);
             if (problem.Length > 0) result.AddError(problem);
         });
         commandLine.Bind(command, parsed => new Options(
             parsed.GetValue(size) is { } given
-                ? DonationSize.Read(given, parsed.GetValue(path), parsed.GetValue(last), out _) : null,
+                ? DonationSize.Parse(given, parsed.GetValue(path), parsed.GetValue(last), out _) : null,
             parsed.GetValue(deadline), parsed.GetValue(takeOver)), RunAsync);
         return command;
     }
@@ -57,7 +57,7 @@ internal static class DonateCommand
     public static async Task<ExitCode> RunAsync(Options options, Session session)
     {
         using var daemon = await session.ConnectAsync();
-        if (options.Size is not { } size) return await LookAsync(daemon, session);
+        if (options.Size is not { } size) return await ShowAsync(daemon, session);
         var request = new DonateRequest
         {
             Bytes = size.Bytes,
@@ -79,14 +79,14 @@ internal static class DonateCommand
         Arity = ArgumentArity.Zero,
     };
 
-    private static async Task<ExitCode> LookAsync(DaemonConnection daemon, Session session)
+    private static async Task<ExitCode> ShowAsync(DaemonConnection daemon, Session session)
     {
         var reply = await daemon.Client.DonationsAsync(new DonationsRequest(), daemon.Unary());
         DonationReport.Print("donate", session, reply);
         if (reply.Donations.Count == 0) return ExitCode.Ok;
-        var path = reply.Donations is [var only] ? ShellText.Word(only.Path) : "PATH";
-        session.Hint($"To resize it: weightswarm donate SIZE {path}");
-        session.Hint($"To take it back: weightswarm donate 0 {path}");
+        var path = reply.Donations is [var only] ? ShellText.Quote(only.Path) : "PATH";
+        session.PrintHint($"To resize it: weightswarm donate SIZE {path}");
+        session.PrintHint($"To take it back: weightswarm donate 0 {path}");
         return ExitCode.Ok;
     }
 }

@@ -10,8 +10,8 @@ namespace WeightSwarm.Cli.Commands;
 /// <param name="Path">The path as typed; empty for the daemon's default folder.</param>
 internal sealed record DonationSize(ulong Bytes, uint Share, string Path)
 {
-    private const ulong FewestBareBytes = 1_000_000;
-    private const decimal WholeShare = 10_000;
+    private const ulong MinBareBytes = 1_000_000;
+    private const decimal FullShare = 10_000;
 
     private static readonly DonationSize _none = new(0, 0, "");
 
@@ -23,13 +23,13 @@ internal sealed record DonationSize(ulong Bytes, uint Share, string Path)
     /// <param name="second">A unit, the folder, or null.</param>
     /// <param name="third">The folder if a unit precedes it, or null.</param>
     /// <param name="problem">The error message; empty on success.</param>
-    public static DonationSize Read(string size, string? second, string? third, out string problem)
+    public static DonationSize Parse(string size, string? second, string? third, out string problem)
     {
         problem = "";
         var isBare = size.Length > 0 && char.IsAsciiDigit(size[^1]);
         if (isBare && size != "0" && second is not null && IsUnit(second))
             (size, second, third) = (size + second, third, null);
-        else if (isBare && ByteSize.TryParseUnsigned(size, out var bare) && bare is > 0 and < FewestBareBytes)
+        else if (isBare && ByteSize.TryParseUnsigned(size, out var bare) && bare is > 0 and < MinBareBytes)
         {
             problem = $"'{size}' has no unit: write {size}GB or {size}MB";
             return _none;
@@ -37,7 +37,7 @@ internal sealed record DonationSize(ulong Bytes, uint Share, string Path)
         if (third is not null) problem = $"unknown command or option '{third}'";
         var path = second ?? "";
         // A daemon without percentage support rejects this size, whereas 0 would end the donation.
-        if (ShareOf(size) is { } share) return new DonationSize(ulong.MaxValue, share, path);
+        if (ParseShare(size) is { } share) return new DonationSize(ulong.MaxValue, share, path);
         if (ByteSize.TryParseUnsigned(size, out var bytes)) return new DonationSize(bytes, 0, path);
         problem = $"'{size}' is not a size: write a number with a unit (500GB, 64MiB), a percentage (50%), or all";
         return _none;
@@ -47,12 +47,12 @@ internal sealed record DonationSize(ulong Bytes, uint Share, string Path)
     private static bool IsUnit(string word) => word == "%" ||
         word.Length > 1 && char.IsAsciiLetter(word[0]) && ByteSize.TryParseUnsigned("1" + word, out _);
 
-    private static uint? ShareOf(string size)
+    private static uint? ParseShare(string size)
     {
-        if (size.Equals("all", StringComparison.OrdinalIgnoreCase)) return (uint)WholeShare;
+        if (size.Equals("all", StringComparison.OrdinalIgnoreCase)) return (uint)FullShare;
         if (!size.EndsWith('%')) return null;
         var number = size[..^1].Trim().Replace(',', '.');
         return decimal.TryParse(number, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent)
-            && percent is >= 0.01m and <= 100 ? (uint)(percent * WholeShare / 100) : null;
+            && percent is >= 0.01m and <= 100 ? (uint)(percent * FullShare / 100) : null;
     }
 }

@@ -10,8 +10,8 @@ internal static class DrainCommand
 {
     /// <param name="Action">Start, show or cancel.</param>
     /// <param name="DeadlineS">Seconds until data is deleted without waiting for other nodes; 0 for never.</param>
-    /// <param name="Asks">Whether to ask for confirmation when interactive.</param>
-    internal sealed record Options(DrainAction Action, ulong DeadlineS, bool Asks);
+    /// <param name="ShouldConfirm">Whether to ask for confirmation when interactive.</param>
+    internal sealed record Options(DrainAction Action, ulong DeadlineS, bool ShouldConfirm);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -20,8 +20,8 @@ internal static class DrainCommand
         var command = new Command("drain", "Hand over all data stored for the network, then delete it")
         {
             deadline, yes,
-            Sub(commandLine, "show", "Show the progress of a drain", DrainAction.Show),
-            Sub(
+            CreateSubcommand(commandLine, "show", "Show the progress of a drain", DrainAction.Show),
+            CreateSubcommand(
                 commandLine, "cancel", "Stop draining, keep the remaining data and recover data from the trash",
                 DrainAction.Cancel),
         };
@@ -29,7 +29,7 @@ internal static class DrainCommand
             command,
             parsed => new Options(
                 DrainAction.Start, parsed.GetValue(deadline),
-                Asks: !parsed.GetValue(yes) && parsed.GetResult(deadline) is null or { Implicit: true }),
+                ShouldConfirm: !parsed.GetValue(yes) && parsed.GetResult(deadline) is null or { Implicit: true }),
             RunAsync);
         return command;
     }
@@ -37,13 +37,13 @@ internal static class DrainCommand
     public static async Task<ExitCode> RunAsync(Options options, Session session)
     {
         using var daemon = await session.ConnectAsync();
-        if (options.Asks && session.CanAsk)
+        if (options.ShouldConfirm && session.CanAsk)
         {
             var now = await daemon.Client.DrainAsync(new DrainRequest { Action = DrainAction.Show }, daemon.Unary());
             if (now.Draining)
             {
                 Print(session, now);
-                session.Hint("To stop draining and keep the remaining data: weightswarm drain cancel");
+                session.PrintHint("To stop draining and keep the remaining data: weightswarm drain cancel");
                 return ExitCode.Ok;
             }
             Confirm(session, now);
@@ -54,13 +54,13 @@ internal static class DrainCommand
     }
 
     private static void Print(Session session, DrainReply reply) => session.Print("drain",
-        json => ReleaseReport.WriteDrain(json, reply),
-        text => ReleaseReport.WriteDrain(text, reply, session.Terminal.Clock.GetUtcNow()));
+        json => DrainReport.WriteDrain(json, reply),
+        text => DrainReport.WriteDrain(text, reply, session.Terminal.Clock.GetUtcNow()));
 
     /// <exception cref="CliException">The user did not confirm.</exception>
     private static void Confirm(Session session, DrainReply now)
     {
-        var text = session.Terminal.Aside();
+        var text = session.Terminal.CreateErrorOutput();
         text.Line(now.SlicesLeft == 0
             ? "This node stores no data for the network. While draining, it will not accept any."
             : $"This hands over the {ByteSize.FormatCompact(now.BytesLeft)} stored for the network to other nodes, " +
@@ -68,14 +68,15 @@ internal static class DrainCommand
                 $"meantime.");
         if (now.SlicesInPlace > 0) text.Line("Your own files are kept and remain shared.");
         text.Line("You can stop at any time with: weightswarm drain cancel");
-        if (!AddCommand.IsYes(session, "Start draining?"))
+        if (!AddCommand.AskYesNo(session, "Start draining?"))
             throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
     }
 
-    private static Command Sub(CommandLine commandLine, string name, string description, DrainAction action)
+    private static Command CreateSubcommand(
+        CommandLine commandLine, string name, string description, DrainAction action)
     {
         var command = new Command(name, description);
-        commandLine.Bind(command, _ => new Options(action, 0, Asks: false), RunAsync);
+        commandLine.Bind(command, _ => new Options(action, 0, ShouldConfirm: false), RunAsync);
         return command;
     }
 }

@@ -17,18 +17,18 @@ internal static class ExportCommand
     private static readonly Dictionary<string, Target> _targets = new()
     {
         // If Hugging Face reports that a model does not exist, its clients do not fall back to the cache.
-        ["hf-cache"] = new(UsualStores.HuggingFace, FileSelection.ForHubCache, name =>
+        ["hf-cache"] = new(KnownStores.HuggingFace, FileSelection.ForHubCache, name =>
             $"Load it as {name}; set HF_HUB_OFFLINE=1 if it is no longer on Hugging Face"),
-        ["ollama"] = new(UsualStores.Ollama, FileSelection.ForOllama, name => $"Run it with 'ollama run {name}'"),
-        ["lmstudio"] = new(UsualStores.LmStudio, FileSelection.ForLmStudio, name => $"It is listed as {name}"),
+        ["ollama"] = new(KnownStores.Ollama, FileSelection.ForOllama, name => $"Run it with 'ollama run {name}'"),
+        ["lmstudio"] = new(KnownStores.LmStudio, FileSelection.ForLmStudio, name => $"It is listed as {name}"),
     };
 
     /// <summary>A program that models can be exported to.</summary>
     /// <param name="Tool">Display name.</param>
     /// <param name="Layout">Maps a model and file globs to the files to write.</param>
-    /// <param name="Use">Formats the instructions for loading a model of a given name.</param>
+    /// <param name="FormatUsage">Formats the instructions for loading a model of a given name.</param>
     private sealed record Target(
-        string Tool, Func<LocateReply, string[], StoreLayout> Layout, Func<string, string> Use);
+        string Tool, Func<LocateReply, string[], ToolCacheLayout> Layout, Func<string, string> FormatUsage);
 
     /// <param name="Model">The model to export.</param>
     /// <param name="To">The target program.</param>
@@ -73,7 +73,7 @@ internal static class ExportCommand
     private static async Task<ExitCode> RunAsync(Options options, Session session)
     {
         var target = _targets[options.To];
-        var folder = options.Folder ?? FolderOf(target.Tool, session);
+        var folder = options.Folder ?? GetDefaultFolder(target.Tool, session);
         using var daemon = await session.ConnectAsync();
         var model = await daemon.Client.LocateAsync(new LocateRequest { Model = options.Model }, daemon.Unary());
         var layout = target.Layout(model, options.Files);
@@ -81,8 +81,8 @@ internal static class ExportCommand
         try
         {
             var outcome = await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(
-                () => Write(layout, folder, options.Copy, FileOwner.Of(daemon.SocketPath), report, session)));
-            Print(session, options.To, folder, model, layout, outcome, target.Use);
+                () => Write(layout, folder, options.Copy, FileOwner.GetUserId(daemon.SocketPath), report, session)));
+            Print(session, options.To, folder, model, layout, outcome, target.FormatUsage);
             return ExitCode.Ok;
         }
         catch (CliException e) when (e.Code == FileDigest.Corrupt)
@@ -91,19 +91,20 @@ internal static class ExportCommand
         }
     }
 
-    private static string FolderOf(string tool, Session session)
+    private static string GetDefaultFolder(string tool, Session session)
     {
         var environment = session.Terminal.Environment;
-        return UsualStores.InUse(tool, environment, TypistHome.Of(environment, Session.IsRoot))
+        return KnownStores.FindActive(tool, environment, InvokingUserHome.Find(environment, Session.IsRoot))
             ?? throw new CliException(
                 ExitCode.Usage, "no-home",
                 $"cannot find the model folder of {tool} because HOME is not set: specify the folder");
     }
 
     private static StoreWriter.Outcome Write(
-        StoreLayout layout, string folder, bool copy, uint daemon, ProgressDisplay.Report report, Session session)
+        ToolCacheLayout layout, string folder, bool copy, uint daemon, ProgressDisplay.Report report, Session session)
     {
-        using var tree = new TargetTree(Session.IsRoot ? RestoredFiles.Caller(session.Terminal.Environment) : 0);
+        using var tree =
+            new TargetTree(Session.IsRoot ? RestoredFiles.GetInvokingUser(session.Terminal.Environment) : 0);
         var exporter = new FileExporter(daemon, copy, tree, new FileDigest(report, session.Cancellation));
         return new StoreWriter(folder, tree, exporter).Write(layout, session.Cancellation);
     }
@@ -111,7 +112,7 @@ internal static class ExportCommand
     /// <summary>Has the daemon verify the model, so that the damaged copy stops counting. Returns the remedy.</summary>
     private static async Task<string> ReportDamageAsync(DaemonConnection daemon, ModelInfo model)
     {
-        var name = ShellText.Word(model.InfoHashV2);
+        var name = ShellText.Quote(model.InfoHashV2);
         try
         {
             using var call = daemon.Client.Verify(new VerifyRequest { Model = model.InfoHashV2 }, daemon.Streaming());
@@ -129,12 +130,12 @@ internal static class ExportCommand
     }
 
     private static void Print(
-        Session session, string to, string folder, LocateReply model, StoreLayout layout,
-        StoreWriter.Outcome outcome, Func<string, string> use)
+        Session session, string to, string folder, LocateReply model, ToolCacheLayout layout,
+        StoreWriter.Outcome outcome, Func<string, string> formatUsage)
     {
         var bytes = layout.Files.Aggregate(0UL, (sum, file) => sum + file.Source.Bytes);
         // Name the revision if it is not the main one in the Hugging Face cache or in the catalogue.
-        var revision = to == "hf-cache" && (!model.Newest || outcome.Others.Count > 0) ? model.Commit : "";
+        var revision = to == "hf-cache" && (!model.Newest || outcome.ConflictingTexts.Count > 0) ? model.Commit : "";
         session.Print("export",
             json =>
             {
@@ -160,7 +161,7 @@ internal static class ExportCommand
                     text.Sentence(
                         "Your own large files were copied, because an edit through a hard link would change the "
                         + "originals. Files that belong to you and are read-only are linked instead.");
-                text.Line(use(revision.Length == 0 ? layout.Name : $"{layout.Name}, revision {revision}"));
+                text.Line(formatUsage(revision.Length == 0 ? layout.Name : $"{layout.Name}, revision {revision}"));
             });
     }
 }

@@ -11,13 +11,13 @@ namespace WeightSwarm.Cli.Commands;
 internal static class FindCommand
 {
     // File lists may have to be fetched from other nodes.
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(45);
 
-    internal sealed record Options(string What);
+    internal sealed record Options(string Query);
 
     public static Command Create(CommandLine commandLine)
     {
-        var what = new Argument<string>("WHAT")
+        var query = new Argument<string>("WHAT")
         {
             Description =
                 "A current or former name, a commit, a SHA-256, a magnet link, a dead URL, a file name, or a local " +
@@ -25,33 +25,33 @@ internal static class FindCommand
         };
         var command = new Command("find", "Find a lost model, revision or file in the network, and show how to get it")
         {
-            what,
+            query,
         };
-        commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(what)), RunAsync);
+        commandLine.Bind(command, parsed => new Options(parsed.GetRequiredValue(query)), RunAsync);
         return command;
     }
 
     public static async Task<ExitCode> RunAsync(Options options, Session session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = await RequestAsync(options.What, session);
-        var reply = await daemon.Client.FindAsync(request, daemon.Unary(_patience));
+        var request = await CreateRequestAsync(options.Query, session);
+        var reply = await daemon.Client.FindAsync(request, daemon.Unary(_timeout));
         session.Print("find",
             json => WriteJson(json, reply), text => FindReport.Write(text, reply));
         return ExitCode.Ok;
     }
 
-    private static async Task<FindRequest> RequestAsync(string what, Session session)
+    private static async Task<FindRequest> CreateRequestAsync(string query, Session session)
     {
         // ORG/MODEL is treated as a name even if a folder with that path exists.
-        if (Directory.Exists(what) && (what.StartsWith('.') || Path.IsPathRooted(what)))
+        if (Directory.Exists(query) && (query.StartsWith('.') || Path.IsPathRooted(query)))
             throw new CliException(
                 ExitCode.Usage, "usage",
-                $"'{what}' is a folder: run `weightswarm adopt {ShellText.Word(what)}` to see whether the network " +
+                $"'{query}' is a folder: run `weightswarm adopt {ShellText.Quote(query)}` to see whether the network " +
                 $"has it");
-        if (!File.Exists(what)) return new FindRequest { Text = what };
+        if (!File.Exists(query)) return new FindRequest { Text = query };
         var sha256 = await ProgressDisplay.ShowAsync(
-            session.Terminal, report => FileHash.OfAsync(what, report, session.Cancellation));
+            session.Terminal, report => FileHash.ComputeAsync(query, report, session.Cancellation));
         return new FindRequest { Sha256 = sha256 };
     }
 

@@ -19,7 +19,7 @@ internal static class HealthCommand
         var model = CommonOptions.Model();
         model.Arity = ArgumentArity.ZeroOrOne;
         var command = new Command("health", "Show the number of copies and the risk level of each model") { model };
-        Watching.Bind(commandLine, command, parsed => new Options(parsed.GetValue(model) ?? ""), RunAsync);
+        WatchMode.Bind(commandLine, command, parsed => new Options(parsed.GetValue(model) ?? ""), RunAsync);
         return command;
     }
 
@@ -57,24 +57,24 @@ internal static class HealthCommand
         json.WriteStartObject("copies");
         json.WriteNumber("counted", model.Counted);
         json.WriteNumber("verified", model.Verified);
-        json.WriteNumber("claimed", Claimed(model));
+        json.WriteNumber("claimed", CountUnaudited(model));
         json.WriteNumber("online", model.Online);
         json.WriteNumber("fetching", model.Fetching);
         json.WriteEndObject();
         json.WriteString("risk", model.Risk);
         MissingText.Write(json, model.Missing);
         json.WriteOptional("extent", model.Extent);
-        NeededText.Write(json, model.Needed);
+        DependencyText.Write(json, model.Needed);
         json.WriteOptional("wanted_by_nobody", model.WantedByNobody);
         if (model.HasLossWithinAYear) json.WriteNumber("loss_within_a_year", model.LossWithinAYear);
         else json.WriteNull("loss_within_a_year");
         if (model.LastDrill is { } drill) DrillReport.WriteObject(json, "last_drill", drill);
         json.WriteBoolean("spare_node", model.HasSpareNode);
-        WriteNext(json, model.NextCopy);
+        WriteNextCopy(json, model.NextCopy);
         OriginText.Write(json, model.Origin);
     }
 
-    private static void WriteNext(Utf8JsonWriter json, NextCopyInfo? next)
+    private static void WriteNextCopy(Utf8JsonWriter json, NextCopyInfo? next)
     {
         json.WritePropertyName("next_copy");
         if (next is null)
@@ -92,5 +92,5 @@ internal static class HealthCommand
     }
 
     /// <summary>Returns the number of counted copies that are unaudited.</summary>
-    private static uint Claimed(ModelHealth model) => model.Counted - Math.Min(model.Counted, model.Verified);
+    private static uint CountUnaudited(ModelHealth model) => model.Counted - Math.Min(model.Counted, model.Verified);
 }

@@ -19,9 +19,10 @@ internal static class InviteCommand
     {
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.InviteAsync(new InviteRequest(), daemon.Unary());
-        session.Print("invite", json => json.WriteString("invite", reply.Invite), text => text.Whole(reply.Invite));
+        session.Print("invite", json => json.WriteString("invite", reply.Invite), text => text.Unwrapped(reply.Invite));
         if (reply.Secret && session.Terminal.ErrorIsTerminal)
-            session.Hint("Keep this invite secret: anyone who has it can join the network and download every model");
+            session.PrintHint(
+                "Keep this invite secret: anyone who has it can join the network and download every model");
         return ExitCode.Ok;
     }
 }

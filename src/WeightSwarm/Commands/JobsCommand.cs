@@ -73,12 +73,12 @@ internal static class JobsCommand
         var table = new Table(">JOB", "MODEL", "?REVISION", "?>SIZE", "STATE");
         foreach (var job in reply.Jobs)
             table.Add(
-                FormattableString.Invariant($"{job.Number}"), job.Model, Words.Brief(job.Revision),
-                ByteSize.FormatCompact(job.Bytes), State(job));
+                FormattableString.Invariant($"{job.Number}"), job.Model, DisplayText.Abbreviate(job.Revision),
+                ByteSize.FormatCompact(job.Bytes), FormatState(job));
         text.Table(table);
     }
 
-    private static string State(JobInfo job)
+    private static string FormatState(JobInfo job)
     {
         var share = job.BytesTotal == 0 ? ""
             : FormattableString.Invariant($", {100 * job.BytesDone / job.BytesTotal} %");

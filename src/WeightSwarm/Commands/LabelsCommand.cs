@@ -49,9 +49,10 @@ internal static class LabelsCommand
     private static Command CreateSet(CommandLine commandLine)
     {
         var (name, site) = (
-            Label("--operator", "Who runs the node; use the same name on all your nodes"),
-            Label("--site", "Where the node is; use the same name for nodes that one fire or power cut would affect"));
-        var (asn, country) = (Asn(), Label("--country", "Country code, such as DE", "CODE"));
+            CreateLabelOption("--operator", "Who runs the node; use the same name on all your nodes"),
+            CreateLabelOption(
+                "--site", "Where the node is; use the same name for nodes that one fire or power cut would affect"));
+        var (asn, country) = (CreateAsnOption(), CreateLabelOption("--country", "Country code, such as DE", "CODE"));
         var command = new Command("set", "Set this node's owner and location; copies with the same operator or site " +
             "count as one, and the network spreads copies across internet providers and countries")
         {
@@ -75,13 +76,13 @@ internal static class LabelsCommand
         return command;
     }
 
-    private static Option<string?> Label(string name, string what, string help = "NAME") => new(name)
+    private static Option<string?> CreateLabelOption(string name, string description, string help = "NAME") => new(name)
     {
-        Description = what,
+        Description = description,
         HelpName = help,
     };
 
-    private static Option<uint?> Asn() => new("--asn")
+    private static Option<uint?> CreateAsnOption() => new("--asn")
     {
         Description = "Autonomous system of the node's internet provider, such as AS3320; 0 removes the label",
         HelpName = "NUMBER",

@@ -56,8 +56,9 @@ internal static class LimitsCommand
 
     private static Command CreateSet(CommandLine commandLine)
     {
-        var (up, down) = (Rate("--up", "Upload limit"), Rate("--down", "Download limit"));
-        var when = When("Apply only at these local times, such as \"mon-fri 08:00-18:00\", \"sat,sun\" or " +
+        var (up, down) = (CreateRateOption("--up", "Upload limit"), CreateRateOption("--down", "Download limit"));
+        var when = CreateWhenOption(
+            "Apply only at these local times, such as \"mon-fri 08:00-18:00\", \"sat,sun\" or " +
             "\"22:00-06:00\"; may be repeated (default: all times that no other rule covers)");
         var command = new Command("set", "Set upload and download limits, optionally on a schedule") { up, down, when };
         command.Validators.Add(result =>
@@ -72,18 +73,18 @@ internal static class LimitsCommand
 
     private static Command CreateClear(CommandLine commandLine)
     {
-        var when = When("Remove only the rule for these times (default: all limits)");
+        var when = CreateWhenOption("Remove only the rule for these times (default: all limits)");
         var command = new Command("clear", "Remove bandwidth limits") { when };
         commandLine.Bind(command, parsed => new ClearOptions(parsed.GetValue(when) ?? []), ClearAsync);
         return command;
     }
 
-    private static Option<string[]> When(string description) =>
+    private static Option<string[]> CreateWhenOption(string description) =>
         new("--when") { Description = description, HelpName = "TIMES", Arity = ArgumentArity.OneOrMore };
 
-    private static Option<ulong?> Rate(string name, string what) => new(name)
+    private static Option<ulong?> CreateRateOption(string name, string label) => new(name)
     {
-        Description = $"{what} per second, such as 2MB or 500kB, or unlimited",
+        Description = $"{label} per second, such as 2MB or 500kB, or unlimited",
         HelpName = "RATE",
         CustomParser = ParseRate,
     };

@@ -12,7 +12,7 @@ internal static class LsCommand
 
     public static Command Create(CommandLine commandLine)
     {
-        var from = FromDisks.CreateOption();
+        var from = OfflineDiskCommands.CreateOption();
         var verify = new Option<bool>("--verify")
         {
             Description = "With --from: read all data on the disks and verify its hashes",
@@ -32,7 +32,8 @@ internal static class LsCommand
 
     public static async Task<ExitCode> RunAsync(Options options, Session session)
     {
-        if (options.Disks.Length > 0) return await FromDisks.ListAsync(options.Disks, options.Verify, session);
+        if (options.Disks.Length > 0)
+            return await OfflineDiskCommands.ListAsync(options.Disks, options.Verify, session);
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.ListAsync(new ListRequest(), daemon.Unary());
         session.Print("ls",
@@ -52,16 +53,16 @@ internal static class LsCommand
         foreach (var model in reply.Models)
         {
             table.Add(
-                model.Name, Words.Brief(model.Revision), ByteSize.FormatCompact(model.Bytes), Here(model),
-                MissingText.Beside(model.State, model.Missing));
+                model.Name, DisplayText.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
+                FormatLocalShare(model), MissingText.AppendLabel(model.State, model.Missing));
         }
         text.Table(table);
-        foreach (var model in reply.Models) MissingText.Line(text, model.Name, model.Revision, model.Missing);
+        foreach (var model in reply.Models) MissingText.WriteLine(text, model.Name, model.Revision, model.Missing);
         UnlistedText.WriteHint(text, reply.Models);
     }
 
     /// <summary>Formats how much of a model this node holds, and whether it is in the owner's own folder.</summary>
-    private static string Here(ModelInfo model)
+    private static string FormatLocalShare(ModelInfo model)
     {
         if (model.SlicesHeld == 0) return "-";
         var share = model.SlicesHeld == model.Slices ? "all" : $"{model.SlicesHeld} of {model.Slices} parts";

@@ -9,11 +9,11 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary><c>network create|join|show</c>: manages this node's network membership.</summary>
 internal static class NetworkCommand
 {
-    private static readonly TimeSpan _meeting = TimeSpan.FromSeconds(10), _company = TimeSpan.FromSeconds(3),
-        _pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan _charterTimeout = TimeSpan.FromSeconds(10), _peerTimeout = TimeSpan.FromSeconds(3),
+        _pollInterval = TimeSpan.FromMilliseconds(200);
 
     internal sealed record CreateOptions(
-        string Name, uint Copies, string Pace, string Domains, ulong SliceBytes, bool Private, bool FromCurrent,
+        string Name, uint Copies, string Timings, string Domains, ulong SliceBytes, bool Private, bool FromCurrent,
         bool Yes);
 
     internal sealed record JoinOptions(string Invite, bool Yes, OfferSelection? Offer);
@@ -29,7 +29,7 @@ internal static class NetworkCommand
             NetworkSetCommand.Create(commandLine), NetworkLeaveCommand.Create(commandLine),
             NetworkOfferCommand.Create(commandLine), CuratorCommand.Create(commandLine),
         };
-        commandLine.Bind(command, _ => new ShowOptions(), LookAsync);
+        commandLine.Bind(command, _ => new ShowOptions(), ShowWithHintsAsync);
         return command;
     }
 
@@ -40,7 +40,7 @@ internal static class NetworkCommand
         {
             Name = options.Name,
             Copies = options.Copies,
-            Pace = options.Pace,
+            Pace = options.Timings,
             Domains = options.Domains,
             SliceBytes = options.SliceBytes,
             Private = options.Private,
@@ -73,7 +73,7 @@ internal static class NetworkCommand
             reply = await daemon.Client.JoinNetworkAsync(request, daemon.Streaming());
         }
         var waits = session is { Json: false, Terminal.OutIsTerminal: true };
-        Print(session, waits ? await MeetAsync(daemon, session, reply) : reply, left);
+        Print(session, waits ? await WaitForPeersAsync(daemon, session, reply) : reply, left);
         if (reply.HasLocalModels)
             await NetworkOfferCommand.FollowUpAsync(daemon, session, mayAsk: options is { Yes: false, Offer: null });
         return ExitCode.Ok;
@@ -84,7 +84,8 @@ internal static class NetworkCommand
         yield return "The successor gets the catalogue and the rules, but no members or curators. Members keep their "
             + "copies when they join it with a new invite.";
         if (current.Curators.Count > 0)
-            yield return $"The curators were {string.Join(", ", current.Curators.Select(Words.Brief))}. To add one " +
+            yield return $"The curators were {string.Join(", ", current.Curators.Select(DisplayText.Abbreviate))}. " +
+                $"To add one " +
                 $"again after it has joined: weightswarm network curator add NODE";
         if (!current.CaughtUp)
             yield return "This node has not caught up with another member, so its catalogue may be out of date.";
@@ -100,15 +101,16 @@ internal static class NetworkCommand
     /// <summary>
     /// Waits briefly for the charter and peers, so that an interactive user sees the network and its warnings.
     /// </summary>
-    private static async Task<NetworkReply> MeetAsync(DaemonConnection daemon, Session session, NetworkReply reply)
+    private static async Task<NetworkReply> WaitForPeersAsync(
+        DaemonConnection daemon, Session session, NetworkReply reply)
     {
         session.AfterInterrupt = "the daemon is still joining; 'weightswarm network' shows the status";
         var clock = session.Terminal.Clock;
-        var began = clock.GetTimestamp();
-        while (clock.GetElapsedTime(began) < (reply.Network.CharterKnown ? _company : _meeting)
+        var started = clock.GetTimestamp();
+        while (clock.GetElapsedTime(started) < (reply.Network.CharterKnown ? _peerTimeout : _charterTimeout)
             && !(reply.Network.CharterKnown && reply.Notes.Count > 0))
         {
-            await Task.Delay(_pause, clock, session.Cancellation);
+            await Task.Delay(_pollInterval, clock, session.Cancellation);
             reply = await daemon.Client.ShowNetworkAsync(new ShowNetworkRequest(), daemon.Unary());
         }
         return reply;
@@ -121,7 +123,7 @@ internal static class NetworkCommand
     }
 
     /// <summary>Like <c>show</c>, but adds hints and succeeds if the node has no network.</summary>
-    private static async Task<ExitCode> LookAsync(ShowOptions options, Session session)
+    private static async Task<ExitCode> ShowWithHintsAsync(ShowOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();
         var reply = new NetworkReply();
@@ -134,9 +136,9 @@ internal static class NetworkCommand
         }
         Print(session, reply);
         if (reply.Network is not { } network) return ExitCode.Ok;
-        session.Hint("To let another machine join: weightswarm invite");
+        session.PrintHint("To let another machine join: weightswarm invite");
         if (network.Founder)
-            session.Hint("To let another node add to the catalogue: weightswarm network curator add NODE");
+            session.PrintHint("To let another node add to the catalogue: weightswarm network curator add NODE");
         return ExitCode.Ok;
     }
 
@@ -144,7 +146,7 @@ internal static class NetworkCommand
     {
         var name = new Argument<string>("NAME") { Description = "Name of the network" };
         var copies = CommonOptions.Copies("Number of copies to keep of each model, 1 to 64 (default: 5)");
-        var pace = new Option<string>("--pace")
+        var timings = new Option<string>("--pace")
         {
             Description = "Timing profile, which sets delays such as when an offline node is replaced: 'real', or " +
             "'drill' to try things out in minutes (default: real)",
@@ -156,7 +158,7 @@ internal static class NetworkCommand
             "('subnet'), or any on different nodes ('node') (default: subnet)",
             DefaultValueFactory = _ => "",
         }.AcceptOnlyFromAmong("subnet", "node");
-        var slice = CommonOptions.Size(new Option<ulong>("--slice")
+        var slice = CommonOptions.WithSizeParser(new Option<ulong>("--slice")
         {
             Description = "Size of the parts that large models are split into, such as 64MiB (default: 1GiB)",
             HelpName = "SIZE",
@@ -174,10 +176,10 @@ internal static class NetworkCommand
         var yes = NetworkLeaveCommand.CreateYesOption();
         var command = new Command("create", "Create a network, with this node holding the founder's key")
         {
-            name, copies, pace, domains, slice, isPrivate, fromCurrent, yes,
+            name, copies, timings, domains, slice, isPrivate, fromCurrent, yes,
         };
         commandLine.Bind(command, parsed => new CreateOptions(
-            parsed.GetRequiredValue(name), parsed.GetValue(copies), parsed.GetValue(pace) ?? "",
+            parsed.GetRequiredValue(name), parsed.GetValue(copies), parsed.GetValue(timings) ?? "",
             parsed.GetValue(domains) ?? "", parsed.GetValue(slice), parsed.GetValue(isPrivate),
             parsed.GetValue(fromCurrent), parsed.GetValue(yes)),
             CreateAsync);
@@ -230,8 +232,8 @@ internal static class NetworkCommand
                 text.Notes(reply.Notes);
             });
         if (left is null || session.Json) return ExitCode.Ok;
-        session.Say("To return to the previous network:");
-        session.Terminal.Aside().Whole($"  weightswarm network join {left.Invite}");
+        session.PrintMessage("To return to the previous network:");
+        session.Terminal.CreateErrorOutput().Unwrapped($"  weightswarm network join {left.Invite}");
         return ExitCode.Ok;
     }
 }

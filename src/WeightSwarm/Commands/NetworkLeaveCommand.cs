@@ -35,8 +35,8 @@ internal static class NetworkLeaveCommand
         var preview = await daemon.Client.PreviewLeaveAsync(new PreviewLeaveRequest(), daemon.Unary());
         preview.Warnings.AddRange(getWarnings(preview));
         var lines = Describe(preview, session.IsWide || session.Json ? int.MaxValue : MaxListed).ToList();
-        foreach (var line in lines) session.Hint(line);
-        if (yes || session.CanAsk && AddCommand.IsYes(session, "Leave it?")) return preview;
+        foreach (var line in lines) session.PrintHint(line);
+        if (yes || session.CanAsk && AddCommand.AskYesNo(session, "Leave it?")) return preview;
         throw new CliException(
             ExitCode.Failure, "not-confirmed", "nothing was changed" + (session.CanAsk ? "" : "; add --yes to confirm"))
         {

@@ -64,21 +64,21 @@ internal static class NetworkOfferCommand
         var reply = mayAsk && session.CanAsk ? await AskAsync(daemon, session) : await ListAsync(daemon);
         if (reply.Models.Count == 0) return;
         if (reply.CaughtUp || reply.Models.Any(model => model.State == "offered"))
-            OfferReport.WriteSummary(session.Terminal.Aside(), reply, await GetNetworkAsync(daemon));
-        else session.Hint("To offer the models on this node that the network lacks: weightswarm network offer");
+            OfferReport.WriteSummary(session.Terminal.CreateErrorOutput(), reply, await GetNetworkAsync(daemon));
+        else session.PrintHint("To offer the models on this node that the network lacks: weightswarm network offer");
     }
 
     private static async Task<ExitCode> RunAsync(OfferSelection? selection, Session session)
     {
         using var daemon = await session.ConnectAsync();
-        var asks = selection is null && session.CanAsk;
-        var reply = asks
+        var shouldAsk = selection is null && session.CanAsk;
+        var reply = shouldAsk
             ? await AskAsync(daemon, session)
             : selection is null ? await ListAsync(daemon) : await OfferAsync(daemon, session, selection);
         var network = await GetNetworkAsync(daemon);
         session.Print("offers", json => OfferReport.WriteFields(json, reply), text =>
         {
-            if (!asks && reply.Models.Count > 0) OfferReport.WriteTable(text, reply.Models);
+            if (!shouldAsk && reply.Models.Count > 0) OfferReport.WriteTable(text, reply.Models);
             OfferReport.WriteSummary(text, reply, network);
         });
         return ExitCode.Ok;
@@ -90,19 +90,20 @@ internal static class NetworkOfferCommand
         var network = await GetNetworkAsync(daemon);
         var choices = reply.Models.Where(m => m is { State: "not-offered", SlicesHeld: > 0 }).ToImmutableArray();
         if (choices.IsEmpty || !network.CharterKnown) return reply;
-        OfferReport.WriteTable(session.Terminal.Aside(), choices);
-        session.Say(OfferReport.DescribeAudience(network));
+        OfferReport.WriteTable(session.Terminal.CreateErrorOutput(), choices);
+        session.PrintMessage(OfferReport.DescribeAudience(network));
         session.Terminal.Error.Write(choices.Length == 1
             ? "Offer it? [y/N] " : "Offer which? [numbers such as 1,3-5, all, or Enter for none] ");
         session.Terminal.Error.Flush();
         var answer = session.Terminal.In.ReadLine()?.Trim() ?? "";
-        var chosen = AdoptQuestion.Read(answer, choices) ?? throw new CliException(
+        var chosen = AdoptPrompt.ParseSelection(answer, choices) ?? throw new CliException(
             ExitCode.Usage, "usage",
             $"'{answer}' is not a valid selection, so nothing was offered; run 'weightswarm network offer' to try " +
             $"again");
         var restricted = (ulong)chosen.Count(model => model.Restriction.Length > 0);
         if (restricted > 0
-            && !AddCommand.IsYes(session, $"Really publish {Plural.Format(restricted, "private or withdrawn model")}?"))
+            && !AddCommand.AskYesNo(
+                session, $"Really publish {Plural.Format(restricted, "private or withdrawn model")}?"))
             chosen = chosen.RemoveAll(model => model.Restriction.Length > 0);
         return await OfferAsync(
             daemon, session, new OfferSelection { Models = { chosen.Select(model => model.InfoHashV2) } });

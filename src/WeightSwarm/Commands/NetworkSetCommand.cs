@@ -41,7 +41,8 @@ internal static class NetworkSetCommand
     private static async Task<ExitCode> SetRulesAsync(Options options, Session session)
     {
         if (options is { Copies: null, Domains: null })
-            throw Usage("specify what to change: --copies N, --domains subnet|node, or --model MODEL --copies N");
+            throw CreateUsageError(
+                "specify what to change: --copies N, --domains subnet|node, or --model MODEL --copies N");
         var request = new SetNetworkRequest
         {
             Copies = options.Copies is null ? 0 : ParseCopies(options.Copies),
@@ -53,8 +54,9 @@ internal static class NetworkSetCommand
 
     private static async Task<ExitCode> SetModelAsync(Options options, Session session)
     {
-        if (options.Domains is not null) throw Usage("--domains applies to the whole network: leave out --model");
-        if (options.Copies is null) throw Usage("--model requires --copies N or --copies default");
+        if (options.Domains is not null)
+            throw CreateUsageError("--domains applies to the whole network: leave out --model");
+        if (options.Copies is null) throw CreateUsageError("--model requires --copies N or --copies default");
         var request = new SetModelCopiesRequest
         {
             Model = options.Model,
@@ -73,7 +75,7 @@ internal static class NetworkSetCommand
             },
             text =>
             {
-                text.Fact("Model", $"{reply.Name}@{Words.Brief(reply.Revision)}");
+                text.Fact("Model", $"{reply.Name}@{DisplayText.Abbreviate(reply.Revision)}");
                 text.Fact(
                     "Copies", $"{reply.TargetCopies} wanted{(reply.FollowsNetwork ? ", by the network's rules" : "")}");
                 text.Notes(reply.Notes);
@@ -82,7 +84,8 @@ internal static class NetworkSetCommand
     }
 
     private static uint ParseCopies(string text) => uint.TryParse(text, out var copies) && copies is >= 1 and <= 64
-        ? copies : throw Usage($"--copies takes a number from 1 to 64, or 'default' with --model, not '{text}'");
+        ? copies : throw CreateUsageError(
+            $"--copies takes a number from 1 to 64, or 'default' with --model, not '{text}'");
 
-    private static CliException Usage(string message) => new(ExitCode.Usage, "usage", message);
+    private static CliException CreateUsageError(string message) => new(ExitCode.Usage, "usage", message);
 }

@@ -14,7 +14,7 @@ internal static class NotifyCommand
     internal sealed record AddOptions(string Address, bool Alive);
 
     /// <param name="Address">Empty for all recipients.</param>
-    internal sealed record OneOptions(string Address);
+    internal sealed record RecipientOptions(string Address);
 
     public static Command Create(CommandLine commandLine)
     {
@@ -31,7 +31,7 @@ internal static class NotifyCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.ShowReceiversAsync(new ShowReceiversRequest(), daemon.Unary());
         NotifyReport.Print(session, reply);
-        session.Hint(reply.Receivers.Count == 0
+        session.PrintHint(reply.Receivers.Count == 0
             ? "To get notifications: weightswarm notify add you@example.org (or an https://… webhook, or " +
                 "/path/to/a/program)"
             : "To send a test message: weightswarm notify test");
@@ -41,13 +41,13 @@ internal static class NotifyCommand
     public static async Task<ExitCode> AddAsync(AddOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();
-        var request = new AddReceiverRequest { Address = AddressOf(options.Address), ForLife = options.Alive };
+        var request = new AddReceiverRequest { Address = ResolveAddress(options.Address), ForLife = options.Alive };
         NotifyReport.Print(session, await daemon.Client.AddReceiverAsync(request, daemon.Unary()));
-        session.Hint("To send a test message: weightswarm notify test");
+        session.PrintHint("To send a test message: weightswarm notify test");
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> RemoveAsync(OneOptions options, Session session)
+    public static async Task<ExitCode> RemoveAsync(RecipientOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new RemoveReceiverRequest { Address = options.Address };
@@ -55,7 +55,7 @@ internal static class NotifyCommand
         return ExitCode.Ok;
     }
 
-    public static async Task<ExitCode> TestAsync(OneOptions options, Session session)
+    public static async Task<ExitCode> TestAsync(RecipientOptions options, Session session)
     {
         using var daemon = await session.ConnectAsync();
         var request = new TestReceiversRequest { Address = options.Address };
@@ -89,25 +89,26 @@ internal static class NotifyCommand
 
     private static Command CreateTest(CommandLine commandLine)
     {
-        var address = One("Test only this recipient (its address or part of it)");
+        var address = CreateAddressArgument("Test only this recipient (its address or part of it)");
         address.Arity = ArgumentArity.ZeroOrOne;
         var command = new Command("test", "Send a test message and show the result") { address };
-        commandLine.Bind(command, parsed => new OneOptions(parsed.GetValue(address) ?? ""), TestAsync);
+        commandLine.Bind(command, parsed => new RecipientOptions(parsed.GetValue(address) ?? ""), TestAsync);
         return command;
     }
 
     private static Command CreateRemove(CommandLine commandLine)
     {
-        var address = One("Address of the recipient, or a unique part of it");
+        var address = CreateAddressArgument("Address of the recipient, or a unique part of it");
         var command = new Command("remove", "Remove a recipient") { address };
-        commandLine.Bind(command, parsed => new OneOptions(parsed.GetValue(address)!), RemoveAsync);
+        commandLine.Bind(command, parsed => new RecipientOptions(parsed.GetValue(address)!), RemoveAsync);
         return command;
     }
 
-    private static Argument<string> One(string description) => new("ADDRESS") { Description = description };
+    private static Argument<string> CreateAddressArgument(string description) =>
+        new("ADDRESS") { Description = description };
 
     /// <summary>Resolves a relative program path against the current directory.</summary>
-    private static string AddressOf(string text) =>
+    private static string ResolveAddress(string text) =>
         text.StartsWith("./", StringComparison.Ordinal) || text.StartsWith("../", StringComparison.Ordinal)
             ? Path.GetFullPath(text) : text;
 }

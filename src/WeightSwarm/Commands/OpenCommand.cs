@@ -8,10 +8,10 @@ namespace WeightSwarm.Cli.Commands;
 internal static class OpenCommand
 {
     // Run in the background and discard the output: the browser may not return until it is closed.
-    private const string Launch =
+    private const string LaunchScript =
         "command -v xdg-open >/dev/null || exit 1; xdg-open \"$1\" >/dev/null 2>&1 </dev/null &";
 
-    internal sealed record Options(bool OnlyPrints);
+    internal sealed record Options(bool PrintOnly);
 
     public static Command Create(CommandLine commandLine, Machine machine)
     {
@@ -28,15 +28,15 @@ internal static class OpenCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.OpenWebAsync(new OpenWebRequest(), daemon.Unary());
         session.Print("open", json => json.WriteString("address", reply.Address), text => text.Line(reply.Address));
-        if (options.OnlyPrints || session.Json) return ExitCode.Ok;
-        if (Forward(session.Terminal.Environment, reply.Port) is { } forward)
-            session.Hint(
+        if (options.PrintOnly || session.Json) return ExitCode.Ok;
+        if (GetForwardCommand(session.Terminal.Environment, reply.Port) is { } forward)
+            session.PrintHint(
                 $"You are connected over ssh. Run `{forward}` on your own computer, then open the link there.");
-        else if (!machine.IsRoot && PageFor(reply.Address, session.Terminal.Environment) is { } page
-            && (await machine.Run("sh", ["-c", Launch, "sh", page], session.Cancellation)).Code == 0)
-            session.Hint("Opening it in your browser.");
-        else session.Hint("Open this link in a browser on this machine.");
-        session.Hint("The link works once, within ten minutes; anyone who has it can control this node.");
+        else if (!machine.IsRoot && WriteRedirectPage(reply.Address, session.Terminal.Environment) is { } page
+            && (await machine.Run("sh", ["-c", LaunchScript, "sh", page], session.Cancellation)).Code == 0)
+            session.PrintHint("Opening it in your browser.");
+        else session.PrintHint("Open this link in a browser on this machine.");
+        session.PrintHint("The link works once, within ten minutes; anyone who has it can control this node.");
         return ExitCode.Ok;
     }
 
@@ -44,7 +44,7 @@ internal static class OpenCommand
     /// Writes a private page that redirects to the address, because command lines are visible to all users.
     /// </summary>
     /// <returns>The page's path, or null if there is no desktop session.</returns>
-    private static string? PageFor(string address, Func<string, string?> environment)
+    private static string? WriteRedirectPage(string address, Func<string, string?> environment)
     {
         if (string.IsNullOrEmpty(environment("DISPLAY")) && string.IsNullOrEmpty(environment("WAYLAND_DISPLAY")))
             return null;
@@ -63,7 +63,7 @@ internal static class OpenCommand
     }
 
     /// <summary>Returns the ssh command that forwards the port, or null outside an ssh session.</summary>
-    private static string? Forward(Func<string, string?> environment, uint port)
+    private static string? GetForwardCommand(Func<string, string?> environment, uint port)
     {
         // CLIENT PORT SERVER PORT, see sshd(8).
         if (environment("SSH_CONNECTION")?.Split(' ') is not [_, _, var server, _]) return null;

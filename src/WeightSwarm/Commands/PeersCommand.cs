@@ -65,19 +65,21 @@ internal static class PeersCommand
     private static void WriteText(TextOutput text, PeersReply reply)
     {
         if (reply.Peers.Count == 0) text.Line("No peers are known yet. To invite one: `weightswarm invite`");
-        else text.Table(TableOf(reply));
+        else text.Table(BuildTable(reply));
         WriteBans(text, reply);
     }
 
-    private static Table TableOf(PeersReply reply)
+    private static Table BuildTable(PeersReply reply)
     {
         var table = new Table(
             "NODE", "SEEN", ">GIVES", "?>FREE", "?>PARTS", "?ADDRESS", "?LINK", "?>DELAY", "?>SCORE", "?VERSION");
         foreach (var peer in reply.Peers)
             table.Add(
-                Words.Brief(peer.NodeId), Seen(peer), ByteSize.FormatCompact(peer.DonatedBytes),
-                ByteSize.FormatCompact(peer.FreeBytes), Cell.Of(peer.SlicesHeld), Words.OrDash(peer.Address),
-                Link(peer), peer.Connected ? $"{peer.RttMs} ms" : "-", Text(peer.Score), Words.OrDash(peer.Version));
+                DisplayText.Abbreviate(peer.NodeId), FormatLiveness(peer), ByteSize.FormatCompact(peer.DonatedBytes),
+                ByteSize.FormatCompact(peer.FreeBytes), Cell.FromNumber(peer.SlicesHeld),
+                DisplayText.OrDash(peer.Address),
+                FormatLink(peer), peer.Connected
+                    ? $"{peer.RttMs} ms" : "-", FormatNumber(peer.Score), DisplayText.OrDash(peer.Version));
         return table;
     }
 
@@ -87,17 +89,18 @@ internal static class PeersCommand
         var table = new Table("REFUSED", "ADDRESS", ">FOR", ">TIMES", "WHY");
         foreach (var ban in reply.Bans)
             table.Add(
-                Words.Brief(ban.NodeId), ban.Address, DurationText.Format(TimeSpan.FromSeconds(ban.SecondsLeft)),
-                Cell.Of(ban.Times), ban.Reason);
+                DisplayText.Abbreviate(ban.NodeId), ban.Address,
+                DurationText.Format(TimeSpan.FromSeconds(ban.SecondsLeft)), Cell.FromNumber(ban.Times), ban.Reason);
         text.Line();
         text.Table(table);
     }
 
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string FormatNumber(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Link(PeerInfo peer) => peer.Neighbour ? "neighbour" : peer.Connected ? "connected" : "-";
+    private static string FormatLink(PeerInfo peer) =>
+        peer.Neighbour ? "neighbour" : peer.Connected ? "connected" : "-";
 
-    private static string Seen(PeerInfo peer) => peer.Liveness == "online"
+    private static string FormatLiveness(PeerInfo peer) => peer.Liveness == "online"
         ? peer.Liveness
         : $"{peer.Liveness}, {DurationText.Format(TimeSpan.FromSeconds(peer.AbsentS))}";
 }

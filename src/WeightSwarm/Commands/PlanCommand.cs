@@ -19,13 +19,13 @@ internal static class PlanCommand
         var whatIf = new Option<string>("--what-if")
         {
             Description =
-                $"Simulate a scenario and show its effect on the models and on all planners: {QuestionText.Forms}",
+                $"Simulate a scenario and show its effect on the models and on all planners: {WhatIfSyntax.Forms}",
             HelpName = "QUESTION",
         };
         whatIf.Validators.Add(result =>
         {
-            if (result.Tokens.Count == 1 && !QuestionText.IsOne(result.Tokens[0].Value))
-                result.AddError($"'{result.Tokens[0].Value}' is not a supported question: use {QuestionText.Forms}");
+            if (result.Tokens.Count == 1 && !WhatIfSyntax.IsValid(result.Tokens[0].Value))
+                result.AddError($"'{result.Tokens[0].Value}' is not a supported question: use {WhatIfSyntax.Forms}");
         });
         var seed = new Option<ulong>("--seed")
         {
@@ -84,21 +84,21 @@ internal static class PlanCommand
             return;
         }
         var table = new Table("MODEL", "?PARTS", "?>SIZE", "?HURRY", "WHAT", "WHEN", "WHY");
-        var names = new ModelNames(reply.Lines.Select(line => (line.Model, line.Revision)));
+        var names = new ModelNameFormatter(reply.Lines.Select(line => (line.Model, line.Revision)));
         foreach (var line in reply.Lines)
         {
             table.Add(
-                names.Of(line.Model, line.Revision), Parts(line), ByteSize.FormatCompact(line.Bytes),
-                Hurry(line.Urgency), line.Action, Due(line), line.Reason);
+                names.Format(line.Model, line.Revision), FormatParts(line), ByteSize.FormatCompact(line.Bytes),
+                FormatUrgency(line.Urgency), line.Action, FormatDue(line), line.Reason);
         }
         text.Table(table);
     }
 
-    private static string Parts(PlanLine line) => line.FirstSlice == line.LastSlice
+    private static string FormatParts(PlanLine line) => line.FirstSlice == line.LastSlice
         ? FormattableString.Invariant($"{line.FirstSlice}")
         : FormattableString.Invariant($"{line.FirstSlice}-{line.LastSlice}");
 
-    private static string Hurry(string urgency) => urgency switch
+    private static string FormatUrgency(string urgency) => urgency switch
     {
         "U0" => "at once",
         "U1" => "great",
@@ -107,7 +107,7 @@ internal static class PlanCommand
         _ => "-",
     };
 
-    private static string Due(PlanLine line) => line.DueInMs switch
+    private static string FormatDue(PlanLine line) => line.DueInMs switch
     {
         < 0 => "-",
         0 => "now",

@@ -69,7 +69,8 @@ internal static class ProposalsCommand
         using var daemon = await session.ConnectAsync();
         var reply = await daemon.Client.AcceptProposalAsync(
             new AcceptProposalRequest { Model = options.Model, Copies = options.Copies }, daemon.Unary());
-        session.Say($"{options.Model} is now in the catalogue; 'weightswarm health {ShellText.Word(options.Model)}' " +
+        session.PrintMessage(
+            $"{options.Model} is now in the catalogue; 'weightswarm health {ShellText.Quote(options.Model)}' " +
             $"shows its copies");
         return Print(session, reply);
     }
@@ -118,13 +119,14 @@ internal static class ProposalsCommand
         var table = new Table("MODEL", "?REVISION", ">SIZE", "?LICENCE", "?PROPOSED BY", "?WHEN", "STATE");
         foreach (var proposal in reply.Proposals)
             table.Add(
-                proposal.Name, Words.Brief(proposal.Revision), ByteSize.FormatCompact(proposal.Bytes),
-                Words.OrDash(proposal.Licence), proposal.Own ? "this node" : Words.Brief(proposal.Proposer),
-                Words.Ago(proposal.ProposedMs, now), State(proposal));
+                proposal.Name, DisplayText.Abbreviate(proposal.Revision), ByteSize.FormatCompact(proposal.Bytes),
+                DisplayText.OrDash(proposal.Licence), proposal.Own
+                    ? "this node" : DisplayText.Abbreviate(proposal.Proposer),
+                DisplayText.FormatAge(proposal.ProposedMs, now), FormatState(proposal));
         text.Table(table);
     }
 
-    private static string State(ProposalInfo proposal) =>
+    private static string FormatState(ProposalInfo proposal) =>
         (proposal.Refusal.Length > 0 ? $"refused: {proposal.Refusal}"
             : proposal.Queued ? "queued on this node" : "waits for a curator")
         + (proposal.Hazards.Count > 0 ? $" ({string.Join(", ", proposal.Hazards)})" : "");

@@ -34,7 +34,7 @@ internal static class RestoreCommand
         command.Aliases.Add("get");
         command.Validators.Add(result =>
         {
-            if (syntax.Problem(result) is { } problem) result.AddError(problem);
+            if (syntax.Validate(result) is { } problem) result.AddError(problem);
         });
         commandLine.Bind(command, syntax.Read, RunAsync);
         return command;
@@ -49,8 +49,9 @@ internal static class RestoreCommand
         var restored = leavesFiles && Session.IsRoot ? new RestoredFiles(options.Folder) : null;
         var result = await ProgressDisplay
             .ShowAsync(session.Terminal, report => RestoreAsync(daemon, options, report));
-        restored?.Give(
-            result.Made, FileOwner.Of(daemon.SocketPath), RestoredFiles.Caller(session.Terminal.Environment));
+        restored?.TransferOwnership(
+            result.Made, FileOwner.GetUserId(daemon.SocketPath),
+            RestoredFiles.GetInvokingUser(session.Terminal.Environment));
         if (options.Verify) return VerifyReport.Print(session, result);
         if (options.Drill) PrintDrill(session, result);
         else PrintRestored(session, result);
@@ -61,7 +62,7 @@ internal static class RestoreCommand
     {
         if (!options.Verify) session.AfterInterrupt = "run the same command to resume";
         List<string> warnings = [];
-        var result = await FromDisks.RestoreAsync(CreateRequest(options), options.Disks, warnings, session);
+        var result = await OfflineDiskCommands.RestoreAsync(CreateRequest(options), options.Disks, warnings, session);
         if (options.Verify) return VerifyReport.Print(session, result);
         PrintRestored(session, result, warnings);
         return ExitCode.Ok;
@@ -93,7 +94,7 @@ internal static class RestoreCommand
             text.Line($"Restored {result.Model.Name}@{result.Model.Revision}: {Plural.Format(result.Files, "file")}, " +
                 $"{ByteSize.FormatCompact(result.Bytes)}, all verified, in "
                 + result.Folder + (result.FilesKept == 0 ? "" : $"; {result.FilesKept} already present"));
-            if (ProofReport.Sentence("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
+            if (ProofReport.FormatResult("They", result.Proof) is { Length: > 0 } proof) text.Line(proof);
         });
 
     private static void PrintDrill(Session session, RestoreResult result)
@@ -106,7 +107,7 @@ internal static class RestoreCommand
                 DrillReport.WriteObject(json, "drill", drill);
             },
             text => text.Line($"Test restore of {result.Model.Name}@{result.Model.Revision}: " +
-                $"{DrillReport.Text(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified and removed"));
+                $"{DrillReport.Format(drill)}, {ByteSize.FormatCompact(drill.Bytes)} verified and removed"));
     }
 
     private static async Task<RestoreResult> RestoreAsync(
@@ -117,12 +118,12 @@ internal static class RestoreCommand
         await foreach (var step in call.ResponseStream.ReadAllAsync())
         {
             if (step.KindCase == RestoreEvent.KindOneofCase.Result) result = step.Result;
-            if (step.Progress is { } at) report(Phase(at), at.BytesDone, at.BytesTotal);
+            if (step.Progress is { } at) report(FormatPhase(at), at.BytesDone, at.BytesTotal);
         }
         return result ?? throw DaemonErrors.NoResult("restore");
     }
 
-    private static string Phase(RestoreProgress at) => at.Phase == "fetching"
+    private static string FormatPhase(RestoreProgress at) => at.Phase == "fetching"
         ? $"fetching from {Plural.Format(at.Sources, "node")}"
         : $"{at.Phase} {Path.GetFileName(at.File)}".TrimEnd();
 
@@ -157,30 +158,30 @@ internal static class RestoreCommand
             HelpName = "DIR",
         };
 
-        public Option<string[]> From { get; } = FromDisks.CreateOption();
+        public Option<string[]> From { get; } = OfflineDiskCommands.CreateOption();
 
         public Syntax() => Model.Arity = ArgumentArity.ZeroOrOne;
 
         public Options Read(ParseResult parsed) => new(
-            parsed.GetValue(Model) ?? "", Absolute(parsed.GetValue(Folder) ?? parsed.GetValue(Into)),
+            parsed.GetValue(Model) ?? "", ToAbsolute(parsed.GetValue(Folder) ?? parsed.GetValue(Into)),
             parsed.GetValue(Drill) ? []
                 : CommonOptions.SelectFiles(parsed.GetValue(Model) ?? "", parsed.GetValue(Files)),
             parsed.GetValue(Verify), parsed.GetValue(Drill), parsed.GetValue(From) ?? []);
 
-        public string? Problem(CommandResult result)
+        public string? Validate(CommandResult result)
         {
             var hasFolder = result.GetResult(Folder) is { Tokens.Count: > 0 };
-            bool Given(Option option) => result.GetResult(option) is { Implicit: false };
-            if (Given(From) && Given(Drill))
+            bool IsGiven(Option option) => result.GetResult(option) is { Implicit: false };
+            if (IsGiven(From) && IsGiven(Drill))
                 return "--drill tests the network; to check disks, use `ls --verify --from`";
-            if (Given(From) && !hasFolder) return "MODEL and DIR are both required, and must come before --from";
-            if (!Given(Drill))
-                return Given(Into) ? "--into requires --drill" : hasFolder ? null : "MODEL and DIR are both required";
+            if (IsGiven(From) && !hasFolder) return "MODEL and DIR are both required, and must come before --from";
+            if (!IsGiven(Drill))
+                return IsGiven(Into) ? "--into requires --drill" : hasFolder ? null : "MODEL and DIR are both required";
             if (hasFolder) return "--drill takes no DIR; use --into to choose where its temporary folder goes";
-            return Given(Verify) || Given(Files)
+            return IsGiven(Verify) || IsGiven(Files)
                 ? "--drill tests a complete model and cannot be used with --verify or --files" : null;
         }
 
-        private static string Absolute(string? path) => string.IsNullOrEmpty(path) ? "" : Path.GetFullPath(path);
+        private static string ToAbsolute(string? path) => string.IsNullOrEmpty(path) ? "" : Path.GetFullPath(path);
     }
 }

@@ -27,8 +27,8 @@ internal static class ServiceCommand
 
     public static async Task<ExitCode> InstallAsync(InstallOptions options, Session session, Machine machine)
     {
-        RefuseStateOption(session);
-        var installer = Installer(session, machine);
+        RejectStateOption(session);
+        var installer = CreateInstaller(session, machine);
         if (options.DryRun)
         {
             var (unit, folders) = await installer.PreviewAsync(options.Folders, options.Reads);
@@ -48,8 +48,8 @@ internal static class ServiceCommand
 
     public static async Task<ExitCode> UninstallAsync(UninstallOptions options, Session session, Machine machine)
     {
-        RefuseStateOption(session);
-        var installer = Installer(session, machine);
+        RejectStateOption(session);
+        var installer = CreateInstaller(session, machine);
         await installer.RemoveServiceAsync();
         var code = await PrintStatusAsync(session, installer);
         installer.RemoveProgram();
@@ -58,8 +58,8 @@ internal static class ServiceCommand
 
     public static Task<ExitCode> StatusAsync(StatusOptions options, Session session, Machine machine)
     {
-        RefuseStateOption(session);
-        return PrintStatusAsync(session, Installer(session, machine));
+        RejectStateOption(session);
+        return PrintStatusAsync(session, CreateInstaller(session, machine));
     }
 
     private static Command CreateInstall(CommandLine commandLine, Machine machine)
@@ -83,7 +83,7 @@ internal static class ServiceCommand
             folders, reads, dryRun, noStart,
         };
         commandLine.Bind(command, parsed => new InstallOptions(
-            Absolute(parsed.GetValue(folders)), Absolute(parsed.GetValue(reads)), parsed.GetValue(dryRun),
+            ToAbsolute(parsed.GetValue(folders)), ToAbsolute(parsed.GetValue(reads)), parsed.GetValue(dryRun),
             parsed.GetValue(noStart)),
             (options, session) => InstallAsync(options, session, machine));
         return command;
@@ -106,13 +106,13 @@ internal static class ServiceCommand
         return command;
     }
 
-    private static string[] Absolute(string[]? paths) =>
+    private static string[] ToAbsolute(string[]? paths) =>
         [.. (paths ?? []).Select(path => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)))];
 
-    private static ServiceInstaller Installer(Session session, Machine machine) =>
-        new(machine, session.Say, session.Cancellation);
+    private static ServiceInstaller CreateInstaller(Session session, Machine machine) =>
+        new(machine, session.PrintMessage, session.Cancellation);
 
-    private static void RefuseStateOption(Session session)
+    private static void RejectStateOption(Session session)
     {
         if (session.StateOption is null) return;
         throw new CliException(ExitCode.Usage, "usage",
@@ -123,7 +123,7 @@ internal static class ServiceCommand
     private static async Task<ExitCode> PrintStatusAsync(Session session, ServiceInstaller installer)
     {
         var (installed, path) = (installer.IsInstalled, installer.UnitPath);
-        var (active, enabled) = (await installer.AskAsync("is-active"), await installer.AskAsync("is-enabled"));
+        var (active, enabled) = (await installer.QueryAsync("is-active"), await installer.QueryAsync("is-enabled"));
         session.Print("service",
             json =>
             {

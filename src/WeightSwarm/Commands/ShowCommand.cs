@@ -58,8 +58,8 @@ internal static class ShowCommand
         });
         commandLine.Bind(command, parsed => new Options(
             parsed.GetRequiredValue(model), parsed.GetValue(magnet),
-            Absolute(parsed.GetValue(torrent)), parsed.GetValue(version1), parsed.GetValue(proof),
-            Absolute(parsed.GetValue(objects))), RunAsync);
+            ToAbsolute(parsed.GetValue(torrent)), parsed.GetValue(version1), parsed.GetValue(proof),
+            ToAbsolute(parsed.GetValue(objects))), RunAsync);
         return command;
     }
 
@@ -80,18 +80,18 @@ internal static class ShowCommand
         if (options.Objects is { } folder)
         {
             ProofFolder.Write(folder, reply.Proof);
-            session.Say($"wrote {folder}; inspect it with 'git --git-dir {folder} log'");
+            session.PrintMessage($"wrote {folder}; inspect it with 'git --git-dir {folder} log'");
         }
         session.Print("show", json => WriteJson(json, reply, options), text =>
         {
             if (options.Proof) ProofReport.Write(text, reply.Model, reply.Proof);
-            else if (options.Magnet) text.Whole(reply.Magnet);
+            else if (options.Magnet) text.Unwrapped(reply.Magnet);
             else if (options.Torrent is null) WriteText(text, reply, session.Terminal.Clock.GetUtcNow());
         });
         return ExitCode.Ok;
     }
 
-    private static string? Absolute(string? path) => path is { Length: > 0 } ? Path.GetFullPath(path) : null;
+    private static string? ToAbsolute(string? path) => path is { Length: > 0 } ? Path.GetFullPath(path) : null;
 
     private static async Task WriteTorrentAsync(string file, ShowReply reply, Session session)
     {
@@ -101,14 +101,14 @@ internal static class ShowCommand
                 $"this node has not fetched the .torrent of {reply.Model.Name} yet: try again later, or use --magnet");
         }
         await File.WriteAllBytesAsync(file, reply.Metainfo.ToByteArray(), session.Cancellation);
-        session.Say($"wrote {file}");
+        session.PrintMessage($"wrote {file}");
     }
 
     private static void WriteJson(System.Text.Json.Utf8JsonWriter json, ShowReply reply, Options options)
     {
         ModelFields.WriteObject(json, reply.Model);
         json.WriteFacts(reply.Facts);
-        NeededText.Write(json, reply.Needed);
+        DependencyText.Write(json, reply.Needed);
         json.WriteTime("last_read_at", reply.Read?.ReadMs ?? 0);
         json.WriteNumber("slices_doubted", reply.Read?.SlicesDoubted ?? 0);
         json.WriteString("magnet", reply.Magnet);
@@ -132,38 +132,41 @@ internal static class ShowCommand
         var model = reply.Model;
         text.Fact("Name", model.Name);
         text.Fact("Revision", model.Revision);
-        var unlisted = UnlistedWords.Explain(model);
-        text.Fact("State", unlisted.Length > 0 ? MissingText.Beside(unlisted, model.Missing)
-            : $"{MissingText.Beside(model.State, model.Missing)}; added {Words.Ago(model.AddedMs, now)}");
+        var unlisted = UnlistedModelText.Explain(model);
+        text.Fact("State", unlisted.Length > 0 ? MissingText.AppendLabel(unlisted, model.Missing)
+            : $"{MissingText.AppendLabel(model.State, model.Missing)}; added " +
+                $"{DisplayText.FormatAge(model.AddedMs, now)}");
         text.Fact("ID", model.InfoHashV2);
         text.Fact("ID, v1", model.InfoHashV1);
         text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, stored as "
             + Plural.Format(model.Slices, "part"));
         if (MissingText.DescribeExtent(model.Extent, model.Name, model.Revision) is { Length: > 0 } extent)
             text.Fact("Files", extent);
-        text.Facts(reply.Facts);
+        text.WriteFacts(reply.Facts);
         foreach (var needed in reply.Needed)
-            text.Fact("Needs", $"{NeededText.Name(needed)}: "
-                + (NeededText.IsMissing(needed) ? NeededText.Remedy(needed) : NeededText.State(needed)));
-        text.Fact("Licence", Words.OrDash(model.Licence));
-        text.Fact("Source", Words.OrDash(model.Source));
+            text.Fact("Needs", $"{DependencyText.FormatName(needed)}: "
+                + (DependencyText.IsMissing(needed)
+                    ? DependencyText.FormatRemedy(needed) : DependencyText.FormatState(needed)));
+        text.Fact("Licence", DisplayText.OrDash(model.Licence));
+        text.Fact("Source", DisplayText.OrDash(model.Source));
         if (model.Origin.Length > 0) text.Fact("Origin", $"{model.Origin} (not a copy)");
         text.Fact("Copies", unlisted.Length > 0 ? "not tracked" : $"{model.TargetCopies} wanted");
         text.Fact("Kept here", $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}, " +
             $"{ByteSize.FormatCompact(model.BytesHeld)}{(model.InPlace ? ", in your own folder" : "")}");
-        if (reply.Read is { } read) text.Fact("Last read", ReadReport.Text(read, now));
+        if (reply.Read is { } read) text.Fact("Last read", ReadReport.Format(read, now));
         if (reply.ProofKept)
             text.Fact("Proof",
-                $"'weightswarm show {ShellText.Word(model.Name)} --proof' shows which commit the files belong to");
-        text.Fact("Magnet", $"'weightswarm show {ShellText.Word(model.Name)} --magnet' prints the link");
+                $"'weightswarm show {ShellText.Quote(model.Name)} --proof' shows which commit the files belong to");
+        text.Fact("Magnet", $"'weightswarm show {ShellText.Quote(model.Name)} --magnet' prints the link");
         text.Line();
         var files = new Table(">SIZE", "?SHA-256", "FILE");
         foreach (var file in reply.Files)
-            files.Add(ByteSize.FormatCompact(file.Bytes), Words.OrDash(Words.Brief(file.Sha256)), file.Path);
+            files.Add(
+                ByteSize.FormatCompact(file.Bytes), DisplayText.OrDash(DisplayText.Abbreviate(file.Sha256)), file.Path);
         text.Table(files);
         text.Line();
         if (unlisted.Length == 0) WriteHolders(text, reply);
-        else text.Line(UnlistedWords.Advise(model));
+        else text.Line(UnlistedModelText.FormatWarning(model));
     }
 
     private static void WriteHolders(TextOutput text, ShowReply reply)
@@ -172,8 +175,8 @@ internal static class ShowCommand
         foreach (var holder in reply.Holders)
         {
             table.Add(
-                $"{Words.Brief(holder.NodeId)}{(holder.InPlace ? " (own folder)" : "")}", Cell.Of(holder.Slices),
-                Cell.Of(holder.SlicesVerified), holder.Counted ? "yes" : "no",
+                $"{DisplayText.Abbreviate(holder.NodeId)}{(holder.InPlace ? " (own folder)" : "")}",
+                Cell.FromNumber(holder.Slices), Cell.FromNumber(holder.SlicesVerified), holder.Counted ? "yes" : "no",
                 holder.Online ? "online" : $"{DurationText.Format(TimeSpan.FromSeconds(holder.AbsentS))} ago");
         }
         text.Table(table);

@@ -12,7 +12,7 @@ internal static class StatusCommand
     public static Command Create(CommandLine commandLine)
     {
         var command = new Command("status", "Show this node's status and current activity");
-        Watching.Bind(commandLine, command, _ => new Options(), RunAsync);
+        WatchMode.Bind(commandLine, command, _ => new Options(), RunAsync);
         return command;
     }
 
@@ -23,11 +23,12 @@ internal static class StatusCommand
         session.Print("status", json => StatusFields.Write(json, reply), text =>
         {
             StatusText.Write(
-                text, reply, [.. reply.Troubles.Select(trouble => TroubleReport.For(session, trouble))],
+                text, reply,
+                [.. reply.Troubles.Select(diagnostic => DiagnosticReport.WithStateOption(session, diagnostic))],
                 session.Terminal.Clock);
             if (!text.IsWide) return;
             text.Line();
-            NodeText.Write(text, reply, session.Terminal.Clock);
+            NodeDetailsText.Write(text, reply, session.Terminal.Clock);
         });
         return ExitCode.Ok;
     }

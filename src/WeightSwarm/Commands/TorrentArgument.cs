@@ -8,22 +8,23 @@ namespace WeightSwarm.Cli.Commands;
 /// <summary>Recognises torrent arguments of <c>add</c>: a magnet link or the path of a .torrent file.</summary>
 internal static class TorrentArgument
 {
-    private const string Ending = ".torrent";
+    private const string Extension = ".torrent";
 
     // The daemon's request size limit.
     private const long MaxBytes = 63 << 20;
 
     /// <exception cref="CliException">The file is too large.</exception>
-    public static bool IsOne(string argument) => TorrentKinds.IsMagnet(argument) || Read(argument) is not null;
+    public static bool IsTorrent(string argument) =>
+        TorrentKinds.IsMagnet(argument) || TryReadTorrent(argument) is not null;
 
-    public static TorrentSource Of(string argument) => TorrentKinds.IsMagnet(argument)
+    public static TorrentSource ToSource(string argument) => TorrentKinds.IsMagnet(argument)
         ? new TorrentSource { Magnet = argument }
-        : new TorrentSource { Metainfo = ByteString.CopyFrom(Read(argument)) };
+        : new TorrentSource { Metainfo = ByteString.CopyFrom(TryReadTorrent(argument)) };
 
     /// <summary>Returns null if the path is not a torrent file; it is then treated as a model.</summary>
-    private static byte[]? Read(string path)
+    private static byte[]? TryReadTorrent(string path)
     {
-        if (!path.EndsWith(Ending, StringComparison.OrdinalIgnoreCase) || !File.Exists(path)) return null;
+        if (!path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase) || !File.Exists(path)) return null;
         if (new FileInfo(path).Length > MaxBytes)
             throw new CliException(
                 ExitCode.Usage, "usage", $"'{path}' is larger than 63 MiB: use the torrent's magnet link instead");

@@ -56,8 +56,8 @@ internal static class UnshareCommand
                 $"the running daemon is too old for --now: it has unshared {preview.Name} and is waiting for other " +
                 $"copies. Restart it with this version, then repeat the command");
         if (!preview.InDonation || session.Json) return preview.InfoHashV2;
-        UnshareReport.WriteLoss(session.Terminal.Aside(), preview);
-        return options.Yes || !session.CanAsk || AddCommand.IsYes(session, "Delete it?") ? preview.InfoHashV2
+        UnshareReport.WriteLoss(session.Terminal.CreateErrorOutput(), preview);
+        return options.Yes || !session.CanAsk || AddCommand.AskYesNo(session, "Delete it?") ? preview.InfoHashV2
             : throw new CliException(ExitCode.Failure, "not-confirmed", "nothing was changed");
     }
 }

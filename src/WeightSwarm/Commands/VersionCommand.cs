@@ -10,7 +10,7 @@ internal static class VersionCommand
     internal sealed record Options;
 
     /// <summary>The version without the commit suffix.</summary>
-    public static string OfProgram => Parts[0];
+    public static string ProgramVersion => Parts[0];
 
     // "0.1.0+commit", if the commit was known at build time.
     private static string[] Parts => typeof(VersionCommand).Assembly

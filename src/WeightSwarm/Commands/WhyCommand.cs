@@ -39,7 +39,7 @@ internal static class WhyCommand
         json.WriteNumber("slice", slice.Slice);
         json.WriteNumber("durable", slice.Durable);
         json.WriteNumber("verified", slice.Verified);
-        json.WriteNumber("claimed", Claimed(slice));
+        json.WriteNumber("claimed", CountUnaudited(slice));
         json.WriteNumber("recent", slice.Recent);
         json.WriteNumber("online", slice.Online);
         json.WriteNumber("claims", slice.Claims);
@@ -58,18 +58,19 @@ internal static class WhyCommand
     private static void WriteText(TextOutput text, WhyReply reply)
     {
         var model = reply.Model;
-        text.Line($"{model.Name}@{Words.Brief(model.Revision)}: {model.TargetCopies} " +
+        text.Line($"{model.Name}@{DisplayText.Abbreviate(model.Revision)}: {model.TargetCopies} " +
             $"{(model.TargetCopies == 1 ? "copy" : "copies")} wanted"
             + (model.Slices == 1 ? "" : $" of each of its {model.Slices} parts"));
         if (reply.Origin.Length > 0) text.Line($"{$"origin {model.Origin}".TrimEnd()}: {reply.Origin}");
         if (reply.NotWatched.Length > 0) text.Line(reply.NotWatched);
-        foreach (var (first, last) in Alike(reply.Slices))
+        foreach (var (first, last) in GroupRuns(reply.Slices))
         {
             text.Line();
             var parts = first.Slice == 0 && last + 1 == reply.Model.Slices
-                ? "All parts" : Words.SliceRange(first.Slice, last);
-            text.Line($"{parts}: {Copies(first)}");
-            foreach (var copy in first.Copies) text.Hanging($"  {Words.Brief(copy.NodeId)}   ", Verdict(copy));
+                ? "All parts" : DisplayText.FormatSliceRange(first.Slice, last);
+            text.Line($"{parts}: {FormatCopies(first)}");
+            foreach (var copy in first.Copies)
+                text.Hanging($"  {DisplayText.Abbreviate(copy.NodeId)}   ", FormatVerdict(copy));
             text.Hanging("  next: ", first.Next);
         }
     }
@@ -77,13 +78,13 @@ internal static class WhyCommand
     /// <summary>
     /// Groups consecutive slices with the same status; returns each run's first slice and last index.
     /// </summary>
-    private static IEnumerable<(WhySlice First, uint Last)> Alike(IEnumerable<WhySlice> slices)
+    private static IEnumerable<(WhySlice First, uint Last)> GroupRuns(IEnumerable<WhySlice> slices)
     {
         WhySlice? first = null;
         var last = 0u;
         foreach (var slice in slices)
         {
-            if (first is not null && slice.Slice == last + 1 && SameButNumber(first, slice))
+            if (first is not null && slice.Slice == last + 1 && EqualsExceptIndex(first, slice))
             {
                 last = slice.Slice;
                 continue;
@@ -94,13 +95,13 @@ internal static class WhyCommand
         if (first is not null) yield return (first, last);
     }
 
-    private static bool SameButNumber(WhySlice one, WhySlice other) =>
+    private static bool EqualsExceptIndex(WhySlice one, WhySlice other) =>
         new WhySlice(other) { Slice = one.Slice }.Equals(one);
 
-    private static uint Claimed(WhySlice slice) => slice.Durable - Math.Min(slice.Durable, slice.Verified);
+    private static uint CountUnaudited(WhySlice slice) => slice.Durable - Math.Min(slice.Durable, slice.Verified);
 
     /// <summary>Formats a summary such as "2 copies, 1 audited, 2 online; 1 in progress; 1 more wanted".</summary>
-    private static string Copies(WhySlice slice)
+    private static string FormatCopies(WhySlice slice)
     {
         var copies = slice.Durable == 1 ? "1 copy" : $"{slice.Durable} copies";
         var known = slice.Durable == 0 ? "" : $", {slice.Verified} audited, {slice.Online} online";
@@ -108,7 +109,7 @@ internal static class WhyCommand
             + (slice.Need > 0 ? $"; {slice.Need} more wanted" : "");
     }
 
-    private static string Verdict(WhyCopy copy)
+    private static string FormatVerdict(WhyCopy copy)
     {
         var kind = copy.Claim ? "downloading" : copy.Counted ? "counts" : "does not count";
         return copy.Reason.Length == 0 ? kind : $"{kind}: {copy.Reason}";

@@ -15,7 +15,7 @@ internal sealed class DaemonConnection : IDisposable
     public const string NotPermitted = "daemon-not-permitted";
 
     // Unary calls are served from the daemon's current state; long operations use streaming calls.
-    private static readonly TimeSpan _patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(2);
 
     private readonly GrpcChannel _channel;
     private readonly TimeProvider _clock;
@@ -40,7 +40,7 @@ internal sealed class DaemonConnection : IDisposable
     public static async Task<DaemonConnection> OpenAsync(
         string stateFolder, TimeProvider clock, CancellationToken cancellation)
     {
-        var path = SocketOf(stateFolder);
+        var path = GetSocketPath(stateFolder);
         try
         {
             using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
@@ -48,17 +48,17 @@ internal sealed class DaemonConnection : IDisposable
         }
         catch (SocketException e)
         {
-            throw Unreachable(stateFolder, path, e.SocketErrorCode);
+            throw CreateUnreachableError(stateFolder, path, e.SocketErrorCode);
         }
         return new DaemonConnection(path, clock, cancellation);
     }
 
     /// <summary>Options for a unary call: cancelled with the command, with the default timeout.</summary>
-    public CallOptions Unary() => Unary(_patience);
+    public CallOptions Unary() => Unary(_timeout);
 
     /// <summary>Options for a unary call with the given timeout.</summary>
-    public CallOptions Unary(TimeSpan patience) =>
-        new(deadline: _clock.GetUtcNow().UtcDateTime + patience, cancellationToken: _cancellation);
+    public CallOptions Unary(TimeSpan timeout) =>
+        new(deadline: _clock.GetUtcNow().UtcDateTime + timeout, cancellationToken: _cancellation);
 
     /// <summary>Options for a call made after Ctrl-C: it ignores the cancellation and times out after 10 s.</summary>
     public CallOptions UnaryAfterInterrupt() =>
@@ -70,11 +70,11 @@ internal sealed class DaemonConnection : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();
 
-    private static string SocketOf(string stateFolder)
+    private static string GetSocketPath(string stateFolder)
     {
         try
         {
-            return StateFolder.ControlSocketOf(stateFolder);
+            return StateFolder.GetControlSocketPath(stateFolder);
         }
         catch (SetupException e)
         {
@@ -82,9 +82,9 @@ internal sealed class DaemonConnection : IDisposable
         }
     }
 
-    private static CliException Unreachable(string stateFolder, string path, SocketError error)
+    private static CliException CreateUnreachableError(string stateFolder, string path, SocketError error)
     {
-        var isSystem = stateFolder == StateFolder.OfSystem;
+        var isSystem = stateFolder == StateFolder.SystemPath;
         if (error == SocketError.AccessDenied)
         {
             var join = $"sudo usermod -aG {StateFolder.SystemUser} {Environment.UserName}";
@@ -94,13 +94,13 @@ internal sealed class DaemonConnection : IDisposable
         }
         var start = isSystem
             ? "'sudo systemctl start weightswarm'"
-            : $"'weightswarm --state {ShellText.Word(stateFolder)} daemon', or use the system service with --state " +
-                $"{StateFolder.OfSystem}";
+            : $"'weightswarm --state {ShellText.Quote(stateFolder)} daemon', or use the system service with --state " +
+                $"{StateFolder.SystemPath}";
         return new CliException(ExitCode.DaemonUnreachable, "daemon-unreachable",
-            $"cannot connect to the daemon at '{path}' ({Cause(error)}): start it with {start}");
+            $"cannot connect to the daemon at '{path}' ({DescribeError(error)}): start it with {start}");
     }
 
-    private static string Cause(SocketError error) => error switch
+    private static string DescribeError(SocketError error) => error switch
     {
         SocketError.ConnectionRefused => "connection refused",
         SocketError.AddressNotAvailable => "no such socket",

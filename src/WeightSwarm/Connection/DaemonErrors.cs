@@ -10,15 +10,18 @@ internal static class DaemonErrors
     public static CliException From(RpcException error)
     {
         var (exitCode, code) = FromStatus(error.StatusCode);
-        if (Trailer(error, "weightswarm-exit") is { } number && TryExitCode(number, out var said)) exitCode = said;
-        return new CliException(exitCode, Trailer(error, "weightswarm-code") ?? code, Words(error));
+        if (GetTrailer(error, "weightswarm-exit") is { } number && TryParseExitCode(number, out var reported))
+            exitCode = reported;
+        return new CliException(exitCode, GetTrailer(error, "weightswarm-code") ?? code, GetMessage(error));
     }
 
-    /// <summary>Creates the error for a <paramref name="verb"/> stream that ended normally without a result.</summary>
-    public static CliException NoResult(string verb) => new(ExitCode.Failure, "no-result",
-        $"the daemon finished '{verb}' without a result; see its log for details");
+    /// <summary>
+    /// Creates the error for a <paramref name="command"/> stream that ended normally without a result.
+    /// </summary>
+    public static CliException NoResult(string command) => new(ExitCode.Failure, "no-result",
+        $"the daemon finished '{command}' without a result; see its log for details");
 
-    private static string Words(RpcException error) => error.Status switch
+    private static string GetMessage(RpcException error) => error.Status switch
     {
         // The status was created on the client side, and its detail is not meant for users.
         { DebugException: { } cause } => $"the connection to the daemon failed: {cause.GetBaseException().Message}",
@@ -29,9 +32,9 @@ internal static class DaemonErrors
         _ => $"the daemon returned {error.StatusCode}",
     };
 
-    private static string? Trailer(RpcException error, string key) => error.Trailers.GetValue(key);
+    private static string? GetTrailer(RpcException error, string key) => error.Trailers.GetValue(key);
 
-    private static bool TryExitCode(string number, out ExitCode exitCode)
+    private static bool TryParseExitCode(string number, out ExitCode exitCode)
     {
         exitCode = default;
         if (!int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var value)) return false;

@@ -13,11 +13,11 @@ internal static class FileHash
     /// Returns the SHA-256 in hex. A file named after a hash, as in model caches, is not read: the result is only used
     /// for a lookup.
     /// </summary>
-    public static async Task<string> OfAsync(
+    public static async Task<string> ComputeAsync(
         string path, ProgressDisplay.Report report, CancellationToken cancellation)
     {
         var real = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
-        if (NameOf(real) is { } known) return known;
+        if (GetHashFromName(real) is { } known) return known;
         await using var file = new FileStream(
             path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0, FileOptions.SequentialScan);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -38,7 +38,7 @@ internal static class FileHash
         }
     }
 
-    private static string? NameOf(string path)
+    private static string? GetHashFromName(string path)
     {
         var name = Path.GetFileName(path);
         var digits = name.StartsWith("sha256-", StringComparison.Ordinal) ? name["sha256-".Length..] : name;

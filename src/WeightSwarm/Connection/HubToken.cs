@@ -3,7 +3,7 @@ namespace WeightSwarm.Cli.Connection;
 /// <summary>Finds the user's Hugging Face token in the places that the official clients use.</summary>
 internal static class HubToken
 {
-    private const int LongestFile = 4096;
+    private const int MaxFileBytes = 4096;
 
     /// <summary>Returns the token, or an empty string if there is none.</summary>
     /// <param name="environment">Reads an environment variable.</param>
@@ -15,10 +15,10 @@ internal static class HubToken
         foreach (var name in new[] { "HF_TOKEN", "HUGGING_FACE_HUB_TOKEN" })
             if (environment(name)?.Trim() is { Length: > 0 } token)
                 return token;
-        return isOtherHub || PathOf(environment) is not { } path ? "" : Read(path);
+        return isOtherHub || GetTokenPath(environment) is not { } path ? "" : Read(path);
     }
 
-    private static string? PathOf(Func<string, string?> environment)
+    private static string? GetTokenPath(Func<string, string?> environment)
     {
         if (environment("HF_TOKEN_PATH") is { Length: > 0 } path) return path;
         if (environment("HF_HOME") is { Length: > 0 } home) return Path.Combine(home, "token");
@@ -31,7 +31,7 @@ internal static class HubToken
     {
         try
         {
-            return File.Exists(path) && new FileInfo(path).Length <= LongestFile ? File.ReadAllText(path).Trim() : "";
+            return File.Exists(path) && new FileInfo(path).Length <= MaxFileBytes ? File.ReadAllText(path).Trim() : "";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

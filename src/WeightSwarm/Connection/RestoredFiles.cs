@@ -9,19 +9,19 @@ namespace WeightSwarm.Cli.Connection;
 internal sealed class RestoredFiles
 {
     private readonly string _folder;
-    private readonly string[] _madeAbove;
+    private readonly string[] _createdParents;
 
     /// <summary>Records which parent folders do not exist before the restore.</summary>
     /// <param name="folder">Absolute path of the target folder.</param>
     public RestoredFiles(string folder)
     {
         _folder = folder;
-        _madeAbove = [.. Above(folder).TakeWhile(path => !Directory.Exists(path))];
+        _createdParents = [.. GetSelfAndParents(folder).TakeWhile(path => !Directory.Exists(path))];
     }
 
     /// <summary>Returns the id of the user who ran sudo, or 0 (root).</summary>
     /// <exception cref="CliException">SUDO_UID is not a number.</exception>
-    public static uint Caller(Func<string, string?> environment)
+    public static uint GetInvokingUser(Func<string, string?> environment)
     {
         if (environment("SUDO_UID") is not { Length: > 0 } text) return 0;
         if (uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var user)) return user;
@@ -33,19 +33,19 @@ internal sealed class RestoredFiles
     /// <param name="daemon">The daemon's user id.</param>
     /// <param name="caller">The new owner's user id.</param>
     /// <exception cref="IOException">The owner could not be changed.</exception>
-    public void Give(IReadOnlyList<string> files, uint daemon, uint caller)
+    public void TransferOwnership(IReadOnlyList<string> files, uint daemon, uint caller)
     {
-        var folders = files.SelectMany(FoldersOf).Distinct();
+        var folders = files.SelectMany(GetParentFolders).Distinct();
         foreach (var path in files.Concat(folders))
             FileOwner.Change(Path.Combine(_folder, path), daemon, caller);
-        foreach (var path in _madeAbove) FileOwner.Change(path, daemon, caller);
+        foreach (var path in _createdParents) FileOwner.Change(path, daemon, caller);
     }
 
-    private static IEnumerable<string> Above(string folder)
+    private static IEnumerable<string> GetSelfAndParents(string folder)
     {
         for (var at = folder; at is not null; at = Path.GetDirectoryName(at)) yield return at;
     }
 
-    private static IEnumerable<string> FoldersOf(string file) =>
-        Above(file).Skip(1).TakeWhile(folder => folder.Length > 0);
+    private static IEnumerable<string> GetParentFolders(string file) =>
+        GetSelfAndParents(file).Skip(1).TakeWhile(folder => folder.Length > 0);
 }

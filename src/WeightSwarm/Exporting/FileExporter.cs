@@ -10,10 +10,10 @@ namespace WeightSwarm.Cli.Exporting;
 /// reflink, else as a read-only hard link if it is large, else as a copy.
 /// </summary>
 /// <param name="daemon">The user id of the daemon.</param>
-/// <param name="alwaysCopies">Whether --copy was given.</param>
+/// <param name="alwaysCopy">Whether --copy was given.</param>
 /// <param name="tree">The target's folders.</param>
 /// <param name="digest">Verifies the bytes.</param>
-internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tree, FileDigest digest)
+internal sealed class FileExporter(uint daemon, bool alwaysCopy, TargetTree tree, FileDigest digest)
 {
     private const ulong SmallBytes = 1 << 20, SmallTextBytes = 64 << 20;
     private const long MaxReserveBytes = 1L << 30;
@@ -22,7 +22,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
         "use --copy to copy the files, or 'weightswarm env' to let programs load them from this node without a copy";
 
     // Settings and tokenizers, which tools rewrite in place.
-    private static readonly string[] _textEndings = [".json", ".txt", ".model", ".tiktoken", ".jinja", ".yaml"];
+    private static readonly string[] _textExtensions = [".json", ".txt", ".model", ".tiktoken", ".jinja", ".yaml"];
 
     /// <summary>Number of the owner's large files that were copied because they are writable.</summary>
     public int OwnersFilesCopied { get; private set; }
@@ -51,10 +51,10 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
     /// </summary>
     /// <returns>False if it is an unrelated file with different content.</returns>
     /// <exception cref="CliException">It is linked to the node's file and is damaged.</exception>
-    public bool Accept(LocatedFileInfo file, SafeFileHandle existing, UserFolder folder)
+    public bool CheckExisting(LocatedFileInfo file, SafeFileHandle existing, UserFolder folder)
     {
-        var stamp = FileStamp.Of(existing);
-        if (file.Place.Length == 0 || FileStamp.Of(file.Place) is not { } own
+        var stamp = FileStamp.Read(existing);
+        if (file.Place.Length == 0 || FileStamp.Read(file.Place) is not { } own
             || (own.Device, own.Inode) != (stamp.Device, stamp.Inode))
             return (ulong)stamp.Bytes == file.Bytes && digest.Matches(file, existing);
         digest.Verify(file, existing);
@@ -66,13 +66,13 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
     {
         // Verify first: the model folder's owner could make root read any file, and the target's owner can read a
         // partial copy.
-        if (Session.IsRoot && folder.User != 0 && !file.Donated && FileOwner.Of(source) != folder.User)
+        if (Session.IsRoot && folder.User != 0 && !file.Donated && FileOwner.GetUserId(source) != folder.User)
             digest.Verify(file, source);
         // Creating the file also proves that this user may write here, before root creates a link.
         using (var target = folder.Run(name, path => File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite)))
         {
-            var isReflink = !alwaysCopies && HardLink.TryReflink(source, target);
-            if (isReflink || alwaysCopies || IsSmall(file) || !IsLinked(file, source, folder))
+            var isReflink = !alwaysCopy && HardLink.TryReflink(source, target);
+            if (isReflink || alwaysCopy || IsSmall(file) || !ShouldLink(file, source, folder))
             {
                 if (isReflink) digest.Verify(file, target);
                 else Copy(file, source, target, folder);
@@ -82,42 +82,42 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
             }
         }
         Delete(folder, name);
-        var outcome = HardLink.Make(source, folder.At(name), out var reason);
-        if (outcome != LinkOutcome.Made) throw Refuse(outcome, file, folder, reason);
+        var outcome = HardLink.Create(source, folder.GetEntryPath(name), out var reason);
+        if (outcome != LinkOutcome.Created) throw CreateLinkError(outcome, file, folder, reason);
         digest.Verify(file, source);
         if (file.Donated) Protect(source, folder);
         return false;
     }
 
     /// <summary>Whether a large file gets a hard link. The mode of an owner's own file is never changed.</summary>
-    private bool IsLinked(LocatedFileInfo file, SafeFileHandle source, UserFolder folder)
+    private bool ShouldLink(LocatedFileInfo file, SafeFileHandle source, UserFolder folder)
     {
-        if (FileStamp.Of(source).Device != FileStamp.Of(folder.At("."))?.Device)
-            throw Refuse(LinkOutcome.OtherVolume, file, folder, "");
+        if (FileStamp.Read(source).Device != FileStamp.Read(folder.GetEntryPath("."))?.Device)
+            throw CreateLinkError(LinkOutcome.OtherVolume, file, folder, "");
         if (file.Donated)
             return MayProtect(file, source)
-                ? true : throw Refuse(LinkOutcome.NotPermitted, file, folder, "you do not own it");
-        if (WriteProtection.IsSet(source) && FileOwner.Of(source) == tree.GetRecipient(folder)) return true;
+                ? true : throw CreateLinkError(LinkOutcome.NotPermitted, file, folder, "you do not own it");
+        if (WriteProtection.IsSet(source) && FileOwner.GetUserId(source) == tree.GetRecipient(folder)) return true;
         OwnersFilesCopied++;
         return false;
     }
 
     private static bool MayProtect(LocatedFileInfo file, SafeFileHandle source) =>
-        file.Donated && (Session.IsRoot || FileOwner.Of(source) == FileOwner.OwnUser);
+        file.Donated && (Session.IsRoot || FileOwner.GetUserId(source) == FileOwner.CurrentUserId);
 
     private void Protect(SafeFileHandle file, UserFolder folder)
     {
         WriteProtection.Set(file);
         // The service's files are readable only by its group, but the other program must read them.
-        if (Session.IsRoot && FileOwner.Of(file) == daemon && tree.GetRecipient(folder) != daemon)
+        if (Session.IsRoot && FileOwner.GetUserId(file) == daemon && tree.GetRecipient(folder) != daemon)
             File.SetUnixFileMode(file, File.GetUnixFileMode(file) | ReadByAll);
     }
 
     private void Copy(LocatedFileInfo file, SafeFileHandle source, SafeFileHandle target, UserFolder folder)
     {
-        var volume = new DriveInfo(folder.At("."));
+        var volume = new DriveInfo(folder.GetEntryPath("."));
         // A large implicit copy must not fill the disk.
-        var reserve = alwaysCopies || IsSmall(file) ? 0 : Math.Min(volume.TotalSize / 20, MaxReserveBytes);
+        var reserve = alwaysCopy || IsSmall(file) ? 0 : Math.Min(volume.TotalSize / 20, MaxReserveBytes);
         var free = (ulong)Math.Max(0, volume.AvailableFreeSpace - reserve);
         if (free < file.Bytes)
             throw new CliException(
@@ -125,17 +125,17 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
                 $"'{file.Path}' needs {ByteSize.FormatCompact(file.Bytes)}, but '{folder.Path}' has only " +
                 $"{ByteSize.FormatCompact(free)} available"
                     + (reserve == 0 ? "" : $"; to link your own file instead of copying it, make it read-only: " +
-                        $"`chmod a-w {ShellText.Word(file.Place)}`"));
+                        $"`chmod a-w {ShellText.Quote(file.Place)}`"));
         digest.Verify(file, source, target);
     }
 
     private static SafeFileHandle OpenSource(LocatedFileInfo file) =>
-        FileStamp.Of(file.Place) is null or { Kind: FileKind.File }
+        FileStamp.Read(file.Place) is null or { Kind: FileKind.File }
             ? File.OpenHandle(file.Place, share: FileShare.ReadWrite | FileShare.Delete)
             : throw new IOException($"'{file.Place}' is not a regular file");
 
     private static bool IsSmall(LocatedFileInfo file) => file.Bytes
-        < (_textEndings.Contains(Path.GetExtension(file.Path).ToLowerInvariant()) ? SmallTextBytes : SmallBytes);
+        < (_textExtensions.Contains(Path.GetExtension(file.Path).ToLowerInvariant()) ? SmallTextBytes : SmallBytes);
 
     private static void Delete(UserFolder folder, string name) => folder.Run(name, path =>
     {
@@ -143,7 +143,7 @@ internal sealed class FileExporter(uint daemon, bool alwaysCopies, TargetTree tr
         return true;
     });
 
-    private static CliException Refuse(
+    private static CliException CreateLinkError(
         LinkOutcome outcome, LocatedFileInfo file, UserFolder folder, string reason) => outcome switch
         {
             LinkOutcome.OtherVolume => new CliException(

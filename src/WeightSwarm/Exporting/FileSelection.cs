@@ -7,16 +7,16 @@ namespace WeightSwarm.Cli.Exporting;
 /// <summary>Selects the files of a model to export for each target program.</summary>
 internal static class FileSelection
 {
-    private const int MaxNamed = 3;
+    private const int MaxListed = 3;
 
     // The name that llama.cpp's converter gives to a multimodal projector.
     private const string Projector = "mmproj";
 
     /// <summary>Builds the layout for Ollama.</summary>
     /// <exception cref="CliException">The GGUF file is ambiguous or not stored on this node.</exception>
-    public static StoreLayout ForOllama(LocateReply model, string[] globs)
+    public static ToolCacheLayout ForOllama(LocateReply model, string[] globs)
     {
-        var files = Chosen(model, globs).Where(StoreLayouts.IsGguf).ToList();
+        var files = SelectFiles(model, globs).Where(ToolCacheLayouts.IsGguf).ToList();
         var projectors = files.Where(IsProjector).ToList();
         var weights = files.Except(projectors).ToList();
         if (weights.Count == 0)
@@ -28,52 +28,52 @@ internal static class FileSelection
             throw new CliException(
                 ExitCode.Usage, "several-files",
                 $"Ollama needs a single GGUF file, but there are {weights.Count}: choose one, for example with --files "
-                    + ShellText.Word(weights[0].Path))
+                    + ShellText.Quote(weights[0].Path))
             { Details = [.. weights.Select(file => file.Path)] };
         var projector = projectors.Count == 1 ? projectors[0] : null;
-        CheckHere(model, projector is null ? weights : [weights[0], projector]);
-        return StoreLayouts.OllamaOf(model, weights[0], projector);
+        EnsureLocal(model, projector is null ? weights : [weights[0], projector]);
+        return ToolCacheLayouts.CreateForOllama(model, weights[0], projector);
     }
 
     /// <summary>Builds the layout for LM Studio. By default, only the GGUF files if the model has any.</summary>
     /// <exception cref="CliException">A file is not stored on this node.</exception>
-    public static StoreLayout ForLmStudio(LocateReply model, string[] globs)
+    public static ToolCacheLayout ForLmStudio(LocateReply model, string[] globs)
     {
-        var files = Chosen(model, globs);
-        if (globs.Length == 0 && files.Exists(StoreLayouts.IsGguf)) files = files.FindAll(StoreLayouts.IsGguf);
-        CheckHere(model, files);
-        return StoreLayouts.LmStudioOf(model, files);
+        var files = SelectFiles(model, globs);
+        if (globs.Length == 0 && files.Exists(ToolCacheLayouts.IsGguf)) files = files.FindAll(ToolCacheLayouts.IsGguf);
+        EnsureLocal(model, files);
+        return ToolCacheLayouts.CreateForLmStudio(model, files);
     }
 
     /// <summary>Builds the layout for the Hugging Face cache.</summary>
     /// <exception cref="CliException">A file is not stored on this node.</exception>
-    public static StoreLayout ForHubCache(LocateReply model, string[] globs)
+    public static ToolCacheLayout ForHubCache(LocateReply model, string[] globs)
     {
-        var files = Chosen(model, globs);
-        CheckHere(model, files);
-        return StoreLayouts.HubCacheOf(model, files);
+        var files = SelectFiles(model, globs);
+        EnsureLocal(model, files);
+        return ToolCacheLayouts.CreateForHubCache(model, files);
     }
 
-    private static List<LocatedFileInfo> Chosen(LocateReply model, string[] globs)
+    private static List<LocatedFileInfo> SelectFiles(LocateReply model, string[] globs)
     {
-        var chosen = globs.Length == 0 ? [.. model.Files] : StoreLayouts.Matching(model.Files, globs).ToList();
+        var chosen = globs.Length == 0 ? [.. model.Files] : ToolCacheLayouts.FilterByGlobs(model.Files, globs).ToList();
         if (chosen.Count > 0) return chosen;
         throw new CliException(
             ExitCode.NotFound, "no-such-file",
             $"{model.Model.Name} has no file that matches {string.Join(" or ", globs.Select(glob => $"'{glob}'"))}; "
-                + $"'weightswarm show {ShellText.Word(model.Model.Name)}' lists its files");
+                + $"'weightswarm show {ShellText.Quote(model.Model.Name)}' lists its files");
     }
 
-    private static void CheckHere(LocateReply model, List<LocatedFileInfo> files)
+    private static void EnsureLocal(LocateReply model, List<LocatedFileInfo> files)
     {
-        var lacking = files.Where(file => file.Bytes > 0 && file.Place.Length == 0).Select(file => file.Path).ToList();
-        if (lacking.Count == 0) return;
-        var more = lacking.Count > MaxNamed ? $" and {lacking.Count - MaxNamed} more" : "";
+        var missing = files.Where(file => file.Bytes > 0 && file.Place.Length == 0).Select(file => file.Path).ToList();
+        if (missing.Count == 0) return;
+        var more = missing.Count > MaxListed ? $" and {missing.Count - MaxListed} more" : "";
         throw new CliException(
             ExitCode.Incomplete, "not-here",
-            $"{lacking.Count} of {files.Count} files are missing or incomplete on this node: " +
-            $"{string.Join(", ", lacking.Take(MaxNamed))}{more}; use 'weightswarm restore " +
-            $"{ShellText.Word(model.Model.Name)} DIR' to download the model, or --files to select the complete ones");
+            $"{missing.Count} of {files.Count} files are missing or incomplete on this node: " +
+            $"{string.Join(", ", missing.Take(MaxListed))}{more}; use 'weightswarm restore " +
+            $"{ShellText.Quote(model.Model.Name)} DIR' to download the model, or --files to select the complete ones");
     }
 
     private static bool IsProjector(LocatedFileInfo file) =>

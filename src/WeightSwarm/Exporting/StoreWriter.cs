@@ -16,7 +16,7 @@ internal sealed class StoreWriter(string root, TargetTree tree, FileExporter exp
     public sealed record Outcome(int Linked, int Copied, int Kept)
     {
         /// <summary>Optional text files that exist with different content.</summary>
-        public IReadOnlyList<StoredText> Others { get; init; } = [];
+        public IReadOnlyList<ToolCacheText> ConflictingTexts { get; init; } = [];
 
         /// <inheritdoc cref="FileExporter.OwnersFilesCopied"/>
         public int OwnersFilesCopied { get; init; }
@@ -24,78 +24,79 @@ internal sealed class StoreWriter(string root, TargetTree tree, FileExporter exp
 
     /// <summary>Writes missing files and verifies existing ones.</summary>
     /// <exception cref="CliException">Another file is in the way, or a file cannot be exported.</exception>
-    public Outcome Write(StoreLayout layout, CancellationToken cancellation)
+    public Outcome Write(ToolCacheLayout layout, CancellationToken cancellation)
     {
-        var texts = layout.Texts.Where(text => !IsThere(text)).ToList();
-        var others = texts.Where(text => Exists(At(text.Path))).ToList();
-        if (others.Find(text => text.IsNeeded) is { } other) throw InTheWay(At(other.Path));
-        var files = layout.Files.Where(file => !IsThere(file)).ToList();
+        var texts = layout.Texts.Where(text => !IsPresent(text)).ToList();
+        var conflicts = texts.Where(text => Exists(ResolvePath(text.Path))).ToList();
+        if (conflicts.Find(text => text.IsRequired) is { } other) throw CreateConflictError(ResolvePath(other.Path));
+        var files = layout.Files.Where(file => !IsPresent(file)).ToList();
         var copied = 0;
         foreach (var file in files)
         {
             cancellation.ThrowIfCancellationRequested();
-            if (!Exists(At(file.Path)) && Put(file)) copied++;
+            if (!Exists(ResolvePath(file.Path)) && ExportFile(file)) copied++;
             if (file.Link.Length > 0) Link(file);
         }
-        foreach (var text in texts.Except(others)) Write(At(text.Path), text.Text);
+        foreach (var text in texts.Except(conflicts)) Write(ResolvePath(text.Path), text.Text);
         return new Outcome(files.Count - copied, copied, layout.Files.Length - files.Count)
         {
-            Others = others,
+            ConflictingTexts = conflicts,
             OwnersFilesCopied = exporter.OwnersFilesCopied,
         };
     }
 
     // A version 0.1 daemon passes on names from peers without validating them.
-    private string At(string path) => path.Split('/').Any(segment => segment is "" or "." or "..")
+    private string ResolvePath(string path) => path.Split('/').Any(segment => segment is "" or "." or "..")
         ? throw new CliException(ExitCode.Refused, "bad-name", $"'{path}' would be outside '{root}'")
         : Path.Combine(root, path);
 
     /// <exception cref="CliException">A different file already has this name.</exception>
-    private bool IsThere(StoredFile file)
+    private bool IsPresent(ToolCacheFile file)
     {
-        var path = At(file.Path);
-        var link = file.Link.Length > 0 && Exists(At(file.Link)) ? At(file.Link) : null;
+        var path = ResolvePath(file.Path);
+        var link = file.Link.Length > 0 && Exists(ResolvePath(file.Link)) ? ResolvePath(file.Link) : null;
         // The program may already have the file under another hash.
-        if (link is not null && TargetOf(link) != path) return Accept(file, link);
-        return Exists(path) && Accept(file, path) && (link is not null || file.Link.Length == 0);
+        if (link is not null && GetLinkTarget(link) != path) return CheckExisting(file, link);
+        return Exists(path) && CheckExisting(file, path) && (link is not null || file.Link.Length == 0);
     }
 
-    private bool Accept(StoredFile file, string path)
+    private bool CheckExisting(ToolCacheFile file, string path)
     {
         var folder = tree.FindParent(path)!;
-        using var existing = folder.Run(Path.GetFileName(path), at => FileStamp.Of(at) is { Kind: FileKind.File }
+        using var existing = folder.Run(Path.GetFileName(path), at => FileStamp.Read(at) is { Kind: FileKind.File }
             ? File.OpenHandle(at, share: FileShare.ReadWrite | FileShare.Delete) : null);
-        return existing is not null && exporter.Accept(file.Source, existing, folder) ? true : throw InTheWay(path);
+        return existing is not null && exporter.CheckExisting(file.Source, existing, folder)
+            ? true : throw CreateConflictError(path);
     }
 
-    private bool IsThere(StoredText text) => Inspect(At(text.Path), at =>
-        FileStamp.Of(at) is { Kind: FileKind.File, Bytes: <= MaxTextBytes }
-            && File.ReadAllText(at).Contains(text.Mark, StringComparison.Ordinal));
+    private bool IsPresent(ToolCacheText text) => Inspect(ResolvePath(text.Path), at =>
+        FileStamp.Read(at) is { Kind: FileKind.File, Bytes: <= MaxTextBytes }
+            && File.ReadAllText(at).Contains(text.SignificantText, StringComparison.Ordinal));
 
     /// <summary>Also true for a dangling link.</summary>
-    private bool Exists(string path) => Inspect(path, at => FileFacts.Of(at) is not null);
+    private bool Exists(string path) => Inspect(path, at => FileMetadata.Read(at) is not null);
 
-    private string TargetOf(string link) => Inspect(link, at => new FileInfo(at).LinkTarget) is { } target
+    private string GetLinkTarget(string link) => Inspect(link, at => new FileInfo(at).LinkTarget) is { } target
         ? Path.GetFullPath(Path.Combine(Path.GetDirectoryName(link)!, target)) : link;
 
     private T? Inspect<T>(string path, Func<string, T> read) =>
         tree.FindParent(path) is { } folder ? folder.Run(Path.GetFileName(path), read) : default;
 
     /// <returns>Whether the file was copied.</returns>
-    private bool Put(StoredFile file)
+    private bool ExportFile(ToolCacheFile file)
     {
-        var path = At(file.Path);
+        var path = ResolvePath(file.Path);
         if (file.Source.Bytes > 0) return exporter.Export(file.Source, tree.CreateParent(path), Path.GetFileName(path));
         Write(path, "");
         return false;
     }
 
-    private void Link(StoredFile file)
+    private void Link(ToolCacheFile file)
     {
-        var link = At(file.Link);
+        var link = ResolvePath(file.Link);
         if (Exists(link)) return;
         var (folder, name) = (tree.CreateParent(link), Path.GetFileName(link));
-        var target = Path.GetRelativePath(Path.GetDirectoryName(link)!, At(file.Path));
+        var target = Path.GetRelativePath(Path.GetDirectoryName(link)!, ResolvePath(file.Path));
         folder.Run(name, at => File.CreateSymbolicLink(at, target));
         tree.HandOver(folder, name);
     }
@@ -108,7 +109,7 @@ internal sealed class StoreWriter(string root, TargetTree tree, FileExporter exp
         tree.HandOver(folder, name);
     }
 
-    private static CliException InTheWay(string path) => new(
+    private static CliException CreateConflictError(string path) => new(
         ExitCode.Refused, "exists",
         $"'{path}' already exists with different content; move it away, or specify another folder");
 }

@@ -27,7 +27,7 @@ internal sealed class TargetTree(uint caller) : IDisposable
     /// <summary>Transfers a new entry to the invoking user if it was created as root.</summary>
     public void HandOver(UserFolder folder, string name)
     {
-        if (folder.User == 0 && caller != 0) FileOwner.Change(folder.At(name), 0, caller);
+        if (folder.User == 0 && caller != 0) FileOwner.Change(folder.GetEntryPath(name), 0, caller);
     }
 
     public void Dispose()

@@ -40,10 +40,10 @@ internal static class AddReport
     private static void WriteAll(TextOutput text, IReadOnlyList<AddResult> results)
     {
         foreach (var result in results) Write(text, result);
-        foreach (var needed in results.SelectMany(result => result.Needed).Where(NeededText.IsMissing)
-            .Where(needed => !results.Any(result => IsSame(result.Model.Name, needed.Model)))
+        foreach (var needed in results.SelectMany(result => result.Needed).Where(DependencyText.IsMissing)
+            .Where(needed => !results.Any(result => IsSameName(result.Model.Name, needed.Model)))
             .DistinctBy(needed => needed.Model))
-            text.Line($"It also needs {NeededText.Name(needed)}: {NeededText.Remedy(needed)}");
+            text.Line($"It also needs {DependencyText.FormatName(needed)}: {DependencyText.FormatRemedy(needed)}");
     }
 
     private static void Write(Utf8JsonWriter json, AddResult result)
@@ -56,28 +56,28 @@ internal static class AddReport
         json.WriteBoolean("preserved", result.Preserved);
         json.WriteNumber("holders", result.Holders);
         json.WriteStrings("notes", result.Notes);
-        NeededText.Write(json, result.Needed);
+        DependencyText.Write(json, result.Needed);
     }
 
     private static void Write(TextOutput text, AddResult result)
     {
         var model = result.Model;
-        text.Line($"{Headline(result)} {model.Name}@{Words.Brief(model.Revision)}");
+        text.Line($"{GetHeadline(result)} {model.Name}@{DisplayText.Abbreviate(model.Revision)}");
         text.Fact("ID", model.InfoHashV2);
         text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}, "
             + Plural.Format(model.Slices, "part"));
-        text.Facts(result.Facts);
+        text.WriteFacts(result.Facts);
         text.Fact("Holders", $"{Plural.Format(result.Holders, "node")} online with a complete copy"
             + (result.Preserved && !result.Held ? "" : ", including this one"));
         text.Fact("Copies", result.Proposed
             ? $"{model.TargetCopies} wanted once a curator accepts it; 'weightswarm proposals' shows the status"
-            : $"{model.TargetCopies} wanted; 'weightswarm health {ShellText.Word(model.Name)}' shows how many exist");
+            : $"{model.TargetCopies} wanted; 'weightswarm health {ShellText.Quote(model.Name)}' shows how many exist");
         text.Notes(result.Notes);
     }
 
-    private static bool IsSame(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
+    private static bool IsSameName(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
 
-    private static string Headline(AddResult result) =>
+    private static string GetHeadline(AddResult result) =>
         result.Preserved ? "Already preserved, so nothing was fetched:"
         : result.Held ? "Already shared and unchanged:"
         : result.Existing ? "Joined" : result.Proposed ? "Proposed" : "Added";

@@ -17,14 +17,15 @@ internal static class AdoptReport
 
     /// <summary>Writes a table of models numbered from 1.</summary>
     public static void WriteNumbered(TextOutput text, ImmutableArray<AdoptRow> rows) =>
-        text.Table(TableOf(rows, (row, title) => FormattableString.Invariant($"{rows.IndexOf(row) + 1,2}  {title}")));
+        text.Table(
+            BuildTable(rows, (row, title) => FormattableString.Invariant($"{rows.IndexOf(row) + 1,2}  {title}")));
 
     private static void Write(TextOutput text, SearchResult search, ImmutableArray<AdoptRow> rows)
     {
         var weights = rows.Where(row => row.Model.HasWeights).ToImmutableArray();
         if (!weights.IsEmpty)
         {
-            text.Table(TableOf(weights, (_, title) => title));
+            text.Table(BuildTable(weights, (_, title) => title));
             text.Line();
         }
         var others = rows.Except(weights).Select(row => row.Title).Distinct().ToList();
@@ -39,24 +40,24 @@ internal static class AdoptReport
             text.Line(row.HasNoName
                 ? $"Cannot identify {row.Title}: add it with 'weightswarm add PATH --name ORG/MODEL'"
                 : $"The licence of {row.Title} is unknown: share it with `weightswarm adopt " +
-                    $"{ShellText.Word(row.Title)} --licence SPDX`");
+                    $"{ShellText.Quote(row.Title)} --licence SPDX`");
         foreach (var row in weights.Where(row => row.CanBeShared && row.PrivateReason.Length > 0))
             text.Line(row.SkipNotice);
-        foreach (var unreadable in rows.Select(row => row.Standing.Unreadable).Where(why => why.Length > 0).Distinct())
+        foreach (var unreadable in rows.Select(row => row.Status.Unreadable).Where(why => why.Length > 0).Distinct())
             text.Line(unreadable);
-        if (rows.Any(row => row.CanBeShared && row.IsLacking && !row.HasNoName))
+        if (rows.Any(row => row.CanBeShared && row.NeedsCopy && !row.HasNoName))
             text.Line("'weightswarm adopt MODEL' shares a model in place; nothing is copied or changed");
     }
 
-    private static Table TableOf(ImmutableArray<AdoptRow> rows, Func<AdoptRow, string, string> titleOf)
+    private static Table BuildTable(ImmutableArray<AdoptRow> rows, Func<AdoptRow, string, string> formatTitle)
     {
         var table = new Table("MODEL", "?WHERE", ">SIZE", "NETWORK");
         foreach (var row in rows)
         {
-            var isAlone = row.Model.Revision.Length == 0 || rows.Count(other => other.Title == row.Title) == 1;
+            var isUnique = row.Model.Revision.Length == 0 || rows.Count(other => other.Title == row.Title) == 1;
             table.Add(
-                titleOf(row, isAlone ? row.Title : $"{row.Title}@{Words.Brief(row.Model.Revision)}"),
-                row.Model.Store.Tool, ByteSize.FormatCompact(row.Model.Bytes), row.StandingText);
+                formatTitle(row, isUnique ? row.Title : $"{row.Title}@{DisplayText.Abbreviate(row.Model.Revision)}"),
+                row.Model.Store.Tool, ByteSize.FormatCompact(row.Model.Bytes), row.StatusText);
         }
         return table;
     }
@@ -74,7 +75,7 @@ internal static class AdoptReport
 
     private static void Write(Utf8JsonWriter json, AdoptRow row)
     {
-        var (model, standing) = row;
+        var (model, status) = row;
         json.WriteOptional("name", model.Name);
         json.WriteOptional("revision", model.Revision);
         json.WriteOptional("licence", model.Licence);
@@ -85,13 +86,13 @@ internal static class AdoptReport
         json.WriteBoolean("has_weights", model.HasWeights);
         json.WriteStrings("missing", model.Missing);
         json.WriteOptional("problem", model.Problem);
-        json.WriteString("standing", standing.Standing);
-        json.WriteNumber("copies", standing.Copies);
-        json.WriteOptional("target_copies", standing.TargetCopies);
-        json.WriteOptional("catalogued_as", standing.Model.Length == 0 ? "" : $"{standing.Model}@{standing.Revision}");
-        json.WriteBoolean("is_part", standing.IsPart);
-        json.WriteBoolean("is_too_small", standing.IsTooSmall);
-        json.WriteOptional("unreadable", standing.Unreadable);
+        json.WriteString("standing", status.Standing);
+        json.WriteNumber("copies", status.Copies);
+        json.WriteOptional("target_copies", status.TargetCopies);
+        json.WriteOptional("catalogued_as", status.Model.Length == 0 ? "" : $"{status.Model}@{status.Revision}");
+        json.WriteBoolean("is_part", status.IsPart);
+        json.WriteBoolean("is_too_small", status.IsTooSmall);
+        json.WriteOptional("unreadable", status.Unreadable);
         json.WriteOptional("private_reason", row.PrivateReason);
     }
 }

@@ -6,37 +6,37 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Cli.Output;
 
 /// <summary>A local model and its status in the network.</summary>
-internal sealed record AdoptRow(FoundModel Model, StandingInfo Standing)
+internal sealed record AdoptRow(FoundModel Model, StandingInfo Status)
 {
     /// <summary>Display name.</summary>
     public string Title => Model.Title;
 
     /// <summary>Whether this node shares the model.</summary>
-    public bool IsShared => Standing.Standing is "shared" or "proposed";
+    public bool IsShared => Status.Standing is "shared" or "proposed";
 
     /// <summary>Whether the model is complete and not yet shared.</summary>
     public bool CanBeShared => !IsShared && Reason.Length == 0;
 
     /// <summary>Whether the network needs another copy.</summary>
-    public bool IsLacking => Standing.Standing is "missing" or "few";
+    public bool NeedsCopy => Status.Standing is "missing" or "few";
 
     /// <summary>Whether the model is uncatalogued and its name is unknown.</summary>
-    public bool HasNoName => Standing.Model.Length == 0 && Model.Name.Length == 0;
+    public bool HasNoName => Status.Model.Length == 0 && Model.Name.Length == 0;
 
     /// <summary>Whether the model is uncatalogued and its licence is unknown.</summary>
-    public bool HasNoLicence => Standing.Model.Length == 0 && Model.Licence.Length == 0;
+    public bool HasNoLicence => Status.Model.Length == 0 && Model.Licence.Length == 0;
 
     /// <summary>
     /// Why the model is shared only when named, as a phrase to follow its name; otherwise empty. Files whose hashes are
     /// already catalogued reveal nothing.
     /// </summary>
     public string PrivateReason =>
-        Standing.Model.Length > 0 && Model.Files.All(file => file.Sha256.Length > 0) ? ""
-        : Model.PrivateReason.Length > 0 ? Model.PrivateReason : Standing.PrivateReason;
+        Status.Model.Length > 0 && Model.Files.All(file => file.Sha256.Length > 0) ? ""
+        : Model.PrivateReason.Length > 0 ? Model.PrivateReason : Status.PrivateReason;
 
     /// <summary>Message that explains why the model is skipped and how to share it anyway.</summary>
     public string SkipNotice => $"{Title} {PrivateReason}, so it is shared only if you name it: `weightswarm adopt "
-        + ShellText.Word(Model.IsPlain || Model.Name.Length == 0 ? Model.Path
+        + ShellText.Quote(Model.IsPlain || Model.Name.Length == 0 ? Model.Path
             : Model.Revision.Length > 0 ? $"{Model.Name}@{Model.Revision}" : Model.Name) + "`";
 
     /// <summary>Why the model cannot be shared, as a phrase to follow its name; empty if it can.</summary>
@@ -45,18 +45,18 @@ internal sealed record AdoptRow(FoundModel Model, StandingInfo Standing)
             ? $"is missing {first}" + (more.IsEmpty ? "" : $" and {more.Length} more")
         : Model.Problem.Length > 0 ? $"cannot be shared: {Model.Problem}"
         : !Model.HasWeights ? "has no weight files"
-        : Standing.IsTooSmall
-            ? $"is less than one part of the catalogued {Standing.Model}: 'weightswarm restore " +
-                $"{ShellText.Word(Standing.Model)} DIR' downloads the rest"
+        : Status.IsTooSmall
+            ? $"is less than one part of the catalogued {Status.Model}: 'weightswarm restore " +
+                $"{ShellText.Quote(Status.Model)} DIR' downloads the rest"
         : "";
 
     /// <summary>Short description of the model's status in the network.</summary>
-    public string StandingText =>
+    public string StatusText =>
         Reason.Length > 0 && !IsShared ? Model.Problem.Length > 0 ? "cannot be shared" : "incomplete"
-        : Standing.Standing switch
+        : Status.Standing switch
         {
             "missing" => "nobody has it",
-            "few" => $"{Standing.Copies} of {Standing.TargetCopies} copies",
+            "few" => $"{Status.Copies} of {Status.TargetCopies} copies",
             "safe" => "safe",
             "shared" => "already shared by this node",
             "proposed" => "shared, waits for a curator",
@@ -64,9 +64,9 @@ internal sealed record AdoptRow(FoundModel Model, StandingInfo Standing)
         };
 
     /// <summary>Sorts the least replicated models first, and those that cannot be shared last.</summary>
-    public static ImmutableArray<AdoptRow> Sorted(IEnumerable<AdoptRow> rows) => [.. rows.OrderBy(row => row.Key)];
+    public static ImmutableArray<AdoptRow> Sort(IEnumerable<AdoptRow> rows) => [.. rows.OrderBy(row => row.SortKey)];
 
-    private (int, double, string, string) Key => (
-        !Model.HasWeights ? 4 : !CanBeShared ? 3 : IsLacking ? 0 : 1,
-        Standing.TargetCopies == 0 ? 0 : (double)Standing.Copies / Standing.TargetCopies, Title, Model.Revision);
+    private (int, double, string, string) SortKey => (
+        !Model.HasWeights ? 4 : !CanBeShared ? 3 : NeedsCopy ? 0 : 1,
+        Status.TargetCopies == 0 ? 0 : (double)Status.Copies / Status.TargetCopies, Title, Model.Revision);
 }

@@ -10,11 +10,11 @@ internal readonly record struct Cell(string Text, Style? Style = null)
     public static implicit operator Cell(string text) => new(text);
 
     /// <summary>Formats a number in the invariant culture.</summary>
-    public static Cell Of(ulong number) => new(number.ToString(CultureInfo.InvariantCulture));
+    public static Cell FromNumber(ulong number) => new(number.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Formats a risk level in its colour. A model with missing files is never green.</summary>
-    public static Cell Risk(string risk, MissingFiles? missing = null) => new(
-        MissingText.Beside(risk, missing), risk switch
+    public static Cell FromRisk(string risk, MissingFiles? missing = null) => new(
+        MissingText.AppendLabel(risk, missing), risk switch
         {
             "safe" when missing is null => new Style(Color.Green),
             "safe" => new Style(Color.Yellow),

@@ -2,9 +2,9 @@ namespace WeightSwarm.Cli.Output;
 
 /// <summary>A table column.</summary>
 /// <param name="Heading">Upper-case heading.</param>
-/// <param name="IsRight">Right-aligned, as for numbers. Such a column is never wrapped.</param>
-/// <param name="CanGo">Omitted if the terminal is too narrow for all columns.</param>
-internal sealed record Column(string Heading, bool IsRight, bool CanGo)
+/// <param name="IsRightAligned">Right-aligned, as for numbers. Such a column is never wrapped.</param>
+/// <param name="IsOptional">Omitted if the terminal is too narrow for all columns.</param>
+internal sealed record Column(string Heading, bool IsRightAligned, bool IsOptional)
 {
     /// <param name="text">The heading, optionally prefixed with '&gt;' (right-aligned) and '?' (optional).</param>
     public static Column Parse(string text)

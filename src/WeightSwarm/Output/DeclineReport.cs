@@ -19,20 +19,20 @@ internal static class DeclineReport
             text);
 
     /// <summary>Writes the new rule, the models it matches, and what to do about those already stored.</summary>
-    public static void WriteOne(TextOutput text, DeclinedReply reply)
+    public static void WriteNewRule(TextOutput text, DeclinedReply reply)
     {
-        if (reply.Rules.FirstOrDefault(rule => rule.Number == reply.Number) is not { } made) return;
-        text.Line($"Rule {made.Number}: this node declines models that match: {made.Words}{Because(made)}.");
-        text.Line(made.Models.Count == 0
+        if (reply.Rules.FirstOrDefault(rule => rule.Number == reply.Number) is not { } added) return;
+        text.Line($"Rule {added.Number}: this node declines models that match: {added.Words}{FormatReason(added)}.");
+        text.Line(added.Models.Count == 0
             ? "It matches no catalogued models."
-            : $"It matches {Plural.Format(made.Models.Count, "catalogued model")}: {Some(made.Models)}");
-        if (made.Held.Count == 0) return;
+            : $"It matches {Plural.Format(added.Models.Count, "catalogued model")}: {FormatModels(added.Models)}");
+        if (added.Held.Count == 0) return;
         text.Line();
         text.Line("This node already stores matching data, which is kept, still counts and is still shared:");
-        foreach (var held in made.Held)
-            text.Line($"  {held.Model}@{Words.Brief(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
+        foreach (var held in added.Held)
+            text.Line($"  {held.Model}@{DisplayText.Abbreviate(held.Revision)}: {Plural.Format(held.Slices, "part")}, "
                 + ByteSize.FormatCompact(held.Bytes) + (held.InPlace ? ", your own files" : ""));
-        if (made.Held.Any(held => !held.InPlace))
+        if (added.Held.Any(held => !held.InPlace))
             text.Line("To empty a donated folder once other nodes' copies are audited: weightswarm donate 0 PATH");
     }
 
@@ -46,8 +46,8 @@ internal static class DeclineReport
         var table = new Table(">RULE", "DECLINES", ">?MODELS", ">?HELD", "REASON");
         foreach (var rule in reply.Rules)
             table.Add(
-                Cell.Of(rule.Number), rule.Words, Cell.Of((ulong)rule.Models.Count), Cell.Of((ulong)rule.Held.Count),
-                Words.OrDash(rule.Reason));
+                Cell.FromNumber(rule.Number), rule.Words, Cell.FromNumber((ulong)rule.Models.Count),
+                Cell.FromNumber((ulong)rule.Held.Count), DisplayText.OrDash(rule.Reason));
         text.Table(table);
     }
 
@@ -72,8 +72,8 @@ internal static class DeclineReport
         });
     }
 
-    private static string Because(DeclineInfo rule) => rule.Reason.Length == 0 ? "" : $" ({rule.Reason})";
+    private static string FormatReason(DeclineInfo rule) => rule.Reason.Length == 0 ? "" : $" ({rule.Reason})";
 
-    private static string Some(RepeatedField<string> models) =>
+    private static string FormatModels(RepeatedField<string> models) =>
         string.Join(", ", models.Take(5)) + (models.Count > 5 ? $" and {models.Count - 5} more" : "");
 }

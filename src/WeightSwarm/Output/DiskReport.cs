@@ -20,9 +20,10 @@ internal static class DiskReport
             },
             text => WriteText(text, models, verified, session.IsWide));
         foreach (var model in models.Where(model => model.Problem.Length > 0))
-            session.Hint($"{model.Folders[0]}: {model.Problem}. Another disk with a part of this model can supply it");
+            session.PrintHint(
+                $"{model.Folders[0]}: {model.Problem}. Another disk with a part of this model can supply it");
         if (!verified && models.Count > 0)
-            session.Hint("FOUND is estimated from allocated blocks; --verify reads and checks the data.");
+            session.PrintHint("FOUND is estimated from allocated blocks; --verify reads and checks the data.");
     }
 
     /// <summary>Creates the error for an incomplete restore, with one line per missing range.</summary>
@@ -58,14 +59,16 @@ internal static class DiskReport
         var table = new Table("NAME", "?REVISION", "?ID", "?>SIZE", ">FOUND", "STATE");
         foreach (var model in models)
             table.Add(
-                model.Entry?.Model ?? "-", Words.Brief(model.Entry?.Revision ?? "-"), Words.Brief(model.Id),
+                model.Entry?.Model ?? "-", DisplayText.Abbreviate(model.Entry?.Revision ?? "-"),
+                DisplayText.Abbreviate(model.Id),
                 FormatSize(model.Entry?.Bytes), FormatSize(model.PresentBytes), GetState(model, verified));
         text.Table(table);
         foreach (var model in isWide ? models : [])
         {
             text.Line();
             text.Line($"{model.Entry?.Model ?? model.Id}:");
-            foreach (var line in model.Folders.Concat((model.Missing ?? []).Select(Describe))) text.Whole($"  {line}");
+            foreach (var line in model.Folders.Concat((model.Missing ?? []).Select(Describe)))
+                text.Unwrapped($"  {line}");
         }
     }
 

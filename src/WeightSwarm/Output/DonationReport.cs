@@ -8,18 +8,18 @@ namespace WeightSwarm.Cli.Output;
 internal static class DonationReport
 {
     /// <summary>Prints the donations, the data being released, and the trash.</summary>
-    public static void Print(string verb, Session session, DonationsReply reply) => session.Print(
-        verb,
+    public static void Print(string command, Session session, DonationsReply reply) => session.Print(
+        command,
         json =>
         {
             WriteFields(json, reply.Donations);
-            ReleaseReport.WriteFields(json, reply.Releases, reply.Trash);
+            DrainReport.WriteFields(json, reply.Releases, reply.Trash);
             json.WriteStrings("warnings", reply.Warnings);
         },
         text =>
         {
             WriteText(text, reply.Donations);
-            ReleaseReport.WriteText(text, reply.Releases, reply.Trash, session.Terminal.Clock.GetUtcNow());
+            DrainReport.WriteText(text, reply.Releases, reply.Trash, session.Terminal.Clock.GetUtcNow());
             foreach (var warning in reply.Warnings) text.Fact("Warning", warning);
             text.Notes(reply.Notes);
         });
@@ -54,7 +54,7 @@ internal static class DonationReport
         {
             table.Add(
                 donation.Path, ByteSize.FormatCompact(donation.QuotaBytes), ByteSize.FormatCompact(donation.UsedBytes),
-                Cell.Of(donation.SlicesHeld), ByteSize.FormatCompact(donation.TrashBytes),
+                Cell.FromNumber(donation.SlicesHeld), ByteSize.FormatCompact(donation.TrashBytes),
                 ByteSize.FormatCompact(donation.ReserveBytes), ByteSize.FormatCompact(donation.VolumeFreeBytes),
                 donation.Reason.Length == 0 ? donation.State : $"{donation.State}: {donation.Reason}");
         }

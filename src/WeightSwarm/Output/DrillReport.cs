@@ -19,7 +19,7 @@ internal static class DrillReport
     }
 
     /// <summary>Returns "ok in 12.3 s", or the reason for the failure.</summary>
-    public static string Text(DrillInfo drill)
+    public static string Format(DrillInfo drill)
     {
         var seconds = string.Create(CultureInfo.InvariantCulture, $"{drill.Milliseconds / 1000m:0.0} s");
         return drill.Ok ? $"ok in {seconds}" : $"failed after {seconds}: {drill.Outcome}";

@@ -40,28 +40,29 @@ internal static class FactsOutput
     }
 
     /// <summary>Writes the metadata as text, or nothing if the files were not inspected.</summary>
-    public static void Facts(this TextOutput text, ModelFactsInfo? facts)
+    public static void WriteFacts(this TextOutput text, ModelFactsInfo? facts)
     {
         if (facts is null) return;
-        text.Fact("Weights", $"{Words.OrDash(facts.Architecture)}, "
-            + (facts.Parameters == 0 ? "parameter count unknown" : $"{Grouped(facts.Parameters)} parameters"));
-        if (facts.Dtypes.Count > 0) text.Fact("Dtypes", string.Join(", ", facts.Dtypes.Select(Dtype)));
-        text.Fact("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{Missing(facts)}");
+        text.Fact("Weights", $"{DisplayText.OrDash(facts.Architecture)}, "
+            + (facts.Parameters == 0 ? "parameter count unknown" : $"{FormatGrouped(facts.Parameters)} parameters"));
+        if (facts.Dtypes.Count > 0) text.Fact("Dtypes", string.Join(", ", facts.Dtypes.Select(FormatDtype)));
+        text.Fact("Shards", $"{facts.ShardsPresent} of {facts.ShardsExpected} present{FormatMissing(facts)}");
         text.Fact("Hazards", string.Join(", ", facts.Hazards));
         if (facts.BrokenFiles > 0)
             text.Fact("Broken", $"{Plural.Format(facts.BrokenFiles, "weight file")}, preserved as added");
         if (facts.MadeFrom.Count > 0) text.Fact("Made from", string.Join(", ", facts.MadeFrom));
     }
 
-    private static string Dtype(DtypeInfo dtype) =>
+    private static string FormatDtype(DtypeInfo dtype) =>
         $"{dtype.Dtype} " +
-        $"{Grouped(dtype.Parameters)}{(dtype.Bytes == 0 ? "" : $" ({ByteSize.FormatCompact(dtype.Bytes)})")}";
+        $"{FormatGrouped(dtype.Parameters)}{(dtype.Bytes == 0 ? "" : $" ({ByteSize.FormatCompact(dtype.Bytes)})")}";
 
-    private static string Missing(ModelFactsInfo facts)
+    private static string FormatMissing(ModelFactsInfo facts)
     {
         var count = facts.ShardsExpected - facts.ShardsPresent;
-        return count == 0 ? "" : $"; {MissingText.Word}; {MissingText.Files(count, facts.MissingShards)}";
+        return count == 0
+            ? "" : $"; {MissingText.IncompleteLabel}; {MissingText.FormatFiles(count, facts.MissingShards)}";
     }
 
-    private static string Grouped(ulong number) => number.ToString("N0", CultureInfo.InvariantCulture);
+    private static string FormatGrouped(ulong number) => number.ToString("N0", CultureInfo.InvariantCulture);
 }

@@ -9,22 +9,23 @@ internal static class FindReport
 {
     public static void Write(TextOutput text, FindReply reply)
     {
-        if (Reason(reply.By) is { Length: > 0 } reason) text.Line(reason);
+        if (DescribeMatch(reply.By) is { Length: > 0 } reason) text.Line(reason);
         foreach (var found in reply.Found)
         {
             var model = found.Model;
             text.Line(
-                $"{model.Name}@{Words.Brief(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: {State(found)}");
+                $"{model.Name}@{DisplayText.Abbreviate(model.Revision)}, {ByteSize.FormatCompact(model.Bytes)}: " +
+                $"{FormatState(found)}");
             foreach (var file in found.Files)
                 text.Line($"  contains {file.Path}, {ByteSize.FormatCompact(file.Bytes)}");
-            if (!found.Watched || found.Copies > 0) text.Line($"  {Command(found)}");
+            if (!found.Watched || found.Copies > 0) text.Line($"  {FormatRestoreCommand(found)}");
         }
         if (reply.Unread > 0)
             text.Line(
                 $"Not searched: {Plural.Format(reply.Unread, "model")} with no file list available from any node");
     }
 
-    private static string Reason(string by) => by switch
+    private static string DescribeMatch(string by) => by switch
     {
         "other-revision" => "This revision is not in the network, but another one is:",
         "source" => "Found under another name:",
@@ -32,16 +33,16 @@ internal static class FindReport
         _ => "",
     };
 
-    private static string State(FoundInfo found) =>
+    private static string FormatState(FoundInfo found) =>
         !found.Watched ? "other nodes track its copies"
         : found.Copies == 0 ? "no complete copy is left"
         : $"{(found.Copies == 1 ? "1 copy" : $"{found.Copies} copies")}, {found.Online} online now"
             + (found.Model.State == "withdrawn" ? "; withdrawn, so restore it while copies remain" : "");
 
-    private static string Command(FoundInfo found)
+    private static string FormatRestoreCommand(FoundInfo found)
     {
-        var name = ShellText.Word($"{found.Model.Name}@{Words.Brief(found.Model.Revision)}");
-        var files = string.Concat(found.Files.Select(file => $" --files {ShellText.Word(file.Path)}"));
+        var name = ShellText.Quote($"{found.Model.Name}@{DisplayText.Abbreviate(found.Model.Revision)}");
+        var files = string.Concat(found.Files.Select(file => $" --files {ShellText.Quote(file.Path)}"));
         return $"weightswarm restore {name} DIR{files}";
     }
 }

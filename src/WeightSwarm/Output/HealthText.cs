@@ -7,20 +7,20 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Text output of <c>health</c>: which models are safe, and why the others are not.</summary>
 internal sealed class HealthText
 {
-    private const int ShortList = 10;
+    private const int MaxShortList = 10;
 
     // A model with a higher annual probability of loss is never shown as safe, whatever its target.
-    private const double MaxLossOfSafe = 0.05;
-    private const int MaxOriginsTold = 5;
+    private const double MaxSafeLoss = 0.05;
+    private const int MaxOriginsShown = 5;
 
     private readonly HealthReply _reply;
     private readonly TimeProvider _clock;
-    private readonly ModelNames _names;
+    private readonly ModelNameFormatter _names;
 
     public HealthText(HealthReply reply, TimeProvider clock)
     {
         (_reply, _clock) = (reply, clock);
-        _names = new ModelNames(reply.Models.Select(model => (model.Name, model.Revision)));
+        _names = new ModelNameFormatter(reply.Models.Select(model => (model.Name, model.Revision)));
     }
 
     /// <summary>Writes the summary, one row per model, and remarks on the models that are not safe.</summary>
@@ -30,22 +30,22 @@ internal sealed class HealthText
         if (_reply.CutOff)
             text.Sentence(
                 "This node cannot reach any peers, so the following may be out of date. Run `weightswarm doctor`.");
-        text.Line(Answer());
+        text.Line(Summarise());
         if (_reply.ModelsUnlisted > 0) text.Sentence(UnlistedText.Summarise(_reply.ModelsUnlisted));
         WriteOrigins(text, now);
         if (_reply.Models.Count > 0)
         {
             text.Line();
-            text.Table(TableOf(text.IsWide));
+            text.Table(BuildTable(text.IsWide));
         }
-        var remarks = _reply.Models.SelectMany(model => RemarksOn(model).Select(remark => (model, remark)))
-            .GroupBy(pair => pair.remark, pair => NameOf(pair.model)).ToList();
+        var remarks = _reply.Models.SelectMany(model => GetRemarks(model).Select(remark => (model, remark)))
+            .GroupBy(pair => pair.remark, pair => GetName(pair.model)).ToList();
         if (remarks.Count > 0) text.Line();
-        foreach (var remark in remarks) text.Sentence($"{Some([.. remark])}: {remark.Key}");
-        foreach (var model in _reply.Models) MissingText.Line(text, model.Name, model.Revision, model.Missing);
+        foreach (var remark in remarks) text.Sentence($"{FormatNames([.. remark])}: {remark.Key}");
+        foreach (var model in _reply.Models) MissingText.WriteLine(text, model.Name, model.Revision, model.Missing);
         foreach (var model in _reply.Models.Where(model => model.LastDrill is not null))
-            text.Sentence($"{NameOf(model)}: last test restore {Words.Ago(model.LastDrill.AtMs, now)}: "
-                + DrillReport.Text(model.LastDrill));
+            text.Sentence($"{GetName(model)}: last test restore {DisplayText.FormatAge(model.LastDrill.AtMs, now)}: "
+                + DrillReport.Format(model.LastDrill));
         if (_reply.WatchedByOthers > 0)
             text.Sentence($"Other nodes track {Plural.Format(_reply.WatchedByOthers, "more model")}.");
         if (text.IsWide) WriteBasis(text);
@@ -55,37 +55,38 @@ internal sealed class HealthText
     private void WriteOrigins(TextOutput text, DateTimeOffset now)
     {
         var changed = _reply.Models.Where(OriginText.HasChanged).OrderByDescending(m => m.Origin.SinceMs).ToList();
-        var told = text.IsWide ? changed.Count : MaxOriginsTold;
+        var shown = text.IsWide ? changed.Count : MaxOriginsShown;
         if (changed.Count > 0) text.Line();
-        foreach (var model in changed.Take(told)) text.Sentence($"{NameOf(model)} {OriginText.Change(model, now)}");
-        if (changed.Count > told)
-            text.Sentence($"The origin of {changed.Count - told} more has changed; see `weightswarm health --wide`");
+        foreach (var model in changed.Take(shown))
+            text.Sentence($"{GetName(model)} {OriginText.DescribeChange(model, now)}");
+        if (changed.Count > shown)
+            text.Sentence($"The origin of {changed.Count - shown} more has changed; see `weightswarm health --wide`");
     }
 
-    private string Answer()
+    private string Summarise()
     {
-        var (all, unsafeOnes) = (_reply.Models.Count, _reply.Models.Count(model => RiskOf(model) != "safe"));
-        var cut = _reply.Models.Count(model => model.Missing is not null);
-        var lacks = cut == 0 ? "" : all == 1
-            ? " It is missing files." : $" {cut} {(cut == 1 ? "is" : "are")} missing files.";
-        var answer = (all, unsafeOnes) switch
+        var (all, unsafeCount) = (_reply.Models.Count, _reply.Models.Count(model => GetRisk(model) != "safe"));
+        var incomplete = _reply.Models.Count(model => model.Missing is not null);
+        var missingNote = incomplete == 0 ? "" : all == 1
+            ? " It is missing files." : $" {incomplete} {(incomplete == 1 ? "is" : "are")} missing files.";
+        var summary = (all, unsafeCount) switch
         {
             (0, _) when _reply.ModelsUnlisted > 0 => "This node has no catalogued models.",
             (0, _) => "No models yet. To add one: `weightswarm add ORG/MODEL`",
             (1, 0) => $"The model {(_reply.CutOff ? "was" : "is")} safe.",
             (_, 0) => $"All {all} models {(_reply.CutOff ? "were" : "are")} safe.",
             (1, _) => "The model is not safe.",
-            _ => $"{unsafeOnes} of {all} models {(unsafeOnes == 1 ? "is" : "are")} not safe.",
+            _ => $"{unsafeCount} of {all} models {(unsafeCount == 1 ? "is" : "are")} not safe.",
         };
-        return answer + lacks;
+        return summary + missingNote;
     }
 
     /// <summary>Returns the risk level, or "not safe" for a safe model with a high probability of loss.</summary>
-    private static string RiskOf(ModelHealth model) =>
-        model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxLossOfSafe }
+    private static string GetRisk(ModelHealth model) =>
+        model.Risk == "safe" && model is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLoss }
             ? "not safe" : model.Risk;
 
-    private Table TableOf(bool isWide)
+    private Table BuildTable(bool isWide)
     {
         var isEstimated = _reply.Models.Any(model => model.HasLossWithinAYear);
         string[] estimate = isEstimated ? ["?LOST IN A YEAR"] : [];
@@ -95,68 +96,71 @@ internal sealed class HealthText
         var table = new Table(["MODEL", "COPIES", "RISK", .. origin, .. estimate, .. more]);
         foreach (var model in _reply.Models.OrderByDescending(OriginText.HasChanged))
         {
-            Cell[] state = origin.Length > 0 ? [OriginText.Brief(model)] : [];
-            Cell[] chance = isEstimated ? [LossText.Of(model)] : [];
+            Cell[] state = origin.Length > 0 ? [OriginText.FormatState(model)] : [];
+            Cell[] chance = isEstimated ? [LossText.Format(model)] : [];
             Cell[] rest = isWide
                 ?
                 [
-                    ByteSize.FormatCompact(model.Bytes), Cell.Of(model.Verified),
-                    Cell.Of(model.Counted - Math.Min(model.Counted, model.Verified)), Cell.Of(model.Online),
-                    Cell.Of(model.Fetching), Words.Brief(model.Revision),
+                    ByteSize.FormatCompact(model.Bytes), Cell.FromNumber(model.Verified),
+                    Cell.FromNumber(model.Counted - Math.Min(model.Counted, model.Verified)),
+                    Cell.FromNumber(model.Online),
+                    Cell.FromNumber(model.Fetching), DisplayText.Abbreviate(model.Revision),
                 ]
                 : [ByteSize.FormatCompact(model.Bytes)];
             table.Add(
             [
-                NameOf(model), $"{model.Counted} of {model.TargetCopies}", Cell.Risk(RiskOf(model), model.Missing),
-                .. state, .. chance, .. rest,
+                GetName(model), $"{model.Counted} of {model.TargetCopies}",
+                Cell.FromRisk(GetRisk(model), model.Missing), .. state, .. chance, .. rest,
             ]);
         }
         return table;
     }
 
     /// <summary>Returns a model's problems with their remedies; none if it is safe and can run.</summary>
-    private IEnumerable<string> RemarksOn(ModelHealth model)
+    private IEnumerable<string> GetRemarks(ModelHealth model)
     {
-        if (RiskOf(model) != "safe") yield return Lacks(model);
+        if (GetRisk(model) != "safe") yield return DescribeShortfall(model);
         // In a long list, one remark with a placeholder stands for all such models.
-        var (name, revision) = _reply.Models.Count > ShortList ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);
-        if (MissingText.DescribeExtent(model.Extent, name, revision) is { Length: > 0 } extent && !IsCompleted(model))
+        var (name, revision) = _reply.Models.Count > MaxShortList
+            ? ("ORG/MODEL", "COMMIT") : (model.Name, model.Revision);
+        if (MissingText.DescribeExtent(model.Extent, name, revision) is { Length: > 0 } extent && !HasFullCommit(model))
             yield return extent;
-        foreach (var needed in model.Needed.Where(NeededText.IsMissing))
-            yield return $"cannot run without {NeededText.Name(needed)}: {NeededText.Remedy(needed)}";
+        foreach (var needed in model.Needed.Where(DependencyText.IsMissing))
+            yield return $"cannot run without {DependencyText.FormatName(needed)}: " +
+                $"{DependencyText.FormatRemedy(needed)}";
     }
 
-    private bool IsCompleted(ModelHealth model) => _reply.Models.Any(whole => whole.Extent == "commit"
-        && whole.Name == model.Name && model.Revision.StartsWith(whole.Revision, StringComparison.Ordinal));
+    private bool HasFullCommit(ModelHealth model) => _reply.Models.Any(other => other.Extent == "commit"
+        && other.Name == model.Name && model.Revision.StartsWith(other.Revision, StringComparison.Ordinal));
 
-    private string Lacks(ModelHealth model)
+    private string DescribeShortfall(ModelHealth model)
     {
         const string Invite = "invite one with `weightswarm invite`";
         var copies = $"{model.Counted} of {model.TargetCopies} copies";
         if (model.Counted == 0)
             return "at least one part is lost. Anyone who has the model can `weightswarm add` it again";
-        if (model.NextCopy is { } next) return $"{copies}, {Next(next, isBegun: model.Fetching > 0)}";
+        if (model.NextCopy is { } next) return $"{copies}, {DescribeNextCopy(next, hasStarted: model.Fetching > 0)}";
         if (model.WantedByNobody.Length > 0)
             return $"{copies}, and no other node can take one: {model.WantedByNobody}. To add a node, {Invite}";
         if (!model.HasSpareNode) return $"{copies}, no spare node: {Invite}";
         return model.Counted < model.TargetCopies
-            ? $"{copies}; `weightswarm why {ShellText.Word(model.Name)}` shows what happens next"
+            ? $"{copies}; `weightswarm why {ShellText.Quote(model.Name)}` shows what happens next"
             : $"{copies}, which may not last a year; request more with `weightswarm add --copies`";
     }
 
-    private string Next(NextCopyInfo next, bool isBegun)
+    private string DescribeNextCopy(NextCopyInfo next, bool hasStarted)
     {
         if (next.BeginsMs > 0)
-            return $"the next one starts by {Everyday.Time(next.BeginsMs, _clock)}, because {next.WaitsFor}";
-        if (next.BytesDone == 0) return isBegun ? "the next one is in progress" : "the next one is about to start";
+            return $"the next one starts by {FriendlyTime.Format(next.BeginsMs, _clock)}, because {next.WaitsFor}";
+        if (next.BytesDone == 0) return hasStarted ? "the next one is in progress" : "the next one is about to start";
         return $"the next one is in progress, {ByteSize.FormatCompact(next.BytesDone)} of " +
             $"{ByteSize.FormatCompact(next.Bytes)}"
-            + (next.ExpectedMs == 0 ? "" : $", expected around {Everyday.Time(next.ExpectedMs, _clock)}");
+            + (next.ExpectedMs == 0 ? "" : $", expected around {FriendlyTime.Format(next.ExpectedMs, _clock)}");
     }
 
-    private string NameOf(ModelHealth model) => _names.Of(model.Name, model.Revision);
+    private string GetName(ModelHealth model) => _names.Format(model.Name, model.Revision);
 
-    private static string Some(IReadOnlyList<string> names) => names.Count <= 3 ? string.Join(", ", names)
+    private static string FormatNames(IReadOnlyList<string> names) => names.Count <= 3 ? string.Join(", ", names)
         : $"{string.Join(", ", names.Take(2))} and {names.Count - 2} more";
 
     private void WriteBasis(TextOutput text)
@@ -167,6 +171,6 @@ internal sealed class HealthText
             "operator or site count as one. A model has as many copies as its least replicated part. CHECKED counts " +
             "this node's own copies and recently audited ones. The origin never counts as a copy, so these figures " +
             "would hold if it vanished today.");
-        if (_reply.Lifetime is { } lifetime) text.Sentence(LossText.Basis(lifetime));
+        if (_reply.Lifetime is { } lifetime) text.Sentence(LossText.DescribeBasis(lifetime));
     }
 }

@@ -63,7 +63,7 @@ internal static class JsonOutput
 
     /// <summary>Writes Unix milliseconds as a time, or null for 0 (the protocol's "unknown").</summary>
     public static void WriteTime(this Utf8JsonWriter writer, string name, ulong unixMs) =>
-        writer.WriteString(name, unixMs == 0 ? null : Words.IsoTime(unixMs));
+        writer.WriteString(name, unixMs == 0 ? null : DisplayText.FormatIsoTime(unixMs));
 
     private static void WriteObject(TextWriter destination, Action<Utf8JsonWriter> fields)
     {

@@ -24,10 +24,10 @@ internal static class LabelsReport
 
     private static void WriteText(TextOutput text, LabelsReply reply)
     {
-        text.Fact("Operator", With(reply.Operator, (uint)reply.SameOperator.Count));
-        text.Fact("Site", With(reply.Site, (uint)reply.SameSite.Count));
-        text.Fact("ASN", With(reply.Asn == 0 ? "" : $"AS{reply.Asn}", reply.OthersInAsn));
-        text.Fact("Country", With(reply.Country, reply.OthersInCountry));
+        text.Fact("Operator", FormatLabel(reply.Operator, (uint)reply.SameOperator.Count));
+        text.Fact("Site", FormatLabel(reply.Site, (uint)reply.SameSite.Count));
+        text.Fact("ASN", FormatLabel(reply.Asn == 0 ? "" : $"AS{reply.Asn}", reply.OthersInAsn));
+        text.Fact("Country", FormatLabel(reply.Country, reply.OthersInCountry));
         text.Line(reply.Domains switch
         {
             "subnet" => "Copies on nodes with the same operator, site or subnet count as one.",
@@ -39,6 +39,6 @@ internal static class LabelsReport
                 "one country.");
     }
 
-    private static string With(string label, uint others) => label.Length == 0 ? "-"
+    private static string FormatLabel(string label, uint others) => label.Length == 0 ? "-"
         : others == 0 ? label : $"{label} (shared with {Plural.Format(others, "other node")})";
 }

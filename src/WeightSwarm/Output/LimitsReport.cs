@@ -25,12 +25,13 @@ internal static class LimitsReport
     }
 
     /// <summary>Formats the current limits, such as "2 MB/s up, unlimited down", and when they change.</summary>
-    public static string Text(LimitsInForce limits, TimeProvider clock)
+    public static string Format(LimitsInForce limits, TimeProvider clock)
     {
         if (limits.Up == 0 && limits.Down == 0 && limits.NextChangeMs == 0) return "none";
         var why = limits.When.Length == 0 ? "" : $" ({limits.When})";
-        var until = limits.NextChangeMs == 0 ? "" : $"; until {Everyday.Time(limits.NextChangeMs, clock)}";
-        var rates = limits.Up == 0 && limits.Down == 0 ? "none" : $"{Rate(limits.Up)} up, {Rate(limits.Down)} down";
+        var until = limits.NextChangeMs == 0 ? "" : $"; until {FriendlyTime.Format(limits.NextChangeMs, clock)}";
+        var rates = limits.Up == 0 && limits.Down == 0
+            ? "none" : $"{FormatRate(limits.Up)} up, {FormatRate(limits.Down)} down";
         return rates + why + until;
     }
 
@@ -41,7 +42,7 @@ internal static class LimitsReport
             item.WriteStrings("when", rule.When);
             WriteRate(item, "up_bytes_per_second", rule.HasUp, rule.Up);
             WriteRate(item, "down_bytes_per_second", rule.HasDown, rule.Down);
-            item.WriteString("from", From(rule));
+            item.WriteString("from", GetSource(rule));
         });
         WriteInForce(json, "in_force", reply.InForce ?? new LimitsInForce());
     }
@@ -55,25 +56,26 @@ internal static class LimitsReport
             {
                 table.Add(
                     rule.When.Count == 0 ? "otherwise" : string.Join("; ", rule.When),
-                    rule.HasUp ? Rate(rule.Up) : "-", rule.HasDown ? Rate(rule.Down) : "-", From(rule));
+                    rule.HasUp ? FormatRate(rule.Up) : "-", rule.HasDown
+                        ? FormatRate(rule.Down) : "-", GetSource(rule));
             }
             text.Table(table);
             text.Line();
         }
-        text.Line($"In force: {Text(reply.InForce ?? new LimitsInForce(), clock)}");
+        text.Line($"In force: {Format(reply.InForce ?? new LimitsInForce(), clock)}");
         if (reply.Rules.Any(rule => rule.When.Count > 0))
             text.Line($"Times are in this machine's time zone ({reply.InForce?.TimeZone}).");
     }
 
     /// <summary>Returns a rule's source. <c>limits clear</c> removes only rules set by a command.</summary>
-    private static string From(LimitRuleInfo rule) => rule.IsConfigured ? "configuration" : "command";
+    private static string GetSource(LimitRuleInfo rule) => rule.IsConfigured ? "configuration" : "command";
 
-    private static string Rate(ulong rate) => rate == 0 ? "unlimited" : $"{ByteSize.FormatCompact(rate)}/s";
+    private static string FormatRate(ulong rate) => rate == 0 ? "unlimited" : $"{ByteSize.FormatCompact(rate)}/s";
 
     /// <summary>0 means unlimited; null defers to the next rule.</summary>
-    private static void WriteRate(Utf8JsonWriter json, string name, bool said, ulong rate)
+    private static void WriteRate(Utf8JsonWriter json, string name, bool isSet, ulong rate)
     {
-        if (said) json.WriteNumber(name, rate);
+        if (isSet) json.WriteNumber(name, rate);
         else json.WriteNull(name);
     }
 }

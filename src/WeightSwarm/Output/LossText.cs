@@ -7,21 +7,21 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Formats the probability of loss within a year for <c>health</c>.</summary>
 internal static class LossText
 {
-    private const double Least = 1e-9;
+    private const double MinProbability = 1e-9;
 
     /// <summary>Returns text such as "1 in 40,000", or a dash if there is no estimate.</summary>
-    public static string Of(ModelHealth model) =>
-        !model.HasLossWithinAYear ? "-" : model.Risk == "lost" ? "lost now" : Of(model.LossWithinAYear);
+    public static string Format(ModelHealth model) =>
+        !model.HasLossWithinAYear ? "-" : model.Risk == "lost" ? "lost now" : Format(model.LossWithinAYear);
 
     /// <summary>Formats a probability (0 to 1) with at most two significant digits, the estimate's precision.</summary>
-    public static string Of(double chance) =>
-        chance < Least ? "less than 1 in 1,000,000,000"
-        : chance < 0.095 ? $"1 in {Number(Rounded(1 / chance))}"
-        : chance < 0.995 ? $"{Number(Math.Round(100 * chance))} in 100"
+    public static string Format(double chance) =>
+        chance < MinProbability ? "less than 1 in 1,000,000,000"
+        : chance < 0.095 ? $"1 in {FormatNumber(RoundToTwoDigits(1 / chance))}"
+        : chance < 0.995 ? $"{FormatNumber(Math.Round(100 * chance))} in 100"
         : "almost certain";
 
     /// <summary>Describes the assumptions behind the estimate.</summary>
-    public static string Basis(LifetimeInfo lifetime) => lifetime.Days == 0
+    public static string DescribeBasis(LifetimeInfo lifetime) => lifetime.Days == 0
         ? $"Chance of loss: {lifetime.Words}"
         : $"Chance of loss: {lifetime.Words}, independently of others; see docs/internals/durability.md";
 
@@ -40,11 +40,11 @@ internal static class LossText
         json.WriteEndObject();
     }
 
-    private static double Rounded(double number)
+    private static double RoundToTwoDigits(double number)
     {
         var unit = Math.Pow(10, Math.Max(0, Math.Floor(Math.Log10(number)) - 1));
         return Math.Round(number / unit) * unit;
     }
 
-    private static string Number(double number) => number.ToString("#,0", CultureInfo.InvariantCulture);
+    private static string FormatNumber(double number) => number.ToString("#,0", CultureInfo.InvariantCulture);
 }

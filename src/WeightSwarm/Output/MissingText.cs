@@ -13,7 +13,7 @@ internal static class MissingText
     public static string DescribeExtent(string extent, string name, string revision)
     {
         // A selection's revision is its commit, a plus sign and a suffix.
-        var add = $"`weightswarm add {ShellText.Word($"{name}@{revision.Split('+')[0]}")}`";
+        var add = $"`weightswarm add {ShellText.Quote($"{name}@{revision.Split('+')[0]}")}`";
         return extent switch
         {
             "selection" => $"only some files of the commit are kept; {add} adds the whole repository",
@@ -23,9 +23,9 @@ internal static class MissingText
     }
 
     /// <summary>The label appended to a state or risk level.</summary>
-    public const string Word = "incomplete";
+    public const string IncompleteLabel = "incomplete";
 
-    private const int MaxNamed = 3;
+    private const int MaxListed = 3;
 
     /// <summary>Writes "incomplete" and "missing", which lists the known file names.</summary>
     public static void Write(Utf8JsonWriter writer, MissingFiles? missing)
@@ -35,22 +35,24 @@ internal static class MissingText
     }
 
     /// <summary>Appends the label to a state or risk level if files are missing.</summary>
-    public static string Beside(string state, MissingFiles? missing) => missing is null ? state : $"{state}, {Word}";
+    public static string AppendLabel(string state, MissingFiles? missing) =>
+        missing is null ? state : $"{state}, {IncompleteLabel}";
 
     /// <summary>Returns text such as "missing: a.safetensors and 2 more".</summary>
     /// <param name="count">Number of missing files; at least 1.</param>
     /// <param name="names">The names that are known.</param>
-    public static string Files(uint count, IEnumerable<string> names)
+    public static string FormatFiles(uint count, IEnumerable<string> names)
     {
-        var named = names.Take(MaxNamed).ToList();
+        var named = names.Take(MaxListed).ToList();
         if (named.Count == 0) return $"{count} missing";
         return $"missing: {string.Join(", ", named)}{(count > named.Count ? $" and {count - named.Count} more" : "")}";
     }
 
     /// <summary>Writes a line about a model's missing files, if it has any.</summary>
-    public static void Line(TextOutput text, string name, string revision, MissingFiles? missing)
+    public static void WriteLine(TextOutput text, string name, string revision, MissingFiles? missing)
     {
         if (missing is null) return;
-        text.Sentence($"{name}@{Words.Brief(revision)}: {Word}; {Files(missing.Count, missing.Paths)}");
+        text.Sentence($"{name}@{DisplayText.Abbreviate(revision)}: {IncompleteLabel}; " +
+            $"{FormatFiles(missing.Count, missing.Paths)}");
     }
 }

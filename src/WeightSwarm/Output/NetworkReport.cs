@@ -53,7 +53,7 @@ internal static class NetworkReport
             text.Fact("Network", $"{network.NetworkId}; its rules have not been received yet");
             return;
         }
-        text.Fact("Network", $"{network.Name} ({network.NetworkId}){Role(network)}");
+        text.Fact("Network", $"{network.Name} ({network.NetworkId}){FormatRole(network)}");
         text.Fact("Rules", $"{network.Copies} {(network.Copies == 1 ? "copy" : "copies")} of each model, "
             + (network.Domains == "subnet" ? "at most one per subnet, operator or site" : "at most one per node")
             + $"; parts of {ByteSize.FormatCompact(network.SliceBytes)}"
@@ -63,6 +63,6 @@ internal static class NetworkReport
             : "public: anyone can find and fetch them over BitTorrent");
     }
 
-    private static string Role(NetworkInfo network) =>
+    private static string FormatRole(NetworkInfo network) =>
         network.Founder ? ", founded by this node" : network.Curator ? ", this node is a curator" : "";
 }

@@ -45,10 +45,10 @@ internal static class NotifyReport
         foreach (var receiver in reply.Receivers)
         {
             text.Line(receiver.Address);
-            var gets = receiver.ForLife ? "heartbeat every five minutes while this node is running"
+            var description = receiver.ForLife ? "heartbeat every five minutes while this node is running"
                 : receiver.ToldMs == 0 ? "notified of problems; nothing sent yet"
-                : $"notified of problems; last sent {Words.Ago(receiver.ToldMs, now)}";
-            text.Hanging("  ", gets + (receiver.IsConfigured ? " (from the configuration)" : ""));
+                : $"notified of problems; last sent {DisplayText.FormatAge(receiver.ToldMs, now)}";
+            text.Hanging("  ", description + (receiver.IsConfigured ? " (from the configuration)" : ""));
             if (receiver.Problem.Length > 0) text.Hanging("  ", $"Delivery is failing: {receiver.Problem}.");
         }
     }

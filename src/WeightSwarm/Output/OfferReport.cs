@@ -28,7 +28,7 @@ internal static class OfferReport
         var table = new Table(">#", "MODEL", "?REVISION", ">SIZE", "HERE", "STATE");
         foreach (var (index, model) in models.Index())
             table.Add(
-                $"{index + 1}", model.Name, Words.Brief(model.Revision), ByteSize.FormatCompact(model.Bytes),
+                $"{index + 1}", model.Name, DisplayText.Abbreviate(model.Revision), ByteSize.FormatCompact(model.Bytes),
                 model.SlicesHeld == model.Slices
                     ? "all" : $"{model.SlicesHeld} of {Plural.Format(model.Slices, "part")}",
                 model.State.Replace('-', ' ') + (model.Restriction.Length > 0 ? $" (was {model.Restriction})" : ""));
@@ -47,9 +47,10 @@ internal static class OfferReport
             text.Line("Models from a private network are offered only by name, or with --all --include-private.");
         if (reply.Models.Count > 0) text.Line(DescribeAudience(network));
 
-        void Write(string state, string words)
+        void Write(string state, string message)
         {
-            if (byState.Contains(state)) text.Line($"{Plural.Format((ulong)byState[state].Count(), "model")} {words}");
+            if (byState.Contains(state))
+                text.Line($"{Plural.Format((ulong)byState[state].Count(), "model")} {message}");
         }
     }
 

@@ -10,12 +10,12 @@ internal static class OriginText
     public static bool HasChanged(ModelHealth model) => model.Origin is { ExtraCopies: > 0 };
 
     /// <summary>Describes the change and its effect on the target, as a phrase to follow the model's name.</summary>
-    public static string Change(ModelHealth model, DateTimeOffset now) =>
-        $"{model.Origin.Words}, first seen {Words.Ago(model.Origin.SinceMs, now)}. Its target is now " +
+    public static string DescribeChange(ModelHealth model, DateTimeOffset now) =>
+        $"{model.Origin.Words}, first seen {DisplayText.FormatAge(model.Origin.SinceMs, now)}. Its target is now " +
         $"{model.TargetCopies} copies instead of {model.TargetCopies - model.Origin.ExtraCopies}.";
 
     /// <summary>Returns the state for a table cell, or a dash if it is unknown.</summary>
-    public static string Brief(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";
+    public static string FormatState(ModelHealth model) => model.Origin?.State.Replace('-', ' ') ?? "-";
 
     /// <summary>Writes the <c>origin</c> field; null if the state is unknown.</summary>
     public static void Write(Utf8JsonWriter json, OriginInfo? origin)

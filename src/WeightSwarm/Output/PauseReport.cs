@@ -7,8 +7,8 @@ namespace WeightSwarm.Cli.Output;
 /// <summary>Prints why a node is paused, for <c>pause</c>, <c>resume</c> and <c>status</c>.</summary>
 internal static class PauseReport
 {
-    public static void Print(Session session, string verb, PauseReply reply) => session.Print(
-        verb,
+    public static void Print(Session session, string command, PauseReply reply) => session.Print(
+        command,
         json =>
         {
             WriteFields(json, reply.Reasons);

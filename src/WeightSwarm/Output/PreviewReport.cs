@@ -24,16 +24,16 @@ internal static class PreviewReport
     {
         foreach (var model in preview.Models)
         {
-            text.Line(Headline(model));
+            text.Line(GetHeadline(model));
             if (model.Problem is not null) continue;
             text.Fact(model.Path.Contains("://", StringComparison.Ordinal) ? "Page" : "Folder", model.Path);
-            text.Fact("Licence", Words.OrDash(model.Licence));
+            text.Fact("Licence", DisplayText.OrDash(model.Licence));
             text.Fact("Size", $"{ByteSize.FormatCompact(model.Bytes)} in {Plural.Format(model.Files, "file")}");
             foreach (var file in model.Largest.Take(MaxFiles))
                 text.Hanging($"  {ByteSize.FormatCompact(file.Bytes),10}  ", file.Path);
             if (model.Files > MaxFiles) text.Line($"  and {Plural.Format(model.Files - MaxFiles, "smaller file")}");
             foreach (var needed in model.Needed)
-                text.Fact("Needs", $"{NeededText.Name(needed)}: {NeededText.State(needed)}");
+                text.Fact("Needs", $"{DependencyText.FormatName(needed)}: {DependencyText.FormatState(needed)}");
             text.Notes(model.Notes);
         }
     }
@@ -46,13 +46,13 @@ internal static class PreviewReport
         + ", and copies cannot be recalled.";
 
     /// <summary>Prefixes a problem with its path, unless the message already contains it.</summary>
-    public static string Of(string path, string problem) =>
+    public static string FormatProblem(string path, string problem) =>
         problem.Contains(path, StringComparison.Ordinal) ? problem : $"{path}: {problem}";
 
-    private static string Headline(PreviewInfo model)
+    private static string GetHeadline(PreviewInfo model)
     {
-        if (model.Problem is { } problem) return $"Cannot be added: {Of(model.Path, problem.Message)}";
-        var name = model.Revision.Length > 0 ? $"{model.Name}@{Words.Brief(model.Revision)}" : model.Name;
+        if (model.Problem is { } problem) return $"Cannot be added: {FormatProblem(model.Path, problem.Message)}";
+        var name = model.Revision.Length > 0 ? $"{model.Name}@{DisplayText.Abbreviate(model.Revision)}" : model.Name;
         return model.Held ? $"Already shared and unchanged: {model.Alike}"
             : model.Alike == $"{model.Name}@{model.Revision}" ? $"{name}: already catalogued"
             : model.Name.Length == 0 ? $"Seems to be {model.Alike}, which is catalogued"
@@ -76,7 +76,7 @@ internal static class PreviewReport
             item.WriteString("reason", left.Reason);
         });
         json.WriteStrings("notes", model.Notes);
-        NeededText.Write(json, model.Needed);
+        DependencyText.Write(json, model.Needed);
         json.WriteOptional("problem", model.Problem?.Message ?? "");
     }
 }

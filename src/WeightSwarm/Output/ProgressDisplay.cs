@@ -23,23 +23,24 @@ internal static class ProgressDisplay
             Out = new AnsiConsoleOutput(terminal.Error),
         });
         console.Profile.Width = terminal.Columns;
-        return console.Progress().AutoClear(true).Columns(ColumnsOf(terminal.Columns))
-            .StartAsync(context => work(Reporter(context.AddTask("starting", maxValue: 1))));
+        return console.Progress().AutoClear(true).Columns(SelectColumns(terminal.Columns))
+            .StartAsync(context => work(CreateReporter(context.AddTask("starting", maxValue: 1))));
     }
 
     /// <summary>Selects columns that fit on one line; a wrapped bar would not be fully cleared.</summary>
-    private static ProgressColumn[] ColumnsOf(int width)
+    private static ProgressColumn[] SelectColumns(int width)
     {
-        var (what, bar, share) = (
+        var (description, bar, percentage) = (
             new TaskDescriptionColumn { Alignment = Justify.Left }, new ProgressBarColumn(), new PercentageColumn());
-        return width >= 110 ? [what, bar, share, new BytesColumn(), new RateColumn(), new RemainingTimeColumn()]
-            : width >= 80 ? [what, share, new BytesColumn(), new RateColumn(), new RemainingTimeColumn()]
-            : [what, share];
+        return width >= 110
+            ? [description, bar, percentage, new BytesColumn(), new RateColumn(), new RemainingTimeColumn()]
+            : width >= 80 ? [description, percentage, new BytesColumn(), new RateColumn(), new RemainingTimeColumn()]
+            : [description, percentage];
     }
 
-    private static Report Reporter(ProgressTask task) => (phase, done, total) =>
+    private static Report CreateReporter(ProgressTask task) => (phase, done, total) =>
     {
-        task.Description = Markup.Escape(Words.Printable(phase));
+        task.Description = Markup.Escape(DisplayText.ToPrintable(phase));
         task.MaxValue = Math.Max(1, total);
         task.Value = done;
     };

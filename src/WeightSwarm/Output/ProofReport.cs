@@ -41,12 +41,12 @@ internal static class ProofReport
         text.Line();
         text.Fact("Commit", proof.Commit);
         if (proof.Title.Length > 0) text.Fact("Title", proof.Title);
-        text.Fact("Committed", By(proof.Committer, proof.CommittedMs));
-        if (proof.Author != proof.Committer) text.Fact("Authored", By(proof.Author, proof.AuthoredMs));
+        text.Fact("Committed", FormatAttribution(proof.Committer, proof.CommittedMs));
+        if (proof.Author != proof.Committer) text.Fact("Authored", FormatAttribution(proof.Author, proof.AuthoredMs));
         text.Fact("Signature", proof.Signed ? "present; git can verify it with the signer's key" : "none");
         text.Fact("Covers", $"{Plural.Format(proof.Files, "file")}, {ByteSize.FormatCompact(proof.Bytes)}: "
             + $"{proof.FilesBySha256} by SHA-256, {proof.Files - proof.FilesBySha256} by git's own hash");
-        text.Fact("Compared", Compared(proof));
+        text.Fact("Compared", FormatCompared(proof));
         text.Line();
         text.Line(
             "Only the commit id shows whose model this is: compare it with an independent source, such as a paper, a " +
@@ -56,23 +56,23 @@ internal static class ProofReport
     /// <summary>Returns a sentence about the compared files, or an empty string if there is no proof.</summary>
     /// <param name="files">The subject of the sentence.</param>
     /// <param name="proof">The result of the comparison.</param>
-    public static string Sentence(string files, ProofInfo? proof) =>
+    public static string FormatResult(string files, ProofInfo? proof) =>
         proof is null ? ""
         : proof.Problem.Length > 0 ? $"Not proven to be the original: {proof.Problem}."
         : $"{files} match commit {proof.Commit} (verified offline).";
 
-    private static string By(string name, ulong unixMs) => (unixMs == 0 ? "date unknown" : DateTimeOffset
+    private static string FormatAttribution(string name, ulong unixMs) => (unixMs == 0 ? "date unknown" : DateTimeOffset
         .FromUnixTimeMilliseconds((long)unixMs).ToString("d MMMM yyyy", CultureInfo.InvariantCulture))
         + $", by {(name.Length == 0 ? "an unnamed author" : name)}";
 
-    private static string Compared(ProofInfo proof)
+    private static string FormatCompared(ProofInfo proof)
     {
         var small = proof.Files - proof.FilesBySha256;
-        var now = proof.FilesCompared == 0 ? "no file contents in this run"
+        var summary = proof.FilesCompared == 0 ? "no file contents in this run"
             : $"the contents of {Plural.Format(proof.FilesCompared, "file")}, " +
                 $"{ByteSize.FormatCompact(proof.BytesCompared)}";
-        if (proof.FilesCompared < small) now += $"; {small - proof.FilesCompared} not fully stored on this node";
-        return proof.FilesBySha256 == 0 ? now
-            : $"{now}; files with a SHA-256 are compared by every 'restore' and by 'restore --verify'";
+        if (proof.FilesCompared < small) summary += $"; {small - proof.FilesCompared} not fully stored on this node";
+        return proof.FilesBySha256 == 0 ? summary
+            : $"{summary}; files with a SHA-256 are compared by every 'restore' and by 'restore --verify'";
     }
 }

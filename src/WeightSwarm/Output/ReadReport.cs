@@ -11,7 +11,7 @@ internal static class ReadReport
 
     public static void WriteFields(Utf8JsonWriter json, IReadOnlyCollection<ModelReadInfo> reads)
     {
-        json.WriteTime("oldest_read_at", Oldest(reads)?.ReadMs ?? 0);
+        json.WriteTime("oldest_read_at", FindOldest(reads)?.ReadMs ?? 0);
         json.WriteObjects("reads", reads, (item, read) =>
         {
             item.WriteString("name", read.Name);
@@ -27,19 +27,19 @@ internal static class ReadReport
     public static void WriteText(TextOutput text, IReadOnlyCollection<ModelReadInfo> reads, DateTimeOffset now)
     {
         foreach (var read in reads.OrderBy(read => read.ReadMs).Take(MaxShown))
-            text.Fact("Last read", $"{read.Name}@{Words.Brief(read.Revision)}: {Text(read, now)}");
+            text.Fact("Last read", $"{read.Name}@{DisplayText.Abbreviate(read.Revision)}: {Format(read, now)}");
         if (reads.Count > MaxShown)
             text.Fact("Last read", $"{Plural.Format(reads.Count - MaxShown, "more model")}, read more recently");
     }
 
     /// <summary>Returns text such as "3 days ago", plus the number of suspect slices.</summary>
-    public static string Text(ModelReadInfo read, DateTimeOffset now)
+    public static string Format(ModelReadInfo read, DateTimeOffset now)
     {
-        var doubted = read.SlicesDoubted == 0 ? ""
+        var suspect = read.SlicesDoubted == 0 ? ""
             : $"; {Plural.Format(read.SlicesDoubted, "part")} suspect, being re-verified and repaired";
-        return Words.Ago(read.ReadMs, now) + doubted;
+        return DisplayText.FormatAge(read.ReadMs, now) + suspect;
     }
 
-    private static ModelReadInfo? Oldest(IEnumerable<ModelReadInfo> reads) =>
+    private static ModelReadInfo? FindOldest(IEnumerable<ModelReadInfo> reads) =>
         reads.Where(read => read.ReadMs > 0).MinBy(read => read.ReadMs);
 }

@@ -12,18 +12,18 @@ internal static class SettingsReport
     public static void Print(Session session, SettingsReply reply, bool isRunning) => session.Print(
         "config", json => WriteFields(json, reply, isRunning), text =>
         {
-            text.Line($"Configuration file: {FileText(reply)}");
+            text.Line($"Configuration file: {FormatFile(reply)}");
             if (!isRunning) text.Line("No daemon is running; these are the settings it would start with.");
             text.Line();
             var table = new Table("SETTING", "VALUE", "FROM");
             foreach (var setting in reply.Settings)
-                table.Add(setting.Name, Words.OrDash(setting.Value), Origin(setting));
+                table.Add(setting.Name, DisplayText.OrDash(setting.Value), FormatSource(setting));
             text.Table(table);
             if (reply.Faults.Count == 0) return;
             text.Line();
             text.Line(isRunning ? "The configuration has errors, so the previous settings remain in effect:"
                 : "The configuration has errors, so the daemon will not start:");
-            foreach (var fault in reply.Faults) text.Line($"  {Text(fault)}");
+            foreach (var fault in reply.Faults) text.Line($"  {FormatFault(fault)}");
         });
 
     /// <summary>Prints a file's errors, and whether the running daemon has loaded it.</summary>
@@ -43,19 +43,19 @@ internal static class SettingsReport
             WriteFaults(json, "errors_of_last_reload", running?.Faults ?? []);
         }, text =>
         {
-            foreach (var fault in read.Faults) text.Line(Text(fault));
-            if (read.Faults.Count == 0) text.Line($"{FileText(read)}: no errors");
+            foreach (var fault in read.Faults) text.Line(FormatFault(fault));
+            if (read.Faults.Count == 0) text.Line($"{FormatFile(read)}: no errors");
             if (running is null) return;
             if (read.Faults.Count == 0 && running.Faults.Count > 0)
             {
                 // The file has been fixed since, or the daemon's user cannot read it.
                 text.Line("The daemon found errors at its last reload and changed nothing:");
-                foreach (var fault in running.Faults) text.Line($"  {Text(fault)}");
+                foreach (var fault in running.Faults) text.Line($"  {FormatFault(fault)}");
             }
             if (isNewer && read.Faults.Count == 0)
                 text.Line("The daemon has not loaded the changes yet: run 'weightswarm config reload'");
             else if (isNewer) text.Line("The daemon is still using the previous settings.");
-            Waiting(text, running);
+            WritePendingRestart(text, running);
         });
         return read.Faults.Count == 0 ? ExitCode.Ok : ExitCode.Usage;
     }
@@ -64,28 +64,28 @@ internal static class SettingsReport
     public static void PrintReload(Session session, SettingsReply reply) => session.Print(
         "config", json => WriteFields(json, reply, isRunning: true), text =>
         {
-            text.Line($"Reloaded the settings. Configuration file: {FileText(reply)}");
-            Waiting(text, reply);
+            text.Line($"Reloaded the settings. Configuration file: {FormatFile(reply)}");
+            WritePendingRestart(text, reply);
         });
 
     /// <summary>Formats an error as one line.</summary>
-    public static string Text(SettingFaultInfo fault) => fault.Setting.Length == 0 || fault.Line == 0
+    public static string FormatFault(SettingFaultInfo fault) => fault.Setting.Length == 0 || fault.Line == 0
         ? $"{fault.Place}: {fault.Message}" : $"{fault.Place}: {fault.Setting}: {fault.Message}";
 
-    private static void Waiting(TextOutput text, SettingsReply reply)
+    private static void WritePendingRestart(TextOutput text, SettingsReply reply)
     {
         foreach (var setting in reply.Settings.Where(setting => setting.Restart is not null))
-            text.Line($"{setting.Name} will be {Words.OrDash(setting.Restart.Value)} after a restart.");
+            text.Line($"{setting.Name} will be {DisplayText.OrDash(setting.Restart.Value)} after a restart.");
     }
 
-    private static string FileText(SettingsReply reply) => reply.HasFile ? reply.File
+    private static string FormatFile(SettingsReply reply) => reply.HasFile ? reply.File
         : reply.File.Length == 0 ? "none" : $"{reply.File} (does not exist)";
 
-    private static string Origin(SettingInfo setting) => setting switch
+    private static string FormatSource(SettingInfo setting) => setting switch
     {
         { Problem.Length: > 0 } => $"{setting.Place}; not applied yet: {setting.Problem}",
         { Restart: { } restart } =>
-            $"{setting.Place}; after a restart {Words.OrDash(restart.Value)} ({restart.Place})",
+            $"{setting.Place}; after a restart {DisplayText.OrDash(restart.Value)} ({restart.Place})",
         { Overruled: { } overruled } => $"{setting.Place}; overrides {overruled.Value} ({overruled.Place})",
         _ => setting.Place,
     };
@@ -103,14 +103,14 @@ internal static class SettingsReport
             item.WriteOptional("value", setting.Value);
             item.WriteString("source", setting.Source);
             item.WriteString("place", setting.Place);
-            WriteWritten(item, "after_restart", setting.Restart);
-            WriteWritten(item, "overruled", setting.Overruled);
+            WriteSourcedValue(item, "after_restart", setting.Restart);
+            WriteSourcedValue(item, "overruled", setting.Overruled);
             item.WriteOptional("problem", setting.Problem);
         });
         WriteFaults(json, "errors", reply.Faults);
     }
 
-    private static void WriteWritten(Utf8JsonWriter json, string name, SettingWritten? written)
+    private static void WriteSourcedValue(Utf8JsonWriter json, string name, SettingWritten? written)
     {
         if (written is null)
         {

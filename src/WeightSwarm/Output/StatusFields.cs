@@ -35,13 +35,13 @@ internal static class StatusFields
         PauseReport.WriteFields(json, reply.Paused);
         ReadReport.WriteFields(json, reply.Reads);
         json.WriteStrings("warnings", reply.Warnings);
-        TroubleReport.WriteFields(json, reply.Troubles);
+        DiagnosticReport.WriteFields(json, reply.Troubles);
         json.WriteNumber("models_only_here", reply.ModelsOnlyHere);
         json.WriteNumber("models_last_copies", reply.ModelsLastCopies);
-        WriteMovement(json, reply);
+        WriteTransfers(json, reply);
     }
 
-    private static void WriteMovement(Utf8JsonWriter json, StatusReply reply)
+    private static void WriteTransfers(Utf8JsonWriter json, StatusReply reply)
     {
         json.WriteStartObject("traffic");
         json.WriteNumber("up_bytes_per_second", reply.Traffic?.Up ?? 0);

@@ -17,6 +17,6 @@ internal sealed class Table
     public void Add(params Cell[] cells)
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(cells.Length, Columns.Count);
-        _rows.Add([.. cells.Select(cell => cell with { Text = Words.Printable(cell.Text) })]);
+        _rows.Add([.. cells.Select(cell => cell with { Text = DisplayText.ToPrintable(cell.Text) })]);
     }
 }

@@ -9,11 +9,11 @@ internal sealed class TableLayout
     private const string Gap = "   ", Indent = "  ";
 
     // Minimum widths of a text column: before optional columns are dropped, and before rows become blocks.
-    private const int Comfortable = 24, Narrowest = 16;
+    private const int PreferredMinWidth = 24, MinWidth = 16;
 
     private readonly int _width;
     private readonly int[] _shown;
-    private readonly int[] _wished;
+    private readonly int[] _naturalWidths;
     private readonly int[]? _widths;
     private readonly Table _table;
 
@@ -22,73 +22,74 @@ internal sealed class TableLayout
     public TableLayout(Table table, int width)
     {
         (_table, _width) = (table, width);
-        _wished = [.. Enumerable.Range(0, table.Columns.Count).Select(i => Widest(i, int.MaxValue))];
+        _naturalWidths = [.. Enumerable.Range(0, table.Columns.Count).Select(i => GetMaxWidth(i, int.MaxValue))];
         _shown = [.. Enumerable.Range(0, table.Columns.Count)];
-        while (Widths(Comfortable) is null
-            && Array.FindLastIndex(_shown, i => table.Columns[i].CanGo) is >= 0 and var at)
+        while (FitWidths(PreferredMinWidth) is null
+            && Array.FindLastIndex(_shown, i => table.Columns[i].IsOptional) is >= 0 and var at)
             _shown = [.. _shown[..at], .. _shown[(at + 1)..]];
-        _widths = Widths(Narrowest);
-        if (_widths is null || _widths[0] >= _wished[0]) return;
+        _widths = FitWidths(MinWidth);
+        if (_widths is null || _widths[0] >= _naturalWidths[0]) return;
         // A longer name goes on its own line above its row, so the column need not be that wide.
-        _wished[0] = Widest(0, _widths[0]);
-        _widths = Widths(Narrowest);
+        _naturalWidths[0] = GetMaxWidth(0, _widths[0]);
+        _widths = FitWidths(MinWidth);
     }
 
     /// <summary>Headings of the columns that do not fit.</summary>
-    public IEnumerable<string> LeftOut =>
+    public IEnumerable<string> HiddenHeadings =>
         _table.Columns.Where((_, i) => !_shown.Contains(i)).Select(column => column.Heading);
 
     /// <summary>Returns the lines, headings first. The last column is not padded.</summary>
-    public IEnumerable<IReadOnlyList<Cell>> Lines() => _widths is null
-        ? _table.Rows.SelectMany(Block)
-        : _table.Rows.SelectMany(row => Folded(row, _widths))
-            .Prepend(Line([.. _shown.Select(i => _table.Columns[i].Heading)], _widths));
+    public IEnumerable<IReadOnlyList<Cell>> GetLines() => _widths is null
+        ? _table.Rows.SelectMany(BuildBlock)
+        : _table.Rows.SelectMany(row => WrapRow(row, _widths))
+            .Prepend(BuildLine([.. _shown.Select(i => _table.Columns[i].Heading)], _widths));
 
     /// <summary>Returns the width of a column's widest cell, ignoring cells wider than the limit.</summary>
-    private int Widest(int column, int limit) => _table.Rows.Select(row => Folding.WidthOf(row[column].Text))
+    private int GetMaxWidth(int column, int limit) => _table.Rows.Select(row => TextWrapper.GetWidth(row[column].Text))
         .Where(width => width <= limit).Append(_table.Columns[column].Heading.Length).Max();
 
     /// <summary>Returns the largest column widths that fit, or null if they would be below the minimum.</summary>
-    private int[]? Widths(int least) => Widths(least, isNameWhole: true) ?? Widths(least, isNameWhole: false);
+    private int[]? FitWidths(int minWidth) =>
+        FitWidths(minWidth, keepNameWidth: true) ?? FitWidths(minWidth, keepNameWidth: false);
 
-    private int[]? Widths(int least, bool isNameWhole)
+    private int[]? FitWidths(int minWidth, bool keepNameWidth)
     {
-        for (var limit = Math.Min(_width, _wished.Max()); ; limit--)
+        for (var limit = Math.Min(_width, _naturalWidths.Max()); ; limit--)
         {
-            int[] widths = [.. _shown.Select(i => isNameWhole && i == 0 ? _wished[0] : WidthWithin(i, limit))];
+            int[] widths = [.. _shown.Select(i => keepNameWidth && i == 0 ? _naturalWidths[0] : ClampWidth(i, limit))];
             if (widths.Sum() + (widths.Length - 1) * Gap.Length <= _width) return widths;
-            if (limit <= least) return null;
+            if (limit <= minWidth) return null;
         }
     }
 
-    private int WidthWithin(int column, int limit) => _table.Columns[column].IsRight
-        ? _wished[column]
-        : Math.Min(_wished[column], Math.Max(limit, _table.Columns[column].Heading.Length));
+    private int ClampWidth(int column, int limit) => _table.Columns[column].IsRightAligned
+        ? _naturalWidths[column]
+        : Math.Min(_naturalWidths[column], Math.Max(limit, _table.Columns[column].Heading.Length));
 
     /// <summary>Wraps a row into lines so that each cell fits its column.</summary>
-    private IEnumerable<IReadOnlyList<Cell>> Folded(Cell[] row, int[] widths)
+    private IEnumerable<IReadOnlyList<Cell>> WrapRow(Cell[] row, int[] widths)
     {
         Cell[] cells = [.. _shown.Select(i => row[i])];
-        if (Folding.WidthOf(cells[0].Text) > widths[0])
+        if (TextWrapper.GetWidth(cells[0].Text) > widths[0])
         {
-            foreach (var part in Folding.Lines(cells[0].Text, _width)) yield return [cells[0] with { Text = part }];
+            foreach (var part in TextWrapper.Wrap(cells[0].Text, _width)) yield return [cells[0] with { Text = part }];
             cells[0] = "";
         }
-        var texts = cells.Select((cell, i) => Folding.Lines(cell.Text, widths[i])).ToArray();
+        var texts = cells.Select((cell, i) => TextWrapper.Wrap(cell.Text, widths[i])).ToArray();
         for (var line = 0; line < texts.Max(text => text.Count); line++)
         {
             var at = line;
-            yield return Line(
+            yield return BuildLine(
                 [.. cells.Select((cell, i) => cell with { Text = texts[i].ElementAtOrDefault(at) ?? "" })], widths);
         }
     }
 
-    private Cell[] Line(Cell[] cells, int[] widths) => [.. cells.SelectMany((cell, i) =>
-        Padded(cell, widths[i], _table.Columns[_shown[i]].IsRight, isLast: i == cells.Length - 1))];
+    private Cell[] BuildLine(Cell[] cells, int[] widths) => [.. cells.SelectMany((cell, i) =>
+        Pad(cell, widths[i], _table.Columns[_shown[i]].IsRightAligned, isLast: i == cells.Length - 1))];
 
-    private static IEnumerable<Cell> Padded(Cell cell, int width, bool isRight, bool isLast)
+    private static IEnumerable<Cell> Pad(Cell cell, int width, bool isRight, bool isLast)
     {
-        var padding = new string(' ', Math.Max(0, width - Folding.WidthOf(cell.Text)));
+        var padding = new string(' ', Math.Max(0, width - TextWrapper.GetWidth(cell.Text)));
         if (isRight) yield return padding;
         yield return cell;
         if (isLast) yield break;
@@ -97,25 +98,26 @@ internal sealed class TableLayout
     }
 
     /// <summary>Formats a row as a block: its name, then each value with its label.</summary>
-    private IEnumerable<IReadOnlyList<Cell>> Block(Cell[] row)
+    private IEnumerable<IReadOnlyList<Cell>> BuildBlock(Cell[] row)
     {
         var (column, first) = (_table.Columns[_shown[0]], row[_shown[0]]);
-        var name = column.IsRight ? $"{column.Label} {first.Text}" : first.Text;
-        var lines = Folding.Lines(name, _width).Select(part => new List<Cell> { first with { Text = part } }).ToList();
+        var name = column.IsRightAligned ? $"{column.Label} {first.Text}" : first.Text;
+        var lines = TextWrapper.Wrap(name, _width).Select(part => new List<Cell> { first with { Text = part } })
+            .ToList();
         var names = lines.Count;
         foreach (var i in _shown[1..].Where(i => row[i].Text is not ("" or "-")))
         {
             Cell[] value = [$"{_table.Columns[i].Label}: ", row[i]];
-            if (lines.Count > names && WidthOf(lines[^1]) + Gap.Length + WidthOf(value) <= _width)
+            if (lines.Count > names && GetWidth(lines[^1]) + Gap.Length + GetWidth(value) <= _width)
                 lines[^1].AddRange([Gap, .. value]);
-            else if (Indent.Length + WidthOf(value) <= _width)
+            else if (Indent.Length + GetWidth(value) <= _width)
                 lines.Add([Indent, .. value]);
             else
-                lines.AddRange(Folding.Lines(value[0].Text + value[1].Text, _width - 2 * Indent.Length)
+                lines.AddRange(TextWrapper.Wrap(value[0].Text + value[1].Text, _width - 2 * Indent.Length)
                     .Select((part, at) => new List<Cell> { at == 0 ? Indent : Indent + Indent, part }));
         }
         return lines;
     }
 
-    private static int WidthOf(IEnumerable<Cell> cells) => cells.Sum(cell => Folding.WidthOf(cell.Text));
+    private static int GetWidth(IEnumerable<Cell> cells) => cells.Sum(cell => TextWrapper.GetWidth(cell.Text));
 }

@@ -8,9 +8,9 @@ internal sealed class TextOutput
     private const string Indent = "  ";
 
     // Minimum wrap width, so that words are not split into single letters.
-    private const int MinText = 10;
+    private const int MinWrapWidth = 10;
 
-    private readonly List<string> _leftOut = [];
+    private readonly List<string> _hiddenColumns = [];
     private readonly TextWriter _destination;
     private readonly int _width;
 
@@ -24,7 +24,7 @@ internal sealed class TextOutput
     {
         _destination = destination;
         _width = width;
-        if (colour) _coloured = new Lazy<IAnsiConsole>(() => Coloured(destination));
+        if (colour) _coloured = new Lazy<IAnsiConsole>(() => CreateColourConsole(destination));
     }
 
     /// <summary>Whether tables show all columns regardless of the terminal width.</summary>
@@ -35,25 +35,25 @@ internal sealed class TextOutput
     {
         var content = text.TrimStart(' ');
         var start = text[..^content.Length];
-        if (Folding.WidthOf(text) <= _width) Write([new Cell(text, style)]);
-        else Fold(start, content, start + Indent, style);
+        if (TextWrapper.GetWidth(text) <= _width) Write([new Cell(text, style)]);
+        else WriteWrapped(start, content, start + Indent, style);
     }
 
     /// <summary>Writes a line without wrapping, for text that will be copied, such as an invite.</summary>
-    public void Whole(string text) => Write([new Cell(text)]);
+    public void Unwrapped(string text) => Write([new Cell(text)]);
 
     /// <summary>Writes a label and its value, aligned with other such lines.</summary>
     public void Fact(string label, string value)
     {
         var start = $"{label + ":",-12} ";
         // An id or path that does not fit beside its label goes on the next line.
-        if (value.Split(' ').All(word => Folding.WidthOf(word) <= _width - start.Length))
+        if (value.Split(' ').All(word => TextWrapper.GetWidth(word) <= _width - start.Length))
         {
             Hanging(start, value);
             return;
         }
-        Whole($"{label}:");
-        Fold(Indent, value, Indent);
+        Unwrapped($"{label}:");
+        WriteWrapped(Indent, value, Indent);
     }
 
     /// <summary>Writes the daemon's notes, labelling warnings as such.</summary>
@@ -69,14 +69,15 @@ internal sealed class TextOutput
     public void Sentence(string text) => Line(text);
 
     /// <summary>Writes a prefix followed by text with a hanging indent.</summary>
-    public void Hanging(string start, string text) => Fold(start, text, new string(' ', Folding.WidthOf(start)));
+    public void Hanging(string start, string text) =>
+        WriteWrapped(start, text, new string(' ', TextWrapper.GetWidth(start)));
 
     /// <summary>Writes a line of cells without wrapping.</summary>
     public void Write(IEnumerable<Cell> cells)
     {
         foreach (var cell in cells)
         {
-            var text = Words.Printable(cell.Text);
+            var text = DisplayText.ToPrintable(cell.Text);
             if (_coloured is not null && cell.Style is not null && text.Length > 0)
                 _coloured.Value.Write(text, cell.Style);
             else _destination.Write(text);
@@ -87,26 +88,26 @@ internal sealed class TextOutput
     public void Table(Table table)
     {
         var layout = new TableLayout(table, IsWide ? int.MaxValue : _width);
-        foreach (var line in layout.Lines()) Write(line);
-        _leftOut.AddRange(layout.LeftOut.Except(_leftOut));
+        foreach (var line in layout.GetLines()) Write(line);
+        _hiddenColumns.AddRange(layout.HiddenHeadings.Except(_hiddenColumns));
     }
 
     /// <summary>Lists the table columns that were dropped to fit the terminal.</summary>
-    public void End()
+    public void WriteHiddenColumns()
     {
-        if (_leftOut.Count > 0) Line($"(--wide also shows {string.Join(", ", _leftOut)})");
+        if (_hiddenColumns.Count > 0) Line($"(--wide also shows {string.Join(", ", _hiddenColumns)})");
     }
 
-    private void Fold(string start, string text, string indent, Style? style = null)
+    private void WriteWrapped(string start, string text, string indent, Style? style = null)
     {
-        foreach (var line in Folding.Lines(text, Math.Max(MinText, _width - indent.Length)))
+        foreach (var line in TextWrapper.Wrap(text, Math.Max(MinWrapWidth, _width - indent.Length)))
         {
             Write([start, new Cell(line, style)]);
             start = indent;
         }
     }
 
-    private static IAnsiConsole Coloured(TextWriter destination)
+    private static IAnsiConsole CreateColourConsole(TextWriter destination)
     {
         var console = AnsiConsole.Create(new AnsiConsoleSettings
         {

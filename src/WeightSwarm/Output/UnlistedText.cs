@@ -15,7 +15,7 @@ internal static class UnlistedText
     /// <summary>Explains the states in a list of models; writes nothing if all are catalogued.</summary>
     public static void WriteHint(TextOutput text, IReadOnlyCollection<ModelInfo> models)
     {
-        var states = models.Select(UnlistedWords.Explain).Where(state => state.Length > 0).Distinct().ToList();
+        var states = models.Select(UnlistedModelText.Explain).Where(state => state.Length > 0).Distinct().ToList();
         if (states.Count == 0) return;
         text.Line();
         foreach (var state in states) text.Line(state);

@@ -24,7 +24,7 @@ internal static class VerifyReport
                     item.WriteOptional("detail", file.Detail);
                 });
                 json.WriteStartObject("summary");
-                foreach (var state in _states) json.WriteNumber(state.Replace('-', '_'), Count(result, state));
+                foreach (var state in _states) json.WriteNumber(state.Replace('-', '_'), CountFiles(result, state));
                 json.WriteEndObject();
                 ProofReport.WriteObject(json, result.Proof);
             },
@@ -39,10 +39,11 @@ internal static class VerifyReport
         text.Table(table);
         text.Line();
         text.Line($"{result.Model.Name}@{result.Model.Revision} in {result.Folder}: "
-            + string.Join(", ", _states.Where(state => Count(result, state) > 0)
-                .Select(state => $"{Plural.Format((ulong)Count(result, state), "file")} {state}")));
-        if (ProofReport.Sentence("The intact files", result.Proof) is { Length: > 0 } proof) text.Line(proof);
+            + string.Join(", ", _states.Where(state => CountFiles(result, state) > 0)
+                .Select(state => $"{Plural.Format((ulong)CountFiles(result, state), "file")} {state}")));
+        if (ProofReport.FormatResult("The intact files", result.Proof) is { Length: > 0 } proof) text.Line(proof);
     }
 
-    private static int Count(RestoreResult result, string state) => result.Verdicts.Count(file => file.State == state);
+    private static int CountFiles(RestoreResult result, string state) =>
+        result.Verdicts.Count(file => file.State == state);
 }

@@ -56,27 +56,29 @@ internal static class WhatIfText
 
     private static void WriteText(TextOutput text, WhatIfReply reply)
     {
-        text.Line($"If {reply.Assumption}{Gone(reply)}:");
+        text.Line($"If {reply.Assumption}{FormatNodesGone(reply)}:");
         text.Line();
         if (reply.Draws > 1) WriteDraws(text, reply);
-        else WriteOne(text, reply);
+        else WriteSingleOutcome(text, reply);
         text.Line();
-        text.Line((reply.Draws > 1 ? "median: " : "") + Total(reply.Median));
+        text.Line((reply.Draws > 1 ? "median: " : "") + FormatTotals(reply.Median));
         if (reply.Draws == 1) return;
-        text.Line("worst:  " + Total(reply.Worst));
+        text.Line("worst:  " + FormatTotals(reply.Worst));
         text.Line($"{reply.Draws} random draws with seed {reply.Seed}; median and worst are computed separately for " +
             $"each model");
     }
 
-    private static void WriteOne(TextOutput text, WhatIfReply reply)
+    private static void WriteSingleOutcome(TextOutput text, WhatIfReply reply)
     {
         var table = new Table(
             "NAME", "?REVISION", ">NOW", ">THEN", ">REPAIRED", ">?WANTED", "RISK", ">?TO COPY", ">?NOT PLACED");
         foreach (var model in reply.Models)
             table.Add(
-                model.Name, Words.Brief(model.Revision), Cell.Of(model.CopiesNow), Cell.Of(model.Median.Copies),
-                Cell.Of(model.Median.CopiesRepaired), Cell.Of(model.Median.TargetCopies), Cell.Risk(model.Median.Risk),
-                Size(model.Median.BytesToCopy), Size(model.Median.BytesUnplaced));
+                model.Name, DisplayText.Abbreviate(model.Revision), Cell.FromNumber(model.CopiesNow),
+                Cell.FromNumber(model.Median.Copies),
+                Cell.FromNumber(model.Median.CopiesRepaired), Cell.FromNumber(model.Median.TargetCopies),
+                Cell.FromRisk(model.Median.Risk),
+                FormatSize(model.Median.BytesToCopy), FormatSize(model.Median.BytesUnplaced));
         text.Table(table);
     }
 
@@ -86,21 +88,24 @@ internal static class WhatIfText
             "NAME", "?REVISION", ">NOW", ">MEDIAN", ">?REPAIRED", "RISK", ">WORST", ">?REPAIRED", ">?WANTED", "RISK");
         foreach (var model in reply.Models)
             table.Add(
-                model.Name, Words.Brief(model.Revision), Cell.Of(model.CopiesNow), Cell.Of(model.Median.Copies),
-                Cell.Of(model.Median.CopiesRepaired), Cell.Risk(model.Median.Risk), Cell.Of(model.Worst.Copies),
-                Cell.Of(model.Worst.CopiesRepaired), Cell.Of(model.Worst.TargetCopies), Cell.Risk(model.Worst.Risk));
+                model.Name, DisplayText.Abbreviate(model.Revision), Cell.FromNumber(model.CopiesNow),
+                Cell.FromNumber(model.Median.Copies),
+                Cell.FromNumber(model.Median.CopiesRepaired), Cell.FromRisk(model.Median.Risk),
+                Cell.FromNumber(model.Worst.Copies),
+                Cell.FromNumber(model.Worst.CopiesRepaired), Cell.FromNumber(model.Worst.TargetCopies),
+                Cell.FromRisk(model.Worst.Risk));
         text.Table(table);
     }
 
-    private static string Gone(WhatIfReply reply) =>
+    private static string FormatNodesGone(WhatIfReply reply) =>
         reply.NodesGone == 0 ? "" : $" ({reply.NodesGone} of {reply.Nodes})";
 
-    private static string Total(WhatIfTotals totals) =>
+    private static string FormatTotals(WhatIfTotals totals) =>
         $"{totals.Thin} thin, {totals.Endangered} endangered, {totals.Critical} critical, {totals.Lost} lost; "
         + (totals.BytesToCopy == 0 ? "nothing to copy" : $"{ByteSize.FormatCompact(totals.BytesToCopy)} to copy")
         + (totals.BytesUnplaced > 0
             ? $"; {ByteSize.FormatCompact(totals.BytesUnplaced)} needed that no node can store or supply"
             : totals.BytesToCopy > 0 ? ", with enough free space for it" : "");
 
-    private static string Size(ulong bytes) => bytes == 0 ? "-" : ByteSize.FormatCompact(bytes);
+    private static string FormatSize(ulong bytes) => bytes == 0 ? "-" : ByteSize.FormatCompact(bytes);
 }

@@ -27,11 +27,11 @@ internal sealed class FolderGrants
     public static FolderGrants Parse(string text) => new([.. text.TrimEnd().Split('\n').Where(l => l.Length > 0)]);
 
     /// <summary>Returns the directive that grants write access, subject to the folder's own permissions.</summary>
-    public static string Writable(string path) =>
+    public static string FormatWritable(string path) =>
         (OwnerPaths.IsHome(path) ? "BindPaths=" : "ReadWritePaths=") + UnitText.Quote("-" + path);
 
     /// <summary>Returns the directive that grants read access to a folder or file inside a home folder.</summary>
-    public static string Readable(string path) => "BindReadOnlyPaths=" + UnitText.Quote("-" + path);
+    public static string FormatReadable(string path) => "BindReadOnlyPaths=" + UnitText.Quote("-" + path);
 
     /// <summary>Adds a line unless it is already present.</summary>
     public void Add(string line)
@@ -51,7 +51,7 @@ internal sealed class FolderGrants
         foreach (var line in unit.Split('\n').Except(shipped).Where(l => l.StartsWith(key, StringComparison.Ordinal)))
         {
             var path = UnitText.Unquote(line[key.Length..]);
-            if (OwnerPaths.WhyNotWritable(path) is null) Add(Writable(path));
+            if (OwnerPaths.GetWriteRejection(path) is null) Add(FormatWritable(path));
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed record Machine
     public required Func<string, IReadOnlyList<string>, CancellationToken, Task<ProgramResult>> Run { get; init; }
 
     /// <summary>The machine that this process runs on.</summary>
-    public static Machine This { get; } = new()
+    public static Machine Current { get; } = new()
     {
         Root = "",
         IsRoot = Environment.IsPrivilegedProcess,
@@ -36,10 +36,10 @@ internal sealed record Machine
     };
 
     /// <summary>Prefixes an absolute path with the machine's root.</summary>
-    public string At(string path) => Root + path;
+    public string ResolvePath(string path) => Root + path;
 
     /// <summary>Whether systemd is the init system, using the same test as sd_booted(3).</summary>
-    public bool HasSystemd => Directory.Exists(At("/run/systemd/system"));
+    public bool HasSystemd => Directory.Exists(ResolvePath("/run/systemd/system"));
 
     /// <param name="runtime">The runtime folder, such as .../dotnet/shared/Microsoft.NETCore.App/10.0.0/</param>
     /// <param name="program">The program's folder.</param>

@@ -23,7 +23,7 @@ internal static class OwnerPaths
         path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
 
     /// <summary>Returns why the service must not write to a path, with a remedy; null if it may.</summary>
-    public static string? WhyNotWritable(string path)
+    public static string? GetWriteRejection(string path)
     {
         var isMedia = path.StartsWith("/run/media/", StringComparison.Ordinal);
         if (_shared.Contains(path) || !isMedia && !IsHome(path) && _system.Any(folder => IsWithin(path, folder)))

@@ -3,7 +3,7 @@ namespace WeightSwarm.Cli.Service;
 /// <summary>
 /// The installed program: either a package's files, or a copy of the build with a <c>weightswarm</c> command.
 /// </summary>
-internal sealed class ProgramFiles(Machine machine, Action<string> say)
+internal sealed class ProgramFiles(Machine machine, Action<string> log)
 {
     /// <summary>Location of the copy.</summary>
     public const string CopiedFolder = "/usr/local/lib/weightswarm";
@@ -18,7 +18,7 @@ internal sealed class ProgramFiles(Machine machine, Action<string> say)
     public bool IsPackaged => machine.ProgramFolder == PackagedFolder;
 
     /// <summary>The executable that the unit starts.</summary>
-    public string ToStart => IsPackaged ? PackagedFolder + "/weightswarm" : Command;
+    public string ExecutablePath => IsPackaged ? PackagedFolder + "/weightswarm" : Command;
 
     /// <summary>
     /// Copies the program unless it is already installed. Also copies .NET if the launcher would not find it or the
@@ -27,22 +27,22 @@ internal sealed class ProgramFiles(Machine machine, Action<string> say)
     public void Copy()
     {
         if (machine.ProgramFolder is CopiedFolder or PackagedFolder) return;
-        var target = machine.At(CopiedFolder);
-        var (fresh, old) = (target + ".new", target + ".old");
-        Remove(fresh);
-        PublicFiles.CopyFolder(machine.ProgramFolder, fresh);
-        var bringsDotnet = machine.DotnetFolder is { } dotnet && !_knownDotnetFolders.Contains(dotnet);
-        if (bringsDotnet)
+        var target = machine.ResolvePath(CopiedFolder);
+        var (staging, old) = (target + ".new", target + ".old");
+        Remove(staging);
+        PublicFiles.CopyFolder(machine.ProgramFolder, staging);
+        var bundlesDotnet = machine.DotnetFolder is { } dotnet && !_knownDotnetFolders.Contains(dotnet);
+        if (bundlesDotnet)
             foreach (var part in new[] { "host", "shared" })
-                PublicFiles.CopyFolder($"{machine.DotnetFolder}/{part}", $"{fresh}/dotnet/{part}");
+                PublicFiles.CopyFolder($"{machine.DotnetFolder}/{part}", $"{staging}/dotnet/{part}");
         // A running program keeps its open files when they are replaced by renaming.
         Remove(old);
         if (Directory.Exists(target)) Directory.Move(target, old);
-        Directory.Move(fresh, target);
+        Directory.Move(staging, target);
         Remove(old);
-        MakeCommand(bringsDotnet);
-        var beside = bringsDotnet ? $", with .NET from {machine.DotnetFolder}" : "";
-        say($"copied the program to {CopiedFolder}{beside}; the command is {Command}");
+        CreateCommand(bundlesDotnet);
+        var dotnetNote = bundlesDotnet ? $", with .NET from {machine.DotnetFolder}" : "";
+        log($"copied the program to {CopiedFolder}{dotnetNote}; the command is {Command}");
     }
 
     /// <summary>
@@ -51,29 +51,29 @@ internal sealed class ProgramFiles(Machine machine, Action<string> say)
     /// </summary>
     public void RemoveCopy()
     {
-        if (IsOurs(new FileInfo(machine.At(Command)))) File.Delete(machine.At(Command));
-        Remove(machine.At(CopiedFolder));
+        if (IsOurs(new FileInfo(machine.ResolvePath(Command)))) File.Delete(machine.ResolvePath(Command));
+        Remove(machine.ResolvePath(CopiedFolder));
     }
 
-    private void MakeCommand(bool bringsDotnet)
+    private void CreateCommand(bool bundlesDotnet)
     {
-        var command = machine.At(Command);
+        var command = machine.ResolvePath(Command);
         var program = CopiedFolder + "/weightswarm";
-        PublicFiles.MakeFolder(Path.GetDirectoryName(command)!);
+        PublicFiles.CreateFolder(Path.GetDirectoryName(command)!);
         // Delete first, so as never to write through a symbolic link.
         File.Delete(command);
-        if (bringsDotnet)
+        if (bundlesDotnet)
             PublicFiles.Write(
-                command, $"#!/bin/sh\nDOTNET_ROOT={CopiedFolder}/dotnet exec {program} \"$@\"\n", isProgram: true);
+                command, $"#!/bin/sh\nDOTNET_ROOT={CopiedFolder}/dotnet exec {program} \"$@\"\n", isExecutable: true);
         else
-            File.CreateSymbolicLink(command, machine.At(program));
+            File.CreateSymbolicLink(command, machine.ResolvePath(program));
     }
 
     /// <summary>Whether the command points to our copy. Any other command of that name is left alone.</summary>
     private bool IsOurs(FileInfo command)
     {
         if (command.LinkTarget is { } target)
-            return target.StartsWith(machine.At(CopiedFolder + "/"), StringComparison.Ordinal);
+            return target.StartsWith(machine.ResolvePath(CopiedFolder + "/"), StringComparison.Ordinal);
         return command.Exists && command.Length < 1000
             && File.ReadAllText(command.FullName).Contains($"exec {CopiedFolder}/", StringComparison.Ordinal);
     }

@@ -8,21 +8,21 @@ namespace WeightSwarm.Cli.Service;
 /// Installs and removes the system service. Never changes state, donated data, or the owner and mode of an existing
 /// folder.
 /// </summary>
-internal sealed class ServiceInstaller(Machine machine, Action<string> say, CancellationToken cancellation)
+internal sealed class ServiceInstaller(Machine machine, Action<string> log, CancellationToken cancellation)
 {
     /// <summary>The system user and group that the daemon runs as.</summary>
     public const string User = StateFolder.SystemUser;
 
-    private readonly ProgramFiles _program = new(machine, say);
-    private readonly OwnerFolders _folders = new(machine, say, cancellation);
+    private readonly ProgramFiles _program = new(machine, log);
+    private readonly OwnerFolders _folders = new(machine, log, cancellation);
 
     /// <summary>The effective unit: the one written by <c>service install</c>, or else the package's.</summary>
-    public string UnitPath => !IsThere(ServiceUnit.Path) && IsThere(ServiceUnit.PackagedPath)
+    public string UnitPath => !FileExists(ServiceUnit.Path) && FileExists(ServiceUnit.PackagedPath)
         ? ServiceUnit.PackagedPath
         : ServiceUnit.Path;
 
     /// <summary>Whether a unit file exists.</summary>
-    public bool IsInstalled => IsThere(UnitPath);
+    public bool IsInstalled => FileExists(UnitPath);
 
     /// <summary>Returns what would be installed, without changing anything.</summary>
     /// <param name="writable">Absolute paths to grant write access to, as for <see cref="InstallAsync"/>.</param>
@@ -31,10 +31,10 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
     public async Task<(string Unit, string Folders)> PreviewAsync(
         IReadOnlyCollection<string> writable, IReadOnlyCollection<string> readable)
     {
-        var grants = await GrantedAsync();
+        var grants = await ReadGrantsAsync();
         foreach (var path in writable) grants.Add((await _folders.ChooseAsync(path)).Line);
-        foreach (var path in readable) grants.Add(FolderGrants.Readable(path));
-        return (await UnitAsync(), grants.ToString());
+        foreach (var path in readable) grants.Add(FolderGrants.FormatReadable(path));
+        return (await GetUnitAsync(), grants.ToString());
     }
 
     /// <summary>Installs the program, creates the user, grants the folders, writes the unit and starts it.</summary>
@@ -44,28 +44,29 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
     public async Task InstallAsync(
         IReadOnlyCollection<string> writable, IReadOnlyCollection<string> readable, bool start)
     {
-        NeedRoot("install");
+        RequireRoot("install");
         var chosen = new List<WritableFolder>();
         foreach (var path in writable) chosen.Add(await _folders.ChooseAsync(path));
-        await MakeUserAsync();
-        await RunAsync("install", "-d", "-o", User, "-g", User, "-m", "0750", machine.At(ServiceUnit.StateFolder));
-        var grants = await GrantedAsync();
+        await CreateUserAsync();
+        await RunAsync(
+            "install", "-d", "-o", User, "-g", User, "-m", "0750", machine.ResolvePath(ServiceUnit.StateFolder));
+        var grants = await ReadGrantsAsync();
         foreach (var folder in chosen)
         {
-            await _folders.MakeAsync(folder);
+            await _folders.CreateAsync(folder);
             grants.Add(folder.Line);
         }
         foreach (var path in readable)
-            foreach (var line in await _folders.ReadableAsync(path)) grants.Add(line);
+            foreach (var line in await _folders.GetReadGrantsAsync(path)) grants.Add(line);
         _program.Copy();
         await WriteUnitAsync();
         WriteSettings();
-        if (!grants.IsEmpty) PublicFiles.Write(machine.At(FolderGrants.Path), grants.ToString());
-        await SystemctlAsync("daemon-reload");
+        if (!grants.IsEmpty) PublicFiles.Write(machine.ResolvePath(FolderGrants.Path), grants.ToString());
+        await RunSystemctlAsync("daemon-reload");
         if (!start) return;
-        await SystemctlAsync("enable", ServiceUnit.Name);
+        await RunSystemctlAsync("enable", ServiceUnit.Name);
         // Restart rather than start, so that reinstalling over a running service uses the new program.
-        await SystemctlAsync("restart", ServiceUnit.Name);
+        await RunSystemctlAsync("restart", ServiceUnit.Name);
     }
 
     /// <summary>
@@ -74,19 +75,19 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
     /// </summary>
     public async Task RemoveServiceAsync()
     {
-        NeedRoot("uninstall");
-        if (IsInstalled) await SystemctlAsync("disable", "--now", ServiceUnit.Name);
-        if (IsThere(ServiceUnit.Path))
+        RequireRoot("uninstall");
+        if (IsInstalled) await RunSystemctlAsync("disable", "--now", ServiceUnit.Name);
+        if (FileExists(ServiceUnit.Path))
         {
-            File.Delete(machine.At(ServiceUnit.Path));
-            say($"removed {ServiceUnit.Path}");
-            await SystemctlAsync("daemon-reload");
+            File.Delete(machine.ResolvePath(ServiceUnit.Path));
+            log($"removed {ServiceUnit.Path}");
+            await RunSystemctlAsync("daemon-reload");
         }
-        if (IsThere(ServiceUnit.PackagedPath))
-            say($"{ServiceUnit.PackagedPath} belongs to a package: 'apt remove weightswarm' removes it");
-        var grants = IsThere(FolderGrants.Path) ? $", {FolderGrants.Path}" : "";
-        var settings = IsThere(SettingInput.FileOfSystem) ? $", {SettingInput.FileOfSystem}" : "";
-        say($"kept {ServiceUnit.StateFolder}, every donated folder{grants}{settings} and the user '{User}'");
+        if (FileExists(ServiceUnit.PackagedPath))
+            log($"{ServiceUnit.PackagedPath} belongs to a package: 'apt remove weightswarm' removes it");
+        var grants = FileExists(FolderGrants.Path) ? $", {FolderGrants.Path}" : "";
+        var settings = FileExists(SettingInput.SystemFile) ? $", {SettingInput.SystemFile}" : "";
+        log($"kept {ServiceUnit.StateFolder}, every donated folder{grants}{settings} and the user '{User}'");
     }
 
     /// <summary>
@@ -96,77 +97,77 @@ internal sealed class ServiceInstaller(Machine machine, Action<string> say, Canc
     public void RemoveProgram() => _program.RemoveCopy();
 
     /// <summary>Runs a systemctl query such as <c>is-active</c>; returns <c>unknown</c> without systemd.</summary>
-    public async Task<string> AskAsync(string question)
+    public async Task<string> QueryAsync(string query)
     {
         if (!machine.HasSystemd) return "unknown";
-        var answer = await machine.Run("systemctl", [question, ServiceUnit.Name], cancellation);
+        var result = await machine.Run("systemctl", [query, ServiceUnit.Name], cancellation);
         // The output is a single word, or an error message.
-        return answer.Output.Length == 0 || answer.Output.Contains(' ') ? "unknown" : answer.Output.Split('\n')[0];
+        return result.Output.Length == 0 || result.Output.Contains(' ') ? "unknown" : result.Output.Split('\n')[0];
     }
 
     /// <summary>A packaged program is started by the package's unit, if it has one.</summary>
-    private bool UsesPackagedUnit => _program.IsPackaged && IsThere(ServiceUnit.PackagedPath);
+    private bool UsesPackagedUnit => _program.IsPackaged && FileExists(ServiceUnit.PackagedPath);
 
-    private bool IsThere(string path) => File.Exists(machine.At(path));
+    private bool FileExists(string path) => File.Exists(machine.ResolvePath(path));
 
-    private Task<string> UnitAsync() => UsesPackagedUnit
-        ? File.ReadAllTextAsync(machine.At(ServiceUnit.PackagedPath), cancellation)
-        : Task.FromResult(ServiceUnit.Render(_program.ToStart));
+    private Task<string> GetUnitAsync() => UsesPackagedUnit
+        ? File.ReadAllTextAsync(machine.ResolvePath(ServiceUnit.PackagedPath), cancellation)
+        : Task.FromResult(ServiceUnit.Render(_program.ExecutablePath));
 
     /// <summary>Writes a sample configuration file unless one exists.</summary>
     private void WriteSettings()
     {
-        if (IsThere(SettingInput.FileOfSystem)) return;
-        PublicFiles.Write(machine.At(SettingInput.FileOfSystem), SampleFile.Text());
-        say($"wrote {SettingInput.FileOfSystem}, which documents every setting");
+        if (FileExists(SettingInput.SystemFile)) return;
+        PublicFiles.Write(machine.ResolvePath(SettingInput.SystemFile), SampleConfig.Generate());
+        log($"wrote {SettingInput.SystemFile}, which documents every setting");
     }
 
     private async Task WriteUnitAsync()
     {
         if (!UsesPackagedUnit)
         {
-            PublicFiles.Write(machine.At(ServiceUnit.Path), await UnitAsync());
-            say($"wrote {ServiceUnit.Path}");
+            PublicFiles.Write(machine.ResolvePath(ServiceUnit.Path), await GetUnitAsync());
+            log($"wrote {ServiceUnit.Path}");
         }
-        else if (IsThere(ServiceUnit.Path))
+        else if (FileExists(ServiceUnit.Path))
         {
             // It would override the package's unit and program, including future upgrades.
-            File.Delete(machine.At(ServiceUnit.Path));
+            File.Delete(machine.ResolvePath(ServiceUnit.Path));
             _program.RemoveCopy();
-            say($"removed {ServiceUnit.Path}: the package's unit takes its place");
+            log($"removed {ServiceUnit.Path}: the package's unit takes its place");
         }
     }
 
     /// <summary>Reads the folders already granted to the service.</summary>
-    private async Task<FolderGrants> GrantedAsync()
+    private async Task<FolderGrants> ReadGrantsAsync()
     {
-        var grants = FolderGrants.Parse(IsThere(FolderGrants.Path)
-            ? await File.ReadAllTextAsync(machine.At(FolderGrants.Path), cancellation) : "");
-        if (IsThere(ServiceUnit.Path))
-            grants.AddFromUnit(await File.ReadAllTextAsync(machine.At(ServiceUnit.Path), cancellation));
+        var grants = FolderGrants.Parse(FileExists(FolderGrants.Path)
+            ? await File.ReadAllTextAsync(machine.ResolvePath(FolderGrants.Path), cancellation) : "");
+        if (FileExists(ServiceUnit.Path))
+            grants.AddFromUnit(await File.ReadAllTextAsync(machine.ResolvePath(ServiceUnit.Path), cancellation));
         return grants;
     }
 
-    private void NeedRoot(string verb)
+    private void RequireRoot(string command)
     {
         if (machine.IsRoot) return;
         throw new CliException(ExitCode.Refused, "needs-root",
-            $"'service {verb}' requires root: run 'sudo weightswarm service {verb}'");
+            $"'service {command}' requires root: run 'sudo weightswarm service {command}'");
     }
 
-    private async Task MakeUserAsync()
+    private async Task CreateUserAsync()
     {
         if ((await machine.Run("getent", ["passwd", User], cancellation)).Code == 0) return;
         await RunAsync("useradd", "--system", "--user-group", "--no-create-home",
             "--home-dir", ServiceUnit.StateFolder, "--shell", "/usr/sbin/nologin", User);
-        say($"created the system user '{User}'; members of its group can control the daemon");
+        log($"created the system user '{User}'; members of its group can control the daemon");
     }
 
-    private async Task SystemctlAsync(params string[] arguments)
+    private async Task RunSystemctlAsync(params string[] arguments)
     {
         if (!machine.HasSystemd)
         {
-            say($"skipped 'systemctl {string.Join(' ', arguments)}': systemd is not running on this machine");
+            log($"skipped 'systemctl {string.Join(' ', arguments)}': systemd is not running on this machine");
             return;
         }
         await RunAsync("systemctl", arguments);

@@ -16,15 +16,15 @@ internal static class ServiceUnit
     /// <summary>
     /// The service's state folder. It is also root's default, so that root's commands find the service.
     /// </summary>
-    public const string StateFolder = Node.State.Store.StateFolder.OfSystem;
+    public const string StateFolder = Node.State.Store.StateFolder.SystemPath;
 
     private const string PackagedProgram = "/usr/bin/weightswarm";
 
     /// <summary>Returns the unit for a program at an absolute path.</summary>
-    public static string Render(string program) => Template().Replace(
+    public static string Render(string program) => ReadTemplate().Replace(
         $"={PackagedProgram} ", $"={UnitText.Quote(program)} ", StringComparison.Ordinal);
 
-    private static string Template()
+    private static string ReadTemplate()
     {
         using var stream = typeof(ServiceUnit).Assembly.GetManifestResourceStream(Name)!;
         using var reader = new StreamReader(stream, Encoding.UTF8);

@@ -5,7 +5,7 @@ namespace WeightSwarm.Cli.Usage;
 /// <summary>Generates the manual page, weightswarm(1), in man(7) format.</summary>
 internal static class ManualPage
 {
-    private const string End = """
+    private const string Footer = """
         .SH EXIT STATUS
         .TP
         0
@@ -64,12 +64,12 @@ internal static class ManualPage
 
         """;
 
-    public static string Write(VerbUsage program, string version)
+    public static string Generate(CommandUsage program, string version)
     {
         var page = new StringBuilder($"""
             .TH WEIGHTSWARM 1 "" "WeightSwarm {version}" "User Commands"
             .SH NAME
-            weightswarm \- {Text(char.ToLowerInvariant(program.Description[0]) + program.Description[1..])}
+            weightswarm \- {Escape(char.ToLowerInvariant(program.Description[0]) + program.Description[1..])}
             .SH SYNOPSIS
             .B weightswarm
             [\fIOPTION\fR]... \fICOMMAND\fR [\fIOPTION\fR]... [\fIARGUMENT\fR]...
@@ -85,37 +85,38 @@ internal static class ManualPage
             .SH OPTIONS
 
             """);
-        foreach (var option in program.Options) Option(page, option);
+        foreach (var option in program.Options) AppendOption(page, option);
         page.Append(".SH COMMANDS\n");
-        foreach (var verb in program.All.Skip(1).Where(verb => verb.Verbs.Count == 0 || verb.Arguments.Count > 0))
-            Verb(page, verb);
-        return page.Append(End).ToString();
+        foreach (var command in program.All.Skip(1)
+            .Where(command => command.Subcommands.Count == 0 || command.Arguments.Count > 0))
+            AppendCommand(page, command);
+        return page.Append(Footer).ToString();
     }
 
-    private static void Verb(StringBuilder page, VerbUsage verb)
+    private static void AppendCommand(StringBuilder page, CommandUsage command)
     {
-        page.Append($".SS {Text(verb.Words[1..])}");
-        if (verb.Options.Any(option => !option.IsCommon)) page.Append(" [OPTION]...");
-        foreach (var argument in verb.Arguments)
+        page.Append($".SS {Escape(command.CommandPath[1..])}");
+        if (command.Options.Any(option => !option.IsGlobal)) page.Append(" [OPTION]...");
+        foreach (var argument in command.Arguments)
         {
             var name = argument.Name + (argument.Repeats ? "..." : "");
-            page.Append(Text(argument.IsOptional ? $" [{name}]" : $" {name}"));
+            page.Append(Escape(argument.IsOptional ? $" [{name}]" : $" {name}"));
         }
-        page.Append($"\n{Text(verb.Description)}.\n");
-        foreach (var argument in verb.Arguments.Where(argument => argument.Description.Length > 0))
-            page.Append($".TP\n.I {Text(argument.Name)}\n{Text(argument.Description)}\n");
-        foreach (var option in verb.Options.Where(option => !option.IsCommon)) Option(page, option);
+        page.Append($"\n{Escape(command.Description)}.\n");
+        foreach (var argument in command.Arguments.Where(argument => argument.Description.Length > 0))
+            page.Append($".TP\n.I {Escape(argument.Name)}\n{Escape(argument.Description)}\n");
+        foreach (var option in command.Options.Where(option => !option.IsGlobal)) AppendOption(page, option);
     }
 
-    private static void Option(StringBuilder page, OptionUsage option)
+    private static void AppendOption(StringBuilder page, OptionUsage option)
     {
-        var names = string.Join(", ", option.Names.Select(name => $"\\fB{Text(name)}\\fR"));
-        var value = option.Value is { } filled ? $" \\fI{Text(filled.Name)}\\fR" : "";
-        page.Append($".TP\n{names}{value}\n{Text(option.Description)}\n");
+        var names = string.Join(", ", option.Names.Select(name => $"\\fB{Escape(name)}\\fR"));
+        var value = option.Value is { } filled ? $" \\fI{Escape(filled.Name)}\\fR" : "";
+        page.Append($".TP\n{names}{value}\n{Escape(option.Description)}\n");
     }
 
     /// <summary>Escapes text so that no line is read as a roff request and dashes can be copied.</summary>
-    private static string Text(string text)
+    private static string Escape(string text)
     {
         var safe = text.Replace("\\", "\\e", StringComparison.Ordinal).Replace("-", "\\-", StringComparison.Ordinal)
             .Replace("'", "\\(aq", StringComparison.Ordinal);

@@ -4,7 +4,7 @@ namespace WeightSwarm.Cli.Usage;
 internal static class Shell
 {
     /// <summary>A shell command that prints the catalogued model names, one per line.</summary>
-    public const string Models =
+    public const string ListModelsCommand =
         """weightswarm ls --json 2>/dev/null | grep -o '"name": *"[^"]*"' | cut -d '"' -f 4""";
 
     /// <summary>Quotes text as a single word for Bourne-style shells.</summary>

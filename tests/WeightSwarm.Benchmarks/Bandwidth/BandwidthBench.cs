@@ -13,8 +13,8 @@ namespace WeightSwarm.Benchmarks.Bandwidth;
 /// </summary>
 internal static class BandwidthBench
 {
-    private static readonly int[] Limits = [20_000_000, 2_000_000, 60_000_000, 8_000_000];
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(3);
+    private static readonly int[] _limits = [20_000_000, 2_000_000, 60_000_000, 8_000_000];
+    private static readonly TimeSpan _settling = TimeSpan.FromSeconds(3);
 
     /// <summary>Payload of one window.</summary>
     private sealed record Rate(string Side, int Limit, double BytesPerSecond)
@@ -27,7 +27,7 @@ internal static class BandwidthBench
         var options = new BenchOptions(arguments, "seconds", "folder", "json");
         var window = TimeSpan.FromSeconds(options.Number("seconds", 15));
         // Enough that no transfer ends within its window, and half as much again.
-        var bytes = (long)(Limits.Sum(limit => (double)limit) * (window + Settling).TotalSeconds * 1.5);
+        var bytes = (long)(_limits.Sum(limit => (double)limit) * (window + _settling).TotalSeconds * 1.5);
         using var files = new BenchFiles(options.Text("folder", Path.GetTempPath()), "model", shards: 1, bytes);
         files.Warm();
         var windows = new List<Rate>();
@@ -57,12 +57,12 @@ internal static class BandwidthBench
             var key = await leecher.AddAsync(new() { Metainfo = metainfo, SaveFolder = target }, default);
             await leecher.ConnectPeerAsync(key, new IPEndPoint(IPAddress.Loopback, seeder.ListenPort), default);
             var windows = new List<Rate>();
-            foreach (var limit in Limits)
+            foreach (var limit in _limits)
             {
                 if (side == "up") await seeder.SetLimitsAsync(limit, 0, default);
                 else await leecher.SetLimitsAsync(0, limit, default);
                 // The limit is an average: what was allowed before it changed is not measured.
-                await Pause.WhileMeasuringAsync(Settling);
+                await Pause.WhileMeasuringAsync(_settling);
                 windows.Add(new Rate(side, limit, await RateAsync(leecher, key, window)));
             }
             return windows;
@@ -85,5 +85,5 @@ internal static class BandwidthBench
         (await leecher.GetStatusAsync(key, default))!.TotalDownloadedBytes;
 
     private static async Task<ITorrentEngine> EngineAsync() => await LibtorrentEngine.CreateAsync(
-        new TorrentEngineOptions { Listen = new IPEndPoint(IPAddress.Loopback, 0), TouchesTheInternet = false });
+        new TorrentEngineOptions { Listen = new IPEndPoint(IPAddress.Loopback, 0), UsesInternet = false });
 }

@@ -72,7 +72,7 @@ internal sealed class HonestPeer : IDisposable
         _seq = Math.Max(_seq + 1, (ulong)now);
         var record = EnvelopeCodec.Write(
             _key, _network, Core.Protocol.Records.RecordKind.Holding,
-            Hash256.Of(BitConverter.GetBytes(number)).ToArray(),
+            Hash256.Compute(BitConverter.GetBytes(number)).ToArray(),
             new Holding { Verified = ByteString.CopyFrom(1) }, _seq, now, TtlMs);
         return ByteString.CopyFrom(record.Bytes.Span);
     }

@@ -15,7 +15,7 @@ namespace WeightSwarm.Benchmarks.Ingest;
 /// </summary>
 internal static class IngestBench
 {
-    private static readonly (string Name, int Shards)[] Shapes = [("4 shards", 4), ("1 file", 1)];
+    private static readonly (string Name, int Shards)[] _shapes = [("4 shards", 4), ("1 file", 1)];
 
     private const string BothAtOnce = "/usr/bin/python3 \"$1\" \"$2\" \"$3\" & sha256sum \"$2\"/*; wait";
 
@@ -30,11 +30,11 @@ internal static class IngestBench
         var options = new BenchOptions(arguments, "size", "rounds", "folder", "piece", "json");
         var limit = HashLimit.Measure();
         var results = new List<Result>();
-        foreach (var (name, shards) in Shapes)
+        foreach (var (name, shards) in _shapes)
         {
             using var files = new BenchFiles(
                 options.Text("folder", Path.GetTempPath()), "model", shards, options.Bytes("size", 2L << 30));
-            var piece = options.Bytes("piece", PieceLength.For(files.Bytes));
+            var piece = options.Bytes("piece", PieceLength.Choose(files.Bytes));
             foreach (var cold in new[] { false, true })
                 results.Add(Measure(files, name, cold, piece, options.Number("rounds", 5)));
         }

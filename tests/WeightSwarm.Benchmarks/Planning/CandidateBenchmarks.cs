@@ -25,8 +25,8 @@ public class CandidateBenchmarks
         for (var i = 0; i < Candidates; i++)
         {
             var id = PlannerBenchmarks.Id(i);
-            (_digests[i], _places[i], _eligible[i]) = (Rendezvous.NodeDigest(id), i, true);
-            _weights[i] = Rendezvous.Weight((long)(i + 1) << 30);
+            (_digests[i], _places[i], _eligible[i]) = (Rendezvous.ComputeNodeDigest(id), i, true);
+            _weights[i] = Rendezvous.GetWeight((long)(i + 1) << 30);
             _ids[i] = id.Hash.ToArray();
         }
     }
@@ -37,7 +37,7 @@ public class CandidateBenchmarks
     {
         var least = ulong.MaxValue;
         for (var i = 0; i < _digests.Length; i++)
-            least = Math.Min(least, Rendezvous.Score(Group, _digests[i], _weights[i]));
+            least = Math.Min(least, Rendezvous.ComputeScore(Group, _digests[i], _weights[i]));
         return least;
     }
 
@@ -45,8 +45,8 @@ public class CandidateBenchmarks
     [Benchmark(OperationsPerInvoke = Candidates)]
     public int ScoreAndRank()
     {
-        for (var i = 0; i < _digests.Length; i++) _scores[i] = Rendezvous.Score(Group, _digests[i], _weights[i]);
-        return Rendezvous.RankOf(_scores[77], 77, _scores, _places, _eligible);
+        for (var i = 0; i < _digests.Length; i++) _scores[i] = Rendezvous.ComputeScore(Group, _digests[i], _weights[i]);
+        return Rendezvous.GetRank(_scores[77], 77, _scores, _places, _eligible);
     }
 
     /// <summary>The library's logarithm: the last bit may differ between machines.</summary>

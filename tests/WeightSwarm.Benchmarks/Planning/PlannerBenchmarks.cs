@@ -22,9 +22,9 @@ public class PlannerBenchmarks
 {
     private const int Slices = 50;
     private readonly Instant _now = new(1_000_000, 1_000_000);
-    private readonly OwnSituation _own = new()
+    private readonly LocalSituation _own = new()
     {
-        RoomBytes = 1L << 40,
+        FreeBytes = 1L << 40,
         DonatedBytes = 1L << 40,
         Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
         Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
@@ -71,7 +71,7 @@ public class PlannerBenchmarks
     public int PassOverOneDeficit() => new Planner().Plan(_oneDeficit, _own, _now).Steps.Length;
 
     [Benchmark]
-    public int HealthOf50000Slices() => HealthReport.Of(_healthy, _now).Models.Length;
+    public int HealthOf50000Slices() => HealthReport.FromView(_healthy, _now).Models.Length;
 
     private int DeficitsAfterTheLoss(SwarmView view) => new Planner().Plan(view, _own, _now).Steps.Length;
 
@@ -80,7 +80,7 @@ public class PlannerBenchmarks
     {
         var most = view.Models.SelectMany(m => m.Holders).GroupBy(h => h.Node).MaxBy(g => g.Count())!.Key;
         return view.Nodes.SetItem(
-            most, view.Nodes[most] with { AbsentSinceMs = _now.MonotonicMs - Pace.Real.GraceMs - 1 });
+            most, view.Nodes[most] with { AbsentSinceMs = _now.MonotonicMs - Timings.Real.GraceMs - 1 });
     }
 
     private static SwarmView InPlaces(SwarmView view) => view with
@@ -96,7 +96,7 @@ public class PlannerBenchmarks
     {
         var name = new byte[4];
         BinaryPrimitives.WriteInt32BigEndian(name, number);
-        return new NodeId(Hash256.Of(name));
+        return new NodeId(Hash256.Compute(name));
     }
 
     /// <summary>Each slice is held by a quarter of its model's holders, or by all when there are few.</summary>
@@ -104,8 +104,8 @@ public class PlannerBenchmarks
     {
         Version = 1,
         Self = Id(0),
-        Policy = new Policy(target, Pace.Real, DomainRule.Subnet, 1L << 30),
-        EpochSalt = Hash256.Of("salt"u8),
+        Policy = new Policy(target, Timings.Real, DomainRule.Subnet, 1L << 30),
+        EpochSalt = Hash256.Compute("salt"u8),
         Nodes = Enumerable.Range(0, nodes).ToImmutableSortedDictionary(Id, n => new NodeView
         {
             Id = Id(n),
@@ -121,7 +121,7 @@ public class PlannerBenchmarks
         var every = holders < 4 ? 1 : 4;
         var statements = Enumerable.Range(0, holders).Select(h => new Holder(
             Id(1 + (number * 7 + h) % (nodes - 1)),
-            SliceSet.Of(Enumerable.Range(0, slices).Where(s => (s + h) % every == 0)), SliceSet.Empty, false));
+            SliceSet.Create(Enumerable.Range(0, slices).Where(s => (s + h) % every == 0)), SliceSet.Empty, false));
         return new ModelView(EntryOf(number, slices), [.. statements.OrderBy(h => h.Node)], []);
     }
 

@@ -9,7 +9,7 @@ namespace WeightSwarm.Benchmarks.Speed;
 /// </summary>
 internal static class EngineBench
 {
-    private static readonly string[] Settings =
+    private static readonly string[] _settings =
     [
         "aio_threads=1", "aio_threads=4", "aio_threads=10", "hashing_threads=0", "hashing_threads=2",
         "mmap_file_size_cutoff=40+disk_write_mode=2", "max_queued_disk_bytes=1048576",
@@ -17,7 +17,7 @@ internal static class EngineBench
         "tick_interval=500", "unchoke_slots_limit=8",
     ];
 
-    private static readonly TimeSpan Cut = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _cut = TimeSpan.FromSeconds(60);
 
     /// <summary>One setting beside the daemon's.</summary>
     internal sealed record Row(string Setting, Transfer[] Changed, Transfer[] Beside)
@@ -61,7 +61,7 @@ internal static class EngineBench
         var payload = await SpeedBench.PrepareAsync(files, scratch.Work);
         var rows = new List<Row>();
         var named = options.Text("settings", "");
-        foreach (var setting in named.Length > 0 ? named.Split(',') : Settings)
+        foreach (var setting in named.Length > 0 ? named.Split(',') : _settings)
         {
             rows.Add(await MeasureAsync(payload, scratch, setting, options.Number("rounds", 3)));
             Console.Error.WriteLine($"{setting}: {Cost.Median(rows[^1].Ratios):0.00}");
@@ -82,7 +82,7 @@ internal static class EngineBench
             Rival[] order = round % 2 == 0 ? [own, other] : [other, own];
             foreach (var rival in order)
                 (rival == own ? beside : changed).Add(
-                    await scratch.FetchAsync(rival, payload, round, Cut, cold: false));
+                    await scratch.FetchAsync(rival, payload, round, _cut, cold: false));
         }
         return new Row(setting, [.. changed], [.. beside]);
     }

@@ -26,7 +26,7 @@ internal static class OwnPeer
     {
         var metainfo = Metainfo.Parse(await File.ReadAllBytesAsync(torrent)).Metainfo!;
         await using var engine = new LibtorrentFactory().Create(
-            EngineHost.OptionsFor(new IPEndPoint(address, 0)) with { Settings = settings });
+            EngineHost.CreateOptions(new IPEndPoint(address, 0)) with { Settings = settings });
         Say($"port {engine.ListenPort}");
         var key = await engine.AddAsync(new TorrentSpec
         {

@@ -10,7 +10,7 @@ namespace WeightSwarm.Benchmarks.Speed;
 /// </summary>
 internal static class SpeedBench
 {
-    private static readonly int[] Shapes = [1, 3];
+    private static readonly int[] _shapes = [1, 3];
 
     /// <summary>All transfers with so many seeders.</summary>
     internal sealed record Result(int Seeders, string State, Transfer[] Transfers)
@@ -47,7 +47,7 @@ internal static class SpeedBench
         var payload = await PrepareAsync(files, scratch.Work);
         var results = new List<Result>();
         foreach (var state in options.Text("state", "warm").Split(','))
-            foreach (var seeders in Shapes)
+            foreach (var seeders in _shapes)
                 results.Add(await MeasureAsync(payload, scratch, seeders, state, options));
         return results;
     }

@@ -5,7 +5,7 @@ namespace WeightSwarm.Benchmarks;
 /// <summary>What a benchmark measured, with what it was measured on, to be kept. Names no machine.</summary>
 internal static class Report
 {
-    private static readonly JsonSerializerOptions Layout = new(JsonSerializerOptions.Web) { WriteIndented = true };
+    private static readonly JsonSerializerOptions _layout = new(JsonSerializerOptions.Web) { WriteIndented = true };
 
     public static string Today => TimeProvider.System.GetUtcNow().ToString("yyyy-MM-dd");
 
@@ -22,5 +22,5 @@ internal static class Report
             Processors = Environment.ProcessorCount,
             Kernel,
             Measured = measured,
-        }, Layout) + "\n");
+        }, _layout) + "\n");
 }

@@ -30,9 +30,9 @@ public class ServiceUnitTests
             var path = Path.Combine(folder, ServiceUnit.Name);
             await File.WriteAllTextAsync(path, change(ServiceUnit.Render("/bin/true")));
             var grants = FolderGrants.Parse("");
-            grants.Add(FolderGrants.Writable("/mnt/a disk 100%"));
-            grants.Add(FolderGrants.Writable("/home/ann/a:b"));
-            grants.Add(FolderGrants.Readable("/home/ann/models"));
+            grants.Add(FolderGrants.FormatWritable("/mnt/a disk 100%"));
+            grants.Add(FolderGrants.FormatWritable("/home/ann/a:b"));
+            grants.Add(FolderGrants.FormatReadable("/home/ann/models"));
             Directory.CreateDirectory(path + ".d");
             await File.WriteAllTextAsync(path + ".d/folders.conf", grants.ToString());
             return await RunAsync("systemd-analyze", "verify", "--man=no", path);

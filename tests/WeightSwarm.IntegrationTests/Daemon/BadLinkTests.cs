@@ -10,7 +10,7 @@ public sealed class BadLinkTests
 {
     private const string Model = "org/model", Later = "org/later";
 
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     [NamespaceFact]
     public async Task Node_OnAnotherAddress_IsFoundThere()
@@ -27,14 +27,14 @@ public sealed class BadLinkTests
             foreach (var joiner in nodes.Skip(1)) await joiner.AskAsync("network", "join", invite);
             await SeesAtAsync(nodes[0], nodes[1], PrivateInternet.V4(1));
 
-            await nodes[1].TerminateAsync(_patience);
+            await nodes[1].TerminateAsync(_timeout);
             var address = await internet.MoveAsync(1);
             await nodes[1].StartAgainAsync();
 
             foreach (var other in new[] { nodes[0], nodes[2] }) await SeesAtAsync(other, nodes[1], address);
             // Who knows it only by its new record dials it there: the others are told what the record says.
             await Eventually.True(
-                async () => AddressesIn(await InviteAsync(nodes[2])).Contains(address), _patience,
+                async () => AddressesIn(await InviteAsync(nodes[2])).Contains(address), _timeout,
                 () => $"{address} is in no invite\n{nodes[2].LogTail}");
         }
         finally
@@ -59,11 +59,11 @@ public sealed class BadLinkTests
         var model = ModelFolder.Make(work.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
         await founder.AskAsync("add", model, "--name", Model, "--licence", "MIT");
         await Eventually.True(
-            async () => await VerifiedAsync(reader) >= 2, _patience,
+            async () => await VerifiedAsync(reader) >= 2, _timeout,
             () => $"no second copy\n{hidden.LogTail}\n{founder.LogTail}");
         // It knows that nobody can dial it, and says so: an invite has the address of another.
         await Eventually.True(
-            async () => !AddressesIn(await InviteAsync(hidden)).Contains(PrivateInternet.V4(2)), _patience,
+            async () => !AddressesIn(await InviteAsync(hidden)).Contains(PrivateInternet.V4(2)), _timeout,
             () => $"it still thinks that it can be dialled\n{hidden.LogTail}");
         var seen = await ConnectedAsync(reader, hidden) && await ConnectedAsync(founder, hidden);
         Assert.True(seen, "the hidden node keeps no stream to its monitors");
@@ -90,7 +90,7 @@ public sealed class BadLinkTests
         var model = ModelFolder.Make(work.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
         await founder.AskAsync("add", model, "--name", Model, "--licence", "MIT");
         await Eventually.True(
-            async () => await VerifiedAsync(founder) >= 2, _patience,
+            async () => await VerifiedAsync(founder) >= 2, _timeout,
             () => $"no second copy\n{donor.LogTail}\n{founder.LogTail}");
     }
 
@@ -113,7 +113,7 @@ public sealed class BadLinkTests
         var model = ModelFolder.Make(work.At("model"), seed: 1, shards: 2, ModelFolder.MiB);
         await founder.AskAsync("add", model, "--name", Model, "--licence", "MIT");
         await Eventually.True(
-            async () => await VerifiedAsync(reader) >= 2, _patience,
+            async () => await VerifiedAsync(reader) >= 2, _timeout,
             () => $"no second copy\n{holder.LogTail}\n{founder.LogTail}");
 
         await founder.KillAsync();
@@ -165,7 +165,7 @@ public sealed class BadLinkTests
         async () => (await node.AskAsync("peers")).GetProperty("peers").EnumerateArray().Any(
             p => p.GetProperty("node_id").GetString() == other.Id && p.GetProperty("connected").GetBoolean()
                 && p.GetProperty("address").GetString()!.StartsWith($"{address}:", StringComparison.Ordinal)),
-        _patience, () => $"{node.Id} does not see {other.Id} at {address}\n{node.LogTail}\n{other.LogTail}");
+        _timeout, () => $"{node.Id} does not see {other.Id} at {address}\n{node.LogTail}\n{other.LogTail}");
 
     private static async Task<string> InviteAsync(DaemonProcess node) =>
         (await node.AskAsync("invite")).GetProperty("invite").GetString()!;

@@ -7,7 +7,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 /// <summary>A daemon takes its settings from a file, and reads it again while it runs.</summary>
 public sealed class ConfigurationTests : IDisposable
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     private readonly WorkFolder _work = new();
 
@@ -25,7 +25,7 @@ public sealed class ConfigurationTests : IDisposable
 
         await File.WriteAllTextAsync(file, "[limits]\nupload = \"6 MB/s\"\n[log]\nlevel = \"debug\"\n");
         await daemon.SignalAsync("HUP");
-        await Eventually.True(async () => await UploadAsync() == (6_000_000, "file"), _patience, () => daemon.LogTail);
+        await Eventually.True(async () => await UploadAsync() == (6_000_000, "file"), _timeout, () => daemon.LogTail);
         var level = Setting(await daemon.AskAsync("config"), "log.level");
         Assert.Equal("debug", level.GetProperty("after_restart").GetProperty("value").GetString());
 
@@ -35,18 +35,18 @@ public sealed class ConfigurationTests : IDisposable
         Assert.Contains($"{file}:2: a text needs quotes", refused.Error, StringComparison.Ordinal);
         Assert.Equal((6_000_000, "file"), await UploadAsync());
         await daemon.LogsAsync("what held before holds on");
-        Assert.Contains("configuration-refused", await TroublesAsync());
+        Assert.Contains("configuration-refused", await DiagnosticsAsync());
 
         await File.WriteAllTextAsync(file, "[limits]\nupload = \"7 MB/s\"\n");
         await daemon.AskAsync("limits", "set", "--up", "1MB");
         await daemon.AskAsync("config", "reload");
         Assert.Equal((1_000_000, "command"), await UploadAsync());
-        Assert.DoesNotContain("configuration-refused", await TroublesAsync());
+        Assert.DoesNotContain("configuration-refused", await DiagnosticsAsync());
         await daemon.AskAsync("limits", "clear");
         Assert.Equal((7_000_000, "file"), await UploadAsync());
 
-        async Task<IEnumerable<string?>> TroublesAsync() => (await daemon.AskAsync("status")).GetProperty("troubles")
-            .EnumerateArray().Select(trouble => trouble.GetProperty("name").GetString());
+        async Task<IEnumerable<string?>> DiagnosticsAsync() => (await daemon.AskAsync("status")).GetProperty("troubles")
+            .EnumerateArray().Select(diagnostic => diagnostic.GetProperty("name").GetString());
 
         async Task<(long Rate, string? Source)> UploadAsync() => (
             (await daemon.AskAsync("limits")).GetProperty("in_force").GetProperty("up_bytes_per_second").GetInt64(),
@@ -61,7 +61,7 @@ public sealed class ConfigurationTests : IDisposable
         await using var daemon = await DaemonProcess.StartAsync(
             _work.At("state"), new DaemonStart { Config = file });
         await Eventually.True(async () => (await ShownAsync()).GetProperty("problem").GetString()?
-            .Contains("there is no folder", StringComparison.Ordinal) == true, _patience, () => daemon.LogTail);
+            .Contains("there is no folder", StringComparison.Ordinal) == true, _timeout, () => daemon.LogTail);
         Directory.CreateDirectory(disk);
         await ReloadAsync("40MB", 40_000_000);
         await ReloadAsync("50MB", 50_000_000);
@@ -80,7 +80,7 @@ public sealed class ConfigurationTests : IDisposable
             await daemon.AskAsync("config", "reload");
             await Eventually.True(async () => (await daemon.AskAsync("donations")).GetProperty("donations")
                 .EnumerateArray().Select(each => each.GetProperty("quota_bytes").GetInt64()).SequenceEqual([donated]),
-                _patience, () => daemon.LogTail);
+                _timeout, () => daemon.LogTail);
         }
     }
 

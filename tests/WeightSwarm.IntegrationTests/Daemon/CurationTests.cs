@@ -25,10 +25,11 @@ public sealed class CurationTests
         await swarm[2].StartAgainAsync();
         await swarm.SeesAsync(swarm[1], 2);
         await KnowsAsync(swarm, 1, "proposals", p => p.Count == 1);
-        Assert.Contains("proposals-wait", await swarm.TroublesAsync(1));
+        Assert.Contains("proposals-wait", await swarm.DiagnosticsAsync(1));
         await AcceptAsync(swarm, 1);
         await swarm.UntilAsync(
-            async () => !(await swarm.TroublesAsync(1)).Contains("proposals-wait"), "nothing to wait for the curator");
+            async () => !(await swarm.DiagnosticsAsync(1)).Contains("proposals-wait"),
+            "nothing to wait for the curator");
         await swarm.DonateAsync(0, "100MB");
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
         await swarm[2].KillAsync();

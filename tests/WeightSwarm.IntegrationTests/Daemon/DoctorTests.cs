@@ -70,9 +70,9 @@ public sealed class DoctorTests
 
         node.Faults.Reading = () => time.Take(TimeSpan.FromMilliseconds(400));
         await node.AskAsync("verify");
-        var trouble = (await node.RunAsync("doctor")).Json.GetProperty("troubles").EnumerateArray()
+        var diagnostic = (await node.RunAsync("doctor")).Json.GetProperty("troubles").EnumerateArray()
             .Single(t => t.GetProperty("name").GetString() == "disk-slow");
-        Assert.Equal(folder, trouble.GetProperty("about").GetString());
+        Assert.Equal(folder, diagnostic.GetProperty("about").GetString());
 
         node.Faults.Reading = null;
         await Eventually.True(

@@ -15,7 +15,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 /// <summary>The doors of a daemon: local web, control socket, gossip port.</summary>
 public sealed class DoorTests(DoorTests.Fixture fixture) : IClassFixture<DoorTests.Fixture>
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     private readonly DaemonProcess _daemon = fixture.Daemon;
 
@@ -83,7 +83,7 @@ public sealed class DoorTests(DoorTests.Fixture fixture) : IClassFixture<DoorTes
     {
         using var channel = Channel(certificate: null);
         using var call = new V1.Gossip.GossipClient(channel).Session();
-        await Assert.ThrowsAnyAsync<RpcException>(() => call.ResponseStream.MoveNext().WaitAsync(_patience));
+        await Assert.ThrowsAnyAsync<RpcException>(() => call.ResponseStream.MoveNext().WaitAsync(_timeout));
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class DoorTests(DoorTests.Fixture fixture) : IClassFixture<DoorTes
         var last = new Frame();
         try
         {
-            while (await call.ResponseStream.MoveNext().WaitAsync(_patience)) last = call.ResponseStream.Current;
+            while (await call.ResponseStream.MoveNext().WaitAsync(_timeout)) last = call.ResponseStream.Current;
         }
         catch (RpcException)
         {
@@ -143,5 +143,5 @@ public sealed class DoorTests(DoorTests.Fixture fixture) : IClassFixture<DoorTes
         });
 
     private static string IdOf(X509Certificate2 certificate) =>
-        NodeId.Of(certificate.PublicKey.ExportSubjectPublicKeyInfo()).ToString();
+        NodeId.FromPublicKey(certificate.PublicKey.ExportSubjectPublicKeyInfo()).ToString();
 }

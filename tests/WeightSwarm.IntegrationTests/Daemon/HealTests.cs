@@ -16,7 +16,7 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
     private const int Slack = 200_000;
 
     // The period of pace drill, its sixth, and some.
-    private static readonly TimeSpan ScrubPatience = TimeSpan.FromMinutes(7);
+    private static readonly TimeSpan _scrubTimeout = TimeSpan.FromMinutes(7);
 
     /// <summary>The five share a donation. Two of them spoil it as a disk would, and three would drain it.</summary>
     [Theory]
@@ -25,7 +25,7 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
     [InlineData("truncate", "cut", 3, 0)]
     [InlineData("delete", "missing", 6, 0)]
     [InlineData("replace", "wrong", 6, 6)]
-    public async Task DamagedCopy_IsWithdrawnFirst_AndMendedPieceByPiece(string how, string fault, int bad, int kept)
+    public async Task DamagedCopy_IsWithdrawnFirst_AndRepairedPieceByPiece(string how, string fault, int bad, int kept)
     {
         var (swarm, model) = (shared.Swarm, $"org/{how}");
         string At(string name) => swarm.At(how, name);
@@ -69,7 +69,7 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
     /// <summary>Bits that flip while nobody looks: the daemon finds them by itself.</summary>
     [Fact]
     [Trait("takes", "long")]
-    public async Task FlippedBit_IsFoundAndMended_WithoutBeingAsked()
+    public async Task FlippedBit_IsFoundAndRepaired_WithoutBeingAsked()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "8MiB");
         var folder = await AddAsync(swarm);
@@ -77,14 +77,14 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
         Damage.Flip(file, 12345);
         await swarm.UntilAsync(
             () => Task.FromResult(swarm[1].Log.Contains("held again", StringComparison.Ordinal)),
-            "the scrub to come by", Model, ScrubPatience);
+            "the scrub to come by", Model, _scrubTimeout);
         Assert.Equal(ModelFolder.HashOf(Path.Combine(folder, Shard)), ModelFolder.HashOf(file));
         AssertOrder(swarm[1]);
     }
 
     /// <summary>Killed between the withdrawal and the mending: still only the bad piece is fetched.</summary>
     [Fact]
-    public async Task KilledWhileInDoubt_MendsAfterTheRestart()
+    public async Task KilledWhileInDoubt_RepairsAfterTheRestart()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "8MiB");
         var folder = await AddAsync(swarm);

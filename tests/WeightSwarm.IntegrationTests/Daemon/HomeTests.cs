@@ -8,7 +8,7 @@ namespace WeightSwarm.IntegrationTests.Daemon;
 /// <summary>Two nodes behind one router, both with the usual ports.</summary>
 public sealed class HomeTests
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     [NamespaceFact]
     public async Task Nodes_OfOneHome_AreReachedAtThePortsOfTheirRouter_AndAtNewOnes()
@@ -28,7 +28,7 @@ public sealed class HomeTests
         {
             await node.AskAsync("network", "join", invite);
             await Eventually.True(
-                async () => (await outside.RunAsync("network", "curator", "add", node.Id)).ExitCode == 0, _patience,
+                async () => (await outside.RunAsync("network", "curator", "add", node.Id)).ExitCode == 0, _timeout,
                 () => $"the founder does not know it\n{node.LogTail}");
             var model = ModelFolder.Make(work.At($"model{node.Id}"), seed, shards: 1, ModelFolder.MiB);
             await node.CuratesAsync();
@@ -56,14 +56,14 @@ public sealed class HomeTests
             await Eventually.True(
                 async () => (told = await PortsAsync(node)) is { Gossip: > 0, Torrent: > 0 } &&
                     !old.Contains(told.Gossip) && !old.Contains(told.Torrent),
-                _patience, () => $"it tells {told}\n{node.LogTail}");
+                _timeout, () => $"it tells {told}\n{node.LogTail}");
             ports.AddRange([told.Gossip, told.Torrent]);
             await Eventually.True(
                 async () => (await outside.AskAsync("peers")).ToString().Contains(node.Id, StringComparison.Ordinal),
-                _patience, () => $"it is not known outside\n{outside.LogTail}");
+                _timeout, () => $"it is not known outside\n{outside.LogTail}");
             var model = $"org/{node.Id}";
             await Eventually.True(
-                async () => (await outside.RunAsync("show", model)).ExitCode == 0, _patience,
+                async () => (await outside.RunAsync("show", model)).ExitCode == 0, _timeout,
                 () => $"{model} is not known outside\n{outside.LogTail}");
             await outside.AskAsync("restore", model, work.At($"{name}{node.Id}"));
             ModelFolder.AssertSame(work.At($"model{node.Id}"), work.At($"{name}{node.Id}"));

@@ -11,7 +11,7 @@ public sealed class IPv6Tests
 {
     private const string Model = "org/model";
 
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     /// <summary>As behind two routers of providers that give many homes one IPv4 address.</summary>
     [NamespaceFact]
@@ -39,12 +39,12 @@ public sealed class IPv6Tests
         await Eventually.True(
             async () => await GossipPortAsync(holder, PrivateInternet.V4(1)) == 0 &&
                 await GossipPortAsync(holder, PrivateInternet.V6(1)) == 6890,
-            _patience, () => $"it does not say that it can be dialled over IPv6 alone\n{holder.LogTail}");
+            _timeout, () => $"it does not say that it can be dialled over IPv6 alone\n{holder.LogTail}");
         await founder.AskAsync("network", "curator", "add", holder.Id);
         await holder.CuratesAsync();
         await holder.AskAsync("add", model, "--name", Model, "--licence", "MIT");
         await Eventually.True(
-            async () => (await reader.RunAsync("show", Model)).ExitCode == 0, _patience,
+            async () => (await reader.RunAsync("show", Model)).ExitCode == 0, _timeout,
             () => $"the model is not known\n{reader.LogTail}");
 
         await reader.AskAsync("restore", Model, work.At("restored"));
@@ -85,13 +85,13 @@ public sealed class IPv6Tests
         await using var daemon = await DaemonProcess.StartAsync(work.At("n0"), internet.Daemon(0, listen: ""));
         await daemon.AskAsync("network", "create", "test", "--pace", "drill");
         await Eventually.True(
-            async () => await GossipPortAsync(daemon, PrivateInternet.V6(0)) == 6890, _patience, () => daemon.LogTail);
+            async () => await GossipPortAsync(daemon, PrivateInternet.V6(0)) == 6890, _timeout, () => daemon.LogTail);
 
         await internet.ReplaceIPv6Async(0, New);
 
         await Eventually.True(
             async () => await GossipPortAsync(daemon, New) == 6890 && await TakesAsync(internet, 0, New, 6891),
-            _patience, () => $"{New} is not used\n{daemon.LogTail}");
+            _timeout, () => $"{New} is not used\n{daemon.LogTail}");
     }
 
     private static async Task<int> GossipPortAsync(DaemonProcess node, string ip)

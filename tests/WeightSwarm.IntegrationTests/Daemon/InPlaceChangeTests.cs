@@ -10,7 +10,7 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
     private const int ShardMiB = 3, Slices = 3 * ShardMiB + 2;
 
     /// <summary>Far less than the minute after which stamps are looked at anyway.</summary>
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _soon = TimeSpan.FromSeconds(30);
 
     [Theory]
     [InlineData("touch", 1)]
@@ -40,7 +40,7 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
         var left = ModelFolder.Fingerprint(folder);
         await HoldsAsync(swarm, others + Slices - ShardMiB, model);
         Assert.Contains(Second, await WarningsAsync(swarm), StringComparison.Ordinal);
-        Assert.Contains("folder-changed", await swarm.TroublesAsync(0));
+        Assert.Contains("folder-changed", await swarm.DiagnosticsAsync(0));
 
         // The other copy carries on, and nobody is given what the owner made of the file.
         Assert.Equal(others + Slices, await Swarm.SlicesHeldAsync(swarm[1]));
@@ -54,7 +54,7 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
         if (how is "append" or "truncate") await swarm.AddAsync(0, folder, model);
         await HoldsAsync(swarm, others + Slices, model);
         await swarm.UntilAsync(
-            async () => !(await swarm.TroublesAsync(0)).Contains("folder-changed"), "the warning to end", model);
+            async () => !(await swarm.DiagnosticsAsync(0)).Contains("folder-changed"), "the warning to end", model);
         ModelFolder.AssertSame(original, folder);
     }
 
@@ -112,7 +112,7 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
     }
 
     private static Task HoldsAsync(Swarm swarm, int slices, string model = Model) => swarm.UntilAsync(
-        async () => await Swarm.SlicesHeldAsync(swarm[0]) == slices, $"{slices} slices in place", model, Soon);
+        async () => await Swarm.SlicesHeldAsync(swarm[0]) == slices, $"{slices} slices in place", model, _soon);
 
     private static async Task<string> WarningsAsync(Swarm swarm)
     {

@@ -11,7 +11,7 @@ public sealed class InPlaceDiskTests
     private const int ShardMiB = 2, Slices = 3 * ShardMiB + 2;
 
     /// <summary>More than the minute after which all is looked at.</summary>
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(90);
 
     [Fact]
     public async Task Disk_PluggedInAgain_IsServedAgain_ButNotWhatWasReplacedMeanwhile()
@@ -68,7 +68,7 @@ public sealed class InPlaceDiskTests
         {
             File.Move(held < Slices ? file : $"{file}.aside", held < Slices ? $"{file}.aside" : file);
             await Eventually.True(
-                async () => await Swarm.SlicesHeldAsync(node) == held, _patience, () => $"{held} slices: {node.Log}");
+                async () => await Swarm.SlicesHeldAsync(node) == held, _timeout, () => $"{held} slices: {node.Log}");
         }
         Assert.Equal(2, node.Log.Split("cannot be watched").Length);
     }

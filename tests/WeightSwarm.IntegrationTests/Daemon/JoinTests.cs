@@ -16,12 +16,12 @@ public sealed class JoinTests
     private const long Bytes = (long)Shards * ShardBytes;
 
     // At pace drill the scrub reads one of these slices every few seconds, which would count as reads of the command.
-    private const string Pace = "real";
+    private const string Timings = "real";
 
     [Fact]
     public async Task Add_OfACataloguedFolder_ReadsItOnce_AndServesIt()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2, pace: Pace);
+        await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2, timings: Timings);
         var first = await swarm.AddAsync(0, Make(swarm, "a"), Model, "--revision", Commit);
         await swarm.HasCopiesAsync(swarm[1], Model, 1);
         var folder = Make(swarm, "b");
@@ -52,7 +52,7 @@ public sealed class JoinTests
     [Fact]
     public async Task Add_OfAFolderThatDiffers_NamesTheFile_AndCataloguesNothing()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, pace: Pace);
+        await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, timings: Timings);
         await swarm.AddAsync(0, Make(swarm, "a"), Model);
         await swarm.HasCopiesAsync(swarm[1], Model, 1);
 

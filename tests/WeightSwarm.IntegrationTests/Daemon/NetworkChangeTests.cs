@@ -92,7 +92,7 @@ public sealed class NetworkChangeTests
     }
 
     [Fact]
-    public async Task Leaving_AtRealPace_EndsTheCopyAtOnce_AndKeepsItForTheNextNetwork()
+    public async Task Leaving_AtRealTimings_EndsTheCopyAtOnce_AndKeepsItForTheNextNetwork()
     {
         await using var swarm = new Swarm();
         await swarm.AddNodesAsync(2);

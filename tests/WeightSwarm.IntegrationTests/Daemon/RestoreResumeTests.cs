@@ -12,7 +12,7 @@ public sealed class RestoreResumeTests(ITestOutputHelper output)
 {
     private const string Model = "org/model";
     private const int Shard = 8 * ModelFolder.MiB, Shards = 3;
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Restore_AfterSigkillOfTheDaemon_FetchesOnlyWhatIsNotRecorded()
@@ -31,7 +31,7 @@ public sealed class RestoreResumeTests(ITestOutputHelper output)
         await swarm[1].StartAgainAsync();
         await swarm[1].AskAsync("limits", "clear");
         using var second = await RestoreCall.StartAsync(swarm[1], Model, target);
-        var result = await Eventually.Ends(second.Ended, _patience, () => swarm[1].LogTail);
+        var result = await Eventually.Ends(second.Ended, _timeout, () => swarm[1].LogTail);
         var again = (long)result.BytesFetched - ((long)result.Bytes - done);
         output.WriteLine($"killed at {done} of {result.Bytes}; then fetched {result.BytesFetched}: {again} again");
         Assert.True(again < done, $"{again} of {done} bytes were fetched again: nothing was kept");
@@ -102,7 +102,7 @@ public sealed class RestoreResumeTests(ITestOutputHelper output)
     }
 
     private static Task FetchesAsync(RestoreCall call, long bytes) => Eventually.True(
-        () => call.Fetched >= bytes || call.Ended.IsCompleted, _patience, () => $"{call.Fetched} bytes came");
+        () => call.Fetched >= bytes || call.Ended.IsCompleted, _timeout, () => $"{call.Fetched} bytes came");
 
     private static string Fill(TmpfsVolume volume)
     {

@@ -70,7 +70,8 @@ public sealed class SliceTests
             if (!swarm[node].IsRunning) continue;
             var donation = (await swarm[node].AskAsync("donations")).GetProperty("donations")[0];
             var files = Directory.EnumerateFiles(swarm.DonationOf(node), "*", SearchOption.AllDirectories)
-                .Select(path => (Path: path, Bytes: WeightSwarm.Node.Platform.Linux.FileFacts.Of(path)!.BlockBytes))
+                .Select(path =>
+                    (Path: path, Bytes: WeightSwarm.Node.Platform.Linux.FileMetadata.Read(path)!.AllocatedBytes))
                 .ToList();
             Assert.InRange(donation.GetProperty("used_bytes").GetInt64(), 0, Quota);
             Assert.True(

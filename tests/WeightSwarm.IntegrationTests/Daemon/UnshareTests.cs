@@ -73,7 +73,7 @@ public sealed class UnshareTests
     private static string Snapshot(Swarm swarm, string cache) =>
         Assert.Single(Directory.GetDirectories(swarm.At(cache, "models--org--model", "snapshots")));
 
-    private static IEnumerable<FileFacts> BlobsOf(string cache) =>
+    private static IEnumerable<FileMetadata> BlobsOf(string cache) =>
         Directory.EnumerateFiles(Path.Combine(cache, "models--org--model", "blobs"))
-            .Select(blob => FileFacts.Of(blob)!).Where(blob => blob.Bytes > 0);
+            .Select(blob => FileMetadata.Read(blob)!).Where(blob => blob.Bytes > 0);
 }

@@ -30,7 +30,7 @@ public sealed class VerifiedTests
 
     /// <summary>Audited, spoiled behind the daemon's back, found out, mended, and audited again.</summary>
     [Fact]
-    public async Task Copy_ThatIsSpoiled_IsVerifiedNoMore_UntilItIsMended()
+    public async Task Copy_ThatIsSpoiled_IsVerifiedNoMore_UntilItIsRepaired()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 3, copies: 2, slice: "8MiB");
         await swarm.DonateAsync(1, "100MB");

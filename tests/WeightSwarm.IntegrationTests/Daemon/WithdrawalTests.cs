@@ -71,7 +71,8 @@ public sealed class WithdrawalTests
         await swarm.DonateAsync(1, "50MB");
         await swarm.AddAsync(0, folder, Model, "--revision", "one");
         await swarm.HasCopiesAsync(swarm[1], Model, 2);
-        for (var rule = 0; rule < DeclineRule.Most; rule++) await swarm[1].AskAsync("decline", "--name", $"x/{rule}");
+        for (var rule = 0; rule < DeclineRule.MaxRules; rule++)
+            await swarm[1].AskAsync("decline", "--name", $"x/{rule}");
 
         var deleted = await swarm[1].AskAsync("unshare", Model, "--now");
         Assert.Equal(1, deleted.GetProperty("other_copies").GetInt32());

@@ -19,7 +19,7 @@ public sealed class DonationOnBtrfsTests : IDisposable
     {
         _store = NodeStore.Open(_state, TimeProvider.System);
         _ledger = new DonationLedger(
-            _store.Donations, NodeId.Of("self"u8), _state, new LinuxVolumes(), TimeProvider.System);
+            _store.Donations, NodeId.FromPublicKey("self"u8), _state, new LinuxVolumes(), TimeProvider.System);
     }
 
     public void Dispose()
@@ -44,19 +44,19 @@ public sealed class DonationOnBtrfsTests : IDisposable
     }
 
     [BtrfsFact]
-    public void Volume_MountedAnew_IsPresentWithoutAWord()
+    public void Volume_MountedAgain_IsPresentWithoutAWord()
     {
         using var volume = new BtrfsVolume(200 * Mega);
         volume.Unmount("all");
         volume.Mount("a", "first");
         var donation = _ledger.Donate(50 * Mega, volume.At("a", "donation")).Donation!;
-        var before = _ledger.Look(donation.Id)!;
+        var before = _ledger.GetStatus(donation.Id)!;
         volume.Unmount("a");
-        Assert.Equal(DonationState.Away, _ledger.Look(donation.Id)!.State);
+        Assert.Equal(DonationState.Away, _ledger.GetStatus(donation.Id)!.State);
         // Another mount takes the number that it had.
         using var between = new TmpfsVolume(Mega);
         volume.Mount("a", "first");
-        var after = _ledger.Look(donation.Id)!;
+        var after = _ledger.GetStatus(donation.Id)!;
         Assert.Equal((DonationState.Present, ""), (after.State, after.Reason));
         Assert.NotEqual(before.Volume, after.Volume);
     }

@@ -17,7 +17,7 @@ public sealed class DonationOnTmpfsTests : IDisposable
     {
         _store = NodeStore.Open(_state, TimeProvider.System);
         _ledger = new DonationLedger(
-            _store.Donations, NodeId.Of("self"u8), _state, new LinuxVolumes(), TimeProvider.System);
+            _store.Donations, NodeId.FromPublicKey("self"u8), _state, new LinuxVolumes(), TimeProvider.System);
     }
 
     public void Dispose()
@@ -42,27 +42,27 @@ public sealed class DonationOnTmpfsTests : IDisposable
         var donation = _ledger.Donate(60 * Mebi, _volume.At("d")).Donation!;
         var reserve = 64 * Mebi / 50;
         Assert.Equal(reserve, donation.ReserveBytes);
-        var before = _ledger.Look(donation.Id)!;
-        Assert.InRange(before.RoomBytes, 59 * Mebi, 60 * Mebi);
+        var before = _ledger.GetStatus(donation.Id)!;
+        Assert.InRange(before.AvailableBytes, 59 * Mebi, 60 * Mebi);
 
         File.WriteAllBytes(_volume.At("the owner's own"), new byte[40 * Mebi]);
-        var squeezed = _ledger.Look(donation.Id)!;
-        Assert.Equal(squeezed.VolumeFreeBytes - reserve, squeezed.RoomBytes);
-        Assert.InRange(squeezed.RoomBytes, 21 * Mebi, 23 * Mebi);
+        var squeezed = _ledger.GetStatus(donation.Id)!;
+        Assert.Equal(squeezed.VolumeFreeBytes - reserve, squeezed.AvailableBytes);
+        Assert.InRange(squeezed.AvailableBytes, 21 * Mebi, 23 * Mebi);
 
         File.WriteAllBytes(_volume.At("d", "models", "w"), new byte[8 * Mebi]);
         Assert.InRange((await _ledger.RecountAsync(donation.Id, CancellationToken.None))!.Value, 8 * Mebi, 9 * Mebi);
-        Assert.InRange(_ledger.Look(donation.Id)!.RoomBytes, 13 * Mebi, 15 * Mebi);
+        Assert.InRange(_ledger.GetStatus(donation.Id)!.AvailableBytes, 13 * Mebi, 15 * Mebi);
     }
 
     [Fact]
     public void Look_VolumeUnmountedAndEmptyAgain_IsAwayAndTheMountPointStaysClean()
     {
         var donation = _ledger.Donate(10 * Mebi, _volume.Folder).Donation!;
-        Assert.Equal(DonationState.Present, _ledger.Look(donation.Id)!.State);
+        Assert.Equal(DonationState.Present, _ledger.GetStatus(donation.Id)!.State);
 
         _volume.Unmount();
-        var status = _ledger.Look(donation.Id)!;
+        var status = _ledger.GetStatus(donation.Id)!;
         Assert.Equal(DonationState.Away, status.State);
         Assert.Contains("not mounted", status.Reason, StringComparison.Ordinal);
         Assert.Null(_ledger.TryReserve(donation.Id, 1));
@@ -70,7 +70,7 @@ public sealed class DonationOnTmpfsTests : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(_volume.Folder));
 
         _volume.Mount();
-        Assert.Equal(DonationState.Away, _ledger.Look(donation.Id)!.State);
+        Assert.Equal(DonationState.Away, _ledger.GetStatus(donation.Id)!.State);
         Assert.Empty(Directory.GetFileSystemEntries(_volume.Folder));
     }
 
@@ -79,7 +79,7 @@ public sealed class DonationOnTmpfsTests : IDisposable
     {
         var donation = _ledger.Donate(10 * Mebi, _volume.At("d")).Donation!;
         _volume.RemountReadOnly();
-        var status = _ledger.Look(donation.Id)!;
+        var status = _ledger.GetStatus(donation.Id)!;
         Assert.Equal(DonationState.Away, status.State);
         Assert.Contains("Read-only file system", status.Reason, StringComparison.Ordinal);
     }

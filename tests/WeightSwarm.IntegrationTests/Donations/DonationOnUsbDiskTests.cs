@@ -21,7 +21,7 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
     [Fact]
     public void Volume_WithBlocksLargerThanItsFragments_HasItsOwnSize()
     {
-        var volume = new LinuxVolumes().Of(_disk.Folder)!;
+        var volume = new LinuxVolumes().GetVolume(_disk.Folder)!;
         Assert.Equal(64 * ModelFolder.MiB, volume.TotalBytes);
         Assert.InRange(volume.FreeBytes, 63 * ModelFolder.MiB, 64 * ModelFolder.MiB);
     }
@@ -72,16 +72,16 @@ public sealed class DonationOnUsbDiskTests : IAsyncLifetime
         using var store = NodeStore.Open(state.Path, TimeProvider.System);
         var ledger = NewLedger();
         var donation = ledger.Donate(20_000_000, _disk.At("donation")).Donation!;
-        Assert.True(ledger.Look(donation.Id)!.RoomBytes > 0);
+        Assert.True(ledger.GetStatus(donation.Id)!.AvailableBytes > 0);
         var marker = _disk.At("donation", ".weightswarm-donation");
         File.WriteAllText(marker, File.ReadAllText(marker).Replace("\"cut_files\": true", "\"cut_files\": false"));
 
-        var status = NewLedger().Look(donation.Id)!;
-        Assert.Equal((DonationState.Present, 0L, true), (status.State, status.RoomBytes, status.Rests));
+        var status = NewLedger().GetStatus(donation.Id)!;
+        Assert.Equal((DonationState.Present, 0L, true), (status.State, status.AvailableBytes, status.IsSuspended));
         Assert.Contains($"weightswarm donate 0 {donation.Path}", status.Reason, StringComparison.Ordinal);
 
         DonationLedger NewLedger() =>
-            new(store.Donations, NodeId.Of("self"u8), state.Path, new LinuxVolumes(), TimeProvider.System);
+            new(store.Donations, NodeId.FromPublicKey("self"u8), state.Path, new LinuxVolumes(), TimeProvider.System);
     }
 
     private async Task AssertWithinQuotaAsync(DaemonProcess node)

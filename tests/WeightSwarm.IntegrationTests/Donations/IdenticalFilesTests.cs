@@ -16,7 +16,7 @@ public sealed class IdenticalFilesTests
         await swarm.DonateAsync(Donor, "11MB");
         await KeepAsync(swarm, 1);
         await KeepAsync(swarm, 2);
-        Assert.Equal([2, 2], Weights(swarm, Donor).Select(path => FileFacts.Of(path)!.Links));
+        Assert.Equal([2, 2], Weights(swarm, Donor).Select(path => FileMetadata.Read(path)!.Links));
         await swarm.UntilAsync(async () => await UsedAsync(swarm, Donor) < WeightBytes + MiB, "it to count once");
         Assert.InRange(await swarm[Donor].ReceivedAsync(), 0, WeightBytes * 3 / 2);
 
@@ -43,17 +43,17 @@ public sealed class IdenticalFilesTests
         await swarm.HasCopiesAsync(swarm[Donor], "org/m1", 2);
         client.DefaultRequestHeaders.Range = new(0, 1000);
         await client.GetByteArrayAsync("/org/m2/resolve/main/weights2.bin");
-        Assert.Equal([2, 2], Weights(swarm, Donor).Select(path => FileFacts.Of(path)!.Links));
+        Assert.Equal([2, 2], Weights(swarm, Donor).Select(path => FileMetadata.Read(path)!.Links));
 
         await swarm[Donor].AskAsync("unshare", "org/m1");
         await swarm.UntilAsync(
-            async () => await UsedAsync(swarm, Donor) < 3 * MiB, "the trash to go", patience: TimeSpan.FromMinutes(3));
+            async () => await UsedAsync(swarm, Donor) < 3 * MiB, "the trash to go", timeout: TimeSpan.FromMinutes(3));
         Assert.Equal(1, await Swarm.SlicesHeldAsync(swarm[Donor]));
         await swarm[Donor].AskAsync("verify");
     }
 
     [Fact]
-    public async Task BadBlock_IsWithdrawnFromEveryModel_CountsOnce_AndOneSourceMendsAll()
+    public async Task BadBlock_IsWithdrawnFromEveryModel_CountsOnce_AndOneSourceRepairsAll()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 2, copies: 2, slice: "2MiB");
         await swarm.DonateAsync(Donor, "100MB");
@@ -100,7 +100,8 @@ public sealed class IdenticalFilesTests
 
         await swarm[Donor].RunAsync("verify");
         await swarm.UntilAsync(
-            async () => FileFacts.Of(files[1])!.Links == 2 && await UsedAsync(swarm, Donor) < WeightBytes + 2 * MiB,
+            async () => FileMetadata.Read(files[1])!.Links == 2 && await UsedAsync(swarm, Donor) < WeightBytes +
+            2 * MiB,
             "the mended file to be stored once");
         await swarm[Donor].AskAsync("verify");
     }
@@ -117,7 +118,7 @@ public sealed class IdenticalFilesTests
         await swarm[0].AskAsync("add", "org/m", "--hub", hub.Url);
 
         Assert.DoesNotContain(hub.Log, line => line.Contains("weights2", StringComparison.Ordinal));
-        Assert.Equal([2, 2], Weights(swarm, 0).Select(path => FileFacts.Of(path)!.Links));
+        Assert.Equal([2, 2], Weights(swarm, 0).Select(path => FileMetadata.Read(path)!.Links));
         await swarm[0].AskAsync("restore", $"org/m@{second.Commit}", swarm.At("back"));
         ModelFolder.AssertSame(second.Folder, swarm.At("back"));
     }

@@ -60,6 +60,6 @@ public sealed class StoreOnFullVolumeTests : IDisposable
 
     private static IEnumerable<StoredRecord> Records(int first, int count) => Enumerable.Range(first, count).Select(
         n => new StoredRecord(
-            new RecordRegister(NodeId.Of(BitConverter.GetBytes(n)), Kind: 3, Subject: default), Seq: 1, ExpiresMs: 1,
-            new byte[500]));
+            new RecordRegister(NodeId.FromPublicKey(BitConverter.GetBytes(n)), Kind: 3, Subject: default), Seq: 1,
+            ExpiresMs: 1, new byte[500]));
 }

@@ -77,7 +77,7 @@ internal sealed record HubRepository(string Name, string Folder)
     }
 
     private static string GitId(byte[] content) => Convert.ToHexStringLower(
-        Sha1.Of([.. Encoding.ASCII.GetBytes($"blob {content.Length}\0"), .. content]));
+        Sha1.Compute([.. Encoding.ASCII.GetBytes($"blob {content.Length}\0"), .. content]));
 
     private static bool IsLargeFile(string path) => new FileInfo(path).Length > MaxOfGit;
 

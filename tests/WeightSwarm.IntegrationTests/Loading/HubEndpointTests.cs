@@ -44,7 +44,7 @@ public sealed class HubEndpointTests(HubIsGoneFixture models) : IClassFixture<Hu
             ["{id}"] = HubIsGoneFixture.Model,
             ["{commit}"] = models.Repository.Commit,
             ["{sha256}"] = ModelFolder.HashOf(weights),
-            ["{git}"] = GitObject.IdOf("blob", models.Repository.Read("config.json")),
+            ["{git}"] = GitObject.ComputeId("blob", models.Repository.Read("config.json")),
             ["{size}"] = size.ToString(CultureInfo.InvariantCulture),
             ["{last}"] = (size - 1).ToString(CultureInfo.InvariantCulture),
         };

@@ -11,7 +11,7 @@ namespace WeightSwarm.IntegrationTests.Notices;
 /// <summary>The rules that users give to Prometheus, judged by its own tools, and fired by a real daemon.</summary>
 public sealed class AlertTests
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(90);
     private static readonly string _rules = Path.GetFullPath(Path.Combine(Here(), "../../../deploy/alerts.yml"));
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class AlertTests
     }
 
     [Fact]
-    public async Task Daemon_InTrouble_AndThenDead_FiresThem()
+    public async Task Daemon_InDiagnostic_AndThenDead_FiresThem()
     {
         await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 2);
         await swarm.AddAsync(0, ModelFolder.Make(swarm.At("model"), seed: 1, shards: 1, ModelFolder.MiB), "org/model");
@@ -81,7 +81,7 @@ public sealed class AlertTests
                 }
                 return seen.Contains($"\"alertname\":\"{alert}\"", StringComparison.Ordinal);
             },
-            _patience, () => $"{alert} does not fire, but {seen}");
+            _timeout, () => $"{alert} does not fire, but {seen}");
     }
 
     private static string Here([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;

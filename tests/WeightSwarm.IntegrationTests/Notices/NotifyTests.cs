@@ -8,7 +8,7 @@ namespace WeightSwarm.IntegrationTests.Notices;
 /// <summary>A real daemon whose donated folder goes away, and those who are told of it.</summary>
 public sealed class NotifyTests
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task DiskThatGoesAway_IsToldOnce_ByEveryWay_AndThatItIsBack()
@@ -33,10 +33,10 @@ public sealed class NotifyTests
         await Eventually.True(
             () => mail.Got.Any(m => m.Contains(work.At("donation"), StringComparison.Ordinal)) && File.Exists(told)
                 && File.ReadAllText(told).Contains(work.At("donation"), StringComparison.Ordinal),
-            _patience, () => $"{string.Join('\n', mail.Got)}\n{node.LogTail}");
+            _timeout, () => $"{string.Join('\n', mail.Got)}\n{node.LogTail}");
         Assert.Contains("RCPT TO:<anna@example.org>", mail.Got[0], StringComparison.Ordinal);
 
-        await node.TerminateAsync(_patience);
+        await node.TerminateAsync(_timeout);
         await node.StartAgainAsync();
         Directory.Move(work.At("unplugged"), work.At("donation"));
         await ToldAsync(chat, node, "-donation-away");
@@ -44,7 +44,7 @@ public sealed class NotifyTests
     }
 
     [Fact]
-    public async Task Receiver_ThatRefuses_IsNamedByTheTest_AndIsATroubleAfterAWhile()
+    public async Task Receiver_ThatRefuses_IsNamedByTheTest_AndIsADiagnosticAfterAWhile()
     {
         using var work = new WorkFolder();
         await using var chat = await WebhookSink.StartAsync();
@@ -58,7 +58,7 @@ public sealed class NotifyTests
         Assert.Equal(0, chat.Strays);
         await Eventually.True(
             async () => (await node.RunAsync("doctor")).Output.Contains("not-told", StringComparison.Ordinal),
-            _patience, () => node.LogTail);
+            _timeout, () => node.LogTail);
 
         chat.Status = StatusCodes.Status200OK;
         Assert.Contains("answered 200 OK: ok", (await node.RunAsync("notify", "test")).Succeeded().Output,
@@ -74,7 +74,7 @@ public sealed class NotifyTests
         await using var node = await DaemonProcess.StartAsync(work.At("state"));
         await node.AskAsync("network", "create", "test", "--pace", "drill", "--domains", "node");
         await node.AskAsync("notify", "add", watcher.Address, "--alive");
-        await Eventually.True(() => watcher.Got.Count >= 3, _patience, () => node.LogTail);
+        await Eventually.True(() => watcher.Got.Count >= 3, _timeout, () => node.LogTail);
         Assert.Empty(watcher.Told);
     }
 
@@ -90,6 +90,6 @@ public sealed class NotifyTests
     }
 
     private static Task ToldAsync(WebhookSink chat, DaemonProcess node, string name) => Eventually.True(
-        () => chat.Told.Contains(name), _patience,
+        () => chat.Told.Contains(name), _timeout,
         () => $"{name} is not told, but {string.Join(", ", chat.Told)}\n{node.LogTail}");
 }

@@ -61,5 +61,6 @@ internal sealed class WebhookSink : IAsyncDisposable
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     private static IEnumerable<string> Names(JsonElement message, string list, string mark) =>
-        message.GetProperty(list).EnumerateArray().Select(trouble => mark + trouble.GetProperty("name").GetString());
+        message.GetProperty(list).EnumerateArray()
+            .Select(diagnostic => mark + diagnostic.GetProperty("name").GetString());
 }

@@ -17,7 +17,7 @@ namespace WeightSwarm.IntegrationTests.Origins;
 /// <summary>A real engine, the daemon's shim and an origin, without a daemon around them.</summary>
 internal sealed class OriginRig : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     private readonly TempFolder _folder = new();
     private readonly WebSeedShim _shim;
@@ -27,9 +27,9 @@ internal sealed class OriginRig : IAsyncDisposable
     {
         (Torrent, Origin, Probe) = (torrent, origin, new EngineProbe(engine));
         var options = new DaemonOptions { StateFolder = _folder.Make("state"), Listen = IPAddress.Loopback };
-        Book = new OriginBook(options, new Clock(TimeProvider.System), NullLogger<OriginBook>.Instance)
+        Book = new OriginTracker(options, new Clock(TimeProvider.System), NullLogger<OriginTracker>.Instance)
         {
-            Pace = Pace.Drill,
+            Timings = Timings.Drill,
         };
         _shim = new WebSeedShim(Book);
         _link = new OriginLink(Book, _shim, engine);
@@ -39,7 +39,7 @@ internal sealed class OriginRig : IAsyncDisposable
     public TestTorrent Torrent { get; }
     public OriginUnderTest Origin { get; }
     public EngineProbe Probe { get; }
-    public OriginBook Book { get; }
+    public OriginTracker Book { get; }
     public ModelContent Content { get; }
 
     public string Folder => _folder.Make("ours");
@@ -63,17 +63,17 @@ internal sealed class OriginRig : IAsyncDisposable
     public static Task<LibtorrentEngine> EngineAsync() => LibtorrentEngine.CreateAsync(new TorrentEngineOptions
     {
         Listen = new IPEndPoint(IPAddress.Loopback, 0),
-        TouchesTheInternet = false,
+        UsesInternet = false,
     });
 
     /// <summary>Tends the link, as the daemon does, until something holds.</summary>
     public Task UntilAsync(Func<bool> condition, string what) => Eventually.True(
         async () =>
         {
-            await _link.TendAsync(Torrent.Key, Content, wanted: true, default);
+            await _link.UpdateAsync(Torrent.Key, Content, wanted: true, default);
             return condition();
         },
-        Patience, () => $"no {what}; {Probe.Verified(Torrent.Key).Count} of {Torrent.Pieces} pieces; "
+        _timeout, () => $"no {what}; {Probe.Verified(Torrent.Key).Count} of {Torrent.Pieces} pieces; "
             + $"{Book.Describe(Content.Entry)}; {string.Join(", ", Book.Warnings.Select(w => w.Text))}\n"
             + string.Join('\n', Origin.Log.TakeLast(30)));
 
@@ -92,7 +92,7 @@ internal sealed class OriginRig : IAsyncDisposable
     }
 
     /// <summary>A new path into the shim, as an engine would be given one.</summary>
-    public Uri OpenDoor() => _shim.UrlOf(Book.Open(Content)!);
+    public Uri OpenDoor() => _shim.GetUrl(Book.IssueToken(Content)!);
 
     public async ValueTask DisposeAsync()
     {
@@ -107,7 +107,8 @@ internal sealed class OriginRig : IAsyncDisposable
     private static ModelContent ContentOf(TestTorrent torrent, string origin)
     {
         var metainfo = Metainfo.Parse(torrent.Metainfo).Metainfo!;
-        var manifest = Manifest.Of(metainfo, [.. metainfo.Files.Select(f => Hash256.Of(torrent.Files[f.Path]))]);
+        var manifest = Manifest.Create(
+            metainfo, [.. metainfo.Files.Select(f => Hash256.Compute(torrent.Files[f.Path]))]);
         var entry = new Entry
         {
             ModelId = metainfo.InfoHashV2,
@@ -115,7 +116,7 @@ internal sealed class OriginRig : IAsyncDisposable
             Revision = "r",
             InfoHashV1 = metainfo.InfoHashV1,
             ManifestHash = manifest.Hash,
-            MetainfoHash = Hash256.Of(torrent.Metainfo),
+            MetainfoHash = Hash256.Compute(torrent.Metainfo),
             MetainfoBytes = torrent.Metainfo.Length,
             PieceLength = metainfo.PieceLength,
             Pieces = metainfo.Pieces,

@@ -10,7 +10,7 @@ namespace WeightSwarm.IntegrationTests.Torrent;
 /// <summary>The mainline DHT among engines of one machine.</summary>
 public sealed class DhtTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task Lookup_AnotherNodeAnnounced_FindsIt()
@@ -22,7 +22,7 @@ public sealed class DhtTests
                 engines.Add(await LibtorrentEngine.CreateAsync(new TorrentEngineOptions
                 {
                     Listen = new IPEndPoint(IPAddress.Loopback, 0),
-                    TouchesTheInternet = false,
+                    UsesInternet = false,
                     PrivateDht = true,
                 }));
             // Everybody knows the first; the others find each other through it.
@@ -49,9 +49,9 @@ public sealed class DhtTests
         var options = new TorrentEngineOptions
         {
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
-            TouchesTheInternet = false,
+            UsesInternet = false,
             PrivateDht = true,
-            AnnouncesWhenAsked = true,
+            AnnounceOnDemand = true,
         };
         await using var entrance = await LibtorrentEngine.CreateAsync(options);
         await using var other = await LibtorrentEngine.CreateAsync(options);
@@ -72,7 +72,7 @@ public sealed class DhtTests
                     return (await other.DhtLookupAsync(key, TimeSpan.FromSeconds(2), default))
                         .Contains(seeder.Address);
                 },
-                Patience, () => $"nobody is found under {Convert.ToHexStringLower(key)}");
+                _timeout, () => $"nobody is found under {Convert.ToHexStringLower(key)}");
         await seeder.Engine.AnnounceAsync("0123", default);
         folder.Delete();
     }
@@ -83,7 +83,7 @@ public sealed class DhtTests
         await using var engine = await LibtorrentEngine.CreateAsync(new TorrentEngineOptions
         {
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
-            TouchesTheInternet = false,
+            UsesInternet = false,
             PrivateDht = true,
         });
 
@@ -96,13 +96,13 @@ public sealed class DhtTests
         await using var engine = await LibtorrentEngine.CreateAsync(new TorrentEngineOptions
         {
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
-            TouchesTheInternet = false,
+            UsesInternet = false,
         });
 
         await engine.MapPortAsync(4711, default);
 
-        Assert.Null(engine.OutsidePortOf(4711));
-        Assert.Null(engine.OutsidePortOf(engine.ListenPort));
+        Assert.Null(engine.GetExternalPort(4711));
+        Assert.Null(engine.GetExternalPort(engine.ListenPort));
     }
 
     // An announce goes to the nodes that are known by then, so it is repeated, as a daemon repeats it.
@@ -110,7 +110,7 @@ public sealed class DhtTests
         List<LibtorrentEngine> engines, ReadOnlyMemory<byte> key)
     {
         var begun = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(begun) < Patience)
+        while (Stopwatch.GetElapsedTime(begun) < _timeout)
         {
             await engines[1].DhtAnnounceAsync(key, 4711, default);
             var found = await engines[2].DhtLookupAsync(key, TimeSpan.FromSeconds(2), default);

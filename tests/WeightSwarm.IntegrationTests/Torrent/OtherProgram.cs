@@ -10,7 +10,7 @@ namespace WeightSwarm.IntegrationTests.Torrent;
 /// <summary>A program beside the test: what it says is kept, and it ends with the test.</summary>
 internal sealed class OtherProgram : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     private static int _lastPort = 20_000 + Environment.ProcessId % 100 * 100;
 
@@ -55,7 +55,7 @@ internal sealed class OtherProgram : IAsyncDisposable
     /// <summary>Waits until somebody accepts connections on the port.</summary>
     public async Task ListensOnAsync(int port)
     {
-        await Eventually.True(() => AnswersAsync(port), Patience, () => $"nobody listens on {port}. Said: {Said}");
+        await Eventually.True(() => AnswersAsync(port), _timeout, () => $"nobody listens on {port}. Said: {Said}");
     }
 
     private async Task<bool> AnswersAsync(int port)
@@ -75,18 +75,18 @@ internal sealed class OtherProgram : IAsyncDisposable
     /// <summary>The first line that begins so, already said or to come.</summary>
     public async Task<string> LineAsync(string start)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(_timeout);
         while (true)
         {
             if (_lines.FirstOrDefault(line => line.StartsWith(start, StringComparison.Ordinal)) is { } found)
                 return found;
             try
             {
-                await _news.WaitAsync(patience.Token);
+                await _news.WaitAsync(timeout.Token);
             }
             catch (OperationCanceledException)
             {
-                Assert.Fail($"'{start}' was not said in {Patience}. Said: {Said}");
+                Assert.Fail($"'{start}' was not said in {_timeout}. Said: {Said}");
             }
         }
     }
@@ -101,14 +101,14 @@ internal sealed class OtherProgram : IAsyncDisposable
 
     public async Task ExitAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(_timeout);
         try
         {
-            await _process.WaitForExitAsync(patience.Token);
+            await _process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
-            Assert.Fail($"The program did not end in {Patience}. Said: {Said}");
+            Assert.Fail($"The program did not end in {_timeout}. Said: {Said}");
         }
         Assert.True(_process.ExitCode == 0, $"Exit code {_process.ExitCode}. Said: {Said}");
     }

@@ -21,7 +21,7 @@ public sealed class StockClientTests : IAsyncLifetime
         _engines.Add(new EngineProbe(await LibtorrentEngine.CreateAsync(new TorrentEngineOptions
         {
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
-            TouchesTheInternet = false,
+            UsesInternet = false,
         })));
         await File.WriteAllBytesAsync(TorrentFile, _torrent.Metainfo);
     }

@@ -21,7 +21,7 @@ public sealed class WebSeedTests
         var engine = await LibtorrentEngine.CreateAsync(new TorrentEngineOptions
         {
             Listen = new IPEndPoint(IPAddress.Loopback, 0),
-            TouchesTheInternet = false,
+            UsesInternet = false,
         });
         await using var probe = new EngineProbe(engine);
         await probe.AddAndCheckAsync(new TorrentSpec { Metainfo = torrent.Metainfo, SaveFolder = folder.Make("ours") });

@@ -48,9 +48,9 @@ public sealed class ExportAsRootTests(LoneDonor donor) : IClassFixture<LoneDonor
 
         (await ExportAsync("org/third", _swarm.At("new", "store"), "--copy")).Succeeded();
 
-        Assert.Equal(User, FileOwner.Of(_swarm.At("new")));
+        Assert.Equal(User, FileOwner.GetUserId(_swarm.At("new")));
         AssertExported(_swarm.At("third-model"), _swarm.At("new", "store"), "org/third");
-        Assert.Equal((Other, 1), (FileOwner.Of(model), FileFacts.Of(model)!.Links));
+        Assert.Equal((Other, 1), (FileOwner.GetUserId(model), FileMetadata.Read(model)!.Links));
     }
 
     [BtrfsFact]
@@ -73,7 +73,7 @@ public sealed class ExportAsRootTests(LoneDonor donor) : IClassFixture<LoneDonor
         ModelFolder.AssertSame(original, Path.Combine(store, name));
         Assert.All(
             Directory.GetFileSystemEntries(store, "*", SearchOption.AllDirectories),
-            path => Assert.Equal(User, FileOwner.Of(path)));
+            path => Assert.Equal(User, FileOwner.GetUserId(path)));
     }
 
     private string CreateFolder(string name, uint owner)

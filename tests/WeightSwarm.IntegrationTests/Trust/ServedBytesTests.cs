@@ -39,7 +39,7 @@ public sealed class ServedBytesTests
             async () => await Swarm.SlicesHeldAsync(swarm[1]) == 4 && File.GetUnixFileMode(held) == mode,
             "the repair to end", Model);
         Assert.Equal(original, File.ReadAllBytes(swarm.At("store", Model, Weights)));
-        Assert.Equal(FileFacts.Of(held)!.Links > 1, !mode.HasFlag(UnixFileMode.UserWrite));
+        Assert.Equal(FileMetadata.Read(held)!.Links > 1, !mode.HasFlag(UnixFileMode.UserWrite));
 
         await swarm[1].AskAsync("unshare", Model, "--now", "--yes");
         await swarm.UntilAsync(() => Task.FromResult(!File.Exists(held)), "the file to be released", Model);
@@ -49,7 +49,7 @@ public sealed class ServedBytesTests
     [Fact]
     public async Task FlippedBit_IsRepairedWithoutTheScrub_WithDefaultTimers()
     {
-        await using var swarm = await Swarm.StartAsync(nodes: 2, slice: "1GiB", pace: "real");
+        await using var swarm = await Swarm.StartAsync(nodes: 2, slice: "1GiB", timings: "real");
         var original = File.ReadAllBytes(ModelFolder.Write(swarm.At("model"), Weights, 4 * ModelFolder.MiB, seed: 1));
         await swarm.AddAsync(0, swarm.At("model"), Model);
         await swarm.DonateAsync(1, "50MB");
@@ -67,7 +67,7 @@ public sealed class ServedBytesTests
     public async Task FlippedBit_InTheOnlyCopy_FailsDownloadAndExport_AndStopsCounting()
     {
         // With the default timers, no scrub finds the damage first.
-        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, slice: "1GiB", pace: "real");
+        await using var swarm = await Swarm.StartAsync(nodes: 1, copies: 1, slice: "1GiB", timings: "real");
         await swarm.DonateAsync(0, "50MB");
         foreach (var (name, seed) in new[] { ("m", 1), ("n", 2) })
         {

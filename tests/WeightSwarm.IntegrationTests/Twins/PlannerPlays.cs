@@ -57,8 +57,8 @@ internal static class PlannerPlays
         await log.UntilAsync("the surplus to go", copies => copies.Most <= floor);
         figures["ms until the surplus is gone"] = stage.NowMs - from;
         // Whoever was too late has backed off by then, and would try again; and what went is in the trash.
-        var pace = TwinSetting.Policy.Pace;
-        await log.ForAsync(2 * pace.ReleaseBackoffMs + pace.ReleaseWaitMs);
+        var timings = TwinSetting.Policy.Timings;
+        await log.ForAsync(2 * timings.ReleaseBackoffMs + timings.ReleaseWaitMs);
         var trash = await stage.TrashAsync();
         figures["slices given up"] = trash.Slices;
         figures["of these without receipts"] = trash.Unproven;
@@ -140,7 +140,7 @@ internal static class PlannerPlays
         await stage.AddAsync(0, copies == Copies ? 0 : copies);
         await log.UntilAsync("all copies", seen => seen.Fewest >= copies);
         await CalmAsync(stage, log, all);
-        await log.ForAsync(TwinSetting.Policy.Pace.AuditMs / 2);
+        await log.ForAsync(TwinSetting.Policy.Timings.AuditMs / 2);
         return log;
     }
 

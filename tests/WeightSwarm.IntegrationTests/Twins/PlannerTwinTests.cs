@@ -15,7 +15,7 @@ public sealed class PlannerTwinTests(ITestOutputHelper output)
 {
     private const ulong Seeds = 10;
 
-    private static Pace Pace => TwinSetting.Policy.Pace;
+    private static Timings Timings => TwinSetting.Policy.Timings;
 
     /// <summary>
     /// A node is missed after some probes; one that is late to its own work waits up to three times as long before it
@@ -30,9 +30,10 @@ public sealed class PlannerTwinTests(ITestOutputHelper output)
         ["copies before"] = new(0, 6 * ReleaseRule.TrimMargin),
         ["copies to spare"] = new(0, 6 * ReleaseRule.TrimMargin),
         ["slices with one holder left"] = TwinRoom.Any,
-        ["ms until all miss the dead"] = new(Pace.ProbeMs, LocalHealth.Sick * Pace.ProbeMisses * Pace.ProbeMs),
-        ["ms until no slice hangs by one copy"] = new(FetchMs(6), 2 * Pace.U1.ClaimTtlMs),
-        ["ms until all copies are there again"] = new(2 * FetchMs(6), 2 * Pace.U1.ClaimTtlMs),
+        ["ms until all miss the dead"] =
+            new(Timings.ProbeMs, LocalHealth.DegradedScore * Timings.ProbeMisses * Timings.ProbeMs),
+        ["ms until no slice hangs by one copy"] = new(FetchMs(6), 2 * Timings.U1.ClaimTtlMs),
+        ["ms until all copies are there again"] = new(2 * FetchMs(6), 2 * Timings.U1.ClaimTtlMs),
     });
 
     /// <summary>
@@ -42,8 +43,8 @@ public sealed class PlannerTwinTests(ITestOutputHelper output)
     [WanFact]
     public Task Trim_ByAllAtOnce() => CompareAsync(PlannerPlays.Trim, nodes: 6, slices: 4, new()
     {
-        ["ms until the first copy goes"] = new(Pace.ReceiptMs, Again(1)),
-        ["ms until the surplus is gone"] = new(Pace.ReceiptMs, Again(4)),
+        ["ms until the first copy goes"] = new(Timings.ProofValidityMs, Again(1)),
+        ["ms until the surplus is gone"] = new(Timings.ProofValidityMs, Again(4)),
     });
 
     /// <summary>As with trims; and what the nodes are to hand over is fetched and claimed as after a death.</summary>
@@ -51,8 +52,8 @@ public sealed class PlannerTwinTests(ITestOutputHelper output)
     public Task Drain_TwoOfSix() => CompareAsync(PlannerPlays.Drain, nodes: 6, slices: 6, new()
     {
         ["copies to spare"] = new(0, 6 * ReleaseRule.TrimMargin),
-        ["ms until 1 of 2 hold nothing"] = new(FetchMs(6), Again(2) + Pace.U1.ClaimTtlMs),
-        ["ms until 2 of 2 hold nothing"] = new(FetchMs(6), Again(4) + Pace.U1.ClaimTtlMs),
+        ["ms until 1 of 2 hold nothing"] = new(FetchMs(6), Again(2) + Timings.U1.ClaimTtlMs),
+        ["ms until 2 of 2 hold nothing"] = new(FetchMs(6), Again(4) + Timings.U1.ClaimTtlMs),
     });
 
     /// <summary>
@@ -66,9 +67,9 @@ public sealed class PlannerTwinTests(ITestOutputHelper output)
         ["copies to spare"] = new(0, 4 * ReleaseRule.TrimMargin),
         ["false copies"] = new(3, 0),
         ["verdicts against the liar"] = TwinRoom.Any,
-        ["ms until a lie is found out"] = new(Pace.AuditMs, Pace.AuditMs),
-        ["ms until each lie is found out"] = new(Pace.AuditMs, 2 * Pace.AuditMs),
-        ["ms until all copies are there again"] = new(FetchMs(4), 2 * Pace.AuditMs + Pace.U1.ClaimTtlMs),
+        ["ms until a lie is found out"] = new(Timings.AuditMs, Timings.AuditMs),
+        ["ms until each lie is found out"] = new(Timings.AuditMs, 2 * Timings.AuditMs),
+        ["ms until all copies are there again"] = new(FetchMs(4), 2 * Timings.AuditMs + Timings.U1.ClaimTtlMs),
     });
 
     /// <summary>What one node needs to send so many slices, one after the other.</summary>
@@ -76,7 +77,7 @@ public sealed class PlannerTwinTests(ITestOutputHelper output)
         slices * TwinSetting.SliceBytes * 1000 / TwinLinks.Fair.StreamBytesPerSecond;
 
     private static long Again(int times) =>
-        times * (2 * Pace.ReleaseBackoffMs + Pace.ReleaseWaitMs + Pace.ReceiptMs);
+        times * (2 * Timings.ReleaseBackoffMs + Timings.ReleaseWaitMs + Timings.ProofValidityMs);
 
     private async Task CompareAsync(PlannerPlays.Play play, int nodes, int slices, Dictionary<string, TwinRoom> rooms)
     {

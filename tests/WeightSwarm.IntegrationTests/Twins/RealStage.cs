@@ -18,7 +18,7 @@ internal sealed class RealStage : IPlannerStage
     private const string Model = "org/model", FileName = "weights.bin";
     private const int GossipPort = 6890;
 
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(150);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(150);
 
     private readonly WorkFolder _work = new();
     private readonly Wan _wan;
@@ -72,7 +72,7 @@ internal sealed class RealStage : IPlannerStage
             {
                 Name = "twins",
                 Copies = TwinSetting.Copies,
-                Pace = TwinSetting.Policy.Pace.Name,
+                Pace = TwinSetting.Policy.Timings.Name,
                 Domains = "node",
                 SliceBytes = (ulong)TwinSetting.SliceBytes,
             });
@@ -121,7 +121,7 @@ internal sealed class RealStage : IPlannerStage
     public async Task<long> SentAsync(int node) => (await _wan.SentAsync(GossipPort))[node];
 
     public Task UntilAsync(string what, Func<Task<bool>> condition) => Eventually.True(
-        condition, _patience,
+        condition, _timeout,
         () => $"no {what}\n{string.Join('\n', _machines.Select(m => $"== {m.Key}\n{m.Value.Daemon.LogTail}"))}");
 
     public async ValueTask DisposeAsync()

@@ -93,7 +93,7 @@ internal sealed class SimulatedStage : IPlannerStage
 
     /// <summary>By the words of <c>peers</c>.</summary>
     private static bool IsPresent(SimNode seer, SimNode other) =>
-        seer.Core.View?.Nodes.GetValueOrDefault(other.Id)?.AbsentMs(seer.Now) <= TwinSetting.Policy.Pace.OnlineMs;
+        seer.Core.View?.Nodes.GetValueOrDefault(other.Id)?.GetAbsentMs(seer.Now) <= TwinSetting.Policy.Timings.OnlineMs;
 
     public Task<long> SentAsync(int node) => Task.FromResult(_world.Metrics.BytesOf(node));
 
@@ -133,7 +133,7 @@ internal sealed class SimulatedStage : IPlannerStage
     {
         var (drained, model) = (_world.Nodes[node], Added.ModelId);
         drained.Describe(draining: true);
-        var held = SliceSet.Of(drained.Disk.Intact.Keys.Select(key => key.Slice));
+        var held = SliceSet.Create(drained.Disk.Intact.Keys.Select(key => key.Slice));
         drained.Handle(new CoreInput.ReleaseDemanded(
         [
             new ReleaseDemand("donation", ReleaseReason.Drain, long.MaxValue, null,

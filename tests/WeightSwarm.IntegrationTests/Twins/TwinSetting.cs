@@ -16,7 +16,7 @@ internal static class TwinSetting
         return 20 + (int)(SplitMix64.Mix((ulong)(low * 100 + high)) % 41);
     }
 
-    public static Policy Policy { get; } = new(Copies, Pace.Drill, DomainRule.Node, SliceBytes);
+    public static Policy Policy { get; } = new(Copies, Timings.Drill, DomainRule.Node, SliceBytes);
 }
 
 /// <summary>How good the links of a stage are.</summary>

@@ -67,16 +67,16 @@ public sealed class TroubledNetwork : IAsyncLifetime, IDisposable
         ModelFolder.Write(_disk.Folder, "owners.bin", room - 100_000, seed: 4);
         await _swarm[3].KillAsync();
         // The last comes once the dead node is not waited for any more.
-        string[] troubles = ["donation-away", "disk-full", "model-at-risk", "no-spare-node"];
+        string[] diagnostics = ["donation-away", "disk-full", "model-at-risk", "no-spare-node"];
         await _swarm.UntilAsync(
             async () =>
             {
                 var status = await Node.AskAsync("status");
                 var found = status.GetProperty("troubles").EnumerateArray()
-                    .Select(trouble => trouble.GetProperty("name").GetString());
-                return !troubles.Except(found).Any() && status.GetProperty("nodes_online").GetInt32() == 2;
+                    .Select(diagnostic => diagnostic.GetProperty("name").GetString());
+                return !diagnostics.Except(found).Any() && status.GetProperty("nodes_online").GetInt32() == 2;
             },
-            $"the troubles {string.Join(", ", troubles)}", Last);
+            $"the troubles {string.Join(", ", diagnostics)}", Last);
         Remember(Thin, (350, 1), (341, 3), (200, 4), (120, 3), (112, 4), (31, 2), (19, 4));
         _browser = await browser;
     }

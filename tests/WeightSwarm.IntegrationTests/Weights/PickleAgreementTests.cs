@@ -21,9 +21,9 @@ public sealed class PickleAgreementTests : IDisposable
             .Select(line => line.Split('\t')).ToDictionary(parts => parts[0], parts => parts[1]);
         Assert.Equal(Count, expected.Count);
         var facts = ModelInspector.Inspect(FolderScan.Run(_root));
-        Assert.Empty(facts.Faults);
+        Assert.Empty(facts.Errors);
         var dangers = facts.Hazards.Where(h => h.Label == HazardLabels.DangerousPickle)
-            .ToDictionary(h => h.File, h => h.Why);
+            .ToDictionary(h => h.File, h => h.Reason);
         Assert.InRange(dangers.Count, Count / 10, Count * 9 / 10);
         foreach (var (file, imports) in expected)
         {

@@ -17,7 +17,7 @@ public sealed class MixedVersionTests
         var (founder, current, old) = (swarm[0], swarm[1], swarm[2]);
         await founder.InviteAsync(old);
         var original = await ReplicateAsync(swarm);
-        Assert.Contains("old-version", await swarm.TroublesAsync(2));
+        Assert.Contains("old-version", await swarm.DiagnosticsAsync(2));
 
         await founder.AskAsync("network", "set", "--copies", "2");
         await swarm.UntilAsync(

@@ -21,7 +21,7 @@ public sealed class WrongClockTests
 
         await founder.StopAsync();
         await founder.StartAgainAsync(calendar.Start);
-        await swarm.UntilAsync(async () => (await swarm.TroublesAsync(0)).Contains("clock-wrong"), "the diagnosis");
+        await swarm.UntilAsync(async () => (await swarm.DiagnosticsAsync(0)).Contains("clock-wrong"), "the diagnosis");
         await swarm.AddAsync(0, during, "org/during");
         Assert.Equal(["org/before active", "org/during active"], await founder.ListAsync("state"));
 
@@ -30,7 +30,7 @@ public sealed class WrongClockTests
         await swarm.CountsAsync(peer, "org/during", 1);
         await swarm.CountsAsync(peer, "org/before", 1);
         await peer.AssertRestoresAsync("org/during", during);
-        Assert.DoesNotContain(await swarm.TroublesAsync(0), name => name is "clock-wrong" or "key-shared");
+        Assert.DoesNotContain(await swarm.DiagnosticsAsync(0), name => name is "clock-wrong" or "key-shared");
     }
 
     [Theory]

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Simulation.Churn;
 
-/// <summary>Whose absence is part of a blow, by the rule of Core (<see cref="MassAbsence"/>).</summary>
+/// <summary>Whose absence is part of a blow, by the rule of Core (<see cref="CorrelatedFailures"/>).</summary>
 internal sealed class ChurnBlows(ChurnWorld world)
 {
     // Those who are missed and recent, by the time at which they went; beside it room to look at them.
@@ -13,7 +13,7 @@ internal sealed class ChurnBlows(ChurnWorld world)
     /// <summary>Somebody went, came back or has been away for longer than before.</summary>
     public void Look(ChurnNode changed)
     {
-        if (changed.Standing is Standing.Online or Standing.Recent) _silent.Add((changed.OffSinceMs, changed.Number));
+        if (changed.Standing is Presence.Online or Presence.Recent) _silent.Add((changed.OffSinceMs, changed.Number));
         else
         {
             _silent.Remove((changed.OffSinceMs, changed.Number));
@@ -24,10 +24,10 @@ internal sealed class ChurnBlows(ChurnWorld world)
         var count = 0;
         foreach (var (offMs, _) in _silent) _sinceMs[count++] = offMs;
         _struck.AsSpan(0, count).Clear();
-        MassAbsence.Mark(_sinceMs.AsSpan(0, count), world.Present.Count, world.Pace.OnlineMs, _struck);
+        CorrelatedFailures.Mark(_sinceMs.AsSpan(0, count), world.Present.Count, world.Timings.OnlineMs, _struck);
         count = 0;
         foreach (var (_, number) in _silent)
-            MarkStruck(world.Nodes[number], _struck[count++] && world.Nodes[number].Standing == Standing.Recent);
+            MarkStruck(world.Nodes[number], _struck[count++] && world.Nodes[number].Standing == Presence.Recent);
     }
 
     private void MarkStruck(ChurnNode node, bool isStruck)

@@ -8,7 +8,7 @@ namespace WeightSwarm.Simulation.Churn;
 /// <summary>The models of a run, and what the order of takers needs of each slice.</summary>
 internal sealed class ChurnCatalogue
 {
-    public static Hash256 Salt { get; } = Hash256.Of("weightswarm epoch 0"u8);
+    public static Hash256 Salt { get; } = Hash256.Compute("weightswarm epoch 0"u8);
 
     private readonly ulong[] _digests;
     private readonly SortedDictionary<Hash256, int> _numbers = [];
@@ -20,7 +20,7 @@ internal sealed class ChurnCatalogue
         Entries = [.. Enumerable.Range(0, models).Select(m => Model(m, SlicesPerModel))];
         for (var model = 0; model < models; model++) _numbers[Entries[model].ModelId] = model;
         _digests = [.. Enumerable.Range(0, setting.Slices).Select(s =>
-            Rendezvous.OrderDigest(Salt, Rendezvous.GroupKey(EntryOf(s), s % SlicesPerModel)))];
+            Rendezvous.ComputeOrderDigest(Salt, Rendezvous.GetGroupKey(EntryOf(s), s % SlicesPerModel)))];
     }
 
     public int SlicesPerModel { get; }
@@ -38,7 +38,7 @@ internal sealed class ChurnCatalogue
         BinaryPrimitives.WriteInt32BigEndian(name, number);
         return new Entry
         {
-            ModelId = Hash256.Of(name),
+            ModelId = Hash256.Compute(name),
             Model = $"org/model-{number}",
             Revision = "main",
             InfoHashV1 = [],
@@ -72,8 +72,10 @@ internal static class ChurnPlacement
             var moment = new SplitMix64(digest);
             first.Clear();
             foreach (var node in world.Nodes)
-                if (moment.Below(100) < (node.Habit.IsAlwaysOn ? 98 : 48) && node.FreeBytes >= ChurnSetting.SliceBytes)
-                    first.Add(Rendezvous.Score(digest, node.Digest, Rendezvous.Weight(node.ShownBytes)), node.Number);
+                if (moment.NextBelow(100) < (node.Habit.IsAlwaysOn ? 98 : 48)
+                    && node.FreeBytes >= ChurnSetting.SliceBytes)
+                    first.Add(Rendezvous.ComputeScore(digest, node.Digest, Rendezvous.GetWeight(node.ShownBytes)),
+                        node.Number);
             foreach (var number in first.Nodes)
             {
                 world.Nodes[number].FreeBytes -= ChurnSetting.SliceBytes;

@@ -16,8 +16,8 @@ internal sealed class ChurnNode
         Span<byte> name = stackalloc byte[12];
         BinaryPrimitives.WriteUInt64BigEndian(name, seed);
         BinaryPrimitives.WriteInt32BigEndian(name[8..], number);
-        Id = new NodeId(Hash256.Of(name));
-        Digest = Rendezvous.NodeDigest(Id);
+        Id = new NodeId(Hash256.Compute(name));
+        Digest = Rendezvous.ComputeNodeDigest(Id);
         PassPhaseMs = (long)(Digest % (ulong)ChurnSetting.Minute);
     }
 
@@ -38,8 +38,8 @@ internal sealed class ChurnNode
     public long OffSinceMs { get; set; }
     /// <summary>Grows when it goes or comes: timers of an earlier absence are void.</summary>
     public int Spell { get; set; }
-    /// <summary>As the others have it; <see cref="Standing.Lost"/> once its lease is over.</summary>
-    public Standing Standing { get; set; } = Standing.Lost;
+    /// <summary>As the others have it; <see cref="Presence.Lost"/> once its lease is over.</summary>
+    public Presence Standing { get; set; } = Presence.Lost;
     /// <summary>It fell silent with many others, no longer online and still recent.</summary>
     public bool IsStruck { get; set; }
     public bool IsForgotten { get; set; } = true;
@@ -65,9 +65,9 @@ internal sealed class ChurnNode
     public bool IsFull { get; set; }
 
     /// <summary>The room that its record shows.</summary>
-    public long ShownBytes => Quantity.Quantise(Math.Max(0, FreeBytes));
+    public long ShownBytes => SizeQuantiser.Quantise(Math.Max(0, FreeBytes));
 
-    public bool IsPresent => Standing == Standing.Present;
+    public bool IsPresent => Standing == Presence.Present;
 }
 
 /// <summary>One slice on its way to a node.</summary>

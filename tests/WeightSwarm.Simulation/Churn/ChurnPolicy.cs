@@ -12,7 +12,7 @@ internal abstract class ChurnPolicy(ChurnWorld world)
     public virtual int StepPercent => 10;
 
     /// <summary>For how long the copies of a node that is away count.</summary>
-    public virtual long GraceMs(ChurnNode node) => World.Pace.GraceMs;
+    public virtual long GraceMs(ChurnNode node) => World.Timings.GraceMs;
 
     /// <summary>The count of a slice may be another one.</summary>
     public abstract void SliceChanged(int slice);

@@ -27,14 +27,14 @@ internal sealed record ChurnSetting
     public int Days { get; init; } = 365;
     /// <summary>Slices of one model; eight in a row are placed together.</summary>
     public int SlicesPerModel { get; init; } = 20;
-    public Policy Policy { get; init; } = new(5, Pace.Real, DomainRule.Node, SliceBytes);
+    public Policy Policy { get; init; } = new(5, Timings.Real, DomainRule.Node, SliceBytes);
     /// <summary>What every node gives, so that the weights are equal.</summary>
     public long DonatedBytes { get; init; } = 200L << 30;
     public long UpBitsPerSecond { get; init; } = 10_000_000;
     /// <summary>After so long the others notice that a node is silent: three probes and gossip.</summary>
     public long NoticeMs { get; init; } = 210 * Second;
     /// <summary>A fetch that nobody serves for so long is given up.</summary>
-    public long PatienceMs { get; init; } = 30 * Minute;
+    public long TimeoutMs { get; init; } = 30 * Minute;
 
     public int AlwaysOnPercent => Story == ChurnStory.Harsh ? 20 : 40;
     /// <summary>Days that nodes of both kinds live on average; null: as the story has it.</summary>

@@ -38,7 +38,7 @@ internal sealed class ChurnTransfers(ChurnWorld world)
             Complete(transfer);
             return;
         }
-        if (!world.Policy.StillWanted(transfer) || world.NowMs - transfer.ProgressAtMs > world.Setting.PatienceMs)
+        if (!world.Policy.StillWanted(transfer) || world.NowMs - transfer.ProgressAtMs > world.Setting.TimeoutMs)
         {
             GiveUp(transfer);
             return;
@@ -82,9 +82,9 @@ internal sealed class ChurnTransfers(ChurnWorld world)
     {
         world.Policy.SliceChanged(transfer.Slice);
         var next = world.NowMs + ChurnSetting.Minute;
-        foreach (var patience in (ReadOnlySpan<long>)[world.Pace.U0.ClaimTtlMs, world.Pace.U1.ClaimTtlMs])
-            if (transfer.ProgressAtMs + patience >= world.NowMs)
-                next = Math.Min(next, transfer.ProgressAtMs + patience + 1);
+        foreach (var timeout in (ReadOnlySpan<long>)[world.Timings.U0.ClaimTtlMs, world.Timings.U1.ClaimTtlMs])
+            if (transfer.ProgressAtMs + timeout >= world.NowMs)
+                next = Math.Min(next, transfer.ProgressAtMs + timeout + 1);
         world.At(next, ChurnEvent.Chunk, transfer.Slice, 0, transfer);
     }
 

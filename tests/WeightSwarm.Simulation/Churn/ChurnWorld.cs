@@ -28,7 +28,7 @@ internal sealed class ChurnWorld
         (Setting, _seed, Random) = (setting, seed, new SplitMix64(SplitMix64.Mix(seed)));
         Slices = [.. Enumerable.Range(0, setting.Slices).Select(_ => new ChurnSlice())];
         Catalogue = new ChurnCatalogue(setting);
-        Breaker = new StormBreaker(Pace);
+        Breaker = new OutageBreaker(Timings);
         (_blows, Transfers) = (new ChurnBlows(this), new ChurnTransfers(this));
         Policy = policy(this);
         for (var slot = 0; slot < setting.Nodes; slot++) Join(slot);
@@ -46,9 +46,9 @@ internal sealed class ChurnWorld
     public ChurnPolicy Policy { get; }
     public ChurnTransfers Transfers { get; }
     public ChurnFigures Figures { get; } = new();
-    public StormBreaker Breaker { get; }
+    public OutageBreaker Breaker { get; }
     public bool StormBreakerOpen { get; private set; }
-    public Pace Pace => Setting.Policy.Pace;
+    public Timings Timings => Setting.Policy.Timings;
     public long NowMs { get; private set; }
     public long Events => _queue.Count;
     public Instant Now => new(NowMs, NowMs);
@@ -142,7 +142,7 @@ internal sealed class ChurnWorld
         if (NowMs - Setting.StoryMs == 16 * ChurnSetting.Day + 15 * ChurnSetting.Hour)
             Figures.SurplusAfterStory = Slices.Max(s => s.Alive);
         // As the rule counts: durable copies, and nothing wanted. Those who are gone count for their grace.
-        if (Figures.HealedMs is null && NowMs - Setting.StoryMs > Pace.LeaseTtlMs &&
+        if (Figures.HealedMs is null && NowMs - Setting.StoryMs > Timings.LeaseTtlMs &&
             Slices.All(s => s.IsLost || s.Durable >= Setting.Policy.Copies))
             Figures.HealedMs = NowMs - Setting.StoryMs;
     }
@@ -189,13 +189,13 @@ internal sealed class ChurnWorld
 
     private void SwitchOn(ChurnNode node)
     {
-        var was = node.IsForgotten ? Standing.Lost : node.Standing;
+        var was = node.IsForgotten ? Presence.Lost : node.Standing;
         (node.On, node.OnSinceMs, node.SaidFreeBytes) = (true, NowMs, node.FreeBytes);
         node.Spell++;
-        if (was > Standing.Recent) _seenLately++;
-        if (was > Standing.Present) Present.Add(node.Number);
+        if (was > Presence.Recent) _seenLately++;
+        if (was > Presence.Present) Present.Add(node.Number);
         var wasForgotten = node.IsForgotten;
-        (node.Standing, node.IsForgotten) = (Standing.Present, false);
+        (node.Standing, node.IsForgotten) = (Presence.Present, false);
         // It was away for so short a time that nobody missed it; what it fetched before, it takes up anew.
         foreach (var transfer in node.Fetching.ToList()) Transfers.Drop(transfer);
         foreach (var number in node.Held)
@@ -203,7 +203,7 @@ internal sealed class ChurnWorld
             var slice = Slices[number];
             if (wasForgotten) slice.Holders.Add(node.Number);
             Reached(slice, +1);
-            Shift(slice, was, Standing.Present);
+            Shift(slice, was, Presence.Present);
             Policy.SliceChanged(number);
         }
         _blows.Look(node);
@@ -219,11 +219,11 @@ internal sealed class ChurnWorld
         foreach (var transfer in node.Fetching.ToList()) Transfers.Break(transfer);
         foreach (var number in node.Held) Reached(Slices[number], -1);
         var said = Math.Min(
-            sinceMs, node.OnSinceMs + (sinceMs - node.OnSinceMs) / Pace.LeaseRenewMs * Pace.LeaseRenewMs);
+            sinceMs, node.OnSinceMs + (sinceMs - node.OnSinceMs) / Timings.LeaseRenewMs * Timings.LeaseRenewMs);
         _queue.At(Math.Max(NowMs, sinceMs + Setting.NoticeMs), ChurnEvent.Notice, node.Number, spell);
-        foreach (var border in (ReadOnlySpan<long>)[Pace.OnlineMs, Pace.RecentMs, Policy.GraceMs(node)])
+        foreach (var border in (ReadOnlySpan<long>)[Timings.OnlineMs, Timings.RecentMs, Policy.GraceMs(node)])
             _queue.At(Math.Max(NowMs, sinceMs + border + 1), ChurnEvent.Border, node.Number, spell);
-        _queue.At(said + Pace.LeaseTtlMs, ChurnEvent.Lease, node.Number, spell);
+        _queue.At(said + Timings.LeaseTtlMs, ChurnEvent.Lease, node.Number, spell);
     }
 
     private void Die(ChurnNode node, bool replaced)
@@ -249,7 +249,7 @@ internal sealed class ChurnWorld
     private void Miss(ChurnNode node)
     {
         Present.Remove(node.Number);
-        SetStanding(node, NodeIndex.StandingOf(Setting.NoticeMs, Pace));
+        SetStanding(node, NodeIndex.GetPresence(Setting.NoticeMs, Timings));
         foreach (var transfer in node.Fetching.ToList()) Transfers.Drop(transfer);
         node.IsBusy = node.IsFull = false;
         Policy.NodeMissed(node);
@@ -258,17 +258,17 @@ internal sealed class ChurnWorld
     private void Age(ChurnNode node)
     {
         var absent = NowMs - node.OffSinceMs;
-        var standing = NodeIndex.StandingOf(absent, Pace);
-        SetStanding(node, standing < Standing.OverGrace && absent > Policy.GraceMs(node)
-            ? Standing.OverGrace : standing);
+        var standing = NodeIndex.GetPresence(absent, Timings);
+        SetStanding(node, standing < Presence.OverGrace && absent > Policy.GraceMs(node)
+            ? Presence.OverGrace : standing);
     }
 
-    private void SetStanding(ChurnNode node, Standing standing)
+    private void SetStanding(ChurnNode node, Presence standing)
     {
         var was = node.Standing;
         if (standing <= was) return;
         node.Standing = standing;
-        if (was <= Standing.Recent && standing > Standing.Recent) _seenLately--;
+        if (was <= Presence.Recent && standing > Presence.Recent) _seenLately--;
         foreach (var number in node.Held)
         {
             Shift(Slices[number], was, standing);
@@ -280,7 +280,7 @@ internal sealed class ChurnWorld
     /// <summary>Its lease is over: what it said is no longer known.</summary>
     private void Forget(ChurnNode node)
     {
-        SetStanding(node, Standing.Lost);
+        SetStanding(node, Presence.Lost);
         node.IsForgotten = true;
         foreach (var number in node.Held)
         {
@@ -291,15 +291,15 @@ internal sealed class ChurnWorld
     }
 
     /// <summary>Moves one copy of a slice from one standing to another in the counts.</summary>
-    private static void Shift(ChurnSlice slice, Standing from, Standing to)
+    private static void Shift(ChurnSlice slice, Presence from, Presence to)
     {
-        slice.Present += Step(from, to, Standing.Present);
-        slice.Online += Step(from, to, Standing.Online);
-        slice.Recent += Step(from, to, Standing.Recent);
-        slice.Durable += Step(from, to, Standing.Grace);
+        slice.Present += Step(from, to, Presence.Present);
+        slice.Online += Step(from, to, Presence.Online);
+        slice.Recent += Step(from, to, Presence.Recent);
+        slice.Durable += Step(from, to, Presence.Grace);
     }
 
-    private static int Step(Standing from, Standing to, Standing border) =>
+    private static int Step(Presence from, Presence to, Presence border) =>
         (to <= border ? 1 : 0) - (from <= border ? 1 : 0);
 
     private void Reached(ChurnSlice slice, int by)
@@ -331,7 +331,7 @@ internal sealed class ChurnWorld
         if (!node.IsForgotten) slice.Holders.Add(node.Number);
         if (!node.On) return;
         Reached(slice, +1);
-        Shift(slice, Standing.Lost, node.Standing);
+        Shift(slice, Presence.Lost, node.Standing);
     }
 
     /// <summary>A copy less, given up by a node that is there.</summary>
@@ -343,7 +343,7 @@ internal sealed class ChurnWorld
         slice.Holders.Remove(node.Number);
         node.FreeBytes += ChurnSetting.SliceBytes;
         Reached(slice, -1);
-        Shift(slice, node.Standing, Standing.Lost);
+        Shift(slice, node.Standing, Presence.Lost);
         Figures.Trimmed++;
         Policy.SliceChanged(number);
     }

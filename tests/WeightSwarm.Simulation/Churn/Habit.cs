@@ -22,9 +22,9 @@ internal sealed class Habit
     public Habit(ulong seed, ChurnSetting setting, long bornMs)
     {
         _random = new SplitMix64(seed);
-        IsAlwaysOn = _random.Below(100) < setting.AlwaysOnPercent;
-        _hoursMs = ChurnSetting.Hour * 8 + _random.Below(7 * ChurnSetting.Hour);
-        _firstMs = _random.Below(ChurnSetting.Day);
+        IsAlwaysOn = _random.NextBelow(100) < setting.AlwaysOnPercent;
+        _hoursMs = ChurnSetting.Hour * 8 + _random.NextBelow(7 * ChurnSetting.Hour);
+        _firstMs = _random.NextBelow(ChurnSetting.Day);
         _day = bornMs / ChurnSetting.Day - 1;
         _diesMs = bornMs + Exponential(IsAlwaysOn ? setting.AlwaysOnLifeMs : setting.HomeLifeMs);
     }
@@ -45,21 +45,21 @@ internal sealed class Habit
         while (true)
         {
             _day++;
-            if (_random.Below(365) < HolidaysPerYear) _day += 4 + _random.Below(11);
+            if (_random.NextBelow(365) < HolidaysPerYear) _day += 4 + _random.NextBelow(11);
             var on = _day * ChurnSetting.Day + _firstMs + AnHour();
             var off = on + _hoursMs + AnHour();
             if (off > fromMs) return (Math.Max(on, fromMs), off);
         }
     }
 
-    private long OutageMs() => _random.Below(10) < 9
-        ? 5 * ChurnSetting.Minute + _random.Below(4 * ChurnSetting.Hour)
-        : 4 * ChurnSetting.Hour + _random.Below(44 * ChurnSetting.Hour);
+    private long OutageMs() => _random.NextBelow(10) < 9
+        ? 5 * ChurnSetting.Minute + _random.NextBelow(4 * ChurnSetting.Hour)
+        : 4 * ChurnSetting.Hour + _random.NextBelow(44 * ChurnSetting.Hour);
 
     /// <summary>Up to half an hour early or late.</summary>
-    private long AnHour() => _random.Below(ChurnSetting.Hour) - ChurnSetting.Hour / 2;
+    private long AnHour() => _random.NextBelow(ChurnSetting.Hour) - ChurnSetting.Hour / 2;
 
     // The binary logarithm times ln 2 = 0.693147.
     private long Exponential(long meanMs) =>
-        (long)((Int128)NegLog2.Of(_random.Next()) * meanMs * 693_147 / 1_000_000 >> NegLog2.FractionBits);
+        (long)((Int128)NegLog2.Compute(_random.Next()) * meanMs * 693_147 / 1_000_000 >> NegLog2.FractionBits);
 }

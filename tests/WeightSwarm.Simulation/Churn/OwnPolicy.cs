@@ -44,9 +44,9 @@ internal sealed class OwnPolicy : ChurnPolicy
     private readonly SortedDictionary<int, OpenDeficit> _open = [];
     private readonly TakerOrders _orders;
     private readonly OwnReleases _releases;
-    private readonly OwnSituation _situation = new()
+    private readonly LocalSituation _situation = new()
     {
-        RoomBytes = 0,
+        FreeBytes = 0,
         DonatedBytes = 0,
         Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
         Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
@@ -67,29 +67,29 @@ internal sealed class OwnPolicy : ChurnPolicy
         var copies = new CopyCounts(
             Target, slice.Durable, slice.Recent, slice.Online, 0, slice.Durable, slice.Recent)
         {
-            Struck = slice.Struck,
+            Correlated = slice.Struck,
         };
-        var patience = PatienceOf(number);
+        var timeout = TimeoutOf(number);
         var claims = 0;
         foreach (var claim in slice.Claims)
-            if (claim.Taker != without && IsValid(claim, patience))
+            if (claim.Taker != without && IsValid(claim, timeout))
                 claims++;
         var claimed = copies with { Claims = claims };
-        var (need, before) = (NeedRule.Need(claimed), NeedRule.Need(copies));
+        var (need, before) = (NeedRule.ComputeNeed(claimed), NeedRule.ComputeNeed(copies));
         return new SliceTally(
-            claimed, need, before, NeedRule.UrgencyOf(claimed, need, slice.Durable),
-            NeedRule.UrgencyOf(copies, before, slice.Durable), slice.Holders.Count, slice.Present, 0);
+            claimed, need, before, NeedRule.GetUrgency(claimed, need, slice.Durable),
+            NeedRule.GetUrgency(copies, before, slice.Durable), slice.Holders.Count, slice.Present, 0);
     }
 
-    private long PatienceOf(int number)
+    private long TimeoutOf(int number)
     {
         var slice = World.Slices[number];
-        return World.Pace.Take(NeedRule.ClassOf(Target, slice.Recent - slice.Struck)).ClaimTtlMs;
+        return World.Timings.GetAcquireDelays(NeedRule.GetClass(Target, slice.Recent - slice.Struck)).ClaimTtlMs;
     }
 
     /// <summary>While its bytes flow, a claim makes progress, however slowly.</summary>
-    private bool IsValid(Transfer claim, long patienceMs) => World.Nodes[claim.Taker].IsPresent &&
-        (claim.Source >= 0 || World.NowMs - claim.ProgressAtMs <= patienceMs);
+    private bool IsValid(Transfer claim, long timeoutMs) => World.Nodes[claim.Taker].IsPresent &&
+        (claim.Source >= 0 || World.NowMs - claim.ProgressAtMs <= timeoutMs);
 
     public override void SliceChanged(int slice)
     {
@@ -207,8 +207,8 @@ internal sealed class OwnPolicy : ChurnPolicy
         foreach (var slice in node.Near.Keys.Order().ToList()) Rank(slice, _open[slice]);
     }
 
-    private ulong ScoreOf(ChurnNode node, int slice) => Rendezvous.Score(
-        World.Catalogue.OrderDigest(slice), node.Digest, Rendezvous.Weight(node.ShownBytes));
+    private ulong ScoreOf(ChurnNode node, int slice) => Rendezvous.ComputeScore(
+        World.Catalogue.OrderDigest(slice), node.Digest, Rendezvous.GetWeight(node.ShownBytes));
 
     public override bool StillWanted(Transfer transfer)
     {
@@ -245,7 +245,7 @@ internal sealed class OwnPolicy : ChurnPolicy
     private void Wake(ChurnNode node, long fromMs)
     {
         if (fromMs == long.MaxValue) return;
-        var minute = World.Pace.PlanMs;
+        var minute = World.Timings.PlanMs;
         var pass = fromMs + ((node.PassPhaseMs - fromMs) % minute + minute) % minute;
         if (pass <= World.NowMs) pass += minute;
         WakeAt(node, pass);
@@ -253,7 +253,7 @@ internal sealed class OwnPolicy : ChurnPolicy
 
     /// <summary>When a copy is the last, the next pass does not wait for its minute either.</summary>
     private long SoonestMs(ChurnNode node) =>
-        Math.Max(World.NowMs + World.Pace.TickMs, node.LastPassMs + World.Pace.U0.StepMs / 2);
+        Math.Max(World.NowMs + World.Timings.TickMs, node.LastPassMs + World.Timings.U0.StepMs / 2);
 
     /// <summary>What is urgent is looked at when its time has come; what is not waits for the minute.</summary>
     private void WakeAt(ChurnNode node, long pass)
@@ -281,8 +281,8 @@ internal sealed class OwnPolicy : ChurnPolicy
                 node.Near[number] = LookAgainMs(steps[i]);
         }
         if (node.Near.Count == 0 || node.IsFull) return;
-        var next = PlanStanding.NextPassMs(EmptyView(node), new Plan(0, 0, [.. steps]), World.Now);
-        if (next < World.NowMs + World.Pace.PlanMs) WakeAt(node, next);
+        var next = PlanValidity.GetNextPassMs(EmptyView(node), new Plan(0, 0, [.. steps]), World.Now);
+        if (next < World.NowMs + World.Timings.PlanMs) WakeAt(node, next);
         if (NextLook(node) is { } look) Wake(node, look);
     }
 
@@ -328,10 +328,10 @@ internal sealed class OwnPolicy : ChurnPolicy
             Slice = number % World.Setting.SlicesPerModel,
             Tally = deficit.Tally,
             Bytes = ChurnSetting.SliceBytes,
-            Score = Rendezvous.Score(digest, node.Digest, Rendezvous.Weight(node.ShownBytes)),
-            Takers = new TakerCount(rank, World.Present.Count, 0),
-            JitterMs = Rendezvous.Jitter(digest, node.Digest, number % World.Setting.SlicesPerModel,
-                World.Pace.Take(deficit.Tally.Urgency).StepMs / 5),
+            Score = Rendezvous.ComputeScore(digest, node.Digest, Rendezvous.GetWeight(node.ShownBytes)),
+            Candidates = new CandidateCount(rank, World.Present.Count, 0),
+            JitterMs = Rendezvous.GetJitterMs(digest, node.Digest, number % World.Setting.SlicesPerModel,
+                World.Timings.GetAcquireDelays(deficit.Tally.Urgency).StepMs / 5),
             Obstacle = deficit.Tally.Sources == 0 ? "no source"
                 : node.Fetching.Exists(f => f.Slice == number) ? "fetches it already" : null,
         };
@@ -346,7 +346,8 @@ internal sealed class OwnPolicy : ChurnPolicy
                 memory[(deficit.Model.ModelId, deficit.Slice)] = seen;
         // The others' room is not short in this world: each gives several times what it holds.
         var nodes = new NodeIndex(EmptyView(node), World.Now);
-        return new TakeLoop(nodes, own, BudgetOf(node), memory, othersUsableRoom: Int128.MaxValue / 2, division: null);
+        return new TakeLoop(
+            nodes, own, BudgetOf(node), memory, othersUsableBytes: Int128.MaxValue / 2, allocation: null);
     }
 
     /// <summary>Copies are counted by this world: the rules see deficits, and no nodes.</summary>
@@ -360,12 +361,12 @@ internal sealed class OwnPolicy : ChurnPolicy
         Models = [],
     };
 
-    private OwnSituation Situation(ChurnNode node) => _situation with
+    private LocalSituation Situation(ChurnNode node) => _situation with
     {
-        RoomBytes = node.FreeBytes,
+        FreeBytes = node.FreeBytes,
         DonatedBytes = node.DonatedBytes,
-        InStartupQuiet = World.NowMs - node.OnSinceMs < World.Pace.StartupQuietMs,
-        StormBreakerOpen = World.StormBreakerOpen,
+        InStartupQuiet = World.NowMs - node.OnSinceMs < World.Timings.StartupQuietMs,
+        CircuitBreakerOpen = World.StormBreakerOpen,
     };
 
     private ClaimBudget BudgetOf(ChurnNode node)

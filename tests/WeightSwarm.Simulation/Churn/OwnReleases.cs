@@ -26,7 +26,7 @@ internal sealed class OwnReleases(ChurnWorld world)
             if (_surplusSince.Count > 0) _surplusSince.Remove(number);
         }
         else if (_surplusSince.TryAdd(number, world.NowMs))
-            world.At(world.NowMs + world.Pace.SurplusMs, ChurnEvent.Trim, number);
+            world.At(world.NowMs + world.Timings.SurplusMs, ChurnEvent.Trim, number);
     }
 
     public void Happen(ChurnHappening happening)
@@ -43,20 +43,21 @@ internal sealed class OwnReleases(ChurnWorld world)
         var again = long.MaxValue;
         foreach (var holder in order)
         {
-            var due = Math.Max(since, world.Nodes[holder].OnSinceMs) + world.Pace.SurplusMs;
+            var due = Math.Max(since, world.Nodes[holder].OnSinceMs) + world.Timings.SurplusMs;
             if (due > world.NowMs) again = Math.Min(again, due);
             else if (world.Nodes[holder].On) Begin(number, holder, order.IndexOf(holder) - (order.Count - 1 - Enough));
         }
         if (again < long.MaxValue) world.At(again, ChurnEvent.Trim, number);
     }
 
-    private ulong ScoreOf(ChurnNode node, int number) => Rendezvous.Score(
-        world.Catalogue.OrderDigest(number), node.Digest, Rendezvous.Weight(node.DonatedBytes));
+    private ulong ScoreOf(ChurnNode node, int number) => Rendezvous.ComputeScore(
+        world.Catalogue.OrderDigest(number), node.Digest, Rendezvous.GetWeight(node.DonatedBytes));
 
     private void Begin(int number, int holder, int slot)
     {
         if (_releases.ContainsKey((number, holder))) return;
-        var delay = Math.Max(0, slot) * world.Pace.ReleaseStepMs + world.Random.Below(world.Pace.ReleaseJitterMs);
+        var delay = Math.Max(0, slot) * world.Timings.ReleaseStepMs +
+            world.Random.NextBelow(world.Timings.ReleaseJitterMs);
         _releases[(number, holder)] = new Release
         {
             Model = world.Catalogue.EntryOf(number).ModelId,
@@ -72,24 +73,24 @@ internal sealed class OwnReleases(ChurnWorld world)
         if (!_releases.TryGetValue(key, out var release)) return;
         var node = world.Nodes[key.Node];
         // Whoever was off begins anew, a week later.
-        if (!node.On || world.NowMs - node.OnSinceMs < world.Pace.SurplusMs)
+        if (!node.On || world.NowMs - node.OnSinceMs < world.Timings.SurplusMs)
         {
             _releases.Remove(key);
             return;
         }
         var step = Next(node, key, release);
-        if (step.Act == ReleaseAct.Ask) step = Next(node, key, Answered(step.Release, key.Slice));
+        if (step.Action == ReleaseAction.Challenge) step = Next(node, key, Answered(step.Release, key.Slice));
         _releases[key] = step.Release;
-        if (step.Act is ReleaseAct.Drop or ReleaseAct.GiveUp) _releases.Remove(key);
-        if (step.Act == ReleaseAct.Withdraw) world.Figures.TrimsWithdrawn++;
-        if (step.Act == ReleaseAct.GiveUp) world.RemoveCopy(node, key.Slice);
+        if (step.Action is ReleaseAction.Drop or ReleaseAction.Complete) _releases.Remove(key);
+        if (step.Action == ReleaseAction.Withdraw) world.Figures.TrimsWithdrawn++;
+        if (step.Action == ReleaseAction.Complete) world.RemoveCopy(node, key.Slice);
         if (_releases.ContainsKey(key))
-            world.At(Math.Max(step.Release.DueMs, world.NowMs + world.Pace.PlanMs), ChurnEvent.Release, key.Slice,
+            world.At(Math.Max(step.Release.DueMs, world.NowMs + world.Timings.PlanMs), ChurnEvent.Release, key.Slice,
                 key.Node);
     }
 
     private ReleaseStep Next(ChurnNode node, (int Slice, int Node) key, Release release) =>
-        new ReleaseRule(node.Id, world.Pace, world.Random).Next(release, FactsOf(key), world.Now);
+        new ReleaseRule(node.Id, world.Timings, world.Random).Advance(release, FactsOf(key), world.Now);
 
     private ReleaseFacts FactsOf((int Slice, int Node) key) => new()
     {
@@ -98,7 +99,7 @@ internal sealed class OwnReleases(ChurnWorld world)
             .OrderBy(n => n.Id).Select(n => new ReleaseHolder(n.Id, [], n.IsPresent))],
         Intents = [.. IntentsOn(key.Slice).Where(i => i.Ticket.Node != world.Nodes[key.Node].Id)],
         Wanted = _surplusSince.ContainsKey(key.Slice),
-        Forbidden = world.StormBreakerOpen ? "storm breaker is open" : null,
+        BlockedReason = world.StormBreakerOpen ? "storm breaker is open" : null,
         Neighbours = Neighbours,
     };
 
@@ -112,9 +113,9 @@ internal sealed class OwnReleases(ChurnWorld world)
         foreach (var holder in world.Slices[slice].Holders)
         {
             var pending = _releases.TryGetValue((slice, holder), out var own) && own.IsPending;
-            release = ReleaseRule.Receive(
+            release = ReleaseRule.RecordProof(
                 release, world.Nodes[holder].Id,
-                world.Nodes[holder].On ? ReceiptOutcome.Proven : ReceiptOutcome.Offline,
+                world.Nodes[holder].On ? ChallengeOutcome.Proven : ChallengeOutcome.Offline,
                 pending ? own!.Ticket.IssuedMs : 0);
         }
         return release;

@@ -56,7 +56,7 @@ internal sealed class EagerPolicy(ChurnWorld world) : ChurnPolicy(world)
             var node = World.Nodes[candidate];
             if (!node.On || node.FreeBytes < ChurnSetting.SliceBytes || node.Fetching.Count >= 4) continue;
             if (!slice.Holders.Contains(candidate) && !slice.Claims.Exists(c => c.Taker == candidate))
-                _front.Add(Rendezvous.Score(digest, node.Digest, 1), candidate);
+                _front.Add(Rendezvous.ComputeScore(digest, node.Digest, 1), candidate);
         }
         foreach (var candidate in _front.Nodes.ToArray())
         {
@@ -83,7 +83,7 @@ internal sealed class FreeSpacePolicy(ChurnWorld world) : ChurnPolicy(world)
     public override void SliceChanged(int slice)
     {
         if (World.Slices[slice].IsLost || World.Slices[slice].Durable >= Target) return;
-        if (_looking.Add(slice)) World.At(World.NowMs + World.Pace.PlanMs, ChurnEvent.Look, slice);
+        if (_looking.Add(slice)) World.At(World.NowMs + World.Timings.PlanMs, ChurnEvent.Look, slice);
     }
 
     public override void Happen(ChurnHappening happening)

@@ -20,7 +20,8 @@ internal sealed class TakerOrders(ChurnWorld world)
         _front.Clear();
         foreach (var node in world.Nodes)
             if (!node.IsForgotten)
-                _front.Add(Rendezvous.Score(digest, node.Digest, Rendezvous.Weight(node.ShownBytes)), node.Number);
+                _front.Add(
+                    Rendezvous.ComputeScore(digest, node.Digest, Rendezvous.GetWeight(node.ShownBytes)), node.Number);
         var order = _front.Nodes.ToArray();
         _orders[digest] = (world.NowMs, order);
         return order;

@@ -50,5 +50,5 @@ internal static class DurabilityRun
     private static string Days(DurabilitySetting setting, DurabilityResult result) =>
         "     days to one more, table and measured: " + string.Join("; ", Enumerable.Range(1, setting.Copies)
             .Select(k => string.Create(CultureInfo.InvariantCulture,
-                $"at {k} {RepairTimes.MeanDays(setting.Copies, k):0.##} {result.Stays.MeanDays(k):0.00}")));
+                $"at {k} {RepairTimes.GetMeanDays(setting.Copies, k):0.##} {result.Stays.MeanDays(k):0.00}")));
 }

@@ -18,7 +18,7 @@ internal sealed record DurabilitySetting(int Copies, int LifeDays, int Days, int
         SlicesPerModel = 1,
         Days = Days,
         LifeDays = LifeDays,
-        Policy = new Policy(Copies, Pace.Real, DomainRule.Node, ChurnSetting.SliceBytes),
+        Policy = new Policy(Copies, Timings.Real, DomainRule.Node, ChurnSetting.SliceBytes),
     };
 }
 
@@ -67,11 +67,11 @@ internal static class DurabilityTrial
             : Math.Sqrt(runs.Sum(r => (r.Lost - mean) * (r.Lost - mean)) / (runs.Count - 1) / runs.Count);
         return new DurabilityResult(
             mean, spread * (runs.Count < 2 ? 1 : runs.Count - 2 < _t.Length ? _t[runs.Count - 2] : 2),
-            Predicted(setting, k => RepairTimes.MeanDays(setting.Copies, k), setting.Copies),
+            Predicted(setting, k => RepairTimes.GetMeanDays(setting.Copies, k), setting.Copies),
             Predicted(setting, stays.MeanDays, ChurnStays.Most), stays);
     }
 
     private static double Predicted(DurabilitySetting setting, Func<int, double> repairDays, int most) =>
         setting.Slices * new BirthDeathChain(setting.LifeDays, repairDays, most)
-            .LossWithin(setting.Copies, setting.Days);
+            .ComputeLossWithin(setting.Copies, setting.Days);
 }

@@ -26,7 +26,7 @@ internal sealed class FuzzCore(FuzzRecords records)
         push.Envelopes.AddRange(envelopes.Select(e => ByteString.CopyFrom(e)));
         var id = ByteString.CopyFrom(new byte[Hash256.Size]);
         var index = new RecordIndex();
-        index.Add(new IndexItem(1, Hash256.Of([1])));
+        index.Add(new IndexItem(1, Hash256.Compute([1])));
         V1.Frame[] frames =
         [
             Hello(), new() { Push = push }, new() { Push = new V1.Push { Envelopes = { push.Envelopes[1] } } },
@@ -52,7 +52,7 @@ internal sealed class FuzzCore(FuzzRecords records)
         {
             frame = V1.Frame.Parser.ParseFrom(bytes);
         }
-        catch (Exception e) when (ProtobufFault.IsMalformed(e))
+        catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {
             return false;
         }
@@ -67,11 +67,11 @@ internal sealed class FuzzCore(FuzzRecords records)
     private void Begin()
     {
         _core = new SwarmCore(
-            new CoreParts(
+            new CoreDependencies(
                 FuzzRecords.Network, new SimKey(78, 0), new GullibleVerifier(), new SimDisk(1L << 40), 1, new byte[32]),
             _now);
         foreach (var envelope in records.Envelopes().Take(2))
-            _core.Handle(new CoreInput.Restored([envelope]), _now);
+            _core.Handle(new CoreInput.RecordsRestored([envelope]), _now);
     }
 
     private void Connect()

@@ -17,27 +17,27 @@ internal sealed class FuzzModel
         byte[] layer = [.. LeafOf(large.AsSpan(0, PieceBytes)), .. LeafOf(large.AsSpan(PieceBytes))];
         HashedFile[] files =
         [
-            new("a", small.Length, MerkleTree.SmallFileRoot(LeafOf(small)), default),
-            new("b/c", large.Length, MerkleTree.LargeFileRoot(layer, PieceBytes), layer),
+            new("a", small.Length, MerkleTree.ComputeSmallFileRoot(LeafOf(small)), default),
+            new("b/c", large.Length, MerkleTree.ComputeLargeFileRoot(layer, PieceBytes), layer),
         ];
         var result = MetainfoBuilder.Build("model", PieceBytes, files, new byte[60], out var torrent);
         Metainfo = result.Metainfo ?? throw new InvalidOperationException(result.Reason);
         Torrent = torrent;
-        Manifest = Manifest.Of(Metainfo, [Hash256.Of(small), Hash256.Of(large)]);
-        Leaves = SliceLeaves.Of(Metainfo, Metainfo.Pieces);
+        Manifest = Manifest.Create(Metainfo, [Hash256.Compute(small), Hash256.Compute(large)]);
+        Leaves = SliceLeafMap.Create(Metainfo, Metainfo.Pieces);
         Entry = EntryOf();
-        Challenge = new ReceiptChallenge(new Nonce(default), Metainfo.InfoHashV2, 0, 1);
-        var place = LeafDraw.Of(Leaves, Challenge.Nonce, Challenge.Model, 0, 1)[0];
+        Challenge = new PossessionChallenge(new Nonce(default), Metainfo.InfoHashV2, 0, 1);
+        var place = LeafDraw.Select(Leaves, Challenge.Nonce, Challenge.Model, 0, 1)[0];
         byte[][] pieces = [small, large[..PieceBytes], large[PieceBytes..]];
-        Proof = PossessionProof.Prove(Metainfo, Leaves, place, pieces[Leaves.PieceOf(place)]);
+        Proof = PossessionProof.Prove(Metainfo, Leaves, place, pieces[Leaves.GetPieceIndex(place)]);
     }
 
     public Metainfo Metainfo { get; }
     public byte[] Torrent { get; }
     public Manifest Manifest { get; }
-    public SliceLeaves Leaves { get; }
+    public SliceLeafMap Leaves { get; }
     public Entry Entry { get; }
-    public ReceiptChallenge Challenge { get; }
+    public PossessionChallenge Challenge { get; }
     public LeafProof Proof { get; }
 
     private Entry EntryOf() => new()
@@ -47,7 +47,7 @@ internal sealed class FuzzModel
         Revision = "1",
         InfoHashV1 = Metainfo.InfoHashV1,
         ManifestHash = Manifest.Hash,
-        MetainfoHash = Hash256.Of(Torrent),
+        MetainfoHash = Hash256.Compute(Torrent),
         MetainfoBytes = Torrent.Length,
         PieceLength = PieceBytes,
         Pieces = Metainfo.Pieces,
@@ -58,5 +58,5 @@ internal sealed class FuzzModel
         SliceLeaves = [3],
     };
 
-    private static byte[] LeafOf(ReadOnlySpan<byte> block) => MerkleTree.Leaf(block).ToArray();
+    private static byte[] LeafOf(ReadOnlySpan<byte> block) => MerkleTree.HashLeaf(block).ToArray();
 }

@@ -18,12 +18,12 @@ internal sealed class FuzzRecords(FuzzModel model)
     public IEnumerable<(RecordKind Kind, byte[] Subject, IMessage Body)> Bodies()
     {
         var about = model.Entry.ModelId.ToArray();
-        var slice = RecordBodies.SliceSubject(model.Entry.ModelId, 0);
+        var slice = RecordBodies.CreateSliceSubject(model.Entry.ModelId, 0);
         var node = new V1.Node { DonatedBytes = 1 << 30, FreeBytes = 1 << 30, Operator = "o", Site = "s" };
         node.Endpoints.Add(new V1.Endpoint { Ip = ByteString.CopyFrom(10, 0, 9, 1), GossipPort = 7000 });
-        var rules = Policy.Default with { Pace = Pace.Drill, Domains = DomainRule.Node };
-        yield return (RecordKind.Charter, [], RecordBodies.Charter("x", rules));
-        yield return (RecordKind.Entry, about, RecordBodies.Entry(model.Entry));
+        var rules = Policy.Default with { Timings = Timings.Drill, Domains = DomainRule.Node };
+        yield return (RecordKind.Charter, [], RecordBodies.MapCharter("x", rules));
+        yield return (RecordKind.Entry, about, RecordBodies.MapEntry(model.Entry));
         yield return (RecordKind.Node, [], node);
         yield return (RecordKind.Holding, about, new V1.Holding { Verified = ByteString.CopyFrom(1) });
         yield return (RecordKind.Claim, slice, new V1.Claim { Score = 1, ProgressPercent = 5 });
@@ -34,9 +34,9 @@ internal sealed class FuzzRecords(FuzzModel model)
         {
             Passes = { new V1.AuditPass { Copy = 1, Slices = ByteString.CopyFrom(1), Ago = 2 } },
         });
-        yield return (RecordKind.Proposal, about, RecordBodies.Proposal(model.Entry, "note"));
+        yield return (RecordKind.Proposal, about, RecordBodies.MapProposal(model.Entry, "note"));
         yield return (
-            RecordKind.Refusal, RecordBodies.RefusalSubject(model.Entry.ModelId, Founder.Id),
+            RecordKind.Refusal, RecordBodies.CreateRefusalSubject(model.Entry.ModelId, Founder.Id),
             new V1.Refusal { Model = model.Entry.Model, Reason = "r" });
         yield return (
             RecordKind.OriginReport, about,
@@ -55,16 +55,17 @@ internal sealed class FuzzRecords(FuzzModel model)
         if (!RecordBodies.IsWellFormed(record)) return false;
         switch (record.Kind)
         {
-            case RecordKind.Charter: return RecordBodies.Charter(record).Policy.Copies > 0;
-            case RecordKind.Entry: return RecordBodies.Entry(record).Slices >= 0;
-            case RecordKind.Node: return RecordBodies.Node(record).Endpoints.Count >= 0;
-            case RecordKind.Holding: return RecordBodies.Holding(record).Verified.Length >= 0;
-            case RecordKind.Claim: return RecordBodies.Claim(record) is not null && RecordBodies.SliceOf(record) >= 0;
-            case RecordKind.ReleaseIntent: return RecordBodies.ReleaseIntent(record) is not null;
-            case RecordKind.Observation: return RecordBodies.Observation(record) is not null;
-            case RecordKind.Renewal: return Renewals.Listed(record).Length >= 0;
-            case RecordKind.Proposal: return RecordBodies.Proposal(record) is not null;
-            case RecordKind.Refusal: return RecordBodies.Refusal(record) is not null;
+            case RecordKind.Charter: return RecordBodies.MapCharter(record).Policy.Copies > 0;
+            case RecordKind.Entry: return RecordBodies.MapEntry(record).Slices >= 0;
+            case RecordKind.Node: return RecordBodies.ReadNode(record).Endpoints.Count >= 0;
+            case RecordKind.Holding: return RecordBodies.ReadHolding(record).Verified.Length >= 0;
+            case RecordKind.Claim: return RecordBodies.ReadClaim(record) is not null
+                && RecordBodies.GetSlice(record) >= 0;
+            case RecordKind.ReleaseIntent: return RecordBodies.ReadReleaseIntent(record) is not null;
+            case RecordKind.Observation: return RecordBodies.ReadObservation(record) is not null;
+            case RecordKind.Renewal: return Renewals.GetListedIds(record).Length >= 0;
+            case RecordKind.Proposal: return RecordBodies.MapProposal(record) is not null;
+            case RecordKind.Refusal: return RecordBodies.ReadRefusal(record) is not null;
             case RecordKind.OriginReport: return OriginReports.Read(record) is not null;
             default: return true;
         }

@@ -36,7 +36,7 @@ internal static class FuzzTargets
             Ranges(),
             Answers(model),
             new FuzzTarget("challenge", [model.Challenge.ToMessage().ToByteArray()], b =>
-                TryParse(V1.Challenge.Parser, b) is { } challenge && ReceiptChallenge.Read(challenge) is not null),
+                TryParse(V1.Challenge.Parser, b) is { } challenge && PossessionChallenge.Read(challenge) is not null),
         ];
     }
 
@@ -58,14 +58,14 @@ internal static class FuzzTargets
     }
 
     private static bool SealedInvite(byte[] bytes) =>
-        Invite.Parse("wsw1" + Base32.Encode([.. bytes, .. Hash256.Of(bytes).ToArray()[..4]]), out _) is not null;
+        Invite.Parse("wsw1" + Base32.Encode([.. bytes, .. Hash256.Compute(bytes).ToArray()[..4]]), out _) is not null;
 
     private static FuzzTarget Ranges()
     {
         RecordIndex mine = new(), theirs = new();
         for (var i = 0; i < 300; i++)
         {
-            var item = new IndexItem((uint)(20_000 + i / 100), Hash256.Of([(byte)i, (byte)(i >> 8)]));
+            var item = new IndexItem((uint)(20_000 + i / 100), Hash256.Compute([(byte)i, (byte)(i >> 8)]));
             if (i % 10 > 0) mine.Add(item);
             if (i % 7 > 0) theirs.Add(item);
         }
@@ -83,10 +83,10 @@ internal static class FuzzTargets
     private static FuzzTarget Answers(FuzzModel model)
     {
         var (key, verifier) = (new SimKey(80, 0), new GullibleVerifier());
-        var answer = ReceiptAnswer.Make(
+        var answer = PossessionAnswer.Create(
             key, FuzzRecords.Network, model.Challenge, V1.AnswerState.Held, [model.Proof], 0);
         return new FuzzTarget("answer", [answer.ToByteArray()], bytes =>
-            TryParse(V1.Answer.Parser, bytes) is { } read && ReceiptAnswer.Judge(
+            TryParse(V1.Answer.Parser, bytes) is { } read && PossessionAnswer.Check(
                 read, key.Id, FuzzRecords.Network, verifier, model.Challenge, model.Leaves).Fault.Length == 0);
     }
 
@@ -97,7 +97,7 @@ internal static class FuzzTargets
         {
             return parser.ParseFrom(bytes);
         }
-        catch (Exception e) when (ProtobufFault.IsMalformed(e))
+        catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {
             return null;
         }

@@ -12,7 +12,7 @@ internal sealed class Mutator(SplitMix64 random)
     public byte[] Mutate(IReadOnlyList<byte[]> samples, IReadOnlyList<string> tokens)
     {
         List<byte> bytes = [.. Pick(samples)];
-        for (var times = 1 + random.Below(4); times > 0; times--)
+        for (var times = 1 + random.NextBelow(4); times > 0; times--)
             if (tokens.Count > 0 && Below(2) == 0)
                 bytes.InsertRange(Below(bytes.Count + 1), Encoding.UTF8.GetBytes(tokens[Below(tokens.Count)]));
             else Change(bytes, Pick(samples));
@@ -22,7 +22,7 @@ internal sealed class Mutator(SplitMix64 random)
 
     private byte[] Pick(IReadOnlyList<byte[]> samples) => samples[Below(samples.Count)];
 
-    private int Below(int bound) => (int)random.Below(Math.Max(1, bound));
+    private int Below(int bound) => (int)random.NextBelow(Math.Max(1, bound));
 
     private void Change(List<byte> bytes, byte[] other)
     {
@@ -33,7 +33,7 @@ internal sealed class Mutator(SplitMix64 random)
             bytes.Add((byte)random.Next());
             return;
         }
-        switch (random.Below(10))
+        switch (random.NextBelow(10))
         {
             case 0: bytes[at] ^= (byte)(1 << Below(8)); break;
             case 1: bytes[at] = (byte)random.Next(); break;
@@ -64,7 +64,7 @@ internal sealed class Mutator(SplitMix64 random)
     /// <summary>A number as protobuf writes it, near a power of two: lengths and tags become enormous.</summary>
     private byte[] Varint()
     {
-        var value = (1UL << Below(64)) + (ulong)random.Below(3) - 1;
+        var value = (1UL << Below(64)) + (ulong)random.NextBelow(3) - 1;
         List<byte> bytes = [];
         for (; value >= 0x80; value >>= 7) bytes.Add((byte)(value | 0x80));
         bytes.Add((byte)value);

@@ -45,7 +45,7 @@ internal sealed class Crowd
         {
             var node = new SybilNode(_world, number);
             _nodes.Add(node);
-            _world.In(_world.Random.Below(overMs), () => Come(node, streams));
+            _world.In(_world.Random.NextBelow(overMs), () => Come(node, streams));
         }
     }
 
@@ -91,11 +91,11 @@ internal sealed class Crowd
     }
 
     /// <summary>So many percent of a slice, from its beginning.</summary>
-    private static PartMap PartsOf(Entry entry, int slice, int percent)
+    private static SliceProgressMap PartsOf(Entry entry, int slice, int percent)
     {
-        var pieces = new bool[entry.PiecesOf(slice).Count];
+        var pieces = new bool[entry.GetPieceRange(slice).Count];
         pieces.AsSpan(0, Math.Min(pieces.Length, pieces.Length * percent / 100 + 1)).Fill(true);
-        return PartMap.Of(pieces);
+        return SliceProgressMap.FromPieces(pieces);
     }
 
     /// <summary>Whoever of them monitors an honest node says that it is down.</summary>
@@ -104,7 +104,7 @@ internal sealed class Crowd
         var all = _world.Nodes.Select(n => n.Id).ToList();
         foreach (var subject in _world.Nodes.Take(_honest))
         {
-            var monitors = Monitors.Of(subject.Id, all);
+            var monitors = Monitors.Select(subject.Id, all);
             foreach (var node in _nodes.Where(n => monitors.Contains(n.Id))) node.SayDown(subject.Id);
         }
     }
@@ -112,7 +112,8 @@ internal sealed class Crowd
     /// <summary>So many of them as it would ever let in connect to a node within its first seconds.</summary>
     public void Besiege(int victim)
     {
-        foreach (var node in _nodes.Take(MaxBesiegers)) _world.In(_world.Random.Below(3_000), () => node.Dial(victim));
+        foreach (var node in _nodes.Take(MaxBesiegers))
+            _world.In(_world.Random.NextBelow(3_000), () => node.Dial(victim));
     }
 
     /// <summary>All of them are gone at once.</summary>
@@ -130,7 +131,7 @@ internal sealed class Crowd
     {
         if (_gone) return;
         node.SayNode();
-        for (var i = 0; i < streams; i++) node.Dial((int)_world.Random.Below(_honest));
+        for (var i = 0; i < streams; i++) node.Dial((int)_world.Random.NextBelow(_honest));
         _world.In(RenewMs, () => Renew(node));
     }
 

@@ -49,7 +49,7 @@ internal sealed class SybilNode : IHostile
     {
         SayNode();
         foreach (var old in _said.Values.Where(r => r.Kind == RecordKind.Holding).ToList())
-            Say(old.Kind, old.Subject.ToArray(), RecordBodies.Holding(old), _world.Pace.LeaseTtlMs);
+            Say(old.Kind, old.Subject.ToArray(), RecordBodies.ReadHolding(old), _world.Timings.LeaseTtlMs);
     }
 
     /// <summary>Says that it is there, with room for everything.</summary>
@@ -68,7 +68,7 @@ internal sealed class SybilNode : IHostile
                 TorrentPort = 7001,
             },
         },
-    }, _world.Pace.LeaseTtlMs);
+    }, _world.Timings.LeaseTtlMs);
 
     /// <summary>Says that it holds the whole model; and so it does, until it vanishes.</summary>
     public void SayHolding(Core.Content.Models.Entry entry)
@@ -80,18 +80,19 @@ internal sealed class SybilNode : IHostile
                 disk.Intact.Add((entry.ModelId, slice), 1);
         Say(RecordKind.Holding, entry.ModelId.ToArray(),
             new Holding { Verified = ByteString.CopyFrom(SliceSet.All(entry.Slices).ToBitmap()) },
-            _world.Pace.LeaseTtlMs);
+            _world.Timings.LeaseTtlMs);
     }
 
     /// <summary>Says that it is fetching a slice, and comes before everybody.</summary>
-    public void SayClaim(Core.Content.Models.Entry entry, int slice, int percent, PartMap? parts = null) => Say(
-        RecordKind.Claim, RecordBodies.SliceSubject(entry.ModelId, slice), new Claim
+    public void SayClaim(Core.Content.Models.Entry entry, int slice, int percent, SliceProgressMap? parts = null) =>
+        Say(
+        RecordKind.Claim, RecordBodies.CreateSliceSubject(entry.ModelId, slice), new Claim
         {
             Score = (ulong)Number,
             ProgressPercent = (uint)percent,
             ClaimedMs = (ulong)UnixMs,
-            Parts = ByteString.CopyFrom((parts ?? PartMap.Empty).ToArray()),
-        }, _world.Pace.U2.ClaimTtlMs);
+            Parts = ByteString.CopyFrom((parts ?? SliceProgressMap.Empty).ToArray()),
+        }, _world.Timings.U2.ClaimTtlMs);
 
     /// <summary>Says that a node is down, whatever that node does.</summary>
     public void SayDown(Core.Common.Identity.NodeId subject) => Say(

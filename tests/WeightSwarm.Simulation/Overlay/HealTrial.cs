@@ -26,7 +26,7 @@ internal static class HealTrial
         for (var author = 0; author < newest.Length; author++)
         {
             var speaker = author;
-            world.In(world.Random.Below(cutMs - Minute), () =>
+            world.In(world.Random.NextBelow(cutMs - Minute), () =>
             {
                 newest[speaker] = world.NodeRecord(speaker);
                 world.Nodes[speaker].Publish(newest[speaker]);
@@ -41,7 +41,7 @@ internal static class HealTrial
         world.Net.ClearCounts();
         world.Cut(null);
         var healedMs = world.RunUntil(15 * Minute, Second, () => Lacking(world, newest).Records == 0);
-        figures["offences"] = world.Nodes.Sum(n => n.Offences);
+        figures["offences"] = world.Nodes.Sum(n => n.Violations);
         figures["hours of the cut"] = cutMs / Hour;
         figures["records that each lacks at the end of the cut"] = records / nodes;
         figures["s to equal views"] = healedMs < 0 ? -1 : healedMs / Second;

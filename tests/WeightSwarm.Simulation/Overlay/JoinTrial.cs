@@ -30,7 +30,7 @@ internal static class JoinTrial
         var charter = world.Charter();
         var records = Enumerable.Range(Veterans + 1, members)
             .SelectMany(m => renewed ? RenewedOf(world, seed, m, buckets) : RecordsOf(world, seed, m, Day, buckets))
-            .Where(r => buckets is null || Bucket.Of(r, Bucket.MaxBits) < buckets).ToList();
+            .Where(r => buckets is null || Bucket.Compute(r, Bucket.MaxBits) < buckets).ToList();
         var addresses = Enumerable.Range(0, Veterans).Select(OverlayNet.AddressOf).ToList();
         foreach (var node in world.Nodes.Take(Veterans))
         {
@@ -43,7 +43,7 @@ internal static class JoinTrial
         newcomer.Start([], addresses.Take(3));
         var everything = world.Nodes[0].Records.Count;
         var ms = world.RunUntil(30 * Minute, 100, () => newcomer.Records.Count >= everything);
-        figures["offences"] = world.Nodes.Sum(n => n.Offences);
+        figures["offences"] = world.Nodes.Sum(n => n.Violations);
         figures["records"] = everything;
         figures["bytes of the records"] = records.Sum(r => (long)r.Bytes.Length);
         figures["ms until it knows them"] = ms;
@@ -54,10 +54,10 @@ internal static class JoinTrial
     private static IEnumerable<Record> RenewedOf(OverlayWorld world, ulong seed, int member, int? buckets)
     {
         var kept = RecordsOf(world, seed, member, 30 * Day, buckets).ToList();
-        var issuedMs = world.Now.UnixMs - world.Random.Below(Day);
+        var issuedMs = world.Now.UnixMs - world.Random.NextBelow(Day);
         var renewal = EnvelopeCodec.Write(
             new WideKey(seed, member), world.Network, RecordKind.Renewal, [],
-            Renewals.Write(kept.Select(r => r.Id.Prefix)), (ulong)issuedMs, issuedMs, Pace.Real.LeaseTtlMs);
+            Renewals.Write(kept.Select(r => r.Id.Prefix)), (ulong)issuedMs, issuedMs, Timings.Real.LeaseTtlMs);
         return [renewal, .. kept];
     }
 
@@ -65,11 +65,11 @@ internal static class JoinTrial
         OverlayWorld world, ulong seed, int member, long withinMs, int? buckets)
     {
         var key = new WideKey(seed, member);
-        var issuedMs = world.Now.UnixMs - world.Random.Below(withinMs);
+        var issuedMs = world.Now.UnixMs - world.Random.NextBelow(withinMs);
         var holdings = Enumerable.Range(member, HoldingsOfOne)
             .Select(model => Samples.Holding(world.Network, key, model, (ulong)issuedMs, issuedMs)).ToList();
-        var named = buckets is null ? [] : holdings.Select(h => Bucket.Of(h, Bucket.MaxBits))
-            .Append(Bucket.DutyOf(NodeId.Of(key.PublicKey))).Distinct().Order().Select(b => (uint)b);
+        var named = buckets is null ? [] : holdings.Select(h => Bucket.Compute(h, Bucket.MaxBits))
+            .Append(Bucket.GetAssigned(NodeId.FromPublicKey(key.PublicKey))).Distinct().Order().Select(b => (uint)b);
         return holdings.Prepend(
             Samples.NodeRecord(world.Network, key, member, (ulong)issuedMs, issuedMs, named));
     }

@@ -19,7 +19,7 @@ internal static class LeaseTrial
         var quiet = RunDay(seed, nodes, Quiet, static (_, _) => [], figures, progress);
         foreach (var (way, speak) in new (string, Func<Member, long, IEnumerable<Record>>)[]
         {
-            ("anew", static (member, unixMs) => member.Anew(unixMs)),
+            ("anew", static (member, unixMs) => member.Again(unixMs)),
             ("renewed", static (member, unixMs) => [member.Renewal(unixMs)]),
         })
             figures[$"{way}: bytes per node and day"] = RunDay(seed, nodes, way, speak, figures, progress) - quiet;
@@ -33,14 +33,14 @@ internal static class LeaseTrial
         var world = new OverlayWorld(seed, nodes);
         var members = Enumerable.Range(0, nodes).Select(n => new Member(world, n)).ToArray();
         // Their own leases outlive the day of which this is the measure.
-        world.GiveAll([.. members.SelectMany(m => m.Anew(world.Now.UnixMs))]);
+        world.GiveAll([.. members.SelectMany(m => m.Again(world.Now.UnixMs))]);
         world.StartAll(nodes <= 256 ? nodes : 48, monitors: 8);
         world.RunFor(7 * Minute);
-        var away = (int)world.Random.Below(nodes);
+        var away = (int)world.Random.NextBelow(nodes);
         world.Net.ClearCounts();
         world.Cut(node => node == away ? 1 : 0);
         foreach (var member in members.Where(m => m.Number != away))
-            world.In(world.Random.Below(Day - Minute), () =>
+            world.In(world.Random.NextBelow(Day - Minute), () =>
             {
                 foreach (var record in speak(member, world.Now.UnixMs))
                 {
@@ -52,7 +52,7 @@ internal static class LeaseTrial
         var bytes = world.Net.SentBy.Sum() / nodes;
         progress?.WriteLine($"{way}: {world.Events} events");
         if (way != Quiet) CatchUp(world, away, members, way, figures);
-        figures["offences"] = figures.GetValueOrDefault("offences") + world.Nodes.Sum(n => n.Offences);
+        figures["offences"] = figures.GetValueOrDefault("offences") + world.Nodes.Sum(n => n.Violations);
         return bytes;
     }
 
@@ -78,7 +78,7 @@ internal static class LeaseTrial
 
         public SortedDictionary<RecordKey, Record> Newest { get; } = [];
 
-        public List<Record> Anew(long unixMs)
+        public List<Record> Again(long unixMs)
         {
             var (key, network) = (world.Nodes[number].Key, world.Network);
             List<Record> records = [Samples.NodeRecord(network, key, number, (ulong)unixMs, unixMs)];
@@ -91,6 +91,6 @@ internal static class LeaseTrial
         public Record Renewal(long unixMs) => EnvelopeCodec.Write(
             world.Nodes[number].Key, world.Network, RecordKind.Renewal, [],
             Renewals.Write(Newest.Values.Where(r => Renewals.MayRenew(r.Kind)).Select(r => r.Id.Prefix)),
-            (ulong)unixMs, unixMs, Pace.Real.LeaseTtlMs);
+            (ulong)unixMs, unixMs, Timings.Real.LeaseTtlMs);
     }
 }

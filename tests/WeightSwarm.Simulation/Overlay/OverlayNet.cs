@@ -17,7 +17,7 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
 
     /// <summary>Sixteen quantiles of a lognormal distribution with median 60 ms and sigma 0.5: one-way
     /// latencies.</summary>
-    private static readonly int[] LatenciesMs = [24, 31, 36, 41, 45, 49, 53, 58, 62, 68, 73, 80, 88, 99, 116, 152];
+    private static readonly int[] _latenciesMs = [24, 31, 36, 41, 45, 49, 53, 58, 62, 68, 73, 80, 88, 99, 116, 152];
 
     private readonly Dictionary<long, Link> _links = [];
     private readonly ulong _seed = random.Next();
@@ -72,7 +72,7 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
     {
         var to = NodeAt(address);
         var answers = to >= 0 && to < world.Nodes.Length && world.Reaches(from, to) && !world.Nodes[to].Dead;
-        world.In(answers ? 4 * LatencyMs(from, to) : world.Pace.DialRetryMs, () =>
+        world.In(answers ? 4 * LatencyMs(from, to) : world.Timings.DialRetryMs, () =>
         {
             if (!world.Nodes[from].Up) return;
             if (answers && world.Nodes[to].Up && world.Reaches(from, to)) Open(from, to, address);
@@ -163,7 +163,7 @@ internal sealed class OverlayNet(OverlayWorld world, SplitMix64 random)
     private long LatencyMs(int a, int b)
     {
         var (low, high) = a < b ? (a, b) : (b, a);
-        return LatenciesMs[SplitMix64.Mix(_seed ^ ((ulong)low << 32 | (uint)high)) % (ulong)LatenciesMs.Length];
+        return _latenciesMs[SplitMix64.Mix(_seed ^ ((ulong)low << 32 | (uint)high)) % (ulong)_latenciesMs.Length];
     }
 
     private sealed class Arrival(OverlayNet net) : Due

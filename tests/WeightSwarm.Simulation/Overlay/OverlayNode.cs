@@ -32,7 +32,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
     /// <summary>Those, and whom it watches itself.</summary>
     public HashSet<NodeId> Ties { get; } = [];
     /// <summary>What its peers did that they must not, in its eyes.</summary>
-    public long Offences => _gossip?.Admission.Offences.Values.Sum() ?? 0;
+    public long Violations => _gossip?.Admission.Violations.Values.Sum() ?? 0;
     public IEnumerable<PeerSession> Peers => _gossip?.Peers ?? [];
 
     IReadOnlyList<NodeId> IMembers.OwnMonitors => Monitors;
@@ -41,9 +41,9 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
 
     bool IMembers.IsAdmitted(NodeId node) => true;
 
-    bool IMembers.IsYoung(NodeId node) => false;
+    bool IMembers.IsOnProbation(NodeId node) => false;
 
-    bool IMembers.IsTied(NodeId peer) => Ties.Contains(peer);
+    bool IMembers.HasMonitoringLink(NodeId peer) => Ties.Contains(peer);
 
     /// <summary>Starts with what it has, and the addresses of some members.</summary>
     public void Start(IEnumerable<Record> members, IEnumerable<IPEndPoint> invited)
@@ -51,13 +51,13 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
         var random = new SplitMix64(SplitMix64.Mix(world.Seed ^ (ulong)number << 20));
         var secret = new byte[32];
         random.Fill(secret);
-        _firstTickMs = world.NowMs + random.Below(world.Pace.TickMs);
+        _firstTickMs = world.NowMs + random.NextBelow(world.Timings.TickMs);
         (_tick, _broadcast) = (new Moment(2 * number, Tick), new Moment(2 * number + 1, Broadcast));
-        _gossip = new GossipState(new GossipParts(Key.Id, Records, _outbox, random, secret, this,
-            new LivenessState(Key.Id, startedMs: 0), new ClockWatch(), new Patience()))
+        _gossip = new GossipState(new GossipDependencies(Key.Id, Records, _outbox, random, secret, this,
+            new LivenessState(Key.Id, startedMs: 0), new ClockMonitor(), new SilenceTimeout()))
         { Handshake = { GossipPort = 7000 } };
         foreach (var member in members) _gossip.Addresses.Learn(member, null, world.Now);
-        foreach (var address in invited) _gossip.Addresses.Invited(address, world.Now);
+        foreach (var address in invited) _gossip.Addresses.AddInvited(address, world.Now);
         After(wakes: true);
     }
 
@@ -72,33 +72,33 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
     public void Publish(Record record)
     {
         Records.Offer(record, world.Now);
-        _gossip!.Spread(record, world.Now);
+        _gossip!.Publish(record, world.Now);
         After(wakes: false);
     }
 
     public void Opened(SessionId session, OverlayNode peer, bool outbound, IPEndPoint remote)
     {
-        _gossip!.Opened(new CoreInput.SessionOpened(session, peer.Key.Id, outbound, remote), world.Now);
+        _gossip!.OnOpened(new CoreInput.SessionOpened(session, peer.Key.Id, outbound, remote), world.Now);
         After(wakes: true);
     }
 
     public void Closed(SessionId session)
     {
         if (!Up) return;
-        _gossip!.Closed(session);
+        _gossip!.OnClosed(session);
         After(wakes: true);
     }
 
     public void DialFailed(IPEndPoint address)
     {
-        _gossip!.Addresses.DialFailed(address, world.Now);
+        _gossip!.Addresses.OnDialFailed(address, world.Now);
         After(wakes: true);
     }
 
     public void Arrive(SessionId session, Frame frame)
     {
         var streams = _gossip!.SessionCount;
-        foreach (var (record, source) in _gossip.Arrived(session, frame, world.Now))
+        foreach (var (record, source) in _gossip.OnFrame(session, frame, world.Now))
         {
             if (record.Kind == RecordKind.Node) _gossip.Addresses.Learn(record, source, world.Now);
             world.Accepted(this, record);
@@ -113,7 +113,7 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
         if (!Up) return;
         Records.Expire(world.Now);
         _gossip!.Tick(world.Now);
-        _wakeMs = Math.Max(_gossip.NextDueMs(world.Now), world.Now.MonotonicMs + 1);
+        _wakeMs = Math.Max(_gossip.GetNextDueMs(world.Now), world.Now.MonotonicMs + 1);
         After(wakes: false);
     }
 
@@ -132,8 +132,8 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
             _broadcast!.PlanAt(world, OverlayWorld.TrueMs(broadcastMs));
         if (_wakeMs == long.MaxValue) return;
         var earliest = Math.Max(world.NowMs + 1, OverlayWorld.TrueMs(_wakeMs));
-        var ticks = Math.Max(0, earliest - _firstTickMs + world.Pace.TickMs - 1) / world.Pace.TickMs;
-        _tick!.PlanAt(world, _firstTickMs + ticks * world.Pace.TickMs);
+        var ticks = Math.Max(0, earliest - _firstTickMs + world.Timings.TickMs - 1) / world.Timings.TickMs;
+        _tick!.PlanAt(world, _firstTickMs + ticks * world.Timings.TickMs);
     }
 
     private void Carry(CoreOutput output)
@@ -143,11 +143,11 @@ internal sealed class OverlayNode(OverlayWorld world, int number) : IMembers
             case CoreOutput.Send send: world.Net.Send(number, send.Session, send.Frame); break;
             case CoreOutput.Dial dial: world.Net.Dial(number, dial.Address); break;
             case CoreOutput.Close close: world.Net.Close(number, close.Session); break;
-            case CoreOutput.Knock knock:
+            case CoreOutput.DialBack knock:
                 world.In(300, () =>
                 {
                     if (!Up) return;
-                    _gossip!.Reachability.Knocked(new CoreInput.Knocked(knock.Session, Answered: true));
+                    _gossip!.Reachability.OnDialBackEnded(new CoreInput.DialBackEnded(knock.Session, Succeeded: true));
                     After(wakes: false);
                 });
                 break;

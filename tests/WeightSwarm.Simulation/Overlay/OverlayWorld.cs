@@ -37,7 +37,7 @@ internal sealed class OverlayWorld
     public KnownRecords Known { get; } = new();
     public OverlayNode[] Nodes { get; }
     public OverlayNet Net { get; }
-    public Pace Pace { get; } = Pace.Real;
+    public Timings Timings { get; } = Timings.Real;
     public long NowMs => _schedule.NowMs;
     public Instant Now => new(BootMs + NowMs, SimWorld.EpochUnixMs + NowMs);
     public long Events { get; private set; }
@@ -89,7 +89,7 @@ internal sealed class OverlayWorld
     public Record Charter()
     {
         var charter = new Charter("simulation", [], Policy.Default);
-        return EnvelopeCodec.Write(Founder, Network, RecordKind.Charter, [], RecordBodies.Charter(charter), 1,
+        return EnvelopeCodec.Write(Founder, Network, RecordKind.Charter, [], RecordBodies.MapCharter(charter), 1,
             Now.UnixMs, RecordSet.CatalogueTtlMs);
     }
 
@@ -114,7 +114,7 @@ internal sealed class OverlayWorld
                 Nodes[monitor].Ties.Add(node.Key.Id);
             }
             var others = known.Union(watching).Where(n => n != node.Number).Select(n => members[n]).ToList();
-            In(Random.Below(30_000), () => node.Start(others, []));
+            In(Random.NextBelow(30_000), () => node.Start(others, []));
         }
     }
 
@@ -130,7 +130,7 @@ internal sealed class OverlayWorld
     public OverlayNode Any()
     {
         while (true)
-            if (Nodes[(int)Random.Below(Nodes.Length)] is { Up: true } node)
+            if (Nodes[(int)Random.NextBelow(Nodes.Length)] is { Up: true } node)
                 return node;
     }
 }

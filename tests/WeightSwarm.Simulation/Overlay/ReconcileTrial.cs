@@ -19,7 +19,7 @@ internal static class ReconcileTrial
             var (ours, theirs) = (new RecordIndex(), new RecordIndex());
             for (var i = 0; i < records; i++)
             {
-                var item = Item(random, Today - (uint)random.Below(days));
+                var item = Item(random, Today - (uint)random.NextBelow(days));
                 ours.Add(item);
                 theirs.Add(item);
             }
@@ -32,11 +32,11 @@ internal static class ReconcileTrial
                 for (; missed < goal; missed++) ours.Add(Item(random, Today + 1));
                 Say(figures, $"{name}: a day with {goal} missed", Compare(ours, theirs), goal);
             }
-            for (var i = 0; i < 100; i++) theirs.Add(Item(random, Today - (uint)random.Below(days)));
+            for (var i = 0; i < 100; i++) theirs.Add(Item(random, Today - (uint)random.NextBelow(days)));
             // As when a few renewals were lost among many.
             var scattered = new RecordIndex();
-            for (long at = 0; at < theirs.Count; at++) scattered.Add(theirs.At(at));
-            for (var i = 0; i < 100; i++) scattered.Remove(theirs.At(random.Below(theirs.Count)));
+            for (long at = 0; at < theirs.Count; at++) scattered.Add(theirs.GetAt(at));
+            for (var i = 0; i < 100; i++) scattered.Remove(theirs.GetAt(random.NextBelow(theirs.Count)));
             Say(figures, $"{name}: 100 missed anywhere", Compare(theirs, scattered), 100);
         }
     }

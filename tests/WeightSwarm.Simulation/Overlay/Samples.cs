@@ -33,7 +33,7 @@ internal static class Samples
             },
         };
         body.Buckets.AddRange(buckets ?? []);
-        return EnvelopeCodec.Write(key, network, RecordKind.Node, [], body, seq, issuedMs, Pace.Real.LeaseTtlMs);
+        return EnvelopeCodec.Write(key, network, RecordKind.Node, [], body, seq, issuedMs, Timings.Real.LeaseTtlMs);
     }
 
     /// <summary>The holding of a node that keeps some slices of a model of 256.</summary>
@@ -41,16 +41,16 @@ internal static class Samples
     {
         var verified = new byte[32];
         for (var at = 0; at < verified.Length; at++) verified[at] = (byte)SplitMix64.Mix(seq + (ulong)at);
-        var subject = Hash256.Of(BitConverter.GetBytes(model)).ToArray();
+        var subject = Hash256.Compute(BitConverter.GetBytes(model)).ToArray();
         var body = new V1.Holding { Verified = ByteString.CopyFrom(verified), LastScrubDay = 20_000 };
         return EnvelopeCodec.Write(
-            key, network, RecordKind.Holding, subject, body, seq, issuedMs, Pace.Real.LeaseTtlMs);
+            key, network, RecordKind.Holding, subject, body, seq, issuedMs, Timings.Real.LeaseTtlMs);
     }
 
     /// <summary>A fetch of a slice that is half done.</summary>
     public static Record Claim(NetworkId network, WideKey key, int model, ulong seq, long issuedMs)
     {
-        byte[] subject = [.. Hash256.Of(BitConverter.GetBytes(model)).ToArray(), 0, 0, 0, (byte)model];
+        byte[] subject = [.. Hash256.Compute(BitConverter.GetBytes(model)).ToArray(), 0, 0, 0, (byte)model];
         var body = new V1.Claim
         {
             Score = SplitMix64.Mix(seq),
@@ -59,14 +59,14 @@ internal static class Samples
             Parts = ByteString.CopyFrom([.. Enumerable.Repeat((byte)0xF0, 8)]),
         };
         return EnvelopeCodec.Write(
-            key, network, RecordKind.Claim, subject, body, seq, issuedMs, Pace.Real.U2.ClaimTtlMs);
+            key, network, RecordKind.Claim, subject, body, seq, issuedMs, Timings.Real.U2.ClaimTtlMs);
     }
 
     /// <summary>What a monitor says of a node that came back.</summary>
     public static Record Observation(NetworkId network, WideKey key, WideKey subject, ulong seq, long issuedMs) =>
         EnvelopeCodec.Write(
             key, network, RecordKind.Observation, subject.Id.Hash.ToArray(),
-            new V1.Observation { SinceMs = (ulong)issuedMs }, seq, issuedMs, Pace.Real.LeaseTtlMs);
+            new V1.Observation { SinceMs = (ulong)issuedMs }, seq, issuedMs, Timings.Real.LeaseTtlMs);
 
     /// <summary>What an auditor passed in a day and a half: so many copies.</summary>
     public static Record AuditReport(NetworkId network, WideKey key, int copies, ulong seq, long issuedMs)
@@ -80,6 +80,6 @@ internal static class Samples
                 Ago = (uint)(copy % 12),
             });
         return EnvelopeCodec.Write(
-            key, network, RecordKind.AuditReport, [], body, seq, issuedMs, Pace.Real.LeaseTtlMs);
+            key, network, RecordKind.AuditReport, [], body, seq, issuedMs, Timings.Real.LeaseTtlMs);
     }
 }

@@ -36,7 +36,7 @@ internal static class SpreadTrial
         for (var i = 0; i < times; i++)
         {
             spread.Publish(world.Any());
-            world.RunFor(1 + world.Random.Below(2 * gapMs));
+            world.RunFor(1 + world.Random.NextBelow(2 * gapMs));
         }
         world.RunFor(20 * Second);
     }

@@ -20,7 +20,7 @@ namespace WeightSwarm.Simulation.Overlay;
 internal static class StateTrial
 {
     private const long Minute = 60_000, Day = 1_440 * Minute;
-    private const int HoldingsOfOne = 2, MembersPerModel = 10, Slices = 64, Buckets = 17, PartedFrom = 20_000;
+    private const int HoldingsOfOne = 2, MembersPerModel = 10, Slices = 64, Buckets = 17, ShardedFrom = 20_000;
     private const long SliceBytes = 1L << 30;
 
     public static void Run(ulong seed, int nodes, SortedDictionary<string, long> figures)
@@ -46,13 +46,13 @@ internal static class StateTrial
         figures["records"] = records.Count;
         figures["bytes of the records"] = records.Sum(r => (long)r.Length);
         var core = new SwarmCore(
-            new CoreParts(network, own, own, new Counter(), seed, new byte[32]), new Instant(Day, unixMs));
-        core.Handle(new CoreInput.Restored(records), new Instant(Day, unixMs));
+            new CoreDependencies(network, own, own, new Counter(), seed, new byte[32]), new Instant(Day, unixMs));
+        core.Handle(new CoreInput.RecordsRestored(records), new Instant(Day, unixMs));
         core.Handle(
-            new CoreInput.Described(new SelfDescription(
+            new CoreInput.DescriptionChanged(new SelfDescription(
                 [(IPAddress.Parse("198.51.100.1"), 7000, 7001)], "", "", false, "sim", unixMs)),
             new Instant(Day, unixMs));
-        core.Handle(new CoreInput.TakenUp(), new Instant(Day, unixMs));
+        core.Handle(new CoreInput.StartupLoadCompleted(), new Instant(Day, unixMs));
         for (var at = Minute; at <= 20 * Minute; at += Minute)
             core.Handle(new CoreInput.Tick(), new Instant(Day + at, unixMs + at));
         return core;
@@ -67,14 +67,14 @@ internal static class StateTrial
         [
             EnvelopeCodec.Write(
                 founder, network, RecordKind.Charter, [],
-                RecordBodies.Charter(new Charter("simulation", [], Policy.Default)), 1, unixMs,
+                RecordBodies.MapCharter(new Charter("simulation", [], Policy.Default)), 1, unixMs,
                 RecordSet.CatalogueTtlMs),
         ];
         for (var model = 0; model < models; model++)
         {
             var entry = EntryOf(model);
             records.Add(EnvelopeCodec.Write(
-                founder, network, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.Entry(entry), 1, unixMs,
+                founder, network, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), 1, unixMs,
                 RecordSet.CatalogueTtlMs));
         }
         for (var member = 1; member <= nodes; member++)
@@ -85,25 +85,25 @@ internal static class StateTrial
     private static IEnumerable<Record> OfMember(
         WideKey key, int member, int models, NetworkId network, long unixMs, SplitMix64 random, int nodes)
     {
-        var issuedMs = unixMs - random.Below(30 * Day);
+        var issuedMs = unixMs - random.NextBelow(30 * Day);
         var holdings = Enumerable.Range(member, HoldingsOfOne).Select(n => n % models).Distinct()
             .Select(model => Samples.Holding(network, key, model, (ulong)issuedMs, issuedMs)).ToList();
-        IEnumerable<uint> buckets = nodes < PartedFrom ? [] : holdings.Select(h => Bucket.Of(h, Bucket.MaxBits))
-            .Append(Bucket.DutyOf(key.Id)).Distinct().Order().Select(b => (uint)b);
+        IEnumerable<uint> buckets = nodes < ShardedFrom ? [] : holdings.Select(h => Bucket.Compute(h, Bucket.MaxBits))
+            .Append(Bucket.GetAssigned(key.Id)).Distinct().Order().Select(b => (uint)b);
         var node = Samples.NodeRecord(network, key, member, (ulong)issuedMs, issuedMs, buckets);
         yield return node;
         foreach (var holding in holdings)
-            if (nodes < PartedFrom || Bucket.Of(holding, Bucket.MaxBits) < Buckets)
+            if (nodes < ShardedFrom || Bucket.Compute(holding, Bucket.MaxBits) < Buckets)
                 yield return holding;
-        var renewedMs = unixMs - random.Below(Day);
+        var renewedMs = unixMs - random.NextBelow(Day);
         yield return EnvelopeCodec.Write(
             key, network, RecordKind.Renewal, [], Renewals.Write(holdings.Prepend(node).Select(r => r.Id.Prefix)),
-            (ulong)renewedMs, renewedMs, Pace.Real.LeaseTtlMs);
+            (ulong)renewedMs, renewedMs, Timings.Real.LeaseTtlMs);
     }
 
     private static Entry EntryOf(int model)
     {
-        var id = Hash256.Of(BitConverter.GetBytes(model));
+        var id = Hash256.Compute(BitConverter.GetBytes(model));
         return new Entry
         {
             ModelId = id,

@@ -12,7 +12,7 @@ namespace WeightSwarm.Simulation.Overlay;
 internal static class TrafficTrial
 {
     private const long Second = 1_000, Minute = 60 * Second, Day = 86_400 * Second;
-    private const int PartedFrom = 20_000, BucketsWatched = 17, Buckets = 1_024;
+    private const int ShardedFrom = 20_000, BucketsWatched = 17, Buckets = 1_024;
 
     private const string Reports = "audit reports";
 
@@ -45,7 +45,7 @@ internal static class TrafficTrial
     public static void Run(ulong seed, int nodes, SortedDictionary<string, long> figures, TextWriter? progress)
     {
         var world = new OverlayWorld(seed, nodes);
-        world.StartAll(nodes <= 256 ? nodes : nodes <= PartedFrom ? 48 : 24, monitors: 8);
+        world.StartAll(nodes <= 256 ? nodes : nodes <= ShardedFrom ? 48 : 24, monitors: 8);
         world.RunFor(7 * Minute);
         progress?.WriteLine($"settled: {world.Events} events, {GC.GetTotalMemory(false) >> 20} MiB");
         // As many broadcasts in each measure, whatever the size: it takes less time of a larger network.
@@ -53,7 +53,7 @@ internal static class TrafficTrial
         Measure(world, [], window, "silence", figures, progress);
         Measure(world, [.. _life.Where(s => s.Name != Reports)], window, "life", figures, progress);
         Measure(world, [.. _life.Where(s => s.Name == Reports)], window, Reports, figures, progress);
-        figures["offences"] = world.Nodes.Sum(n => n.Offences);
+        figures["offences"] = world.Nodes.Sum(n => n.Violations);
     }
 
     private static void Measure(
@@ -73,9 +73,9 @@ internal static class TrafficTrial
     private static void Plan(OverlayWorld world, Saying saying, long windowMs)
     {
         var times = (Int128)world.Nodes.Length * saying.PerMilleADay * windowMs / (1_000 * Day);
-        if (saying.IsOfABucket && world.Nodes.Length >= PartedFrom) times = times * BucketsWatched / Buckets;
+        if (saying.IsOfABucket && world.Nodes.Length >= ShardedFrom) times = times * BucketsWatched / Buckets;
         for (var i = 0; i < times; i++)
-            world.In(world.Random.Below(windowMs), () =>
+            world.In(world.Random.NextBelow(windowMs), () =>
             {
                 var node = world.Any();
                 node.Publish(saying.Write(world, node.Number));
@@ -85,5 +85,5 @@ internal static class TrafficTrial
     private static Record Renewal(OverlayWorld world, int node) => EnvelopeCodec.Write(
         world.Nodes[node].Key, world.Network, RecordKind.Renewal, [],
         Renewals.Write(Enumerable.Range(1, 4).Select(n => (ulong)n << 32)), (ulong)world.Now.UnixMs, world.Now.UnixMs,
-        Pace.Real.LeaseTtlMs);
+        Timings.Real.LeaseTtlMs);
 }

@@ -14,7 +14,7 @@ internal sealed class WideKey : ISigner, ISignatureVerifier
         PublicKey = new byte[KeyBytes];
         var digest = SHA256.HashData([.. BitConverter.GetBytes(seed), .. BitConverter.GetBytes(number)]);
         for (var at = 0; at < KeyBytes; at++) PublicKey[at] = digest[at % digest.Length];
-        Id = NodeId.Of(PublicKey);
+        Id = NodeId.FromPublicKey(PublicKey);
     }
 
     public byte[] PublicKey { get; }

@@ -27,7 +27,7 @@ internal sealed class BitRot(string name, int flips, int days) : RealScenario
         StartAll(world);
         world.RunFor(10 * Minute);
         for (var model = 0; model < Models; model++)
-            world.AddModel((int)world.Random.Below(world.Nodes.Length), model, ManySlices, 4 * MiB);
+            world.AddModel((int)world.Random.NextBelow(world.Nodes.Length), model, ManySlices, 4 * MiB);
         figures["s to target copies"] = CopiesReach(world, Copies, 2 * Day) / Second;
         world.RunFor(Day + Hour);
         var found = Rot(world, figures);
@@ -52,14 +52,14 @@ internal sealed class BitRot(string name, int flips, int days) : RealScenario
         List<(SimNode, Hash256, int)> rotten = [];
         for (var flip = 0; flip < flips; flip++)
         {
-            var (model, slice) = all[(int)world.Random.Below(all.Count)];
+            var (model, slice) = all[(int)world.Random.NextBelow(all.Count)];
             var holders = world.Oracle.Holders(model, slice).ToList();
             if (holders.Count < 2) continue;
-            var node = world.Nodes[holders[(int)world.Random.Below(holders.Count)]];
+            var node = world.Nodes[holders[(int)world.Random.NextBelow(holders.Count)]];
             rotten.Add((node, model, slice));
             node.Disk.Intact.Remove((model, slice), out var bytes);
             node.Faults.Rot(model, slice);
-            world.In(world.Random.Below(ScrubbedWithin), () => Found(node, model, slice, bytes));
+            world.In(world.Random.NextBelow(ScrubbedWithin), () => Found(node, model, slice, bytes));
         }
         figures["copies rotten"] = rotten.Count;
         return rotten;
@@ -74,6 +74,6 @@ internal sealed class BitRot(string name, int flips, int days) : RealScenario
         node.Handle(new CoreInput.SliceLost(model, slice), EventKind.Fault);
         if (bytes == 0) return;
         node.Disk.Parts[(model, slice)] = bytes - MiB;
-        node.Transfers.Mend(model, slice);
+        node.Transfers.Repair(model, slice);
     }
 }

@@ -23,7 +23,7 @@ internal sealed class ClockFaults : RealScenario
         bad[5].Sleep(12 * Hour, countsSleep: true);
         world.RunFor(10 * Minute);
         for (var i = 0; i < 3; i++)
-            if (bad[i].Core.WhyClockSuspect is null)
+            if (bad[i].Core.ClockSuspectReason is null)
                 throw new ScenarioFailedException($"n{bad[i].Number} trusts a clock that is {jumps[i] / 1000} s off");
         for (var hour = 0; hour < 26; hour++)
         {
@@ -48,7 +48,7 @@ internal sealed class ClockFaults : RealScenario
                 if (!node.Core.Nodes.ContainsKey(other.Id))
                     throw new ScenarioFailedException($"n{node.Number} has lost the record of n{other.Number}");
             foreach (var record in node.Core.Records)
-                if (record.IssuedMs > node.Now.UnixMs + world.Pace.ClockSkewMs)
+                if (record.IssuedMs > node.Now.UnixMs + world.Timings.ClockSkewMs)
                     throw new ScenarioFailedException(
                         $"n{node.Number} believes {TraceWords.Of(world, record)}, from ahead");
         }

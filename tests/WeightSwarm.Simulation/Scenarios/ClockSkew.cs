@@ -10,14 +10,14 @@ internal sealed class ClockSkew : Scenario
     public override string Story =>
         "clocks off by up to half the allowed skew; one far ahead: it is not heard, until mended";
     public override int DefaultNodes => 8;
-    protected override Policy Policy => new(3, Pace.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
         SetQuota(world, 4096 * MiB);
         // Any two of the good clocks differ by less than the allowance.
-        var most = Pace.Drill.ClockSkewMs / 2;
-        foreach (var node in world.Nodes) node.Clock.Jump(0, world.Random.Below(2 * most) - most);
+        var most = Timings.Drill.ClockSkewMs / 2;
+        foreach (var node in world.Nodes) node.Clock.Jump(0, world.Random.NextBelow(2 * most) - most);
         var bad = world.Nodes[^1];
         bad.Clock.SetRight(0);
         bad.Clock.Jump(0, 10 * Minute);
@@ -37,7 +37,7 @@ internal sealed class ClockSkew : Scenario
                     throw new ScenarioFailedException($"n{node.Number} misses n{other.Number}, which runs");
         }
         LossIsSeen(world, figures, bad);
-        Mend(world, figures, bad);
+        Repair(world, figures, bad);
     }
 
     private static void LossIsSeen(SimWorld world, SortedDictionary<string, long> figures, SimNode bad)
@@ -51,7 +51,7 @@ internal sealed class ClockSkew : Scenario
     }
 
     /// <summary>The clock is set right and the daemon restarted, as an operator would.</summary>
-    private static void Mend(SimWorld world, SortedDictionary<string, long> figures, SimNode bad)
+    private static void Repair(SimWorld world, SortedDictionary<string, long> figures, SimNode bad)
     {
         world.Stop(bad.Number, hostToo: false);
         bad.Clock.SetRight(world.NowMs);

@@ -24,21 +24,21 @@ internal sealed class CloneOfANode : RealScenario
         StartAllBut(world, clone.Number);
         world.RunFor(10 * Minute);
         for (var model = 0; model < Models; model++)
-            world.AddModel((int)world.Random.Below(clone.Number), model, Slices, 128 * MiB);
+            world.AddModel((int)world.Random.NextBelow(clone.Number), model, Slices, 128 * MiB);
         figures["s to target copies"] = CopiesReach(world, Copies, Day / 2) / Second;
         world.RunFor(Day + Hour);
 
-        var original = world.Nodes[1 + (int)world.Random.Below(clone.Number - 1)];
+        var original = world.Nodes[1 + (int)world.Random.NextBelow(clone.Number - 1)];
         clone.Clone(original);
         world.Start(clone.Number, 0);
         figures["s until both know"] = world.RunUntil("both know of each other", 10 * Minute, Second,
-            () => original.Core.WhyCloned is not null && clone.Core.WhyCloned is not null,
-            () => $"original: {original.Core.WhyCloned}; clone: {clone.Core.WhyCloned}") / Second;
+            () => original.Core.CloneReason is not null && clone.Core.CloneReason is not null,
+            () => $"original: {original.Core.CloneReason}; clone: {clone.Core.CloneReason}") / Second;
         NeitherTakes(world, original, clone, figures);
 
         world.Stop(clone.Number, hostToo: true);
-        world.RunFor(Policy.Pace.LeaseTtlMs + 2 * Day);
-        if (original.Core.WhyCloned is { } still)
+        world.RunFor(Policy.Timings.LeaseTtlMs + 2 * Day);
+        if (original.Core.CloneReason is { } still)
             throw new ScenarioFailedException($"the clone is long gone, and still: {still}");
         figures["fewest copies at the end"] = world.FewestCopies();
         if (world.FewestCopies() < Copies) throw new ScenarioFailedException(world.CopiesInWords());

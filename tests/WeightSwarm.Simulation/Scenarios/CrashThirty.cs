@@ -9,12 +9,12 @@ internal sealed class CrashThirty : Scenario
     public override string Name => "crash-30";
     public override string Story => "30 % of the nodes die at once, pace real, 5 copies wanted";
     public override int DefaultNodes => 50;
-    protected override Policy Policy => new(5, Pace.Real, DomainRule.Node, 1024 * MiB);
+    protected override Policy Policy => new(5, Timings.Real, DomainRule.Node, 1024 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {
         FetchStepMs = 10 * Second,
-        FetchPatienceMs = 5 * Minute,
+        FetchTimeoutMs = 5 * Minute,
         DownBytesPerSecond = 10_000_000,
         UpBytesPerSecond = 2_500_000,
     };
@@ -25,7 +25,7 @@ internal sealed class CrashThirty : Scenario
         StartAll(world);
         world.RunFor(10 * Minute);
         for (var model = 0; model < 3; model++)
-            world.AddModel((int)world.Random.Below(world.Nodes.Length), model, 8, 1024 * MiB);
+            world.AddModel((int)world.Random.NextBelow(world.Nodes.Length), model, 8, 1024 * MiB);
         figures["s to target copies"] = CopiesReach(world, 5, 2 * Day) / Second;
         ViewsBecomeEqual(world, 10 * Minute);
         world.RunFor(Hour);
@@ -49,7 +49,7 @@ internal sealed class CrashThirty : Scenario
         {
             CopiesReach(world, copies, 12 * Day);
             figures[$"h to {copies} copies"] = (world.NowMs - crashedMs) / Hour;
-            figures[$"breakers open at {copies} copies"] = world.Live.Count(n => n.Core.StormBreakerOpen);
+            figures[$"breakers open at {copies} copies"] = world.Live.Count(n => n.Core.CircuitBreakerOpen);
         }
     }
 

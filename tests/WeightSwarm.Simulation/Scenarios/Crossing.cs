@@ -15,7 +15,7 @@ internal sealed class Crossing : Scenario
     public override string Name => "buckets-cross";
     public override string Story => $"a network grows over {Above} nodes and shrinks below {Below}, twice; 8 buckets";
     public override int DefaultNodes => 32;
-    protected override Policy Policy => new(Copies, Pace.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(Copies, Timings.Drill, DomainRule.Node, 64 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {
@@ -28,7 +28,7 @@ internal sealed class Crossing : Scenario
         StartFirst(world, Stay, Second / 10);
         world.RunFor(10 * Second);
         for (var model = 0; model < Models; model++)
-            world.AddModel((int)world.Random.Below(Stay), model, Slices, 64 * MiB);
+            world.AddModel((int)world.Random.NextBelow(Stay), model, Slices, 64 * MiB);
         figures["ms to target copies"] = CopiesReach(world, Copies, 5 * Minute);
         world.RunFor(Minute);
         var fetches = world.Metrics.FetchesStarted;

@@ -18,7 +18,7 @@ internal sealed class Detection(string name, int days, int lostPerThousand, int 
     public override string Story => string.Create(CultureInfo.InvariantCulture,
         $"{days} days, {lostPerThousand / 10} % loss, {starvedPercent} % of nodes starved: who misses whom, how soon");
     public override int DefaultNodes => 40;
-    protected override Policy Policy => new(5, Pace.Real, DomainRule.Node, 128 * MiB);
+    protected override Policy Policy => new(5, Timings.Real, DomainRule.Node, 128 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -53,7 +53,7 @@ internal sealed class Detection(string name, int days, int lostPerThousand, int 
 
     private static void Starve(SimWorld world, int number)
     {
-        var (node, stallMs) = (world.Nodes[number], Second + world.Random.Below(LongestStallMs));
+        var (node, stallMs) = (world.Nodes[number], Second + world.Random.NextBelow(LongestStallMs));
         if (node.Awake) node.Sleep(stallMs, countsSleep: true);
         world.In(stallMs + 1, () =>
         {

@@ -44,7 +44,7 @@ internal sealed class DiskFaults : RealScenario
             for (var slice = 0; slice < entry.Slices; slice++)
             {
                 var holders = world.Oracle.Holders(entry.ModelId, slice).ToList();
-                var hit = (int)world.Random.Below(holders.Count);
+                var hit = (int)world.Random.NextBelow(holders.Count);
                 foreach (var at in world.Random.Pick(holders.Count, hit))
                     RotOne(world, world.Nodes[holders[at]], entry.ModelId, slice);
                 rotten += hit;
@@ -57,7 +57,7 @@ internal sealed class DiskFaults : RealScenario
         node.Disk.Intact.Remove((model, slice));
         node.Faults.Hide(model, slice);
         world.Log.Add(world.NowMs, node.Number, EventKind.Fault, slice);
-        world.In(world.Random.Below(Day), () =>
+        world.In(world.Random.NextBelow(Day), () =>
         {
             node.Faults.Found(model, slice);
             node.Handle(new CoreInput.SliceLost(model, slice), EventKind.Fault);
@@ -68,7 +68,7 @@ internal sealed class DiskFaults : RealScenario
     {
         foreach (var held in node.Disk.Intact.Keys.GroupBy(k => k.Model).ToList())
         {
-            var slices = SliceSet.Of(held.Select(k => k.Slice));
+            var slices = SliceSet.Create(held.Select(k => k.Slice));
             node.Handle(new CoreInput.SlicesAway(held.Key, slices), EventKind.Fault);
             world.In(6 * Hour, () => node.Handle(new CoreInput.SlicesAway(held.Key, SliceSet.Empty), EventKind.Fault));
         }

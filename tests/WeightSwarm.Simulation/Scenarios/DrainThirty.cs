@@ -15,7 +15,7 @@ internal sealed class DrainThirty : Scenario
     public override string Name => "drain-30";
     public override string Story => "30 % drain at once, with all holders of a slice; one of them at once, unproven";
     public override int DefaultNodes => 20;
-    protected override Policy Policy => new(3, Pace.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -46,12 +46,12 @@ internal sealed class DrainThirty : Scenario
     /// <summary>The holders of one slice first, then others.</summary>
     private static List<SimNode> Leaving(SimWorld world, Entry entry)
     {
-        var slice = (int)world.Random.Below(entry.Slices);
+        var slice = (int)world.Random.NextBelow(entry.Slices);
         var holders = world.Oracle.Holders(entry.ModelId, slice).Where(n => world.Nodes[n].Up).ToList();
         var others = world.Live.Select(n => n.Number).Except(holders).ToList();
         while (holders.Count < world.Nodes.Length * 3 / 10)
         {
-            var at = (int)world.Random.Below(others.Count);
+            var at = (int)world.Random.NextBelow(others.Count);
             holders.Add(others[at]);
             others.RemoveAt(at);
         }

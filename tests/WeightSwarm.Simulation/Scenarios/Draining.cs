@@ -12,7 +12,7 @@ internal sealed class Draining : Scenario
     public override string Name => "drain";
     public override string Story => "nine nodes, pace drill, 3 copies of 12 slices; three drain at once and end empty";
     public override int DefaultNodes => 9;
-    protected override Policy Policy => new(3, Pace.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -36,7 +36,7 @@ internal sealed class Draining : Scenario
     {
         node.Describe(draining: true);
         var held = node.Disk.Intact.Keys.GroupBy(k => k.Model)
-            .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Of(g.Select(k => k.Slice)));
+            .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
         node.Handle(new CoreInput.ReleaseDemanded(
             [new ReleaseDemand("donation", ReleaseReason.Drain, long.MaxValue, null, held)]), EventKind.Start);
     }

@@ -39,7 +39,8 @@ internal sealed class Eclipse() : Besieged(PerHonest)
         world.Start(victim);
         crowd.Besiege(victim);
         var node = world.Nodes[victim];
-        node.Handle(new CoreInput.Found([.. crowd.Nodes.Take(32).Select(n => world.Net.AddressOf(n.Number))]),
+        node.Handle(
+            new CoreInput.AddressesDiscovered([.. crowd.Nodes.Take(32).Select(n => world.Net.AddressOf(n.Number))]),
             EventKind.Start);
         Most(figures, "s to an honest neighbour", world.RunUntil(
             $"n{victim} has an honest neighbour", 15 * Minute, Second,

@@ -10,7 +10,7 @@ internal sealed class FiveDrill : Scenario
     public override string Name => "five-drill";
     public override string Story => "five nodes, pace drill, 3 copies of 16 slices; one holder dies for good";
     public override int DefaultNodes => 5;
-    protected override Policy Policy => new(3, Pace.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

@@ -12,7 +12,7 @@ internal sealed class FlappingFour : RealScenario
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
         Fill(world, figures);
-        var sides = world.Nodes.Select(_ => (int)world.Random.Below(4)).ToArray();
+        var sides = world.Nodes.Select(_ => (int)world.Random.NextBelow(4)).ToArray();
         var begun = new SortedDictionary<(int Side, Core.Common.Values.Hash256 Model, int Slice), int>();
         world.FetchBegan = (node, model, slice) =>
         {

@@ -16,7 +16,7 @@ internal sealed class GarbageFlood : Scenario
     public override string Name => "garbage";
     public override string Story => "fifty strangers flood a node; banned in 5 s, honest records within twice p99";
     public override int DefaultNodes => 12;
-    protected override Policy Policy => new(3, Pace.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) =>
         base.Build(seed, nodes + Strangers, trace);

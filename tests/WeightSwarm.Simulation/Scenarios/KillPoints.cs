@@ -18,7 +18,7 @@ internal sealed class KillPoints(string name, int kills) : Scenario
     public override string Story => string.Create(CultureInfo.InvariantCulture,
         $"{kills} kills in the middle of downloads, flushes and holdings, pace drill");
     public override int DefaultNodes => 6;
-    protected override Policy Policy => new(3, Pace.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {
@@ -36,11 +36,11 @@ internal sealed class KillPoints(string name, int kills) : Scenario
         for (var kill = 0; kill < kills; kill++)
         {
             if (kill % ModelEvery == 0) world.AddModel(0, kill, 4, 64 * MiB);
-            world.RunFor(world.Random.Below(1_500));
+            world.RunFor(world.Random.NextBelow(1_500));
             // One that fetches, if there is any: at rest there is little to break.
             var fetching = world.Live.Where(n => n.Transfers.Count > 0).ToList();
-            var node = fetching.Count > 0 ? fetching[(int)world.Random.Below(fetching.Count)]
-                : world.Nodes[world.Random.Below(world.Nodes.Length)];
+            var node = fetching.Count > 0 ? fetching[(int)world.Random.NextBelow(fetching.Count)]
+                : world.Nodes[world.Random.NextBelow(world.Nodes.Length)];
             busy += fetching.Count > 0 ? 1 : 0;
             KillAndStart(world, node);
         }
@@ -57,7 +57,7 @@ internal sealed class KillPoints(string name, int kills) : Scenario
     {
         var recorded = node.Disk.Recorded.ToList();
         world.Stop(node.Number, hostToo: false);
-        world.RunFor(world.Random.Below(800));
+        world.RunFor(world.Random.NextBelow(800));
         world.Start(node.Number, world.AnyLive());
         foreach (var (model, slice) in recorded)
             if (!node.Core.Held.TryGetValue(model, out var held) || !held.Contains(slice))

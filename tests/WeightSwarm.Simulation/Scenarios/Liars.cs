@@ -44,7 +44,7 @@ internal sealed class Liars(string name, int days) : RealScenario
         book.Tell(figures);
         if (figures["min to find, p99"] > FoundWithin / Minute)
             throw new ScenarioFailedException($"1 in 100 false copies is found only after {FoundWithin / Hour} h");
-        if (world.Audits.Outcomes.GetValueOrDefault(ReceiptOutcome.NotHeld) > 0)
+        if (world.Audits.Outcomes.GetValueOrDefault(ChallengeOutcome.NotHeld) > 0)
             throw new ScenarioFailedException("an honest holder denies what it claims");
         HonestKeepTheirCredit(world, liars);
     }
@@ -53,7 +53,7 @@ internal sealed class Liars(string name, int days) : RealScenario
         SimWorld world, int number, List<SimNode> liars, List<SimNode> claimers, Lies book)
     {
         int at;
-        do at = (int)world.Random.Below(world.Nodes.Length);
+        do at = (int)world.Random.NextBelow(world.Nodes.Length);
         while (liars.Contains(world.Nodes[at]));
         var entry = world.AddModel(at, number, Slices, 128 * MiB);
         foreach (var node in claimers)
@@ -110,9 +110,9 @@ internal sealed class Liars(string name, int days) : RealScenario
             figures["not found"] = _lies.Values.Count(l => l.FoundMs is null);
         }
 
-        private void Ended(SimNode asker, CopyKey copy, ReceiptOutcome outcome)
+        private void Ended(SimNode asker, CopyKey copy, ChallengeOutcome outcome)
         {
-            if (outcome != ReceiptOutcome.Failed || !_lies.TryGetValue(copy, out var lie) || lie.FoundMs is not null)
+            if (outcome != ChallengeOutcome.Failed || !_lies.TryGetValue(copy, out var lie) || lie.FoundMs is not null)
                 return;
             _lies[copy] = lie with { FoundMs = _world.NowMs };
         }

@@ -19,7 +19,7 @@ internal sealed class LostDatabase : RealScenario
         Fill(world, figures);
         var made = world.Metrics.FetchedBytes;
         figures["s until one holds all again"] =
-            Lose(world, [1 + (int)world.Random.Below(world.Nodes.Length - 1)]) / Second;
+            Lose(world, [1 + (int)world.Random.NextBelow(world.Nodes.Length - 1)]) / Second;
         world.RunFor(Hour);
         var some = world.Random.Pick(world.Nodes.Length - 1, world.Nodes.Length * 3 / 10).ConvertAll(n => n + 1);
         figures["s until 30 % hold all again"] = Lose(world, some) / Second;
@@ -38,7 +38,7 @@ internal sealed class LostDatabase : RealScenario
         }
         world.RunFor(Minute);
         foreach (var number in numbers) world.Start(number, 0);
-        var scanMs = before.Max(b => b.Value.Sum(k => world.Entry(k.Model).SliceBytes(k.Slice)))
+        var scanMs = before.Max(b => b.Value.Sum(k => world.Entry(k.Model).GetSliceBytes(k.Slice)))
             * Second / world.ReadBytesPerSecond;
         return world.RunUntil("all that lay there is held again", JoinMs + scanMs, Second,
             () => before.All(b => b.Value.All(k => Holds(world.Nodes[b.Key], k))),

@@ -57,8 +57,8 @@ internal sealed class Mounts : RealScenario
         foreach (var model in node.Disk.Intact.Keys.GroupBy(k => k.Model))
         {
             var said = other.Core.Records.FirstOrDefault(r => r.Author == node.Id && r.Kind == RecordKind.Holding &&
-                RecordBodies.ModelOf(r) == model.Key) is { } record
-                ? Core.Content.Models.SliceSet.FromBitmap(RecordBodies.Holding(record).Verified.Span, 1 << 16).Count
+                RecordBodies.GetModel(r) == model.Key) is { } record
+                ? Core.Content.Models.SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16).Count
                 : 0;
             if (said < model.Count() && !node.Disk.Mounted)
                 throw new ScenarioFailedException(

@@ -13,7 +13,7 @@ internal sealed class OldBackup(string name, int days) : RealScenario
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
         Fill(world, figures);
-        var node = world.Nodes[1 + (int)world.Random.Below(world.Nodes.Length - 1)];
+        var node = world.Nodes[1 + (int)world.Random.NextBelow(world.Nodes.Length - 1)];
         var (records, seq) = (node.Disk.Records.ToList(), node.Disk.LastSeq);
         var slices = node.Disk.Intact.Keys.ToHashSet();
         for (var day = 0; day < days; day++)

@@ -49,7 +49,7 @@ internal sealed class OneSystem : RealScenario
 
     private static void Add(SimWorld world, int model)
     {
-        world.AddModel((int)world.Random.Below(world.Nodes.Length), model, Slices, 128 * MiB);
+        world.AddModel((int)world.Random.NextBelow(world.Nodes.Length), model, Slices, 128 * MiB);
         CopiesReach(world, Copies, Hour);
     }
 
@@ -57,7 +57,7 @@ internal sealed class OneSystem : RealScenario
     private static void AddAtOnce(SimWorld world, SortedDictionary<string, long> figures)
     {
         for (var model = Models; model < 2 * Models; model++)
-            world.AddModel((int)world.Random.Below(world.Nodes.Length), model, Slices, 128 * MiB);
+            world.AddModel((int)world.Random.NextBelow(world.Nodes.Length), model, Slices, 128 * MiB);
         CopiesReach(world, Copies, Day / 2);
         world.RunFor(Day + Hour);
         figures["slices above the share, added at once"] = Above(world);

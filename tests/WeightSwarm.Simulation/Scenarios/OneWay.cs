@@ -19,7 +19,7 @@ internal sealed class OneWay : RealScenario
         Fill(world, figures);
         for (var a = 0; a < world.Nodes.Length; a++)
             for (var b = 0; b < world.Nodes.Length; b++)
-                if (a != b && world.Random.Below(10) == 0)
+                if (a != b && world.Random.NextBelow(10) == 0)
                     Spoil(world, a, b);
         world.Net.Settle();
         var before = world.Metrics.FetchesStarted;
@@ -33,7 +33,7 @@ internal sealed class OneWay : RealScenario
 
     private static void Spoil(SimWorld world, int a, int b)
     {
-        if (world.Random.Below(2) == 0) world.Net.Terrain.Block(a, b);
+        if (world.Random.NextBelow(2) == 0) world.Net.Terrain.Block(a, b);
         else world.Net.Terrain.Forbid(a, b);
     }
 }

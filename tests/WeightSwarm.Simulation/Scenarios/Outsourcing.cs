@@ -22,7 +22,7 @@ internal sealed class Outsourcing : Scenario
     public override string Story =>
         "30 %, in two /24s, claim all, hold nothing and prove it from the disks of others; trims and drains go on";
     public override int DefaultNodes => 20;
-    protected override Policy Policy => new(Copies, Pace.Drill, DomainRule.Subnet, 64 * MiB);
+    protected override Policy Policy => new(Copies, Timings.Drill, DomainRule.Subnet, 64 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace)
     {
@@ -51,7 +51,7 @@ internal sealed class Outsourcing : Scenario
         Trim(world, figures);
         Drain(world, honest, figures);
         figures["fewest after the drains"] = Fewest(world, Real, _ => true);
-        world.RunFor(2 * world.Pace.TimedMs);
+        world.RunFor(2 * world.Timings.TimedChallengeMs);
         figures["% of false copies seen to be slow"] = Slow(world, honest, liars);
         if (world.Releases.Given.Unproven > 0) throw new ScenarioFailedException("something was given up unproven");
         foreach (var liar in liars) world.Stop(liar.Number, hostToo: true);
@@ -60,7 +60,7 @@ internal sealed class Outsourcing : Scenario
 
     private static void Catalogue(SimWorld world, int number, List<SimNode> honest, List<SimNode> liars)
     {
-        var at = honest[(int)world.Random.Below(honest.Count)].Number;
+        var at = honest[(int)world.Random.NextBelow(honest.Count)].Number;
         var entry = world.AddModel(at, number, Slices, 64 * MiB, copies: number % 2 == 0 ? Many : Copies);
         foreach (var liar in liars)
         {

@@ -23,7 +23,7 @@ internal sealed class PowerCuts : RealScenario
         new(seed, nodes, policy, trace)
         {
             FetchStepMs = 10 * Second,
-            FetchPatienceMs = 5 * Minute,
+            FetchTimeoutMs = 5 * Minute,
             DownBytesPerSecond = 25_000_000,
             UpBytesPerSecond = 10_000_000,
             FlushMs = 4 * Second,
@@ -42,7 +42,7 @@ internal sealed class PowerCuts : RealScenario
             var node = Next(world, liars);
             world.CutPower(node.Number);
             vanished += node.Disk.Vanished.Count;
-            world.RunFor(Minute + world.Random.Below(10 * Minute));
+            world.RunFor(Minute + world.Random.NextBelow(10 * Minute));
             world.Start(node.Number, world.AnyLive());
             doubted += node.Disk.Doubted.Count;
             NothingIsLost(world);
@@ -60,12 +60,12 @@ internal sealed class PowerCuts : RealScenario
     /// <summary>Any node, after some minutes; who lies is cut off sooner, when it hurts.</summary>
     private static SimNode Next(SimWorld world, List<SimNode> liars)
     {
-        for (var untilMs = world.NowMs + world.Random.Below(8 * Minute); world.NowMs < untilMs;)
+        for (var untilMs = world.NowMs + world.Random.NextBelow(8 * Minute); world.NowMs < untilMs;)
         {
             world.RunFor(20 * Second);
-            if (liars.Find(n => n.Disk.HidesSlices) is { } liar && world.Random.Below(4) == 0) return liar;
+            if (liars.Find(n => n.Disk.HidesSlices) is { } liar && world.Random.NextBelow(4) == 0) return liar;
         }
-        return world.Nodes[world.Random.Below(world.Nodes.Length)];
+        return world.Nodes[world.Random.NextBelow(world.Nodes.Length)];
     }
 
     /// <summary>One node in ten, and two at least, have a disk that lies.</summary>

@@ -27,11 +27,11 @@ internal sealed class PowerOfAll : RealScenario
         for (var round = 0; round < Rounds; round++)
         {
             world.AddModel(world.AnyLive(), round, SmallSlices, 128 * MiB);
-            world.RunFor(12 * Minute + world.Random.Below(20 * Minute));
+            world.RunFor(12 * Minute + world.Random.NextBelow(20 * Minute));
             var before = world.Nodes.ToDictionary(n => n, n => n.Disk.Intact.Keys.ToList());
             foreach (var node in world.Nodes) world.CutPower(node.Number);
             PowerCuts.NothingIsLost(world);
-            world.RunFor(world.Random.Below(2 * Hour));
+            world.RunFor(world.Random.NextBelow(2 * Hour));
             inDoubt += StartAgain(world);
             world.RunFor(10 * Minute);
             foreach (var (node, slices) in before.Where(b => !b.Key.Disk.Lies))
@@ -49,7 +49,7 @@ internal sealed class PowerOfAll : RealScenario
         foreach (var node in world.Nodes)
         {
             var number = node.Number;
-            world.In(world.Random.Below(10 * Minute), () =>
+            world.In(world.Random.NextBelow(10 * Minute), () =>
             {
                 world.Start(number, 0);
                 inDoubt += node.Disk.Doubted.Count;

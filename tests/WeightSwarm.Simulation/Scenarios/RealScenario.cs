@@ -10,12 +10,12 @@ internal abstract class RealScenario : Scenario
 {
     protected const int Copies = 5, Models = 8, Slices = 4;
 
-    protected override Policy Policy => new(Copies, Pace.Real, DomainRule.Node, 128 * MiB);
+    protected override Policy Policy => new(Copies, Timings.Real, DomainRule.Node, 128 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {
         FetchStepMs = 10 * Second,
-        FetchPatienceMs = 5 * Minute,
+        FetchTimeoutMs = 5 * Minute,
         DownBytesPerSecond = 25_000_000,
         UpBytesPerSecond = 10_000_000,
     };
@@ -27,7 +27,7 @@ internal abstract class RealScenario : Scenario
         StartAll(world);
         world.RunFor(10 * Minute);
         for (var model = 0; model < Models; model++)
-            world.AddModel((int)world.Random.Below(world.Nodes.Length), model, Slices, 128 * MiB);
+            world.AddModel((int)world.Random.NextBelow(world.Nodes.Length), model, Slices, 128 * MiB);
         figures["s to target copies"] = CopiesReach(world, Copies, Day / 2) / Second;
         // Until the claims of the beginning are over.
         world.RunFor(Day + Hour);
@@ -61,8 +61,8 @@ internal abstract class RealScenario : Scenario
     {
         foreach (var record in world.Live.First().Core.Records.Where(r => r.Kind == RecordKind.Holding))
         {
-            var model = RecordBodies.ModelOf(record);
-            foreach (var slice in SliceSet.FromBitmap(RecordBodies.Holding(record).Verified.Span, 1 << 16).Slices)
+            var model = RecordBodies.GetModel(record);
+            foreach (var slice in SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16).Slices)
                 if (!world.NodeOf(record.Author).Disk.Has(model, slice))
                     throw new ScenarioFailedException(
                         $"I3: {TraceWords.Of(world, record)}, without slice {slice} on disk");
@@ -74,7 +74,7 @@ internal abstract class RealScenario : Scenario
     {
         foreach (var record in node.Core.Records)
             if (record.Kind is RecordKind.Claim or RecordKind.ReleaseIntent &&
-                record.IssuedMs + record.TtlMs + node.Core.Charter!.Policy.Pace.ClockSkewMs < node.Now.UnixMs)
+                record.IssuedMs + record.TtlMs + node.Core.Charter!.Policy.Timings.ClockSkewMs < node.Now.UnixMs)
                 throw new ScenarioFailedException($"L4: n{node.Number} keeps a {record.Kind} whose lease is over");
     }
 

@@ -19,12 +19,12 @@ internal sealed class Renewing : RealScenario
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
         var newcomer = world.Nodes.Length - 1;
-        var away = 1 + (int)world.Random.Below(newcomer - 1);
+        var away = 1 + (int)world.Random.NextBelow(newcomer - 1);
         SetQuota(world, 100L << 30);
         StartFirst(world, newcomer, Second);
         world.RunFor(10 * Minute);
         for (var model = 0; model < Models; model++)
-            world.AddModel((int)world.Random.Below(newcomer), model, Slices, 128 * MiB);
+            world.AddModel((int)world.Random.NextBelow(newcomer), model, Slices, 128 * MiB);
         figures["s to target copies"] = CopiesReach(world, Copies, Day / 2) / Second;
         world.RunFor((Days - AwayDays) * Day);
         figures["records that renewals keep"] = OnlyRenewed(world.Nodes[0]);
@@ -44,11 +44,11 @@ internal sealed class Renewing : RealScenario
         world.Start(number, 0);
         var node = world.Nodes[number];
         return world.RunUntil($"n{number} knows all", 30 * Second, 10,
-            () => world.Nodes[0].Core.Records.All(r => node.Core.RecordOf(r.Id.Prefix) is not null),
+            () => world.Nodes[0].Core.Records.All(r => node.Core.FindRecordByShortId(r.Id.Prefix) is not null),
             () => $"{node.Core.Records.Count()} of {world.Nodes[0].Core.Records.Count()} records");
     }
 
     private static int OnlyRenewed(SimNode node) => node.Core.Records.Count(
-        r => Renewals.MayRenew(r.Kind) && r.IssuedMs + r.TtlMs + node.Core.Charter!.Policy.Pace.ClockSkewMs <
+        r => Renewals.MayRenew(r.Kind) && r.IssuedMs + r.TtlMs + node.Core.Charter!.Policy.Timings.ClockSkewMs <
             node.Now.UnixMs);
 }

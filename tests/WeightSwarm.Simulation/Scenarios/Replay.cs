@@ -31,9 +31,9 @@ internal sealed class Replay(string name, int days) : RealScenario
         for (var day = 0; day < days; day++)
         {
             // Something happens: a node is away for an hour, and somebody's donation changes.
-            var (away, other) = (1 + (int)world.Random.Below(honest - 1), (int)world.Random.Below(honest));
+            var (away, other) = (1 + (int)world.Random.NextBelow(honest - 1), (int)world.Random.NextBelow(honest));
             world.Stop(away, hostToo: false);
-            world.Nodes[other].Disk.QuotaBytes = (100L << 30) + (world.Random.Below(100) << 30);
+            world.Nodes[other].Disk.QuotaBytes = (100L << 30) + (world.Random.NextBelow(100) << 30);
             world.Nodes[other].Transfers.TellRoom();
             world.RunFor(Hour);
             world.Start(away, 0);
@@ -50,7 +50,7 @@ internal sealed class Replay(string name, int days) : RealScenario
         StartFirst(world, honest, 0);
         world.RunFor(10 * Minute);
         for (var model = 0; model < Models; model++)
-            world.AddModel((int)world.Random.Below(honest), model, Slices, 128 * MiB);
+            world.AddModel((int)world.Random.NextBelow(honest), model, Slices, 128 * MiB);
         figures["s to target copies"] = CopiesReach(world, Copies, Day / 2) / Second;
     }
 
@@ -70,7 +70,7 @@ internal sealed class Replay(string name, int days) : RealScenario
         List<Stranger> strangers = [];
         for (var number = honest; number < world.Nodes.Length; number++)
         {
-            var next = (int)world.Random.Below(pushes.Count);
+            var next = (int)world.Random.NextBelow(pushes.Count);
             strangers.Add(new Stranger(world, number, victims++ % honest, BytesPerSecond,
                 () => pushes[next++ % pushes.Count]));
         }

@@ -16,7 +16,7 @@ internal sealed class Restart : Scenario
     public override string Story =>
         "a node is killed and restarted at random moments; records, slices and sequence survive";
     public override int DefaultNodes => 5;
-    protected override Policy Policy => new(3, Pace.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -26,9 +26,9 @@ internal sealed class Restart : Scenario
         world.AddModel(0, 1, 16, 64 * MiB);
         for (var kill = 0; kill < Kills; kill++)
         {
-            world.RunFor(world.Random.Below(5 * Second));
-            var number = (int)world.Random.Below(world.Nodes.Length);
-            KillAndRestart(world, number, world.Random.Below(4 * Second), hostToo: world.Random.Below(2) == 0);
+            world.RunFor(world.Random.NextBelow(5 * Second));
+            var number = (int)world.Random.NextBelow(world.Nodes.Length);
+            KillAndRestart(world, number, world.Random.NextBelow(4 * Second), hostToo: world.Random.NextBelow(2) == 0);
         }
         figures["ms to target copies"] = CopiesReach(world, 3, 2 * Minute);
         figures["ms to equal views"] = ViewsBecomeEqual(world, Minute);
@@ -65,14 +65,14 @@ internal sealed class Restart : Scenario
     {
         foreach (var record in node.Core.Records.Where(r => r.Author == node.Id))
         {
-            if (record.Kind == RecordKind.Claim && !RecordBodies.Claim(record).Cancelled)
+            if (record.Kind == RecordKind.Claim && !RecordBodies.ReadClaim(record).Cancelled)
             {
-                var (model, slice) = (RecordBodies.ModelOf(record), RecordBodies.SliceOf(record));
+                var (model, slice) = (RecordBodies.GetModel(record), RecordBodies.GetSlice(record));
                 if (!node.Disk.Has(model, slice))
                     throw new ScenarioFailedException($"n{node.Number} claims slice {slice} and does not fetch it");
             }
             if (record.Kind != RecordKind.Holding) continue;
-            var said = SliceSet.FromBitmap(RecordBodies.Holding(record).Verified.Span, 1 << 16);
+            var said = SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16);
             if (said.Count != node.Disk.Intact.Count)
                 throw new ScenarioFailedException(
                     $"n{node.Number} says {said.Count} slices and has {node.Disk.Intact.Count}");

@@ -12,7 +12,7 @@ internal static class ScenarioList
         new Replay("replay", 90), new Replay("replay-10", 10), new Renewing(), new GarbageFlood(),
         new Sybil("sybil-16", 16), new Sybil("sybil-2k", 2_000), new Eclipse(), new CloneOfANode(),
         new Squatters("squatters", lies: false), new Squatters("squatters-lie", lies: true),
-        new Parted("buckets", 40, 24), new Parted("buckets-none", 20_000, 16_000), new Crossing(),
+        new Sharded("buckets", 40, 24), new Sharded("buckets-none", 20_000, 16_000), new Crossing(),
         new OldBackup("old-backup", 30), new OldBackup("backup-5", 5),
         new Detection("detect-loss", 5, 50, 0), new Detection("detect-starved", 5, 50, 10),
         new KillPoints("kill-points", 500), new KillPoints("kill-40", 40), new PowerCuts(), new PowerOfAll(),

@@ -25,7 +25,7 @@ internal sealed class Shrinking : RealScenario
         foreach (var node in owners) Shrink(node);
         var before = full.ToDictionary(n => n, n => n.Disk.Intact.Keys.ToList());
         figures["min until the owners have their room"] = world.RunUntil("what is too much is given up", 10 * Day,
-            world.Pace.PlanMs, () => Tend(owners), () => string.Join(
+            world.Timings.PlanMs, () => Tend(owners), () => string.Join(
                 "\n  ", owners.SelectMany(n => n.Core.Releases.Select(r => $"n{n.Number}: {r}")))) / Minute;
         figures["slices given up"] = world.Releases.Given.Proven;
         foreach (var (node, slices) in before)

@@ -13,7 +13,7 @@ internal sealed class SmallDisks(string name, int latencyMs, long openMs) : Scen
     public override string Story =>
         $"16 slices of 64 MiB, an adder in place and four nodes of 350 MB, 3 copies wanted, up to {latencyMs} ms apart";
     public override int DefaultNodes => 5;
-    protected override Policy Policy => new(3, Pace.Drill, DomainRule.Node, SliceBytes);
+    protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, SliceBytes);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

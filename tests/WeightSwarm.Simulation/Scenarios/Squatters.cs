@@ -16,8 +16,8 @@ internal sealed class Squatters(string name, bool lies) : RealScenario
     private const int Grinders = 20, NewSlices = 16;
 
     // How those who lie answer when they are asked to show what they say they have.
-    private static readonly ReceiptOutcome[] _answers =
-        [ReceiptOutcome.Offline, ReceiptOutcome.Failed, ReceiptOutcome.NotHeld, ReceiptOutcome.Unknown];
+    private static readonly ChallengeOutcome[] _answers =
+        [ChallengeOutcome.Offline, ChallengeOutcome.Failed, ChallengeOutcome.NotHeld, ChallengeOutcome.Unknown];
 
     public override string Name => name;
     public override string Story => lies
@@ -50,18 +50,18 @@ internal sealed class Squatters(string name, bool lies) : RealScenario
         figures["s to two copies of the second model"] = second / Second;
         figures["s to two copies a day later"] = later / Second;
         figures["s to target copies"] = CopiesReach(world, Copies, 2 * Day) / Second;
-        var (patience, steps) = (world.Pace.U0.ClaimTtlMs, 3 * world.Pace.U0.StepMs + world.Pace.PlanMs);
+        var (timeout, steps) = (world.Timings.U0.ClaimTtlMs, 3 * world.Timings.U0.StepMs + world.Timings.PlanMs);
         if (lies)
         {
             figures["challenges of progress"] = world.Progress.Outcomes.Values.Sum();
             figures["challenges of progress of a claim, most"] = world.Progress.Asked.Values.DefaultIfEmpty(0).Max();
-            foreach (var took in (long[])[first, second, later]) MayTake("a", took, 2 * patience + Minute);
+            foreach (var took in (long[])[first, second, later]) MayTake("a", took, 2 * timeout + Minute);
             return;
         }
-        MayTake("the first", first, alone + Crowd.SquatMs + patience + steps);
+        MayTake("the first", first, alone + Crowd.SquatMs + timeout + steps);
         MayTake("the second", second, alone + steps);
         // Everybody gets another chance after a day, and takes it.
-        MayTake("the one a day later", later, alone + Crowd.SquatMs + patience + steps);
+        MayTake("the one a day later", later, alone + Crowd.SquatMs + timeout + steps);
     }
 
     private static void MayTake(string which, long tookMs, long mostMs)
@@ -73,7 +73,7 @@ internal sealed class Squatters(string name, bool lies) : RealScenario
 
     private long ToTwoCopies(SimWorld world, int honest, int number)
     {
-        var entry = world.AddModel((int)world.Random.Below(honest), number, NewSlices, (lies ? 16 : 1) * MiB);
+        var entry = world.AddModel((int)world.Random.NextBelow(honest), number, NewSlices, (lies ? 16 : 1) * MiB);
         return world.RunUntil(
             "two copies of a new model", Day, world.FetchStepMs,
             () => Enumerable.Range(0, entry.Slices).All(s => world.Oracle.Holders(entry.ModelId, s).Count >= 2),

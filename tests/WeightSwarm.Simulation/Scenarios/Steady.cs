@@ -16,12 +16,12 @@ internal sealed class Steady(string name, int nodes, int days, int models) : Sce
     public override string Story => string.Create(CultureInfo.InvariantCulture,
         $"{days} days of ordinary life, pace real, {models} models: leases, nights off, restarts");
     public override int DefaultNodes => nodes;
-    protected override Policy Policy => new(5, Pace.Real, DomainRule.Node, 128 * MiB);
+    protected override Policy Policy => new(5, Timings.Real, DomainRule.Node, 128 * MiB);
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace)
     {
         FetchStepMs = 10 * Second,
-        FetchPatienceMs = 5 * Minute,
+        FetchTimeoutMs = 5 * Minute,
         DownBytesPerSecond = 25_000_000,
         UpBytesPerSecond = 10_000_000,
     };
@@ -32,7 +32,7 @@ internal sealed class Steady(string name, int nodes, int days, int models) : Sce
         StartAll(world);
         world.RunFor(10 * Minute);
         for (var model = 0; model < models; model++)
-            world.AddModel((int)world.Random.Below(world.Nodes.Length), model, Slices, 128 * MiB);
+            world.AddModel((int)world.Random.NextBelow(world.Nodes.Length), model, Slices, 128 * MiB);
         figures["s to target copies"] = CopiesReach(world, 5, Day / 2) / Second;
         while (world.NowMs < days * Day - Hour) LiveADay(world, Math.Min(Day, days * Day - Hour - world.NowMs));
         foreach (var node in world.Nodes.Where(n => !n.Up)) world.Start(node.Number, 0);
@@ -50,12 +50,12 @@ internal sealed class Steady(string name, int nodes, int days, int models) : Sce
     {
         foreach (var node in world.Random.Pick(world.Nodes.Length, 1 + world.Nodes.Length * 3 / 100))
         {
-            var at = world.Random.Below(dayMs / 2);
+            var at = world.Random.NextBelow(dayMs / 2);
             world.In(at, () => world.Stop(node, hostToo: true));
-            world.In(at + Hour + world.Random.Below(9 * Hour), () => world.Start(node, world.AnyLive()));
+            world.In(at + Hour + world.Random.NextBelow(9 * Hour), () => world.Start(node, world.AnyLive()));
         }
         foreach (var node in world.Random.Pick(world.Nodes.Length, 1 + world.Nodes.Length / 100))
-            world.In(dayMs / 2 + world.Random.Below(dayMs / 3), () => Restart(world, node));
+            world.In(dayMs / 2 + world.Random.NextBelow(dayMs / 3), () => Restart(world, node));
         world.RunFor(dayMs);
     }
 

@@ -16,7 +16,7 @@ internal sealed class StolenKey : Scenario
     public override string Name => "stolen-key";
     public override string Story => "nine nodes, pace drill, 3 copies; a curator's key is stolen, and taken back";
     public override int DefaultNodes => 9;
-    protected override Policy Policy => new(3, Pace.Drill, DomainRule.Node, SliceBytes);
+    protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, SliceBytes);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {
@@ -28,7 +28,7 @@ internal sealed class StolenKey : Scenario
         var founders = world.AddModel(0, 1, 2 * Slices, SliceBytes);
         var curators = world.AddModel(0, stolen, 2, Slices, SliceBytes);
         CopiesReach(world, 3, 3 * Minute);
-        world.RunFor(Policy.Pace.CuratorSettleMs);
+        world.RunFor(Policy.Timings.CuratorSettleMs);
 
         var junk = Steal(world, stolen, founders, curators);
         var victim = world.Nodes.Skip(2).MaxBy(n => n.Disk.Intact.Count)!;

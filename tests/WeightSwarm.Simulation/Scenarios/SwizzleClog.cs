@@ -26,7 +26,7 @@ internal sealed class SwizzleClog : RealScenario
     private static void Swizzle(SimWorld world)
     {
         var sides = new int[world.Nodes.Length];
-        var clogged = world.Random.Pick(world.Nodes.Length, 1 + (int)world.Random.Below(world.Nodes.Length - 1));
+        var clogged = world.Random.Pick(world.Nodes.Length, 1 + (int)world.Random.NextBelow(world.Nodes.Length - 1));
         foreach (var node in Shuffled(world, clogged)) Turn(world, sides, node, node + 1);
         foreach (var node in Shuffled(world, clogged)) Turn(world, sides, node, 0);
     }
@@ -35,8 +35,8 @@ internal sealed class SwizzleClog : RealScenario
     {
         sides[node] = side;
         world.Net.Cut(n => sides[n]);
-        for (var breaks = world.Random.Below(4); breaks > 0; breaks--) world.Net.BreakOne();
-        world.RunFor(world.Random.Below(40 * Minute));
+        for (var breaks = world.Random.NextBelow(4); breaks > 0; breaks--) world.Net.BreakOne();
+        world.RunFor(world.Random.NextBelow(40 * Minute));
     }
 
     private static List<int> Shuffled(SimWorld world, List<int> nodes) =>

@@ -25,10 +25,10 @@ internal sealed class Sybil(string name, int networks) : Besieged(PerHonest)
         crowd.Come(Hour, streams: 2);
         world.RunFor(2 * Hour);
         // Not the one that dies: what nobody else has fetched yet would be gone with it.
-        var dead = 1 + (int)world.Random.Below(honest - 1);
+        var dead = 1 + (int)world.Random.NextBelow(honest - 1);
         for (var model = 0; model < NewModels; model++)
         {
-            var at = (dead + 1 + (int)world.Random.Below(honest - 1)) % honest;
+            var at = (dead + 1 + (int)world.Random.NextBelow(honest - 1)) % honest;
             crowd.Take(world.AddModel(at, Models + model, Slices, 128 * MiB), 2 * Minute);
         }
         world.Stop(dead, hostToo: true);
@@ -53,7 +53,7 @@ internal sealed class Sybil(string name, int networks) : Besieged(PerHonest)
         StartFirst(world, honest, Second);
         world.RunFor(10 * Minute);
         for (var model = 0; model < Models; model++)
-            world.AddModel((int)world.Random.Below(honest), model, Slices, 128 * MiB);
+            world.AddModel((int)world.Random.NextBelow(honest), model, Slices, 128 * MiB);
         figures["s to target copies"] = CopiesReach(world, Copies, Day / 2) / Second;
         world.RunFor(Day + Hour);
     }

@@ -13,7 +13,7 @@ internal sealed class Trimming : Scenario
     public override string Name => "trim";
     public override string Story => "ten nodes, pace drill, 7 copies of 12 slices; the entry then wants 2, and 4 stay";
     public override int DefaultNodes => 10;
-    protected override Policy Policy => new(2, Pace.Drill, DomainRule.Node, 64 * MiB);
+    protected override Policy Policy => new(2, Timings.Drill, DomainRule.Node, 64 * MiB);
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
     {

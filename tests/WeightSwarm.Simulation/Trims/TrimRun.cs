@@ -45,16 +45,16 @@ internal static class TrimRun
         ("naive", new TrimSetting { Rule = TrimRule.Naive }),
         ("naive, all within a minute", new TrimSetting
         {
-            Rule = TrimRule.Naive, Pace = Core.Common.Policies.Pace.Real with { ReleaseJitterMs = 60_000 },
+            Rule = TrimRule.Naive, Timings = Core.Common.Policies.Timings.Real with { ReleaseJitterMs = 60_000 },
         }),
         ("naive, fresh views, nobody dead", new TrimSetting
         {
             Rule = TrimRule.Naive, DelayMs = 1_000, DeadPercent = 0, PartitionPercent = 0, SkewMs = 0,
         }),
         ("by gossip alone, W = 30 s",
-            new TrimSetting { Pace = Waiting(30_000), Rule = TrimRule.TicketedByGossipAlone }),
+            new TrimSetting { Timings = Waiting(30_000), Rule = TrimRule.TicketedByGossipAlone }),
         ("by gossip alone, W = 30 min", new TrimSetting { Rule = TrimRule.TicketedByGossipAlone }),
-        ("ticketed, W = 3 min", new TrimSetting { Pace = Waiting(180_000) }),
+        ("ticketed, W = 3 min", new TrimSetting { Timings = Waiting(180_000) }),
         ("ticketed, W = 30 min", new TrimSetting()),
         ("ticketed, with drains", new TrimSetting { DrainPercent = 30 }),
     ];
@@ -89,8 +89,8 @@ internal static class TrimRun
     private static string Share(long part, long whole) =>
         string.Create(CultureInfo.InvariantCulture, $"{100 * part / (decimal)whole:F4} %");
 
-    private static Core.Common.Policies.Pace Waiting(long waitMs) =>
-        Core.Common.Policies.Pace.Real with { ReleaseWaitMs = waitMs };
+    private static Core.Common.Policies.Timings Waiting(long waitMs) =>
+        Core.Common.Policies.Timings.Real with { ReleaseWaitMs = waitMs };
 
     private static int Complain(TextWriter errors, string option)
     {

@@ -17,7 +17,7 @@ internal enum TrimRule
 internal sealed record TrimSetting
 {
     public TrimRule Rule { get; init; } = TrimRule.Ticketed;
-    public Pace Pace { get; init; } = Pace.Real;
+    public Timings Timings { get; init; } = Timings.Real;
     /// <summary>Copies wanted (N).</summary>
     public int Copies { get; init; } = 5;
     /// <summary>At most so many copies above N + h at the start.</summary>

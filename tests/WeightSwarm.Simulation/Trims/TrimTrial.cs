@@ -33,18 +33,19 @@ internal sealed class TrimTrial
     {
         _setting = setting;
         _random = new SplitMix64(SplitMix64.Mix(seed));
-        var count = setting.Copies + ReleaseRule.TrimMargin + 1 + (int)_random.Below(setting.MaxSurplus);
+        var count = setting.Copies + ReleaseRule.TrimMargin + 1 + (int)_random.NextBelow(setting.MaxSurplus);
         _holders = new TrimHolder[count];
         for (var n = 0; n < count; n++) _holders[n] = Make(n);
         _delays = new long[count, count];
         for (var from = 0; from < count; from++)
             for (var to = 0; to < count; to++)
-                _delays[from, to] = _random.Below(_random.Below(2) == 0 ? setting.DelayMs : 1 + setting.DelayMs / 50);
-        if (_random.Below(100) < setting.PartitionPercent)
+                _delays[from, to] =
+                    _random.NextBelow(_random.NextBelow(2) == 0 ? setting.DelayMs : 1 + setting.DelayMs / 50);
+        if (_random.NextBelow(100) < setting.PartitionPercent)
         {
-            var waitMs = setting.Pace.ReleaseWaitMs;
-            _cutFromMs = _random.Below(3 * waitMs) - waitMs;
-            _cutToMs = _cutFromMs + 1 + _random.Below(2 * waitMs);
+            var waitMs = setting.Timings.ReleaseWaitMs;
+            _cutFromMs = _random.NextBelow(3 * waitMs) - waitMs;
+            _cutToMs = _cutFromMs + 1 + _random.NextBelow(2 * waitMs);
         }
         _fewest = Intact;
     }
@@ -58,7 +59,7 @@ internal sealed class TrimTrial
             (_holders.All(h => h.Reason == ReleaseReason.Trim) ? ReleaseRule.TrimMargin : 0);
         var floor = Math.Min(Intact, wanted);
         foreach (var holder in _holders.Where(h => h.Alive))
-            At(_random.Below(_setting.StartMs + 1), () => Begin(holder));
+            At(_random.NextBelow(_setting.StartMs + 1), () => Begin(holder));
         while (_events.TryDequeue(out var next, out var when) && when.AtMs <= _setting.HorizonMs)
         {
             _now = when.AtMs;
@@ -74,21 +75,22 @@ internal sealed class TrimTrial
         {
             Number = number,
             Public = _public[number],
-            Rule = new ReleaseRule(id, _setting.Pace, _random.Split()),
-            Reason = _random.Below(100) < _setting.DrainPercent ? ReleaseReason.Drain : ReleaseReason.Trim,
-            Alive = _random.Below(100) >= _setting.DeadPercent,
-            Side = (int)_random.Below(2),
-            ClockMs = _random.Below(_setting.SkewMs + 1),
+            Rule = new ReleaseRule(id, _setting.Timings, _random.Split()),
+            Reason = _random.NextBelow(100) < _setting.DrainPercent ? ReleaseReason.Drain : ReleaseReason.Trim,
+            Alive = _random.NextBelow(100) >= _setting.DeadPercent,
+            Side = (int)_random.NextBelow(2),
+            ClockMs = _random.NextBelow(_setting.SkewMs + 1),
             Release = new Release { Model = default, Slice = 0, Reason = ReleaseReason.Trim, DueMs = 0 },
         };
     }
 
     private void Begin(TrimHolder holder)
     {
-        var delay = _random.Below(4) == 0 ? _random.Below(_setting.Pace.ReleaseJitterMs) : _random.Below(60_000);
+        var delay = _random.NextBelow(4) == 0 ? _random.NextBelow(_setting.Timings.ReleaseJitterMs)
+            : _random.NextBelow(60_000);
         if (_setting.Rule == TrimRule.Naive)
         {
-            At(_now + _random.Below(_setting.Pace.ReleaseJitterMs), () => DecideNaively(holder));
+            At(_now + _random.NextBelow(_setting.Timings.ReleaseJitterMs), () => DecideNaively(holder));
             return;
         }
         holder.Release = holder.Release with
@@ -103,29 +105,29 @@ internal sealed class TrimTrial
     private void DecideNaively(TrimHolder holder)
     {
         var facts = FactsOf(holder);
-        if (ReleaseRule.Seen(facts) >= facts.Needed(holder.Reason)) GiveUp(holder);
+        if (ReleaseRule.CountSeen(facts) >= facts.GetRequiredReplicas(holder.Reason)) GiveUp(holder);
     }
 
     private void Step(TrimHolder holder)
     {
         if (!holder.Holds) return;
         var before = holder.Release.Phase;
-        var (next, act) = holder.Rule.Next(holder.Release, FactsOf(holder), holder.At(_now));
+        var (next, act) = holder.Rule.Advance(holder.Release, FactsOf(holder), holder.At(_now));
         holder.Release = next;
         switch (act)
         {
-            case ReleaseAct.Announce: holder.Intent = (_now, next.Ticket, Never); break;
-            case ReleaseAct.Withdraw: holder.Intent = holder.Intent!.Value with { WithdrawnMs = _now }; break;
-            case ReleaseAct.Ask:
-                foreach (var asked in next.Asked) Challenge(holder, _holders.First(h => h.Public.Node == asked));
+            case ReleaseAction.Announce: holder.Intent = (_now, next.Ticket, Never); break;
+            case ReleaseAction.Withdraw: holder.Intent = holder.Intent!.Value with { WithdrawnMs = _now }; break;
+            case ReleaseAction.Challenge:
+                foreach (var asked in next.Challenged) Challenge(holder, _holders.First(h => h.Public.Node == asked));
                 break;
-            case ReleaseAct.GiveUp:
+            case ReleaseAction.Complete:
                 GiveUp(holder);
                 return;
         }
         if (next.Phase != before) WakeAt(holder, next.DueMs);
         // Half way through the wait it looks again, as the product does at every tick.
-        if (act == ReleaseAct.Announce) At(_now + _setting.Pace.ReleaseWaitMs / 2, () => Step(holder));
+        if (act == ReleaseAction.Announce) At(_now + _setting.Timings.ReleaseWaitMs / 2, () => Step(holder));
     }
 
     private void WakeAt(TrimHolder holder, long dueMs) =>
@@ -135,24 +137,24 @@ internal sealed class TrimTrial
     {
         var ticket = asker.Release.Ticket;
         // An answer is true when it is given, and may be as old as the receipts may be when it is used.
-        At(_now + _random.Below(_setting.Pace.ReceiptMs), () =>
+        At(_now + _random.NextBelow(_setting.Timings.ProofValidityMs), () =>
         {
             if (!asker.Holds || asker.Release.Ticket != ticket) return;
             var reached = holder.Alive && Hears(asker, holder, _now);
-            var outcome = !reached ? ReceiptOutcome.Offline
-                : holder.Holds ? ReceiptOutcome.Proven : ReceiptOutcome.NotHeld;
+            var outcome = !reached ? ChallengeOutcome.Offline
+                : holder.Holds ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
             var named = reached && holder.Pending && _setting.Rule == TrimRule.Ticketed
                 ? holder.Release.Ticket.IssuedMs : 0;
-            var arrives = _now + _random.Below(Math.Max(1, DueOf(asker) - _now));
+            var arrives = _now + _random.NextBelow(Math.Max(1, DueOf(asker) - _now));
             At(arrives, () => Receive(asker, ticket, holder, outcome, named));
         });
     }
 
     private void Receive(
-        TrimHolder asker, ReleaseTicket ticket, TrimHolder holder, ReceiptOutcome outcome, long named)
+        TrimHolder asker, ReleaseTicket ticket, TrimHolder holder, ChallengeOutcome outcome, long named)
     {
         if (!asker.Holds || asker.Release.Ticket != ticket) return;
-        asker.Release = ReleaseRule.Receive(asker.Release, holder.Public.Node, outcome, named);
+        asker.Release = ReleaseRule.RecordProof(asker.Release, holder.Public.Node, outcome, named);
         Step(asker);
     }
 
@@ -178,17 +180,17 @@ internal sealed class TrimTrial
             if (ArrivesAt(other, viewer, other.GoneAtMs) > _now) holders.Add(other.Public);
             if (other.Intent is not { } intent || ArrivesAt(other, viewer, intent.AtMs) > _now) continue;
             if (ArrivesAt(other, viewer, intent.WithdrawnMs) <= _now) continue;
-            if (_now < intent.AtMs + _setting.Pace.IntentTtlMs) intents.Add(new SliceIntent(0, intent.Ticket));
+            if (_now < intent.AtMs + _setting.Timings.IntentTtlMs) intents.Add(new SliceIntent(0, intent.Ticket));
         }
         var facts = new ReleaseFacts
         {
             Target = _setting.Copies,
             Holders = ImmutableCollectionsMarshal.AsImmutableArray(holders.ToArray()),
             Intents = ImmutableCollectionsMarshal.AsImmutableArray(intents.ToArray()),
-            MonitorsCut = 2 * reached < _holders.Length - 1,
+            MonitorsUnreachable = 2 * reached < _holders.Length - 1,
             Neighbours = reached,
         };
-        return facts with { Wanted = ReleaseRule.Seen(facts) >= facts.Needed(viewer.Reason) };
+        return facts with { Wanted = ReleaseRule.CountSeen(facts) >= facts.GetRequiredReplicas(viewer.Reason) };
     }
 
     private bool Hears(TrimHolder one, TrimHolder other, long atMs) =>
@@ -207,6 +209,6 @@ internal sealed class TrimTrial
     private static NodeId IdOf(int number)
     {
         Span<byte> name = [(byte)number];
-        return new NodeId(Hash256.Of(name));
+        return new NodeId(Hash256.Compute(name));
     }
 }

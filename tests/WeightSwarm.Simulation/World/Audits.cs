@@ -19,48 +19,48 @@ internal sealed class Audits(SimWorld world)
     public int LostPerMille { get; set; }
 
     /// <summary>Challenges answered so far, by how they ended.</summary>
-    public SortedDictionary<ReceiptOutcome, long> Outcomes { get; } = [];
+    public SortedDictionary<ChallengeOutcome, long> Outcomes { get; } = [];
 
     /// <summary>Leaves that holders have shown.</summary>
     public long LeavesShown { get; private set; }
 
     /// <summary>Told of every challenge that ends.</summary>
-    public Action<SimNode, CopyKey, ReceiptOutcome>? Ended { get; set; }
+    public Action<SimNode, CopyKey, ChallengeOutcome>? Ended { get; set; }
 
-    public void Challenge(SimNode asker, CoreOutput.AskAudit ask)
+    public void Challenge(SimNode asker, CoreOutput.RequestAudit ask)
     {
         var life = asker.Life;
         var (there, back) = (Way(), Way());
         world.In(there, () =>
         {
             var outcome = AnswerOf(asker, world.NodeOf(ask.Copy.Holder), ask.Copy);
-            world.In(outcome == ReceiptOutcome.Offline ? ask.WithinMs - there : back, () =>
+            world.In(outcome == ChallengeOutcome.Offline ? ask.TimeoutMs - there : back, () =>
             {
                 if (asker.Life == life) Tell(asker, ask, outcome);
             });
         });
     }
 
-    private void Tell(SimNode asker, CoreOutput.AskAudit ask, ReceiptOutcome outcome)
+    private void Tell(SimNode asker, CoreOutput.RequestAudit ask, ChallengeOutcome outcome)
     {
         Outcomes[outcome] = Outcomes.GetValueOrDefault(outcome) + 1;
-        if (outcome == ReceiptOutcome.Proven) LeavesShown += ask.Leaves;
+        if (outcome == ChallengeOutcome.Proven) LeavesShown += ask.Leaves;
         Ended?.Invoke(asker, ask.Copy, outcome);
         asker.Handle(new CoreInput.AuditEnded(
-            ask.Copy, ask.Nonce, outcome, outcome == ReceiptOutcome.Failed ? "other bytes" : ""), EventKind.Audit);
+            ask.Copy, ask.Nonce, outcome, outcome == ChallengeOutcome.Failed ? "other bytes" : ""), EventKind.Audit);
     }
 
-    private ReceiptOutcome AnswerOf(SimNode asker, SimNode holder, CopyKey copy)
+    private ChallengeOutcome AnswerOf(SimNode asker, SimNode holder, CopyKey copy)
     {
         if (!holder.Awake || !world.Net.Reaches(asker.Number, holder.Number) ||
             !holder.Disk.Reaches((copy.Model, copy.Slice)))
-            return ReceiptOutcome.Offline;
-        if (LostPerMille > 0 && (int)_random.Below(1000) < LostPerMille) return ReceiptOutcome.Offline;
+            return ChallengeOutcome.Offline;
+        if (LostPerMille > 0 && (int)_random.NextBelow(1000) < LostPerMille) return ChallengeOutcome.Offline;
         if (Outsourcers.Contains(holder.Number)) return Fetched(holder, copy.Model, copy.Slice);
-        if (holder.Faults.IsHidden(copy.Model, copy.Slice)) return ReceiptOutcome.Failed;
+        if (holder.Faults.IsHidden(copy.Model, copy.Slice)) return ChallengeOutcome.Failed;
         var held = holder.Disk.Has(copy.Model, copy.Slice) &&
             holder.Core.Held.TryGetValue(copy.Model, out var slices) && slices.Contains(copy.Slice);
-        return held ? ReceiptOutcome.Proven : ReceiptOutcome.NotHeld;
+        return held ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
     }
 
     /// <summary>Timed challenges answered so far, by how they ended.</summary>
@@ -70,19 +70,19 @@ internal sealed class Audits(SimWorld world)
     public SortedSet<int> Outsourcers { get; } = [];
 
     /// <summary>What one of them shows: any holder has it for them, the one who asks not excepted.</summary>
-    public ReceiptOutcome Fetched(SimNode outsourcer, Core.Common.Values.Hash256 model, int slice) =>
+    public ChallengeOutcome Fetched(SimNode outsourcer, Core.Common.Values.Hash256 model, int slice) =>
         world.Oracle.Holders(model, slice).Any(n => world.Nodes[n].Awake && world.Net.Reaches(n, outsourcer.Number))
-            ? ReceiptOutcome.Proven : ReceiptOutcome.NotHeld;
+            ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
 
     /// <summary>Spans are not hashed either: whether the two disks have the same says it, and the time that it
     /// takes to fetch what is not there.</summary>
-    public void Time(SimNode asker, CoreOutput.AskTimed ask)
+    public void Time(SimNode asker, CoreOutput.RequestTimedHash ask)
     {
         var life = asker.Life;
         world.In(HashMs, () =>
         {
             var outcome = TimedOf(asker, world.NodeOf(ask.Copy.Holder), ask.Copy);
-            world.In(outcome == TimedOutcome.Unknown ? ask.WithinMs : HashMs, () =>
+            world.In(outcome == TimedOutcome.Unknown ? ask.TimeoutMs : HashMs, () =>
             {
                 if (asker.Life != life) return;
                 Timed[outcome] = Timed.GetValueOrDefault(outcome) + 1;
@@ -103,5 +103,5 @@ internal sealed class Audits(SimWorld world)
         return held ? TimedOutcome.InTime : TimedOutcome.NotHeld;
     }
 
-    private int Way() => 5 + (int)_random.Below(ProofMs);
+    private int Way() => 5 + (int)_random.NextBelow(ProofMs);
 }

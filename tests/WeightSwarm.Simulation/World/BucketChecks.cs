@@ -36,7 +36,7 @@ internal static class BucketChecks
 
     private static bool Wants(SimWorld world, SimNode node, Record record)
     {
-        var bucket = Bucket.Of(record, world.Buckets.Bits);
+        var bucket = Bucket.Compute(record, world.Buckets.Bits);
         return bucket == Bucket.None || record.Author == node.Id || node.Core.Buckets?.Contains(bucket) != false;
     }
 }

@@ -45,7 +45,7 @@ internal static class Checks
 
     /// <summary>The health of the worst model as one node sees it.</summary>
     public static ModelHealth? WorstHealth(this SimNode node) => node.Core.View is { Models.Length: > 0 } view
-        ? HealthReport.Of(view, node.Now).Models.MaxBy(m => m.Risk)
+        ? HealthReport.FromView(view, node.Now).Models.MaxBy(m => m.Risk)
         : null;
 
     /// <summary>A node's plan in words.</summary>
@@ -54,7 +54,7 @@ internal static class Checks
         .Select(g => $"{g.Key.Action} x {g.Count()}: {g.Key.Reason}"));
 
     /// <summary>Whether a node sees another as absent.</summary>
-    public static bool Misses(this SimNode node, NodeId other) => node.Core.AbsentSinceMs(other) is not null;
+    public static bool Misses(this SimNode node, NodeId other) => node.Core.GetAbsentSinceMs(other) is not null;
 
     /// <summary>Whether a running node takes another one for absent that runs and is awake.</summary>
     public static bool AnyFalselyMissed(this SimWorld world) => world.WhoIsFalselyMissed() is not null;
@@ -79,6 +79,6 @@ internal static class Checks
     {
         using var stream = new MemoryStream();
         foreach (var record in node.Core.Records) stream.Write(record.Id.ToArray());
-        return Hash256.Of(stream.GetBuffer().AsSpan(0, (int)stream.Length));
+        return Hash256.Compute(stream.GetBuffer().AsSpan(0, (int)stream.Length));
     }
 }

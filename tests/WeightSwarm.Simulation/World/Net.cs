@@ -114,16 +114,16 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
     }
 
     /// <summary>Somebody tries the way back to a peer that dialled him.</summary>
-    public void Knock(int from, CoreOutput.Knock knock)
+    public void Knock(int from, CoreOutput.DialBack knock)
     {
         var to = world.NodeOf(knock.Peer).Number;
         var life = world.Nodes[from].Life;
         var answers = Answers(from, to);
-        world.In(answers ? 4 * Latency(from, to) : world.Pace.DialRetryMs, () =>
+        world.In(answers ? 4 * Latency(from, to) : world.Timings.DialRetryMs, () =>
         {
             if (world.Nodes[from].Life != life) return;
             Deliver(from, n => n.Handle(
-                new CoreInput.Knocked(knock.Session, answers && world.Nodes[to].Listens), EventKind.Knocked));
+                new CoreInput.DialBackEnded(knock.Session, answers && world.Nodes[to].Listens), EventKind.Knocked));
         });
     }
 
@@ -178,7 +178,7 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
     {
         if (_streams.Count == 0) return;
         var ids = _streams.Keys.Order().ToList();
-        Break(_streams[ids[(int)random.Below(ids.Count)]]);
+        Break(_streams[ids[(int)random.NextBelow(ids.Count)]]);
     }
 
     /// <summary>Cuts or heals: nodes with equal sides reach each other.</summary>
@@ -264,11 +264,11 @@ internal sealed class Net(SimWorld world, SplitMix64 random)
         // Of the stream's own: what else goes on at the same moment does not matter.
         var number = (ulong)(2 * stream.Id.Value + to) << 32 | stream[to].Carried++;
         var jitter = new SplitMix64(_jitterSeed ^ SplitMix64.Mix(number));
-        var at = world.NowMs + latency + jitter.Below(latency / 4 + 1);
+        var at = world.NowMs + latency + jitter.NextBelow(latency / 4 + 1);
         if (LostPerThousand > 0)
         {
             var resendMs = Math.Max(LeastResendMs, 2 * latency);
-            for (var retries = 0; jitter.Below(1000) < LostPerThousand; resendMs *= 2, retries++)
+            for (var retries = 0; jitter.NextBelow(1000) < LostPerThousand; resendMs *= 2, retries++)
             {
                 if (retries == MaxRetries) return null;
                 at += resendMs;

@@ -70,11 +70,11 @@ internal sealed class Oracle
 
     private void Renewed(SimNode node, Record renewal)
     {
-        foreach (var shortId in Renewals.Listed(renewal))
+        foreach (var shortId in Renewals.GetListedIds(renewal))
         {
             var key = (renewal.Author, shortId);
             _renewedUntil[key] = Math.Max(EndOf(renewal), _renewedUntil.GetValueOrDefault(key));
-            if (node.Core.RecordOf(shortId) is { Kind: RecordKind.Holding } holding) Truth(node, holding);
+            if (node.Core.FindRecordByShortId(shortId) is { Kind: RecordKind.Holding } holding) Truth(node, holding);
         }
     }
 
@@ -113,8 +113,8 @@ internal sealed class Oracle
     /// <summary>I3: a slice that a node advertises is intact on its disk, or it cannot know better yet.</summary>
     private static void Truth(SimNode node, Record record)
     {
-        var model = RecordBodies.ModelOf(record);
-        var said = SliceSet.FromBitmap(RecordBodies.Holding(record).Verified.Span, 1 << 16);
+        var model = RecordBodies.GetModel(record);
+        var said = SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16);
         foreach (var slice in said.Slices)
             if (node.Disk.Doubted.Contains((model, slice)))
                 throw new ScenarioFailedException(

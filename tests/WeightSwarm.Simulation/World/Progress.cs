@@ -20,26 +20,26 @@ internal sealed class Progress(SimWorld world)
     public int LostPerMille { get; set; }
 
     /// <summary>How those answer who are no honest nodes.</summary>
-    public Func<SimNode, ReceiptOutcome> Lies { get; set; } = _ => ReceiptOutcome.Offline;
+    public Func<SimNode, ChallengeOutcome> Lies { get; set; } = _ => ChallengeOutcome.Offline;
 
     /// <summary>Challenges that ended, by how.</summary>
-    public SortedDictionary<ReceiptOutcome, long> Outcomes { get; } = [];
+    public SortedDictionary<ChallengeOutcome, long> Outcomes { get; } = [];
 
     /// <summary>Challenges by whose claim, and of what.</summary>
     public SortedDictionary<CopyKey, long> Asked { get; } = [];
 
     /// <summary>Of challenges and answers.</summary>
     public long Bytes => Outcomes.Values.Sum() * ChallengeBytes +
-        Outcomes.GetValueOrDefault(ReceiptOutcome.Proven) * ProofBytes;
+        Outcomes.GetValueOrDefault(ChallengeOutcome.Proven) * ProofBytes;
 
-    public void Challenge(SimNode asker, CoreOutput.AskProgress ask)
+    public void Challenge(SimNode asker, CoreOutput.RequestProgressProof ask)
     {
         var life = asker.Life;
         Asked[ask.Claim] = Asked.GetValueOrDefault(ask.Claim) + 1;
         world.In(Way(), () =>
         {
             var outcome = AnswerOf(asker, world.NodeOf(ask.Claim.Holder), ask);
-            world.In(outcome == ReceiptOutcome.Offline ? ask.WithinMs : Way(), () =>
+            world.In(outcome == ChallengeOutcome.Offline ? ask.TimeoutMs : Way(), () =>
             {
                 Outcomes[outcome] = Outcomes.GetValueOrDefault(outcome) + 1;
                 if (asker.Life == life)
@@ -48,22 +48,23 @@ internal sealed class Progress(SimWorld world)
         });
     }
 
-    private ReceiptOutcome AnswerOf(SimNode asker, SimNode claimant, CoreOutput.AskProgress ask)
+    private ChallengeOutcome AnswerOf(SimNode asker, SimNode claimant, CoreOutput.RequestProgressProof ask)
     {
-        if (!claimant.Acts || !world.Net.Reaches(asker.Number, claimant.Number)) return ReceiptOutcome.Offline;
-        if (LostPerMille > 0 && (int)_random.Below(1000) < LostPerMille) return ReceiptOutcome.Offline;
+        if (!claimant.Acts || !world.Net.Reaches(asker.Number, claimant.Number)) return ChallengeOutcome.Offline;
+        if (LostPerMille > 0 && (int)_random.NextBelow(1000) < LostPerMille) return ChallengeOutcome.Offline;
         if (claimant.Hostile is not null) return Lies(claimant);
         var key = (ask.Claim.Model, ask.Claim.Slice);
-        if (claimant.Disk.Has(key.Model, key.Slice)) return ReceiptOutcome.Proven;
-        return claimant.Transfers.PiecesOf(key) is { } pieces && PartMap.Of(pieces).Contains(Drawn(ask))
-            ? ReceiptOutcome.Proven : ReceiptOutcome.NotHeld;
+        if (claimant.Disk.Has(key.Model, key.Slice)) return ChallengeOutcome.Proven;
+        return claimant.Transfers.PiecesOf(key) is { } pieces
+            && SliceProgressMap.FromPieces(pieces).Contains(Drawn(ask))
+            ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld;
     }
 
-    private static int Drawn(CoreOutput.AskProgress ask)
+    private static int Drawn(CoreOutput.RequestProgressProof ask)
     {
-        var parts = Enumerable.Range(0, PartMap.Most).Where(ask.Parts.Contains).ToList();
+        var parts = Enumerable.Range(0, SliceProgressMap.MaxParts).Where(ask.Parts.Contains).ToList();
         return parts[(int)(ask.Nonce.Value % (uint)parts.Count)];
     }
 
-    private int Way() => 5 + (int)_random.Below(ProofMs);
+    private int Way() => 5 + (int)_random.NextBelow(ProofMs);
 }

@@ -19,7 +19,7 @@ internal sealed class Releases(SimWorld world)
     /// <summary>Slices given up with receipts, and without.</summary>
     public (int Proven, int Unproven) Given { get; private set; }
 
-    public void Challenge(SimNode asker, CoreOutput.AskReceipt ask)
+    public void Challenge(SimNode asker, CoreOutput.RequestProof ask)
     {
         var life = asker.Life;
         var holder = world.NodeOf(ask.Holder);
@@ -27,11 +27,11 @@ internal sealed class Releases(SimWorld world)
         world.In(there, () =>
         {
             var (outcome, ticket) = AnswerOf(asker, holder, ask);
-            var after = outcome == ReceiptOutcome.Offline ? ask.WithinMs - there : back;
+            var after = outcome == ChallengeOutcome.Offline ? ask.TimeoutMs - there : back;
             world.In(after, () =>
             {
                 if (asker.Life == life)
-                    asker.Handle(new CoreInput.ReceiptArrived(
+                    asker.Handle(new CoreInput.ProofEnded(
                         ask.Holder, ask.Model, ask.Slice, ask.Nonce, outcome, ticket), EventKind.Receipt);
             });
         });
@@ -53,7 +53,7 @@ internal sealed class Releases(SimWorld world)
                 $"I2: node {node.Number} gives up slice {release.Slice} and leaves {left} of {wanted} copies");
         var life = node.Life;
         // What is too much by the quota is not kept: the owner waits for the room.
-        var restMs = node.Disk.UsedBytes > node.Disk.QuotaBytes ? 0 : world.Pace.TrashMs;
+        var restMs = node.Disk.UsedBytes > node.Disk.QuotaBytes ? 0 : world.Timings.TrashMs;
         world.In(restMs, () =>
         {
             if (node.Life == life) Empty(node, key);
@@ -74,24 +74,24 @@ internal sealed class Releases(SimWorld world)
     private static void Empty(SimNode node, (Hash256 Model, int Slice) key)
     {
         if (!node.Disk.Trash.Remove(key)) return;
-        node.Handle(new CoreInput.TrashHeld(key.Model, SliceSet.Of(
+        node.Handle(new CoreInput.TrashHeld(key.Model, SliceSet.Create(
             node.Disk.Trash.Keys.Where(k => k.Model == key.Model).Select(k => k.Slice))), EventKind.Released);
         node.Transfers.TellRoom();
     }
 
-    private (ReceiptOutcome Outcome, long TicketMs) AnswerOf(
-        SimNode asker, SimNode holder, CoreOutput.AskReceipt ask)
+    private (ChallengeOutcome Outcome, long TicketMs) AnswerOf(
+        SimNode asker, SimNode holder, CoreOutput.RequestProof ask)
     {
         if (!holder.Awake || !world.Net.Reaches(asker.Number, holder.Number) ||
             !holder.Disk.Reaches((ask.Model, ask.Slice)))
-            return (ReceiptOutcome.Offline, 0);
-        var ticket = holder.Core.ReleaseTicketMs(ask.Model, ask.Slice);
+            return (ChallengeOutcome.Offline, 0);
+        var ticket = holder.Core.GetReleaseTicketMs(ask.Model, ask.Slice);
         if (world.Audits.Outsourcers.Contains(holder.Number))
             return (world.Audits.Fetched(holder, ask.Model, ask.Slice), ticket);
         var held = holder.Disk.Has(ask.Model, ask.Slice) &&
             holder.Core.Held.TryGetValue(ask.Model, out var slices) && slices.Contains(ask.Slice);
-        return (held ? ReceiptOutcome.Proven : ReceiptOutcome.NotHeld, ticket);
+        return (held ? ChallengeOutcome.Proven : ChallengeOutcome.NotHeld, ticket);
     }
 
-    private int Way() => 5 + (int)world.Random.Below(ProofMs);
+    private int Way() => 5 + (int)world.Random.NextBelow(ProofMs);
 }

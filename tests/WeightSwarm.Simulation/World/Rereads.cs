@@ -36,7 +36,7 @@ internal sealed class Rereads(SimWorld world, SimNode node)
         if (_reading is not null || Choose() is not { } key) return;
         _reading = key;
         var life = node.Life;
-        world.In(world.Entry(key.Model).SliceBytes(key.Slice) * 1_000 / world.ReadBytesPerSecond, () =>
+        world.In(world.Entry(key.Model).GetSliceBytes(key.Slice) * 1_000 / world.ReadBytesPerSecond, () =>
         {
             if (node.Life != life) return;
             _reading = null;
@@ -55,7 +55,7 @@ internal sealed class Rereads(SimWorld world, SimNode node)
             if (node.Core.View?.Models.Any(m => m.Entry.ModelId == key.Model) == true)
                 return key;
         var life = node.Life;
-        world.In(world.Pace.PlanMs, () =>
+        world.In(world.Timings.PlanMs, () =>
         {
             if (node.Life == life) Next();
         });
@@ -70,7 +70,7 @@ internal sealed class Rereads(SimWorld world, SimNode node)
         if (!isRight)
         {
             node.Disk.NotRight(key);
-            node.Transfers.Mend(key.Model, key.Slice);
+            node.Transfers.Repair(key.Model, key.Slice);
             return;
         }
         node.Disk.Verified(key, node.Now.UnixMs);
@@ -78,6 +78,6 @@ internal sealed class Rereads(SimWorld world, SimNode node)
             node.Handle(new CoreInput.SliceVerified(key.Model, key.Slice), EventKind.Verified);
         else
             node.Handle(
-                new CoreInput.SlicesHeld(key.Model, SliceSet.Of([key.Slice]), InPlace: true), EventKind.Verified);
+                new CoreInput.SlicesHeld(key.Model, SliceSet.Create([key.Slice]), InPlace: true), EventKind.Verified);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
 
     private readonly Dictionary<NodeId, long> _met = [];
     private Record?[] _records = [];
-    private EarlierRun _earlier = new();
+    private SavedPeerState _earlier = new();
     private readonly List<Anchor> _reached = [];
     private readonly SortedDictionary<(Hash256 Model, int Slice), long> _verifiedMs = [];
     private LyingCache? _lyingFiles, _lyingStore;
@@ -33,7 +33,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     }
 
     /// <summary>What the next run is told of the others.</summary>
-    public EarlierRun Earlier => _earlier with
+    public SavedPeerState Earlier => _earlier with
     {
         Known = [.. _met.Select(m => (m.Key, m.Value))],
         Reached = [.. _reached.AsEnumerable().Reverse()],
@@ -54,7 +54,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     /// <summary>What audits found.</summary>
     public SortedDictionary<CopyKey, CopyAudits> Audits { get; } = [];
 
-    public void Keep(CoreOutput.AuditsKept kept)
+    public void Keep(CoreOutput.SaveAudits kept)
     {
         if (kept.Audits is { } audits) Audits[kept.Copy] = audits;
         else Audits.Remove(kept.Copy);
@@ -182,7 +182,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
         _lyingFiles?.Said(NowMs(), () =>
         {
             if (!Intact.Remove(key)) return;
-            Parts[key] = random.Below(bytes);
+            Parts[key] = random.NextBelow(bytes);
             if (!Unknown.Remove(key)) Vanished.Add(key);
         });
         _lyingStore?.Said(NowMs(), () =>
@@ -217,7 +217,7 @@ internal sealed class SimDisk(Registers registers, long quotaBytes) : ISequence
     public void LoseStore()
     {
         Array.Clear(_records);
-        (LastSeq, _earlier, HasNewStore) = (0, new EarlierRun(), true);
+        (LastSeq, _earlier, HasNewStore) = (0, new SavedPeerState(), true);
         _reached.Clear();
         Audits.Clear();
         _met.Clear();

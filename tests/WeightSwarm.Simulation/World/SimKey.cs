@@ -16,7 +16,7 @@ internal sealed class SimKey : ISigner, ISignatureVerifier
         BinaryPrimitives.WriteUInt64LittleEndian(name, seed);
         BinaryPrimitives.WriteInt32LittleEndian(name[8..], number);
         PublicKey = SHA256.HashData(name);
-        Id = NodeId.Of(PublicKey);
+        Id = NodeId.FromPublicKey(PublicKey);
     }
 
     public byte[] PublicKey { get; }

@@ -16,8 +16,8 @@ namespace WeightSwarm.Simulation.World;
 /// </summary>
 internal sealed class SimNode
 {
-    private static readonly CoreInput.Tick Ticking = new();
-    private static readonly CoreInput.BroadcastDue Broadcasting = new();
+    private static readonly CoreInput.Tick _ticking = new();
+    private static readonly CoreInput.BroadcastDue _broadcasting = new();
 
     private readonly SimWorld _world;
     private SimKey _key;
@@ -87,31 +87,31 @@ internal sealed class SimNode
         Life++;
         Disk.Open();
         _world.Net.Reset(Number);
-        Clock.Boot(_world.NowMs, 1_000 + _world.Random.Below(1_000_000));
+        Clock.Boot(_world.NowMs, 1_000 + _world.Random.NextBelow(1_000_000));
         StartedUnixMs = Now.UnixMs;
-        _world.Log.Say(_world.NowMs, Number, $"starts as {Id.Brief}");
+        _world.Log.Say(_world.NowMs, Number, $"starts as {Id.ShortId}");
         var secret = new byte[32];
         _world.Random.Split().Fill(secret);
-        var parts = new CoreParts(_world.Network, _key, _key, Disk, _world.Random.Next(), secret)
+        var parts = new CoreDependencies(_world.Network, _key, _key, Disk, _world.Random.Next(), secret)
         {
             Known = _world.Known,
             TrustsPeers = !_world.ThroughBytes,
             Buckets = _world.Buckets,
         };
         _core = new SwarmCore(parts, Now);
-        _firstTickMs = _world.NowMs + _world.Random.Below(_world.TickMs);
-        Handle(new CoreInput.Remembered(Disk.Earlier), EventKind.Start);
-        if (Disk.Audits.Count > 0) Handle(new CoreInput.AuditsRemembered([.. Disk.Audits]), EventKind.Start);
-        Handle(new CoreInput.Restored([.. Disk.Records.Select(r => r.Bytes)]), EventKind.Start);
+        _firstTickMs = _world.NowMs + _world.Random.NextBelow(_world.TickMs);
+        Handle(new CoreInput.PeersRestored(Disk.Earlier), EventKind.Start);
+        if (Disk.Audits.Count > 0) Handle(new CoreInput.AuditsRestored([.. Disk.Audits]), EventKind.Start);
+        Handle(new CoreInput.RecordsRestored([.. Disk.Records.Select(r => r.Bytes)]), EventKind.Start);
         Describe();
         Transfers.TellRoom();
         foreach (var held in Disk.Recorded.GroupBy(k => k.Model))
-            Handle(new CoreInput.SlicesHeld(held.Key, SliceSet.Of(held.Select(k => k.Slice)),
+            Handle(new CoreInput.SlicesHeld(held.Key, SliceSet.Create(held.Select(k => k.Slice)),
                 held.Any(k => Disk.Intact.Contains(k) && Disk.Intact[k] == 0)), EventKind.Start);
         foreach (var model in Disk.Doubted.Select(k => k.Model).Except(Disk.Recorded.Select(k => k.Model)).ToList())
             Handle(new CoreInput.SlicesHeld(model, SliceSet.Empty, InPlace: false), EventKind.Start);
         if (!Disk.Mounted) TellAway(Disk.Recorded);
-        Handle(new CoreInput.TakenUp(), EventKind.Start);
+        Handle(new CoreInput.StartupLoadCompleted(), EventKind.Start);
         Rereads.Begin();
         if (Bootstrap.Length > 0) Handle(new CoreInput.Bootstrap(Bootstrap), EventKind.Start);
     }
@@ -172,7 +172,7 @@ internal sealed class SimNode
         IEnumerable<(Hash256 Model, int Slice)> away, IEnumerable<(Hash256 Model, int Slice)>? back = null)
     {
         var gone = away.Where(k => !Disk.Reaches(k)).GroupBy(k => k.Model)
-            .ToDictionary(g => g.Key, g => SliceSet.Of(g.Select(k => k.Slice)));
+            .ToDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
         foreach (var model in gone.Keys.Concat((back ?? []).Select(k => k.Model)).Distinct().Order())
             Handle(new CoreInput.SlicesAway(model, gone.GetValueOrDefault(model) ?? SliceSet.Empty), EventKind.Fault);
     }
@@ -181,7 +181,7 @@ internal sealed class SimNode
     public void Demand(ReleaseReason reason, long bytes, long? deadlineUnixMs = null)
     {
         var held = Disk.Recorded.Where(k => Disk.Intact.Contains(k) && Disk.Intact[k] > 0).GroupBy(k => k.Model)
-            .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Of(g.Select(k => k.Slice)));
+            .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(k => k.Slice)));
         Handle(new CoreInput.ReleaseDemanded(bytes <= 0 || held.IsEmpty ? []
             : [new ReleaseDemand("donation", reason, bytes, deadlineUnixMs, held)]), EventKind.Start);
     }
@@ -190,7 +190,7 @@ internal sealed class SimNode
     {
         var port = _world.Net.Terrain.DialsOnly[Number] ? 0 : 7000;
         var address = _world.Net.AddressOf(Number).Address;
-        Handle(new CoreInput.Described(new SelfDescription(
+        Handle(new CoreInput.DescriptionChanged(new SelfDescription(
             [(address, port, 7001)], "", "", draining, "sim", Now.UnixMs)
         {
             Asn = Asn,
@@ -248,7 +248,7 @@ internal sealed class SimNode
             return;
         }
         var (plan, began) = (_core.Plan, Stopwatch.GetTimestamp());
-        var outputs = _core.Handle(Ticking, Now);
+        var outputs = _core.Handle(_ticking, Now);
         _world.Metrics.Ticked(ReferenceEquals(plan, _core.Plan) ? null : Stopwatch.GetElapsedTime(began));
         Carry(outputs);
         if (_core is null) return;
@@ -259,7 +259,7 @@ internal sealed class SimNode
     private void Broadcast()
     {
         if (_core is null || Asleep) return;
-        Carry(_core.Handle(Broadcasting, Now));
+        Carry(_core.Handle(_broadcasting, Now));
         PlanTick();
     }
 
@@ -336,7 +336,7 @@ internal sealed class SimNode
         {
             case CoreOutput.Send send: _world.Net.Send(Number, send.Session, send.Frame); break;
             case CoreOutput.Dial dial: _world.Net.Dial(Number, dial.Address, dial.Peer); break;
-            case CoreOutput.Knock knock: _world.Net.Knock(Number, knock); break;
+            case CoreOutput.DialBack knock: _world.Net.Knock(Number, knock); break;
             case CoreOutput.Close close:
                 _world.Log.Say(_world.NowMs, Number, $"closes stream {close.Session.Value}: {close.Reason}");
                 _world.Metrics.Closed(close.Reason);
@@ -346,11 +346,11 @@ internal sealed class SimNode
             case CoreOutput.Forget forget: Forget(forget.Record); break;
             case CoreOutput.StartFetch start: Transfers.Start(start.Model, start.Slice); break;
             case CoreOutput.StopFetch stop: Transfers.Stop(stop.Model, stop.Slice); break;
-            case CoreOutput.AskReceipt ask: _world.Releases.Challenge(this, ask); break;
-            case CoreOutput.AskAudit ask: _world.Audits.Challenge(this, ask); break;
-            case CoreOutput.AskTimed ask: _world.Audits.Time(this, ask); break;
-            case CoreOutput.AskProgress ask: _world.Progress.Challenge(this, ask); break;
-            case CoreOutput.AuditsKept kept: Disk.Keep(kept); break;
+            case CoreOutput.RequestProof ask: _world.Releases.Challenge(this, ask); break;
+            case CoreOutput.RequestAudit ask: _world.Audits.Challenge(this, ask); break;
+            case CoreOutput.RequestTimedHash ask: _world.Audits.Time(this, ask); break;
+            case CoreOutput.RequestProgressProof ask: _world.Progress.Challenge(this, ask); break;
+            case CoreOutput.SaveAudits kept: Disk.Keep(kept); break;
             case CoreOutput.MoveToTrash release: _world.Releases.GiveUp(this, release); break;
             case CoreOutput.AnchorsChanged anchors: Disk.Keep(anchors.Anchors); break;
             case CoreOutput.PeerReached reached: Disk.Reached(reached.Peer); break;

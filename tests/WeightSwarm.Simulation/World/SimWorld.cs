@@ -26,7 +26,7 @@ internal sealed class SimWorld : IDisposable
         Log = new EventLog(trace);
         Founder = new SimKey(seed, -1);
         Network = new NetworkId(Founder.Id.Hash);
-        TickMs = policy.Pace.TickMs;
+        TickMs = policy.Timings.TickMs;
         Nodes = new SimNode[nodes];
         for (var i = 0; i < nodes; i++) Nodes[i] = new SimNode(this, i, 0);
         _byId = Nodes.ToDictionary(n => n.Id);
@@ -43,7 +43,7 @@ internal sealed class SimWorld : IDisposable
     /// <summary>The network's own key.</summary>
     public SimKey Founder { get; }
     public Policy Policy { get; }
-    public Pace Pace => Policy.Pace;
+    public Timings Timings => Policy.Timings;
     /// <summary>Strangers may join it: what a node knows of others is kept over restarts.</summary>
     public bool IsOpen => Policy.Domains == DomainRule.Subnet;
     public SplitMix64 Random { get; }
@@ -77,7 +77,7 @@ internal sealed class SimWorld : IDisposable
     /// <summary>Bulk data advances in steps of so many ms.</summary>
     public long FetchStepMs { get; init; } = 200;
     /// <summary>A fetch that does not move for so long has failed, ms.</summary>
-    public long FetchPatienceMs { get; init; } = 5_000;
+    public long FetchTimeoutMs { get; init; } = 5_000;
     public long DownBytesPerSecond { get; init; } = 100_000_000;
     public long UpBytesPerSecond { get; init; } = 50_000_000;
     /// <summary>What is read to be verified is read so fast.</summary>
@@ -91,7 +91,7 @@ internal sealed class SimWorld : IDisposable
     /// <summary>Nodes that run.</summary>
     public IEnumerable<SimNode> Live => Nodes.Where(n => n.Up);
     /// <summary>The number of a running node, drawn at random.</summary>
-    public int AnyLive() => Live.ElementAt((int)Random.Below(Live.Count())).Number;
+    public int AnyLive() => Live.ElementAt((int)Random.NextBelow(Live.Count())).Number;
 
     public IReadOnlyCollection<Entry> Entries => _entries.Values;
 
@@ -159,7 +159,7 @@ internal sealed class SimWorld : IDisposable
 
     /// <summary>The founder's charter comes out at a node.</summary>
     public void PublishCharter(int at, params Curator[] curators) => Publish(
-        at, Founder, RecordKind.Charter, [], RecordBodies.Charter(new Charter("simulation", [.. curators], Policy)));
+        at, Founder, RecordKind.Charter, [], RecordBodies.MapCharter(new Charter("simulation", [.. curators], Policy)));
 
     /// <summary>The founder catalogues a model at a node, which holds all of it in place.</summary>
     public Entry AddModel(int at, int number, int slices, long sliceBytes, int copies = 0) =>
@@ -190,7 +190,7 @@ internal sealed class SimWorld : IDisposable
     public void Catalogue(int at, SimKey key, Entry entry)
     {
         _entries[entry.ModelId] = entry;
-        Publish(at, key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.Entry(entry));
+        Publish(at, key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry));
     }
 
     /// <summary>The founder's entry wants another number of copies from now on.</summary>
@@ -214,12 +214,12 @@ internal sealed class SimWorld : IDisposable
         var piecesPerSlice = (int)(sliceBytes / PieceBytes);
         return new Entry
         {
-            ModelId = Hash256.Of(name),
+            ModelId = Hash256.Compute(name),
             Model = $"sim/model-{number}",
             Revision = "1",
-            InfoHashV1 = [.. Hash256.Of(name).ToArray()[..20]],
-            ManifestHash = Hash256.Of(name),
-            MetainfoHash = Hash256.Of(name),
+            InfoHashV1 = [.. Hash256.Compute(name).ToArray()[..20]],
+            ManifestHash = Hash256.Compute(name),
+            MetainfoHash = Hash256.Compute(name),
             MetainfoBytes = 1000,
             PieceLength = PieceBytes,
             Pieces = slices * piecesPerSlice,

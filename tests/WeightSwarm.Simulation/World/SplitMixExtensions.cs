@@ -20,7 +20,7 @@ internal static class SplitMixExtensions
     public static List<int> Pick(this SplitMix64 random, int bound, int count)
     {
         var picked = new SortedSet<int>();
-        while (picked.Count < count) picked.Add((int)random.Below(bound));
+        while (picked.Count < count) picked.Add((int)random.NextBelow(bound));
         return [.. picked];
     }
 }

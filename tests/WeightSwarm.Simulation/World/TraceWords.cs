@@ -13,7 +13,7 @@ internal static class TraceWords
     public static string Name(SimWorld world, NodeId id)
     {
         var at = Array.FindIndex(world.Nodes, n => n.Id == id);
-        return at < 0 ? id.Brief : $"n{at}";
+        return at < 0 ? id.ShortId : $"n{at}";
     }
 
     private static string Detail(SimWorld world, Record record)
@@ -21,16 +21,16 @@ internal static class TraceWords
         switch (record.Kind)
         {
             case RecordKind.Holding:
-                return $" verified {Convert.ToHexStringLower(RecordBodies.Holding(record).Verified.Span)}";
+                return $" verified {Convert.ToHexStringLower(RecordBodies.ReadHolding(record).Verified.Span)}";
             case RecordKind.Claim:
-                var claim = RecordBodies.Claim(record);
+                var claim = RecordBodies.ReadClaim(record);
                 var end = claim.Cancelled ? " cancelled" : "";
-                return $" slice {RecordBodies.SliceOf(record)} {claim.ProgressPercent} %{end}";
+                return $" slice {RecordBodies.GetSlice(record)} {claim.ProgressPercent} %{end}";
             case RecordKind.Observation:
-                var seen = RecordBodies.Observation(record);
+                var seen = RecordBodies.ReadObservation(record);
                 return $" {Name(world, new NodeId(new Hash256(record.Subject)))} {(seen.Down ? "down" : "up")}";
-            case RecordKind.Node: return $" free {RecordBodies.Node(record).FreeBytes >> 20} MiB";
-            case RecordKind.Renewal: return $" of {Renewals.Listed(record).Length}";
+            case RecordKind.Node: return $" free {RecordBodies.ReadNode(record).FreeBytes >> 20} MiB";
+            case RecordKind.Renewal: return $" of {Renewals.GetListedIds(record).Length}";
             default: return "";
         }
     }

@@ -23,7 +23,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         public long Done { get; set; } = here;
         public WriteBack Disk { get; } = new(here);
         /// <summary>What was held and is not right: the daemon mends it, whatever its plan wants.</summary>
-        public bool Mends { get; init; }
+        public bool Repairs { get; init; }
         /// <summary>All of it is here, and is being flushed.</summary>
         public bool Secures { get; set; }
         public int Percent { get; set; }
@@ -46,10 +46,10 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     public long ReservedBytes => _fetchBytes;
 
     public void TellRoom() => node.Handle(
-        new CoreInput.RoomChanged(RoomBytes, RoomBytes, node.Disk.QuotaBytes)
+        new CoreInput.CapacityChanged(RoomBytes, RoomBytes, node.Disk.QuotaBytes)
         {
             Reserved = world.OpenMs == 0 ? null : _fetches.Keys.GroupBy(f => f.Model)
-                .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Of(g.Select(f => f.Slice))),
+                .ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice))),
         },
         EventKind.Room);
 
@@ -60,8 +60,8 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         world.Log.Say(world.NowMs, node.Number, $"fetches slice {slice}");
         world.Metrics.FetchStarted();
         world.FetchBegan?.Invoke(node, model, slice);
-        var bytes = world.Entry(model).SliceBytes(slice);
-        if (_fetches.TryGetValue(key, out var known) && known.Mends || node.Rereads.Take(key)) return;
+        var bytes = world.Entry(model).GetSliceBytes(slice);
+        if (_fetches.TryGetValue(key, out var known) && known.Repairs || node.Rereads.Take(key)) return;
         if (known is not null || node.Disk.Has(model, slice))
             throw new ScenarioFailedException(
                 $"node {node.Number} fetches slice {slice}, which it has or fetches already");
@@ -72,22 +72,22 @@ internal sealed class Transfers(SimWorld world, SimNode node)
             Later(0, () => node.Handle(new CoreInput.SliceVerified(model, slice), EventKind.Verified));
             return;
         }
-        if (world.OpenMs == 0) Begin(key, bytes, mends: false);
+        if (world.OpenMs == 0) Begin(key, bytes, repairs: false);
         else if (_opening.Add(key))
             Later(world.OpenMs, () =>
             {
-                if (_opening.Remove(key)) Begin(key, bytes, mends: false);
+                if (_opening.Remove(key)) Begin(key, bytes, repairs: false);
             });
     }
 
     /// <summary>Fetches what is not right of a slice that was held.</summary>
-    public void Mend(Hash256 model, int slice)
+    public void Repair(Hash256 model, int slice)
     {
         if (!_fetches.ContainsKey((model, slice)))
-            Begin((model, slice), world.Entry(model).SliceBytes(slice), mends: true);
+            Begin((model, slice), world.Entry(model).GetSliceBytes(slice), repairs: true);
     }
 
-    private void Begin((Hash256 Model, int Slice) key, long bytes, bool mends)
+    private void Begin((Hash256 Model, int Slice) key, long bytes, bool repairs)
     {
         node.Disk.Parts.Remove(key, out var here);
         if (bytes > RoomBytes)
@@ -96,7 +96,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
             Later(0, () => node.Handle(new CoreInput.FetchFailed(key.Model, key.Slice), EventKind.FetchFailed));
             return;
         }
-        var fetch = new Fetch(bytes, here) { LastMovedMs = world.NowMs, Mends = mends };
+        var fetch = new Fetch(bytes, here) { LastMovedMs = world.NowMs, Repairs = repairs };
         _fetches.Add(key, fetch);
         _fetchBytes += bytes;
         Oracle.Bounds(node);
@@ -109,7 +109,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         world.Log.Add(world.NowMs, node.Number, EventKind.StopFetch, slice);
         world.Log.Say(world.NowMs, node.Number, $"gives up fetching slice {slice}");
         _opening.Remove((model, slice));
-        if (!_fetches.TryGetValue((model, slice), out var fetch) || fetch.Mends || fetch.Secures) return;
+        if (!_fetches.TryGetValue((model, slice), out var fetch) || fetch.Repairs || fetch.Secures) return;
         End((model, slice));
         world.Metrics.FetchStopped(fetch.Done - fetch.Here);
         Later(0, TellRoom);
@@ -149,7 +149,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
             fetch.Disk.Wrote(world.NowMs, fetch.Done);
         }
         if (fetch.Done >= fetch.Bytes) Complete(key, fetch);
-        else if (world.NowMs - fetch.LastMovedMs > world.FetchPatienceMs) Fail(key);
+        else if (world.NowMs - fetch.LastMovedMs > world.FetchTimeoutMs) Fail(key);
         else Progress(key, fetch);
     }
 
@@ -160,7 +160,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
         if (percent > fetch.Percent)
         {
             fetch.Percent = percent;
-            node.Handle(new CoreInput.SliceProgress(key.Model, key.Slice, percent, PartMap.Of(pieces)),
+            node.Handle(new CoreInput.SliceProgress(key.Model, key.Slice, percent, SliceProgressMap.FromPieces(pieces)),
                 EventKind.Progress);
         }
         Later(world.FetchStepMs, () => Advance(key, fetch));
@@ -173,7 +173,7 @@ internal sealed class Transfers(SimWorld world, SimNode node)
     /// <summary>They come in an order of the node's own, as it takes the rarest first.</summary>
     private bool[] PiecesOf((Hash256 Model, int Slice) key, Fetch fetch)
     {
-        var pieces = new bool[world.Entry(key.Model).PiecesOf(key.Slice).Count];
+        var pieces = new bool[world.Entry(key.Model).GetPieceRange(key.Slice).Count];
         var done = (int)(pieces.Length * fetch.Done / fetch.Bytes);
         for (var i = 0; i < done; i++) pieces[(node.Number * 7 + i * Stride(pieces.Length)) % pieces.Length] = true;
         return pieces;

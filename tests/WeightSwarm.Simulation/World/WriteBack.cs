@@ -30,7 +30,7 @@ internal sealed class WriteBack(long onDisk)
     public long Torn(long nowMs, SplitMix64 random)
     {
         Age(nowMs);
-        return _onDisk + random.Below(_written - _onDisk + 1);
+        return _onDisk + random.NextBelow(_written - _onDisk + 1);
     }
 
     private void Age(long nowMs)
@@ -68,7 +68,7 @@ internal sealed class LyingCache
     {
         Age(nowMs);
         foreach (var (_, undo) in _said)
-            if (random.Below(2) == 0)
+            if (random.NextBelow(2) == 0)
                 undo();
         _said.Clear();
     }
@@ -80,7 +80,7 @@ internal sealed class LyingCache
     public void LoseEnd(long nowMs, SplitMix64 random)
     {
         Age(nowMs);
-        var kept = (int)random.Below(_said.Count + 1);
+        var kept = (int)random.NextBelow(_said.Count + 1);
         foreach (var (_, undo) in _said.Skip(kept).Reverse()) undo();
         _said.Clear();
     }

@@ -64,6 +64,7 @@ public sealed class NarrowTerminalTests
         var result = await daemon.RunAsync(run, verb.Split(' '));
         Assert.True(result.Out.Length > 0, $"exit {result.Code}: {result.Error}");
         foreach (var line in result.Out.Split('\n'))
-            Assert.True(Folding.WidthOf(line) <= width, $"{Folding.WidthOf(line)} columns: {line}\nin:\n{result.Out}");
+            Assert.True(TextWrapper.GetWidth(line) <= width,
+                $"{TextWrapper.GetWidth(line)} columns: {line}\nin:\n{result.Out}");
     }
 }

@@ -12,7 +12,7 @@ public sealed class RestoredFilesTests : IDisposable
     private readonly TempFolder _temp = new();
     private readonly uint _daemon;
 
-    public RestoredFilesTests() => _daemon = FileOwner.Of(_temp.Root);
+    public RestoredFilesTests() => _daemon = FileOwner.GetUserId(_temp.Root);
 
     public void Dispose() => _temp.Dispose();
 
@@ -27,21 +27,22 @@ public sealed class RestoredFilesTests : IDisposable
         var made = new[] { Make("models/org/tiny/a.bin"), Make("models/org/tiny/onnx/b.bin") };
         var other = Make("models/org/tiny/notes.txt");
 
-        restored.Give(["a.bin", "onnx/b.bin"], _daemon, caller);
+        restored.TransferOwnership(["a.bin", "onnx/b.bin"], _daemon, caller);
 
         Assert.All(
             [.. made, target, Path.Combine(target, "onnx"), Path.GetDirectoryName(target)!],
-            path => Assert.Equal(caller, FileOwner.Of(path)));
+            path => Assert.Equal(caller, FileOwner.GetUserId(path)));
         Assert.All(
-            [earlier, Path.GetDirectoryName(earlier)!, other], path => Assert.Equal(_daemon, FileOwner.Of(path)));
+            [earlier, Path.GetDirectoryName(earlier)!, other],
+            path => Assert.Equal(_daemon, FileOwner.GetUserId(path)));
     }
 
     [Fact]
     public void RestoredFiles_OfSomebodyElse_StayTheirs()
     {
         var path = Make("a.bin");
-        new RestoredFiles(_temp.Root).Give(["a.bin"], daemon: _daemon + 1, caller: Somebody);
-        Assert.Equal(_daemon, FileOwner.Of(path));
+        new RestoredFiles(_temp.Root).TransferOwnership(["a.bin"], daemon: _daemon + 1, caller: Somebody);
+        Assert.Equal(_daemon, FileOwner.GetUserId(path));
     }
 
     [Fact]
@@ -50,8 +51,8 @@ public sealed class RestoredFilesTests : IDisposable
         var secret = Make("private");
         File.CreateSymbolicLink(Path.Combine(_temp.Root, "a.bin"), secret);
         var caller = Environment.IsPrivilegedProcess ? Somebody : _daemon;
-        new RestoredFiles(_temp.Root).Give(["a.bin"], _daemon, caller);
-        Assert.Equal(_daemon, FileOwner.Of(secret));
+        new RestoredFiles(_temp.Root).TransferOwnership(["a.bin"], _daemon, caller);
+        Assert.Equal(_daemon, FileOwner.GetUserId(secret));
     }
 
     [Theory]
@@ -59,11 +60,12 @@ public sealed class RestoredFilesTests : IDisposable
     [InlineData("", 0)]
     [InlineData("1000", 1000)]
     public void Caller_IsWhoCalledSudo_ElseRoot(string? sudoUser, uint expected) =>
-        Assert.Equal(expected, RestoredFiles.Caller(_ => sudoUser));
+        Assert.Equal(expected, RestoredFiles.GetInvokingUser(_ => sudoUser));
 
     [Fact]
     public void Caller_WhoIsNoNumber_IsRefused() =>
-        Assert.Equal(ExitCode.Usage, Assert.Throws<CliException>(() => RestoredFiles.Caller(_ => "me")).ExitCode);
+        Assert.Equal(
+            ExitCode.Usage, Assert.Throws<CliException>(() => RestoredFiles.GetInvokingUser(_ => "me")).ExitCode);
 
     private string Make(string path)
     {

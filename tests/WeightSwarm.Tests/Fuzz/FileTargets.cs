@@ -28,7 +28,7 @@ internal static class FileTargets
         var vector = Vectors.Load("commits");
         var (proof, manifest) = (CommitProof.Parse(vector.Bytes("proof"))!, Manifest.Parse(vector.Bytes("manifest")));
         byte[] numpy = [0x93, .. "NUMPY"u8, 1, 0, 34, 0, .. "{'descr': '|O', 'shape': (2, 3), }"u8, .. "}."u8];
-        var sha256 = Hash256.Of([1]);
+        var sha256 = Hash256.Compute([1]);
         return
         [
             new("git-commit", [proof.Commit.ToArray()], bytes => GitCommit.Parse(bytes) is not null)
@@ -37,7 +37,8 @@ internal static class FileTargets
             },
             new("git-tree", [.. proof.Trees.Select(tree => tree.ToArray())], bytes => GitTree.Parse(bytes) is not null),
             new("commit-proof", [proof.ToBytes()], bytes => CommitProof.Parse(bytes) is { } read
-                && CommitCheck.Run(read, GitObject.IdOf("commit", read.Commit.Span), manifest.Manifest!).Chain != null),
+                && CommitProofVerifier.Verify(read, GitObject.ComputeId("commit", read.Commit.Span), manifest.Manifest!)
+                    .Chain != null),
             new("git-index", [[.. "DIRC"u8, 0, 0, 0, 2, 0, 0, 0, 1, .. new byte[62], .. "a.bin"u8, .. new byte[25]]],
                 bytes => GitClone.ParseIndex(bytes) is not null),
             new("published-torrent", [new FuzzModel().Torrent], b => PublishedTorrent.Parse(b, out _) is not null),
@@ -73,18 +74,18 @@ internal static class FileTargets
     {
         ToolStores.Write(path, bytes);
         return FolderScan.Run(path) is { Outcome: ScanOutcome.Complete } scan
-            && ModelInspector.Inspect(scan).Faults.IsEmpty;
+            && ModelInspector.Inspect(scan).Errors.IsEmpty;
     }
 
     private static bool ReadCard(byte[] bytes) => ModelCard.Read(bytes) is { Licences.IsEmpty: false } card
-        && LicenceSpellings.OfCard(card.Licences, card.LicenceName).Licence is not null
-        && new RelatedReader("org/m", []).Result(card) is not null;
+        && LicenceNameParser.ParseCard(card.Licences, card.LicenceName).Licence is not null
+        && new RelatedModelsReader("org/m", []).Build(card) is not null;
 
     private static bool ReadSettings(string name, byte[] bytes)
     {
-        var reader = new RelatedReader("org/m", [name]);
+        var reader = new RelatedModelsReader("org/m", [name]);
         reader.Read(name, bytes);
-        return !reader.Result(null).Needed.IsEmpty;
+        return !reader.Build(null).Needed.IsEmpty;
     }
 
     private static bool ReadOllama(string folder, byte[] bytes)

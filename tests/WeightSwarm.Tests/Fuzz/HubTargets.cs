@@ -30,9 +30,9 @@ internal static class HubTargets
     ];
 
     private static readonly Uri _from = new("https://hub.example/org/m/resolve/main/w.bin");
-    private static readonly HubChoice _asked = new(Hub.Public, "org/m", "");
+    private static readonly HubModelReference _asked = new(Hub.Public, "org/m", "");
     private static readonly DaemonOptions _options = new() { StateFolder = "/nowhere" };
-    private static readonly HubOrder _order = new("org/m", "", "", "", [], "", 0, false, "");
+    private static readonly HubAddRequest _order = new("org/m", "", "", "", [], "", 0, false, "");
 
     public static IEnumerable<FuzzTarget> Create() =>
     [
@@ -42,9 +42,9 @@ internal static class HubTargets
         Url("redirect", ReadRedirect, "https://cdn.example/a?X-Amz-Expires=3600&Expires=1", "/b?se=2030-01-01", "//c"),
         Url("magnet", text => MagnetLink.Parse(text) is not null,
             $"magnet:?xt=urn:btih:{Commit}&tr=http%3A%2F%2Ft.example%2Fa&x.pe=10.0.0.1:6881&x.pe=[::1]:1"),
-        Url("endpoint-request", text => HubTarget.Of(text) is not null,
+        Url("endpoint-request", text => HubTarget.Parse(text) is not null,
             "/org/m/resolve/refs%2Fpr%2F1/a/b.bin?x=1", "/api/models/org/m/tree/main/a"),
-        Url("range-request", text => ByteRange.Asked(text, 1000) is not null, "bytes=0-99", "bytes=-5", "bytes=9-"),
+        Url("range-request", text => ByteRange.Parse(text, 1000) is not null, "bytes=0-99", "bytes=-5", "bytes=9-"),
         Url("origin-headers", ReadHeaders,
             "Content-Range: bytes 0-99/1000\nContent-Length: 100\nContent-Type: a/b\nContent-Encoding: identity\n"
                 + "Retry-After: 5\nRateLimit: \"api\";r=0;t=5\nLink: <https://hub.example/a?cursor=1>; rel=\"next\""),
@@ -90,18 +90,18 @@ internal static class HubTargets
 
     private static bool ReadModelUrl(string text) => Accepts(() =>
     {
-        _ = HubNames.IsOne(text);
-        var choice = HubChoice.Of(text, "", "", _options, ownPort: 1);
-        _ = choice.Hub.InfoOf(choice.Model, choice.Revision).IdnHost;
-        _ = choice.Guard("token");
+        _ = HubNames.IsModelReference(text);
+        var choice = HubModelReference.Parse(text, "", "", _options, ownPort: 1);
+        _ = choice.Hub.GetInfoUrl(choice.Model, choice.Revision).IdnHost;
+        _ = choice.FilterToken("token");
     });
 
     private static bool ReadOrigin(string text) => Origin.Parse(text, out _) is { } origin
-        && (origin.UrlOf("a b/c").IdnHost + origin.Host + origin.Server + origin.Above("main")).Length > 0;
+        && (origin.GetFileUrl("a b/c").IdnHost + origin.Host + origin.Server + origin.GetWebSeedUrl("main")).Length > 0;
 
-    private static bool ReadRedirect(string text) => RedirectRule.Next(_from, text, out _) is { } to
+    private static bool ReadRedirect(string text) => RedirectRule.GetTarget(_from, text, out _) is { } to
         && (to.IdnHost + to.PathAndQuery + to.GetLeftPart(UriPartial.Authority)).Length > 0
-        && RedirectRule.LifetimeMs(to, 0) > 0;
+        && RedirectRule.GetLifetimeMs(to, 0) > 0;
 
     private static bool ReadHeaders(string text)
     {
@@ -109,16 +109,16 @@ internal static class HubTargets
         foreach (var header in text.Split('\n').Select(line => line.Split(": ", 2)).Where(parts => parts.Length == 2))
             _ = response.Headers.TryAddWithoutValidation(header[0], header[1])
                 || response.Content.Headers.TryAddWithoutValidation(header[0], header[1]);
-        _ = RetryAfter.Ms(response.Headers, DateTimeOffset.UnixEpoch);
+        _ = RetryAfter.GetDelayMs(response.Headers, DateTimeOffset.UnixEpoch);
         var range = new ByteRange(0, 99);
-        return Accepts(() => HubClient.NextPage(response, _from))
-            && AnswerRule.Judge(response, range, "w.bin", 1000, DateTimeOffset.UnixEpoch) is null
-            && AnswerRule.Last(response, range) <= range.Last;
+        return Accepts(() => HubClient.GetNextPageUrl(response, _from))
+            && RangeResponseValidator.Validate(response, range, "w.bin", 1000, DateTimeOffset.UnixEpoch) is null
+            && RangeResponseValidator.GetLastOffset(response, range) <= range.Last;
     }
 
-    private static void ReadModel(JsonElement json) => HubPlan.Of(
+    private static void ReadModel(JsonElement json) => HubPlan.Create(
         _order, _asked, HubJson.ReadModel(json, _asked, hasToken: true) with { Files = [new("w.bin", 1, "", "")] });
 
     private static void ReadFiles(JsonElement json) =>
-        HubPlan.Of(_order, _asked, new HubModel("org/m", Commit, [], "", false, HubJson.ReadFiles(json, _asked)));
+        HubPlan.Create(_order, _asked, new HubModel("org/m", Commit, [], "", false, HubJson.ReadFiles(json, _asked)));
 }

@@ -41,9 +41,9 @@ public sealed class AuditVectorTests
             var epoch = vector.Int("epoch");
             Assert.Equal(
                 vector.GetProperty("auditors").EnumerateArray().Select(a => new NodeId(new Hash256(Vectors.Bytes(a)))),
-                schedule.AuditorsOf(copy, epoch).AsEnumerable());
-            Assert.Equal((long)vector.Number("start_ms"), AuditSchedule.StartMs(copy, epoch, Pace.Real));
-            Assert.Equal((long)vector.Number("first_due_ms"), AuditSchedule.DueMs(copy, epoch, 0, Pace.Real));
+                schedule.GetAuditors(copy, epoch).AsEnumerable());
+            Assert.Equal((long)vector.Number("start_ms"), AuditSchedule.GetStartMs(copy, epoch, Timings.Real));
+            Assert.Equal((long)vector.Number("first_due_ms"), AuditSchedule.GetDueMs(copy, epoch, 0, Timings.Real));
         }
     }
 
@@ -53,8 +53,8 @@ public sealed class AuditVectorTests
         Assert.True(Nonce.TryRead(_file.Bytes("nonce"), out var nonce));
         foreach (var vector in _file.All("draws"))
             Assert.Equal(
-                vector.All("drawn").Select(place => new LeafPlace(place.Int("file"), place.Int("leaf"))),
-                LeafDraw.Of(_model.Leaves, nonce, _file.Hash("model"), vector.Int("slice"), vector.Int("leaves")));
+                vector.All("drawn").Select(place => new LeafPosition(place.Int("file"), place.Int("leaf"))),
+                LeafDraw.Select(_model.Leaves, nonce, _file.Hash("model"), vector.Int("slice"), vector.Int("leaves")));
     }
 
     [Fact]
@@ -62,17 +62,18 @@ public sealed class AuditVectorTests
     {
         foreach (var vector in _file.All("answers"))
         {
-            var challenge = ReceiptChallenge.Read(V1.Frame.Parser.ParseFrom(vector.Bytes("challenge")).Challenge)!;
+            var challenge = PossessionChallenge.Read(V1.Frame.Parser.ParseFrom(vector.Bytes("challenge")).Challenge)!;
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
             var signer = new Quoting(answer);
             var proofs = answer.State == V1.AnswerState.Held ? _held : [];
-            var made = ReceiptAnswer.Make(
+            var made = PossessionAnswer.Create(
                 signer, _network, challenge, answer.State, proofs, (long)vector.Number("ticket_ms"));
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
             Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = made }.ToByteArray());
-            var verdict = ReceiptAnswer.Judge(
-                answer, NodeId.Of(signer.PublicKey), _network, new EcdsaVerifier(), challenge, _model.Leaves);
-            Assert.Equal(new ReceiptVerdict(OutcomeOf(vector), (long)vector.Number("ticket_ms"), FaultOf(vector)),
+            var verdict = PossessionAnswer.Check(
+                answer, NodeId.FromPublicKey(signer.PublicKey), _network, new EcdsaVerifier(), challenge,
+                _model.Leaves);
+            Assert.Equal(new ChallengeVerdict(OutcomeOf(vector), (long)vector.Number("ticket_ms"), FaultOf(vector)),
                 verdict);
         }
     }
@@ -80,11 +81,11 @@ public sealed class AuditVectorTests
     // Slice 0 begins with a file of one byte, whose only leaf is its root.
     private static readonly LeafProof[] _held = [new(new TestModel().Contents[0], [])];
 
-    private static ReceiptOutcome OutcomeOf(JsonElement vector) => vector.Int("state") switch
+    private static ChallengeOutcome OutcomeOf(JsonElement vector) => vector.Int("state") switch
     {
-        1 => ReceiptOutcome.Proven,
-        3 => ReceiptOutcome.NotHeld,
-        _ => ReceiptOutcome.Unknown,
+        1 => ChallengeOutcome.Proven,
+        3 => ChallengeOutcome.NotHeld,
+        _ => ChallengeOutcome.Unknown,
     };
 
     private static string FaultOf(JsonElement vector) => vector.Int("state") == 0 ? "it is busy" : "";

@@ -12,7 +12,7 @@ public sealed class BucketVectorTests
     public void Models_HaveTheirBuckets()
     {
         foreach (var vector in _file.All("models"))
-            Assert.Equal(vector.Int("bucket"), Bucket.Of(vector.Hash("model")));
+            Assert.Equal(vector.Int("bucket"), Bucket.Compute(vector.Hash("model")));
     }
 
     [Fact]
@@ -21,7 +21,7 @@ public sealed class BucketVectorTests
         foreach (var vector in _file.All("duties"))
         {
             var node = new NodeId(vector.Hash("node"));
-            Assert.Equal(vector.Int("bucket"), Bucket.DutyOf(node));
+            Assert.Equal(vector.Int("bucket"), Bucket.GetAssigned(node));
             Assert.Equal(vector.Number("score"), Bucket.Score(node, vector.Int("bucket")));
         }
     }

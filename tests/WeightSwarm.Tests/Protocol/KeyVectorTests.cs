@@ -20,7 +20,7 @@ public sealed class KeyVectorTests
             key.ImportPkcs8PrivateKey(vector.Bytes("pkcs8"), out var read);
             Assert.Equal(vector.Bytes("pkcs8").Length, read);
             Assert.Equal(vector.Bytes("spki"), key.ExportSubjectPublicKeyInfo());
-            var id = NodeId.Of(vector.Bytes("spki"));
+            var id = NodeId.FromPublicKey(vector.Bytes("spki"));
             Assert.Equal(vector.Hash("id"), id.Hash);
             Assert.Equal(vector.Text("text"), id.ToString());
             Assert.True(NodeId.TryParse(vector.Text("text"), out var parsed) && parsed == id, vector.Text("text"));

@@ -19,12 +19,12 @@ public sealed class ProgressVectorTests
         Assert.True(Nonce.TryRead(_file.Bytes("nonce"), out var nonce));
         foreach (var vector in _file.All("draws"))
         {
-            var parts = PartMap.Read(vector.Bytes("parts"));
+            var parts = SliceProgressMap.FromBitmap(vector.Bytes("parts"));
             Assert.Equal(vector.Bytes("parts"), parts.ToArray());
-            var drawn = LeafDraw.Within(
+            var drawn = LeafDraw.SelectWithin(
                 LayoutOf(vector.Int("pieces_per_slice")), nonce, _file.Hash("model"), vector.Int("slice"), parts);
-            LeafPlace[] one = drawn is { } place ? [place] : [];
-            Assert.Equal(vector.All("drawn").Select(d => new LeafPlace(d.Int("file"), d.Int("leaf"))), one);
+            LeafPosition[] one = drawn is { } place ? [place] : [];
+            Assert.Equal(vector.All("drawn").Select(d => new LeafPosition(d.Int("file"), d.Int("leaf"))), one);
         }
     }
 
@@ -36,24 +36,25 @@ public sealed class ProgressVectorTests
         {
             var message = V1.Frame.Parser.ParseFrom(vector.Bytes("challenge")).Challenge;
             var challenge = ProgressChallenge.Read(message)!;
-            Assert.Null(ReceiptChallenge.Read(message));
+            Assert.Null(PossessionChallenge.Read(message));
             Assert.Null(TimedChallenge.Read(message));
             Assert.Equal(message, challenge.ToMessage());
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
             var signer = new Quoting(answer);
             var proof = answer.State == V1.AnswerState.Held
-                ? PossessionProof.Prove(model.Metainfo, model.Leaves, challenge.LeafOf(model.Leaves)!.Value,
+                ? PossessionProof.Prove(model.Metainfo, model.Leaves, challenge.SelectLeaf(model.Leaves)!.Value,
                     model.Contents[0])
                 : null;
-            var made = ProgressAnswer.Make(signer, _network, challenge, answer.State, proof);
+            var made = ProgressAnswer.Create(signer, _network, challenge, answer.State, proof);
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
             Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = made }.ToByteArray());
-            Assert.Equal(OutcomeOf(vector), ProgressAnswer.Judge(answer, NodeId.Of(signer.PublicKey), _network,
+            Assert.Equal(
+                OutcomeOf(vector), ProgressAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
                 new EcdsaVerifier(), challenge, model.Leaves).Outcome);
         }
     }
 
-    private static SliceLeaves LayoutOf(int piecesPerSlice)
+    private static SliceLeafMap LayoutOf(int piecesPerSlice)
     {
         var manifest = new V1.Manifest();
         manifest.Files.AddRange(_file.GetProperty("sizes").EnumerateArray().Select((size, i) => new V1.ManifestFile
@@ -63,18 +64,18 @@ public sealed class ProgressVectorTests
             Sha256 = ByteString.CopyFrom(new byte[Hash256.Size]),
             PiecesRoot = ByteString.CopyFrom(new byte[Hash256.Size]),
         }));
-        return SliceLeaves.Of(Manifest.Parse(manifest.ToByteArray()).Manifest!, SwarmFixture.Model(0, 1) with
+        return SliceLeafMap.Create(Manifest.Parse(manifest.ToByteArray()).Manifest!, SwarmFixture.Model(0, 1) with
         {
             PieceLength = _file.Int("piece_length"),
             PiecesPerSlice = piecesPerSlice,
         });
     }
 
-    private static ReceiptOutcome OutcomeOf(JsonElement vector) => vector.Int("state") switch
+    private static ChallengeOutcome OutcomeOf(JsonElement vector) => vector.Int("state") switch
     {
-        1 => ReceiptOutcome.Proven,
-        3 => ReceiptOutcome.NotHeld,
-        _ => ReceiptOutcome.Unknown,
+        1 => ChallengeOutcome.Proven,
+        3 => ChallengeOutcome.NotHeld,
+        _ => ChallengeOutcome.Unknown,
     };
 
     private sealed class Quoting(V1.Answer answer) : ISigner

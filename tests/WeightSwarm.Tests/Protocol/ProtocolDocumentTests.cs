@@ -30,8 +30,8 @@ public sealed class ProtocolDocumentTests
         Enum.GetValues<RecordKind>().Where(kind => kind != RecordKind.None).Select(kind => $"| {(int)kind} {kind} |"));
 
     [Fact]
-    public void Document_HasEveryVerdictAndOffence() => AssertHas(
-        Enum.GetNames<Acceptance>().Concat(Enum.GetNames<Offence>()).Select(name => $"`{name}`"));
+    public void Document_HasEveryVerdictAndViolation() => AssertHas(
+        Enum.GetNames<Acceptance>().Concat(Enum.GetNames<Violation>()).Select(name => $"`{name}`"));
 
     [Fact]
     public void Document_HasEveryFieldOfTheBodies() => AssertHas(
@@ -54,14 +54,14 @@ public sealed class ProtocolDocumentTests
         $"| {Kib(EnvelopeCodec.MaxBytes)}; {EnvelopeCodec.MaxSubjectBytes}; {EnvelopeCodec.MaxAuthorBytes}; 128 |",
         $"| {N(ReconcileLimits.MaxMessageBytes)}; {N(ReconcileLimits.MaxRanges)}; {N(ReconcileLimits.MaxListedIds)} |",
         $"| {ReconcileLimits.MaxRounds}; {N(ReconcileLimits.MaxPushPerStep)} |",
-        $"| {RecordBodies.MaxCurators}; {Proposal.MaxOfOne}; 4 |",
+        $"| {RecordBodies.MaxCurators}; {Proposal.MaxPerProposer}; 4 |",
         $"| {N(Renewals.MaxListed)}; {Renewals.MaxPages} |",
-        $"at most {DeclineRule.Most} rules, {N(DeclineRule.MaxBytes)}",
+        $"at most {DeclineRule.MaxRules} rules, {N(DeclineRule.MaxBytes)}",
         $"| {Manifest.MaxBytes >> 20} MiB; {N(Metainfo.MaxFiles)}; {N(SliceLayout.MaxSlices)}; 2^50 |",
-        $"| {LeafDraw.Most}; 8 |",
-        $"| {SpanDraw.Most}; {SpanDraw.LeavesPerSpan}; {N(PartMap.Most)} |",
+        $"| {LeafDraw.MaxLeaves}; 8 |",
+        $"| {SpanDraw.MaxSpans}; {SpanDraw.LeavesPerSpan}; {N(SliceProgressMap.MaxParts)} |",
         $"| 6; 12; 24; {Monitors.PerNode} |",
-        $"| {Pace.Real.ClockSkewMs / 60_000} min ({Pace.Drill.ClockSkewMs / 1000} s) |",
+        $"| {Timings.Real.ClockSkewMs / 60_000} min ({Timings.Drill.ClockSkewMs / 1000} s) |",
     ]);
 
     private static string Kib(int bytes) => $"{bytes >> 10} KiB";

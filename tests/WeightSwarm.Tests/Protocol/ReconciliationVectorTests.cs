@@ -13,7 +13,7 @@ public sealed class ReconciliationVectorTests
     private static readonly JsonElement _file = Vectors.Load("reconciliation");
 
     private static IndexItem Item(int number) =>
-        new(20_800 + (uint)number / 200, Hash256.Of(Encoding.ASCII.GetBytes($"weightswarm item {number}")));
+        new(20_800 + (uint)number / 200, Hash256.Compute(Encoding.ASCII.GetBytes($"weightswarm item {number}")));
 
     [Fact]
     public void Key_OfTheSalt_IsTheVectors()
@@ -30,7 +30,7 @@ public sealed class ReconciliationVectorTests
         foreach (var vector in _file.All("fingerprints"))
         {
             var index = Items.Index(Enumerable.Range(0, vector.Int("items")).Select(Item));
-            Assert.Equal(vector.Bytes("fingerprint"), index.Fingerprint(0, index.Count, key).ToArray());
+            Assert.Equal(vector.Bytes("fingerprint"), index.ComputeFingerprint(0, index.Count, key).ToArray());
         }
     }
 

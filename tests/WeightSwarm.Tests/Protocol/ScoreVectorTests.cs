@@ -18,14 +18,14 @@ public sealed class ScoreVectorTests
     public void NegLog2_IsTheVectorsToTheLastBit()
     {
         foreach (var vector in _file.All("neg_log2"))
-            Assert.Equal(vector.Number("value"), NegLog2.Of(vector.Number("uniform")));
+            Assert.Equal(vector.Number("value"), NegLog2.Compute(vector.Number("uniform")));
     }
 
     [Fact]
     public void Weights_AreTheVectors()
     {
         foreach (var vector in _file.All("weights"))
-            Assert.Equal(vector.Number("weight"), Rendezvous.Weight((long)vector.Number("free_bytes")));
+            Assert.Equal(vector.Number("weight"), Rendezvous.GetWeight((long)vector.Number("free_bytes")));
     }
 
     [Fact]
@@ -36,13 +36,13 @@ public sealed class ScoreVectorTests
         {
             var entry = EntryOf(vector);
             var (node, slice) = (new NodeId(vector.Hash("node")), vector.Int("slice"));
-            var group = Rendezvous.GroupKey(entry, slice);
-            var weight = Rendezvous.Weight((long)vector.Number("free_bytes"));
+            var group = Rendezvous.GetGroupKey(entry, slice);
+            var weight = Rendezvous.GetWeight((long)vector.Number("free_bytes"));
             Assert.Equal(vector.Hash("group_key"), group);
             Assert.Equal(vector.Number("lot"),
-                Rendezvous.Draw(Rendezvous.OrderDigest(salt, group), Rendezvous.NodeDigest(node)));
+                Rendezvous.Draw(Rendezvous.ComputeOrderDigest(salt, group), Rendezvous.ComputeNodeDigest(node)));
             Assert.Equal(vector.Number("weight"), weight);
-            Assert.Equal(vector.Number("score"), Rendezvous.Score(salt, group, node, weight));
+            Assert.Equal(vector.Number("score"), Rendezvous.ComputeScore(salt, group, node, weight));
         }
     }
 
@@ -50,7 +50,7 @@ public sealed class ScoreVectorTests
     public void Epoch_IsTheOneThatViewsHave()
     {
         var views = new SwarmViewBuilder(TestRecords.Alice.Id);
-        views.Accepted(TestRecords.Charter(TestRecords.Founder, Policy.Default), TestRecords.Now);
+        views.OnAccepted(TestRecords.Charter(TestRecords.Founder, Policy.Default), TestRecords.Now);
         var view = views.Build(_ => null, [])!;
         Assert.Equal(_file.Hash("epoch_salt"), view.EpochSalt);
         Assert.Equal(_file.Number("epoch"), view.Epoch);
@@ -62,7 +62,7 @@ public sealed class ScoreVectorTests
         var members = _file.All("members").Select(NodeOf).ToList();
         foreach (var vector in _file.All("monitors"))
             Assert.Equal(
-                vector.All("monitors").Select(NodeOf), Monitors.Of(new NodeId(vector.Hash("subject")), members));
+                vector.All("monitors").Select(NodeOf), Monitors.Select(new NodeId(vector.Hash("subject")), members));
     }
 
     private static NodeId NodeOf(JsonElement id) => new(new Hash256(Vectors.Bytes(id)));

@@ -20,8 +20,8 @@ internal sealed class TestModel
         var (result, bytes) = NaiveTorrent.Build(Vector.Text("name"), PieceLength, [.. files]);
         Metainfo = result.Metainfo ?? throw new InvalidOperationException(result.Reason);
         Torrent = bytes;
-        Manifest = Manifest.Of(Metainfo, [.. Contents.Select(content => Hash256.Of(content))]);
-        Leaves = SliceLeaves.Of(Metainfo, PiecesPerSlice);
+        Manifest = Manifest.Create(Metainfo, [.. Contents.Select(content => Hash256.Compute(content))]);
+        Leaves = SliceLeafMap.Create(Metainfo, PiecesPerSlice);
     }
 
     public JsonElement Vector { get; }
@@ -31,7 +31,7 @@ internal sealed class TestModel
     public Metainfo Metainfo { get; }
     public byte[] Torrent { get; }
     public Manifest Manifest { get; }
-    public SliceLeaves Leaves { get; }
+    public SliceLeafMap Leaves { get; }
 
     private static byte[] Content(uint seed, int length)
     {
@@ -41,7 +41,7 @@ internal sealed class TestModel
         for (var block = 0; block < bytes.Length / Hash256.Size; block++)
         {
             BinaryPrimitives.WriteInt32LittleEndian(name.AsSpan(4), block);
-            Hash256.Of(name).CopyTo(bytes.AsSpan(block * Hash256.Size));
+            Hash256.Compute(name).CopyTo(bytes.AsSpan(block * Hash256.Size));
         }
         return bytes[..length];
     }

@@ -23,7 +23,7 @@ public sealed class TimedVectorTests
         foreach (var vector in _file.All("draws"))
             Assert.Equal(
                 vector.All("runs").Select(r => new LeafRun(r.Int("file"), r.Int("first_leaf"), r.Int("leaves"))),
-                SpanDraw.Of(layout, nonce, _file.Hash("model"), vector.Int("slice"), vector.Int("spans")));
+                SpanDraw.Select(layout, nonce, _file.Hash("model"), vector.Int("slice"), vector.Int("spans")));
     }
 
     [Fact]
@@ -34,16 +34,16 @@ public sealed class TimedVectorTests
         {
             var message = V1.Frame.Parser.ParseFrom(vector.Bytes("challenge")).Challenge;
             var challenge = TimedChallenge.Read(message)!;
-            Assert.Null(ReceiptChallenge.Read(message));
+            Assert.Null(PossessionChallenge.Read(message));
             Assert.Equal(message, challenge.ToMessage());
             var answer = V1.Frame.Parser.ParseFrom(vector.Bytes("answer")).Answer;
             var expected = HashOf(model, challenge);
             var signer = new Quoting(answer);
             var held = answer.State == V1.AnswerState.Held;
-            var made = TimedAnswer.Make(signer, _network, challenge, answer.State, held ? expected : null);
+            var made = TimedAnswer.Create(signer, _network, challenge, answer.State, held ? expected : null);
             Assert.Equal(vector.Bytes("signed_bytes"), signer.Signed);
             Assert.Equal(vector.Bytes("answer"), new V1.Frame { Answer = made }.ToByteArray());
-            Assert.Equal(OutcomeOf(vector), TimedAnswer.Judge(answer, NodeId.Of(signer.PublicKey), _network,
+            Assert.Equal(OutcomeOf(vector), TimedAnswer.Check(answer, NodeId.FromPublicKey(signer.PublicKey), _network,
                 new EcdsaVerifier(), challenge, expected, isLate: false));
         }
     }
@@ -51,14 +51,14 @@ public sealed class TimedVectorTests
     private static Hash256 HashOf(TestModel model, TimedChallenge challenge)
     {
         List<byte> hashed = [.. challenge.Nonce.ToArray()];
-        foreach (var run in SpanDraw.Of(
+        foreach (var run in SpanDraw.Select(
             model.Leaves, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Spans))
             hashed.AddRange(model.Contents[run.File]
-                .Skip((int)run.FirstLeaf * PieceLength.Leaf).Take((int)run.Leaves * PieceLength.Leaf));
-        return Hash256.Of([.. hashed]);
+                .Skip((int)run.FirstLeaf * PieceLength.LeafBytes).Take((int)run.Leaves * PieceLength.LeafBytes));
+        return Hash256.Compute([.. hashed]);
     }
 
-    private static SliceLeaves LayoutOf(ImmutableArray<long> sizes)
+    private static SliceLeafMap LayoutOf(ImmutableArray<long> sizes)
     {
         var manifest = new V1.Manifest();
         manifest.Files.AddRange(sizes.Select((size, i) => new V1.ManifestFile
@@ -68,7 +68,7 @@ public sealed class TimedVectorTests
             Sha256 = ByteString.CopyFrom(new byte[Hash256.Size]),
             PiecesRoot = ByteString.CopyFrom(new byte[Hash256.Size]),
         }));
-        return SliceLeaves.Of(Manifest.Parse(manifest.ToByteArray()).Manifest!, SwarmFixture.Model(0, 1) with
+        return SliceLeafMap.Create(Manifest.Parse(manifest.ToByteArray()).Manifest!, SwarmFixture.Model(0, 1) with
         {
             PieceLength = _file.Int("piece_length"),
             PiecesPerSlice = _file.Int("pieces_per_slice"),

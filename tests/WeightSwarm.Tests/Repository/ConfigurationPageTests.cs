@@ -17,13 +17,13 @@ public class ConfigurationPageTests
     ]));
 
     [Fact]
-    public void Page_HasTheSampleFile_AsItIsPrinted() => AssertOnPage($"```toml\n{SampleFile.Text()}```\n");
+    public void Page_HasTheSampleFile_AsItIsPrinted() => AssertOnPage($"```toml\n{SampleConfig.Generate()}```\n");
 
     private static void AssertOnPage(string text) => Assert.True(
         RepositoryFiles.Text(Page).Contains(text, StringComparison.Ordinal), $"{Page} must have this:\n{text}");
 
     private static string Row(Setting setting) =>
-        $"| `{setting.Name}` | {Code(setting.Flag)} | {Code(setting.Variable)} | {setting.Standard} "
+        $"| `{setting.Name}` | {Code(setting.Flag)} | {Code(setting.Variable)} | {setting.Default} "
         + $"| {(setting.IsLive ? "at once" : "restart")} |";
 
     private static string Code(string name) => name.Length == 0 ? "" : $"`{name}`";

@@ -12,14 +12,14 @@ namespace WeightSwarm.Tests.Simulation;
 /// <summary>What the rules come to in a network that lives; larger ones run by `tests/simulate churn`.</summary>
 public sealed class ChurnTests
 {
-    private static readonly ChurnSetting Small = new() { Nodes = 100, Slices = 1_000, Days = 60 };
+    private static readonly ChurnSetting _small = new() { Nodes = 100, Slices = 1_000, Days = 60 };
 
     [Fact]
     public void Rules_SixtyDaysOfChurn_LoseNothingAtLeastTraffic()
     {
-        var ours = Measure(Small, "ours");
-        var atOnce = Measure(Small with { Slices = 100, Days = 20 }, "at-once");
-        var byFreeSpace = Measure(Small, "by-free-space");
+        var ours = Measure(_small, "ours");
+        var atOnce = Measure(_small with { Slices = 100, Days = 20 }, "at-once");
+        var byFreeSpace = Measure(_small, "by-free-space");
 
         Assert.Equal(0, ours["slices lost"]);
         // The young network has no copies to spare yet: over a year it is 1.06.
@@ -35,7 +35,7 @@ public sealed class ChurnTests
     [Fact]
     public void Rules_ThirtyPercentGoneForGood_LoseOnlyWhatHadNoHolderLeft()
     {
-        var setting = Small with { Story = ChurnStory.Lose30, Days = 24 };
+        var setting = _small with { Story = ChurnStory.Lose30, Days = 24 };
 
         var figures = Measure(setting, "ours");
 
@@ -47,7 +47,7 @@ public sealed class ChurnTests
     [Fact]
     public void World_AtAnyMoment_CountsAsTheDaemonDoes()
     {
-        var setting = Small with { Slices = 400, Story = ChurnStory.Outage, Days = 12 };
+        var setting = _small with { Slices = 400, Story = ChurnStory.Outage, Days = 12 };
         OwnPolicy? policy = null;
         var world = new ChurnWorld(setting, 7, w => policy = new OwnPolicy(w));
         var (deficits, struck) = (0, 0);
@@ -77,7 +77,7 @@ public sealed class ChurnTests
             for (var slice = 0; slice < model.Entry.Slices; slice++)
             {
                 var number = world.Catalogue.NumberOf(model.Entry.ModelId) * world.Setting.SlicesPerModel + slice;
-                var (counted, own) = (counter.Tally(model, slice), policy.TallyOf(number));
+                var (counted, own) = (counter.TallySlice(model, slice), policy.TallyOf(number));
                 Assert.Equal((counted.Counts, counted.Need, counted.Urgency), (own.Counts, own.Need, own.Urgency));
                 Assert.Equal(counted.Need > 0, policy.Open.ContainsKey(number));
             }
@@ -91,9 +91,9 @@ public sealed class ChurnTests
         var order = orders.Of(number).Where(n => policy.IsEligible(world.Nodes[n], number)).Take(3).ToList();
         for (var rank = 0; rank < order.Count; rank++)
         {
-            var own = new OwnSituation
+            var own = new LocalSituation
             {
-                RoomBytes = world.Nodes[order[rank]].FreeBytes,
+                FreeBytes = world.Nodes[order[rank]].FreeBytes,
                 DonatedBytes = world.Nodes[order[rank]].DonatedBytes,
                 Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
                 Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
@@ -103,8 +103,8 @@ public sealed class ChurnTests
             var model = view.Models.Single(m => m.Entry.ModelId == entry.ModelId);
             var slice = number % world.Setting.SlicesPerModel;
             new ModelTally(index, model).Count(slice, withOwnClaim: false);
-            var takers = new Takers(index, own);
-            takers.Enter(entry, slice);
+            var takers = new CandidateRanking(index, own);
+            takers.SelectGroup(entry, slice);
             Assert.Equal(rank, takers.Count(ChurnSetting.SliceBytes).Rank);
         }
     }
@@ -116,7 +116,7 @@ public sealed class ChurnTests
     private static SwarmView ViewOf(ChurnWorld world) => new()
     {
         Version = 1,
-        Self = new NodeId(Hash256.Of("nobody"u8)),
+        Self = new NodeId(Hash256.Compute("nobody"u8)),
         Policy = world.Setting.Policy,
         EpochSalt = ChurnCatalogue.Salt,
         Nodes = world.Nodes.Where(n => !n.IsForgotten).ToImmutableSortedDictionary(n => n.Id, n => new NodeView
@@ -135,7 +135,7 @@ public sealed class ChurnTests
         var slices = Enumerable.Range(0, entry.Slices).ToList();
         var holders = slices.SelectMany(s => world.Slices[first + s].Holders.Select(h => (Holder: h, Slice: s)))
             .GroupBy(h => world.Nodes[h.Holder].Id).OrderBy(g => g.Key)
-            .Select(g => new Holder(g.Key, SliceSet.Of(g.Select(h => h.Slice)), SliceSet.Empty, InPlace: false));
+            .Select(g => new Holder(g.Key, SliceSet.Create(g.Select(h => h.Slice)), SliceSet.Empty, InPlace: false));
         var claims = slices.SelectMany(s => world.Slices[first + s].Claims
             .Select(c => new SliceClaim(world.Nodes[c.Taker].Id, s, 0, c.Score, c.Percent,
                 c.Source >= 0 ? world.NowMs : c.ProgressAtMs))

@@ -14,10 +14,10 @@ public sealed class ClaimProofTests
     private const long Second = 1_000, Minute = 60 * Second, Hour = 60 * Minute, MiB = 1 << 20;
 
     private static SimWorld World(ulong seed, int copies, long bytesPerSecond, long sliceBytes) =>
-        new(seed, 8, new Policy(copies, Pace.Real, DomainRule.Node, sliceBytes), null)
+        new(seed, 8, new Policy(copies, Timings.Real, DomainRule.Node, sliceBytes), null)
         {
             FetchStepMs = 10 * Second,
-            FetchPatienceMs = 5 * Minute,
+            FetchTimeoutMs = 5 * Minute,
             DownBytesPerSecond = bytesPerSecond,
             UpBytesPerSecond = 100 * bytesPerSecond,
         };
@@ -47,9 +47,9 @@ public sealed class ClaimProofTests
         world.RunUntil("a second copy", Hour, 10 * Second,
             () => world.Oracle.Holders(entry.ModelId, 0).Count == 2, world.CopiesInWords);
         Assert.Equal(1, world.Metrics.FetchesStarted);
-        Assert.Equal([ReceiptOutcome.Proven], world.Progress.Outcomes.Keys);
+        Assert.Equal([ChallengeOutcome.Proven], world.Progress.Outcomes.Keys);
         // Three ask, each four times in the patience at most, and mostly twice.
-        Assert.InRange(world.Progress.Outcomes[ReceiptOutcome.Proven], 20, 3 * 4 * 8);
+        Assert.InRange(world.Progress.Outcomes[ChallengeOutcome.Proven], 20, 3 * 4 * 8);
     }
 
     [Theory]
@@ -62,8 +62,8 @@ public sealed class ClaimProofTests
         Begin(world, holders: 2, 1024 * MiB);
         world.RunFor(5 * Hour + Hour / 2);
         Assert.Equal(1, world.Metrics.FetchesStarted);
-        Assert.Equal([ReceiptOutcome.Proven], world.Progress.Outcomes.Keys);
-        Assert.InRange(world.Progress.Outcomes[ReceiptOutcome.Proven], 30, 3 * 4 * 11);
+        Assert.Equal([ChallengeOutcome.Proven], world.Progress.Outcomes.Keys);
+        Assert.InRange(world.Progress.Outcomes[ChallengeOutcome.Proven], 30, 3 * 4 * 11);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class ClaimProofTests
         world.RunFor(3 * Minute);
         Assert.Equal(2, world.Metrics.FetchesStarted);
         world.RunFor(2 * Hour);
-        Assert.Equal([ReceiptOutcome.Offline], world.Progress.Outcomes.Keys);
+        Assert.Equal([ChallengeOutcome.Offline], world.Progress.Outcomes.Keys);
         Assert.All(world.Nodes, node => Assert.DoesNotContain(node.Core.View!.Nodes.Values, n => n.BreaksClaims));
     }
 }

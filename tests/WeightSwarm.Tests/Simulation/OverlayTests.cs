@@ -51,13 +51,13 @@ public sealed class OverlayTests
 
     /// <summary>Of a parted network a newcomer is sent the nodes, and hardly any of what they hold.</summary>
     [Fact]
-    public void Newcomer_InAPartedNetwork_IsSentTheNodesAndItsBuckets()
+    public void Newcomer_InAShardedNetwork_IsSentTheNodesAndItsBuckets()
     {
-        var (whole, parted) = (Figures(), Figures());
+        var (whole, sharded) = (Figures(), Figures());
         JoinTrial.Run(1, 1_000, false, whole, null);
-        JoinTrial.Run(1, 1_000, false, parted, null, buckets: 17);
-        Assert.InRange(parted["records"], 1_001, 1_001 + 2_000 * 40 / 1024);
-        Assert.InRange(parted["bytes received until then"], 1, whole["bytes received until then"] / 2);
+        JoinTrial.Run(1, 1_000, false, sharded, null, buckets: 17);
+        Assert.InRange(sharded["records"], 1_001, 1_001 + 2_000 * 40 / 1024);
+        Assert.InRange(sharded["bytes received until then"], 1, whole["bytes received until then"] / 2);
     }
 
     [Theory]
@@ -75,7 +75,7 @@ public sealed class OverlayTests
     }
 
     [Fact]
-    public void Leases_ThatAreRenewed_CostATenthOfThoseWrittenAnew()
+    public void Leases_ThatAreRenewed_CostATenthOfThoseWrittenAgain()
     {
         var figures = Figures();
         LeaseTrial.Run(1, 12, figures, null);

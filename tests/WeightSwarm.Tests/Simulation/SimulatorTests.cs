@@ -93,7 +93,7 @@ public sealed class SimulatorTests
     [InlineData("drain-30", 20)]
     [InlineData("one-as", 20)]
     [InlineData("buckets-cross", 28)]
-    public void Run_OfDaysOfTrouble_KeepsItsPromises(string name, int nodes)
+    public void Run_OfDaysOfDiagnostic_KeepsItsPromises(string name, int nodes)
     {
         var result = Runner.Run(Named(name), 1, nodes);
         Assert.True(
@@ -133,7 +133,7 @@ public sealed class SimulatorTests
 
     /// <summary>Until it has its copies in all buckets, a get has come through, and daemons were restarted.</summary>
     [Fact]
-    public void Run_OfAPartedNetwork_HasItsCopiesAndItsRecords()
+    public void Run_OfAShardedNetwork_HasItsCopiesAndItsRecords()
     {
         var result = Runner.Run(Named("buckets"), 1, 44, seconds: 140_000);
         Assert.True(result.Failure is null, $"tests/simulate run buckets --nodes 44 --for 140000: {result.Failure}");
@@ -142,7 +142,7 @@ public sealed class SimulatorTests
 
     /// <summary>Long enough for a network to part.</summary>
     [Fact]
-    public void Run_OfAPartedNetwork_WithEveryTickAndAllBytes_HasTheSameLog() =>
+    public void Run_OfAShardedNetwork_WithEveryTickAndAllBytes_HasTheSameLog() =>
         Assert.Contains("ms to part", EndsThenAndSaysTheSame("buckets-cross", 24, 150).Figures.Keys);
 
     /// <summary>Where comparisons are put off, the core must ask for the tick that takes them up.</summary>
@@ -190,7 +190,7 @@ public sealed class SimulatorTests
     [Fact]
     public void Oracle_SeesAnAdvertisedSliceThatIsNotThere()
     {
-        using var world = new SimWorld(1, 1, new Policy(1, Pace.Drill, DomainRule.Node, 1 << 20), null);
+        using var world = new SimWorld(1, 1, new Policy(1, Timings.Drill, DomainRule.Node, 1 << 20), null);
         world.Start(0);
         world.PublishCharter(0);
         var entry = world.AddModel(0, 1, 4, 1 << 20);

@@ -34,7 +34,7 @@ public sealed class TrimTests
         var hurried = new TrimSetting
         {
             Rule = TrimRule.TicketedByGossipAlone,
-            Pace = Pace.Real with { ReleaseWaitMs = 30_000 },
+            Timings = Timings.Real with { ReleaseWaitMs = 30_000 },
         };
         Assert.True(TrimTally.Of(hurried, 300, FirstSeed).BelowFloor > 30);
     }
@@ -47,15 +47,15 @@ public sealed class TrimTests
     }
 
     [Fact]
-    public void Pace_Real_SatisfiesTheTheorem()
+    public void Timings_Real_SatisfiesTheTheorem()
     {
         // Anti-entropy with every neighbour bounds the delay; the accepted skew counts twice.
-        var pace = Pace.Real;
-        Assert.True(pace.ReleaseWaitMs >= pace.ReconcileMs + 2 * pace.ClockSkewMs);
-        foreach (var any in new[] { Pace.Real, Pace.Drill })
+        var timings = Timings.Real;
+        Assert.True(timings.ReleaseWaitMs >= timings.ReconcileMs + 2 * timings.ClockSkewMs);
+        foreach (var any in new[] { Timings.Real, Timings.Drill })
         {
-            Assert.True(any.ReleaseWaitMs > any.ReceiptMs);
-            Assert.True(any.IntentTtlMs > any.ReleaseWaitMs + any.ReceiptMs + any.ClockSkewMs);
+            Assert.True(any.ReleaseWaitMs > any.ProofValidityMs);
+            Assert.True(any.IntentTtlMs > any.ReleaseWaitMs + any.ProofValidityMs + any.ClockSkewMs);
             Assert.True(any.IntentTtlMs <= any.LeaseTtlMs);
         }
     }

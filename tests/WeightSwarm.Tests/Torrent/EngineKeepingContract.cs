@@ -62,16 +62,17 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     }
 
     [Fact]
-    public async Task Remove_ThenAddAgain_StartsAnew()
+    public async Task Remove_ThenAddAgain_StartsAgain()
     {
         var engine = await StartSeederAsync();
         await engine.Engine.RemoveAsync(Torrent.Key, default);
 
-        await engine.AddAndCheckAsync(Spec("seeder") with { ReadOnly = true, Addition = 7 });
+        await engine.AddAndCheckAsync(Spec("seeder") with { ReadOnly = true, AdditionId = 7 });
 
         Assert.Equal(2 * Torrent.Pieces, engine.Verified(Torrent.Key).Count);
-        Assert.Equal(Torrent.Pieces, engine.Events.OfType<PieceVerified>().Count(static piece => piece.Addition == 7));
-        Assert.Equal([0, 7], engine.Events.OfType<TorrentChecked>().Select(static check => check.Addition));
+        Assert.Equal(
+            Torrent.Pieces, engine.Events.OfType<PieceVerified>().Count(static piece => piece.AdditionId == 7));
+        Assert.Equal([0, 7], engine.Events.OfType<TorrentChecked>().Select(static check => check.AdditionId));
     }
 
     [Fact]
@@ -158,7 +159,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task ReadOnly_FileVanishesOrShrinks_IsReportedAndNotMadeAnew(bool shrinks)
+    public async Task ReadOnly_FileVanishesOrShrinks_IsReportedAndNotMadeAgain(bool shrinks)
     {
         var seeder = await StartSeederAsync();
         // Files are closed by a flush, so that the next read looks at the folder.

@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Torrent;
 /// <summary>An engine under test and everything that it said, with waiting that tells what it saw.</summary>
 internal sealed class EngineProbe : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(40);
 
     private readonly List<TorrentEvent> _events = [];
     private readonly Task _reading;
@@ -48,7 +48,7 @@ internal sealed class EngineProbe : IAsyncDisposable
                     await _reading;
                 return (found = look(Events)) is not null;
             },
-            Patience, () => $"no {what}. Saw: {string.Join("; ", Events)}. {StatesAsync().GetAwaiter().GetResult()}");
+            _timeout, () => $"no {what}. Saw: {string.Join("; ", Events)}. {StatesAsync().GetAwaiter().GetResult()}");
         return found!;
     }
 

@@ -20,7 +20,7 @@ public sealed class LibtorrentMaker : IEngineMaker
     internal static TorrentEngineOptions Options { get; } = new()
     {
         Listen = new IPEndPoint(IPAddress.Loopback, 0),
-        TouchesTheInternet = false,
+        UsesInternet = false,
     };
 
     public async Task<ITorrentEngine> CreateAsync() => await LibtorrentEngine.CreateAsync(Options);
@@ -59,7 +59,7 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
     public async Task Create_InternetOnLoopback_IsRefused()
     {
         await Assert.ThrowsAsync<TorrentEngineException>(
-            () => LibtorrentEngine.CreateAsync(Options with { TouchesTheInternet = true }));
+            () => LibtorrentEngine.CreateAsync(Options with { UsesInternet = true }));
     }
 
     [Fact]

@@ -15,7 +15,7 @@ internal sealed class SimulatedMetainfo
         var (root, raw) = TestBencode.Read(metainfo);
         var info = (Dictionary<string, object>)root["info"];
         var hybrid = info.ContainsKey("meta version");
-        Key = Convert.ToHexStringLower(hybrid ? SHA256.HashData(raw["info"].Span) : Sha1.Of(raw["info"].Span));
+        Key = Convert.ToHexStringLower(hybrid ? SHA256.HashData(raw["info"].Span) : Sha1.Compute(raw["info"].Span));
         PieceLength = (int)(long)info["piece length"];
         _hashes = (byte[])info["pieces"];
         Files = ReadFiles(info);
@@ -59,7 +59,7 @@ internal sealed class SimulatedMetainfo
         PartsOf(piece).Where(static part => !part.File.Pad).Sum(static part => part.Length);
 
     public bool IsRight(int piece, ReadOnlySpan<byte> bytes) =>
-        Sha1.Of(bytes).AsSpan().SequenceEqual(_hashes.AsSpan(piece * Sha1.Size, Sha1.Size));
+        Sha1.Compute(bytes).AsSpan().SequenceEqual(_hashes.AsSpan(piece * Sha1.Size, Sha1.Size));
 
     private static List<SimulatedFile> ReadFiles(Dictionary<string, object> info)
     {

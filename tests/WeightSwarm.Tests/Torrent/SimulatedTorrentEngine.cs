@@ -47,7 +47,7 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
         if (_torrents.ContainsKey(metainfo.Key))
             return metainfo.Key;
         var torrent = new SimulatedTorrent(metainfo, spec, what =>
-            _events.Writer.TryWrite(what with { Addition = spec.Addition }));
+            _events.Writer.TryWrite(what with { AdditionId = spec.AdditionId }));
         torrent.Start();
         _torrents[metainfo.Key] = torrent;
         return metainfo.Key;
@@ -119,7 +119,7 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public Task<byte[]> SaveStateAsync(CancellationToken cancellation) => Task.FromResult<byte[]>([]);
 
-    public Task EnterDhtAsync(CancellationToken cancellation) => Task.CompletedTask;
+    public Task BootstrapDhtAsync(CancellationToken cancellation) => Task.CompletedTask;
 
     public Task DhtAnnounceAsync(ReadOnlyMemory<byte> key, int port, CancellationToken cancellation)
     {
@@ -136,7 +136,7 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public Task MapPortAsync(int localPort, CancellationToken cancellation) => Task.CompletedTask;
 
-    public int? OutsidePortOf(int localPort) => null;
+    public int? GetExternalPort(int localPort) => null;
 
     public ValueTask DisposeAsync()
     {

@@ -99,7 +99,7 @@ internal sealed class TestTorrent
         {
             Array.Clear(padded);
             PieceBytes(piece).Span.CopyTo(padded);
-            hashes.AddRange(Sha1.Of(padded));
+            hashes.AddRange(Sha1.Compute(padded));
         }
         return [.. hashes];
     }

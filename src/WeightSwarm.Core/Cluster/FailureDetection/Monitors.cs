@@ -30,10 +30,10 @@ internal static class Monitors
     }
 
     /// <summary>The monitors of a node among the members, best first.</summary>
-    public static IReadOnlyList<NodeId> Of(NodeId subject, IEnumerable<NodeId> members) =>
-        Of(subject, CollectionsMarshal.AsSpan(members.Select(m => new Member(m)).ToList()));
+    public static IReadOnlyList<NodeId> Select(NodeId subject, IEnumerable<NodeId> members) =>
+        Select(subject, CollectionsMarshal.AsSpan(members.Select(m => new Member(m)).ToList()));
 
-    internal static NodeId[] Of(NodeId subject, ReadOnlySpan<Member> members)
+    internal static NodeId[] Select(NodeId subject, ReadOnlySpan<Member> members)
     {
         Span<(ulong Score, int At)> best = stackalloc (ulong, int)[PerNode];
         var count = 0;
@@ -54,7 +54,7 @@ internal static class Monitors
     }
 
     /// <summary>Counts the members that rank ahead of the given one for a subject, up to eight.</summary>
-    internal static int Ahead(NodeId subject, Member one, ReadOnlySpan<Member> members)
+    internal static int CountAhead(NodeId subject, Member one, ReadOnlySpan<Member> members)
     {
         var (mine, ahead) = (Score(subject, one), 0);
         foreach (var member in members)

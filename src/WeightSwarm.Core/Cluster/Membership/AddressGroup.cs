@@ -14,19 +14,19 @@ namespace WeightSwarm.Core.Cluster.Membership;
 public readonly record struct AddressGroup(bool IsV6, ulong Prefix) : IComparable<AddressGroup>
 {
     /// <summary>Returns the host of an address; null if it is not public.</summary>
-    public static AddressGroup? HostOf(IPAddress address) => Of(address, ulong.MaxValue, ulong.MaxValue);
+    public static AddressGroup? GetHost(IPAddress address) => FromMask(address, ulong.MaxValue, ulong.MaxValue);
 
     /// <summary>Returns the IPv4 /24 or IPv6 /56 of an address; null if it is not public.</summary>
-    public static AddressGroup? NetworkOf(IPAddress address) => Of(address, ~0xFFUL, ~0xFFUL);
+    public static AddressGroup? GetSubnet(IPAddress address) => FromMask(address, ~0xFFUL, ~0xFFUL);
 
     /// <summary>Returns the IPv4 /16 or IPv6 /32 of an address; null if it is not public.</summary>
-    public static AddressGroup? WideOf(IPAddress address) => Of(address, ~0xFFFFUL, ~0xFFFFFFFFUL);
+    public static AddressGroup? GetWideRange(IPAddress address) => FromMask(address, ~0xFFFFUL, ~0xFFFFFFFFUL);
 
     /// <inheritdoc/>
     public int CompareTo(AddressGroup other) =>
         IsV6 == other.IsV6 ? Prefix.CompareTo(other.Prefix) : IsV6.CompareTo(other.IsV6);
 
-    private static AddressGroup? Of(IPAddress address, ulong v4Mask, ulong v6Mask)
+    private static AddressGroup? FromMask(IPAddress address, ulong v4Mask, ulong v6Mask)
     {
         if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();
         if (IPAddress.IsLoopback(address)) return null;

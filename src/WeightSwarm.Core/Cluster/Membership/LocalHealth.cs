@@ -7,73 +7,75 @@ namespace WeightSwarm.Core.Cluster.Membership;
 /// This node's local health score, from 0 (healthy) to 8, as in Lifeguard (Dadgar, Phillips and Currey, 2017): to a
 /// slow node, all others appear silent. The score rises when the node runs late or hears from fewer than half of its
 /// subjects, and falls by one for each probe period otherwise. Silence timeouts are multiplied by the score plus one.
-/// At <see cref="Sick"/> or above, the node reports no peer as down, and neither takes nor releases slices.
+/// At <see cref="DegradedScore"/> or above, the node reports no peer as down, and neither takes nor releases slices.
 /// </summary>
 internal sealed class LocalHealth
 {
     /// <summary>Score at which the node considers itself degraded.</summary>
-    public const int Sick = 3;
+    public const int DegradedScore = 3;
 
-    private const int Worst = 8;
+    private const int MaxScore = 8;
 
     /// <summary>With fewer subjects than this, their silence says little about this node's own health.</summary>
-    private const int FewestWatched = 4;
+    private const int MinSubjects = 4;
 
     private int _score;
     private long _scoredMs = long.MinValue;
-    private long? _deafSinceMs;
+    private long? _isolatedSinceMs;
 
     /// <summary>The most recent reason for a non-zero score.</summary>
     public string Reason { get; private set; } = "";
 
     /// <summary>Whether too few subjects are responding. Any incoming frame may change this.</summary>
-    public bool IsDeaf => _deafSinceMs is not null;
+    public bool IsIsolated => _isolatedSinceMs is not null;
 
     /// <summary>Returns the score, 0 to 8.</summary>
-    public int At(Instant now, Pace pace) => Math.Min(Worst, Faded(now, pace) + Deafness(now, pace));
+    public int GetScore(Instant now, Timings timings) =>
+        Math.Min(MaxScore, GetDecayedScore(now, timings) + GetIsolationScore(now, timings));
 
     /// <summary>Records that the driver loop ran late.</summary>
-    public void Lagged(long byMs, Instant now, Pace pace)
+    public void OnLag(long byMs, Instant now, Timings timings)
     {
-        if (byMs < pace.LagMs) return;
+        if (byMs < timings.LagMs) return;
         Reason = $"its event loop ran {byMs} ms late";
-        Raise((int)Math.Min(Worst, 1 + byMs / (5 * pace.LagMs)), now, pace);
+        Raise((int)Math.Min(MaxScore, 1 + byMs / (5 * timings.LagMs)), now, timings);
     }
 
     /// <summary>Records how many subjects are responding. Call whenever that may have changed.</summary>
-    public void Heard(int reached, int watched, Instant now, Pace pace)
+    public void UpdateResponding(int reached, int watched, Instant now, Timings timings)
     {
-        var deaf = watched >= FewestWatched && 2 * reached < watched;
-        if (deaf == _deafSinceMs is not null) return;
-        if (deaf)
+        var isolated = watched >= MinSubjects && 2 * reached < watched;
+        if (isolated == _isolatedSinceMs is not null) return;
+        if (isolated)
         {
-            _deafSinceMs = now.MonotonicMs;
+            _isolatedSinceMs = now.MonotonicMs;
             Reason = $"it hears from only {reached} of the {watched} nodes that it monitors";
             return;
         }
-        var deafness = Deafness(now, pace);
-        _deafSinceMs = null;
-        Raise(deafness, now, pace);
+        var isolation = GetIsolationScore(now, timings);
+        _isolatedSinceMs = null;
+        Raise(isolation, now, timings);
     }
 
     /// <summary>Returns the monotonic time at which the score next changes without further input.</summary>
-    public long NextDueMs(Instant now, Pace pace)
+    public long GetNextDueMs(Instant now, Timings timings)
     {
         var due = long.MaxValue;
-        if (Faded(now, pace) > 0) due = Next(_scoredMs, now, pace);
-        if (_deafSinceMs is { } since && Deafness(now, pace) < Worst) due = Math.Min(due, Next(since, now, pace));
+        if (GetDecayedScore(now, timings) > 0) due = GetNextPeriodMs(_scoredMs, now, timings);
+        if (_isolatedSinceMs is { } since && GetIsolationScore(now, timings) < MaxScore)
+            due = Math.Min(due, GetNextPeriodMs(since, now, timings));
         return due;
     }
 
-    private static long Next(long fromMs, Instant now, Pace pace) =>
-        fromMs + ((now.MonotonicMs - fromMs) / pace.ProbeMs + 1) * pace.ProbeMs;
+    private static long GetNextPeriodMs(long fromMs, Instant now, Timings timings) =>
+        fromMs + ((now.MonotonicMs - fromMs) / timings.ProbeMs + 1) * timings.ProbeMs;
 
-    private int Faded(Instant now, Pace pace) =>
-        _score == 0 ? 0 : (int)Math.Max(0, _score - (now.MonotonicMs - _scoredMs) / pace.ProbeMs);
+    private int GetDecayedScore(Instant now, Timings timings) =>
+        _score == 0 ? 0 : (int)Math.Max(0, _score - (now.MonotonicMs - _scoredMs) / timings.ProbeMs);
 
-    private int Deafness(Instant now, Pace pace) => _deafSinceMs is { } since
-        ? (int)Math.Min(Worst, 1 + (now.MonotonicMs - since) / pace.ProbeMs) : 0;
+    private int GetIsolationScore(Instant now, Timings timings) => _isolatedSinceMs is { } since
+        ? (int)Math.Min(MaxScore, 1 + (now.MonotonicMs - since) / timings.ProbeMs) : 0;
 
-    private void Raise(int by, Instant now, Pace pace) =>
-        (_score, _scoredMs) = (Math.Min(Worst, Faded(now, pace) + by), now.MonotonicMs);
+    private void Raise(int by, Instant now, Timings timings) =>
+        (_score, _scoredMs) = (Math.Min(MaxScore, GetDecayedScore(now, timings) + by), now.MonotonicMs);
 }

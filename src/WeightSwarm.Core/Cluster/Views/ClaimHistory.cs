@@ -14,24 +14,24 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// </summary>
 internal sealed class ClaimHistory
 {
-    private const int Credit = 8, Remembered = 64, MaxDoublings = 5;
+    private const int InitialKept = 8, MaxHistory = 64, MaxDoublings = 5;
 
     private readonly SortedDictionary<NodeId, Balance> _balances = [];
 
     /// <param name="Kept">Number of claims that the node fulfilled.</param>
     /// <param name="Broken">Number of its claims that others had to fulfil.</param>
     /// <param name="BrokenMs">Time of the last broken claim.</param>
-    /// <param name="Falls">Number of times it fell below four out of five.</param>
-    /// <param name="MovedMs">When one of its claims last made progress.</param>
+    /// <param name="Demotions">Number of times it fell below four out of five.</param>
+    /// <param name="ProgressMs">When one of its claims last made progress.</param>
     /// <param name="OwesProof">Whether it was challenged to prove progress and has not done so since.</param>
     private readonly record struct Balance(
-        int Kept, int Broken, long BrokenMs, int Falls, long? MovedMs, bool OwesProof)
+        int Kept, int Broken, long BrokenMs, int Demotions, long? ProgressMs, bool OwesProof)
     {
         // Halve large counts so that recent claims dominate.
-        public Balance Bounded => Kept + Broken <= Remembered ? this
+        public Balance Bounded => Kept + Broken <= MaxHistory ? this
             : this with { Kept = Kept / 2, Broken = Broken / 2 };
 
-        public bool IsPoor => 5 * (Kept + Credit) < 4 * (Kept + Broken + Credit);
+        public bool IsPoor => 5 * (Kept + InitialKept) < 4 * (Kept + Broken + InitialKept);
     }
 
     /// <summary>Whether the node's claims are ignored.</summary>
@@ -40,10 +40,10 @@ internal sealed class ClaimHistory
     /// <summary>
     /// Gives an unreliable node that claims again another chance if its penalty has ended; returns whether it did.
     /// </summary>
-    public bool Forgives(NodeId node, Pace pace, long nowMs)
+    public bool TryForgive(NodeId node, Timings timings, long nowMs)
     {
         var balance = _balances.GetValueOrDefault(node);
-        if (!balance.IsPoor || nowMs - balance.BrokenMs < PenaltyMs(balance, pace)) return false;
+        if (!balance.IsPoor || nowMs - balance.BrokenMs < GetPenaltyMs(balance, timings)) return false;
         // Forgive just enough that one more broken claim makes it unreliable again.
         while (balance.IsPoor) balance = balance with { Broken = balance.Broken - 1 };
         _balances[node] = balance;
@@ -51,41 +51,42 @@ internal sealed class ClaimHistory
     }
 
     /// <summary>Records progress reported by one of the node's claims.</summary>
-    public void Moved(NodeId node, long nowMs)
+    public void RecordProgress(NodeId node, long nowMs)
     {
         var balance = _balances.GetValueOrDefault(node);
-        if (!balance.OwesProof) _balances[node] = balance with { MovedMs = nowMs };
+        if (!balance.OwesProof) _balances[node] = balance with { ProgressMs = nowMs };
     }
 
     /// <summary>Records progress that the node has proven.</summary>
-    public void Showed(NodeId node, long nowMs) =>
-        _balances[node] = _balances.GetValueOrDefault(node) with { MovedMs = nowMs, OwesProof = false };
+    public void RecordProof(NodeId node, long nowMs) =>
+        _balances[node] = _balances.GetValueOrDefault(node) with { ProgressMs = nowMs, OwesProof = false };
 
     /// <summary>
     /// Records an unanswered challenge. The node's reported progress is ignored until it proves some.
     /// </summary>
-    public void Owes(NodeId node) => _balances[node] = _balances.GetValueOrDefault(node) with { OwesProof = true };
+    public void RecordMissingProof(NodeId node) =>
+        _balances[node] = _balances.GetValueOrDefault(node) with { OwesProof = true };
 
     /// <summary>Whether none of the node's claims has made progress within the timeout.</summary>
-    public bool StandsStill(NodeId node, long patienceMs, long nowMs) =>
-        _balances.GetValueOrDefault(node).MovedMs is not { } moved || nowMs - moved >= patienceMs;
+    public bool IsStalled(NodeId node, long timeoutMs, long nowMs) =>
+        _balances.GetValueOrDefault(node).ProgressMs is not { } moved || nowMs - moved >= timeoutMs;
 
     /// <summary>Records a kept claim; returns whether the node's reliability changed.</summary>
-    public bool Kept(NodeId node, long nowMs) =>
-        Change(node, b => (b with { Kept = b.Kept + 1, MovedMs = nowMs }).Bounded);
+    public bool RecordKept(NodeId node, long nowMs) =>
+        Change(node, b => (b with { Kept = b.Kept + 1, ProgressMs = nowMs }).Bounded);
 
     /// <summary>Records a broken claim; returns whether the node's reliability changed.</summary>
-    public bool Broke(NodeId node, long nowMs) =>
+    public bool RecordBroken(NodeId node, long nowMs) =>
         Change(node, b => (b with { Broken = b.Broken + 1, BrokenMs = nowMs }).Bounded);
 
-    private static long PenaltyMs(Balance balance, Pace pace) =>
-        pace.U2.ClaimTtlMs << Math.Clamp(balance.Falls - 1, 0, MaxDoublings);
+    private static long GetPenaltyMs(Balance balance, Timings timings) =>
+        timings.U2.ClaimTtlMs << Math.Clamp(balance.Demotions - 1, 0, MaxDoublings);
 
     private bool Change(NodeId node, Func<Balance, Balance> change)
     {
         var before = _balances.GetValueOrDefault(node);
         var after = change(before);
-        _balances[node] = after.IsPoor && !before.IsPoor ? after with { Falls = after.Falls + 1 } : after;
+        _balances[node] = after.IsPoor && !before.IsPoor ? after with { Demotions = after.Demotions + 1 } : after;
         return before.IsPoor != after.IsPoor;
     }
 }

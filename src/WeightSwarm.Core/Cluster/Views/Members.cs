@@ -27,7 +27,7 @@ internal sealed class Members(NodeId self, ulong salt)
     private readonly SortedSet<NodeId> _changed = [], _absent = [];
 
     /// <summary>The age and admission status of each member.</summary>
-    public Census Census { get; } = new(self);
+    public MemberAdmission Admission { get; } = new(self);
 
     /// <summary>The node records by author, as last accepted.</summary>
     public IReadOnlyDictionary<NodeId, V1.Node> Nodes => _nodes;
@@ -45,30 +45,30 @@ internal sealed class Members(NodeId self, ulong salt)
     public IReadOnlyList<Arrival> Arrivals => _arrivals;
 
     /// <summary>Number of members in sharded mode.</summary>
-    internal int OfSomeBuckets { get; private set; }
+    internal int ShardedCount { get; private set; }
 
     /// <summary>Whether a node is a member.</summary>
-    public bool Knows(NodeId node) => _known.TryGetValue(node, out _);
+    public bool Contains(NodeId node) => _known.TryGetValue(node, out _);
 
     /// <summary>Finds the body of a member's node record; null for a non-member.</summary>
-    internal V1.Node? BodyOf(NodeId node) => _known.Find(node).Body;
+    internal V1.Node? FindBody(NodeId node) => _known.Find(node).Body;
 
     /// <summary>Applies a new charter's policy and recomputes admission.</summary>
-    internal void Rule(Policy policy)
+    internal void ApplyPolicy(Policy policy)
     {
-        Census.Rule(policy);
-        Census.AdmitExisting(_nodes);
+        Admission.ApplyPolicy(policy);
+        Admission.AdmitExisting(_nodes);
         (_views, _reachable) = (ImmutableSortedDictionary<NodeId, NodeView>.Empty, FindReachable());
         _changed.UnionWith(_nodes.Keys);
-        Depart();
+        RecordDeparture();
     }
 
     /// <summary>Applies a node record.</summary>
     /// <returns>Whether it differs from the previous one.</returns>
-    internal bool Take(Record record, Instant now)
+    internal bool Apply(Record record, Instant now)
     {
-        var (author, node) = (record.Author, RecordBodies.Node(record));
-        Census.Came(author, [.. node.Endpoints.Select(e => new IPAddress(e.Ip.Span))], now);
+        var (author, node) = (record.Author, RecordBodies.ReadNode(record));
+        Admission.OnNodeRecord(author, [.. node.Endpoints.Select(e => new IPAddress(e.Ip.Span))], now);
         var known = _known.Find(author).Body;
         if (known?.Equals(node) == true) return false;
         CountBuckets(known, node);
@@ -76,68 +76,68 @@ internal sealed class Members(NodeId self, ulong salt)
         _changed.Add(author);
         var reachable = IsReachable(author, node);
         var moved = reachable ? _reachable.Add(author) : _reachable.Remove(author);
-        if (moved && !reachable) Depart();
+        if (moved && !reachable) RecordDeparture();
         else if (moved || known is null)
         {
             Version++;
             _arrivals.Add(new Arrival(author, known is null, moved));
         }
         _nodes[author] = node;
-        _known.At(author) = (node, record.Derived(PresentView));
+        _known.GetOrAddRef(author) = (node, record.GetDerived(CreateOnlineView));
         return true;
     }
 
     /// <summary>Removes a member whose node record expired.</summary>
-    internal void End(NodeId node)
+    internal void Remove(NodeId node)
     {
-        CountBuckets(BodyOf(node), null);
+        CountBuckets(FindBody(node), null);
         _nodes.Remove(node);
         _known.Remove(node);
         _views = _views.Remove(node);
         _absent.Remove(node);
         _reachable.Remove(node);
-        var inItsPlace = Census.Left(node);
-        if (inItsPlace.Count > 0)
+        var replacements = Admission.OnLeft(node);
+        if (replacements.Count > 0)
         {
-            _changed.UnionWith(inItsPlace);
+            _changed.UnionWith(replacements);
             _reachable = FindReachable();
         }
-        Depart();
+        RecordDeparture();
     }
 
     /// <summary>Marks a member's view as stale, for example because its claim reliability changed.</summary>
-    internal void Changed(NodeId node) => _changed.Add(node);
+    internal void Invalidate(NodeId node) => _changed.Add(node);
 
     /// <summary>Returns the current views of all admitted members.</summary>
     /// <param name="absentSinceMs">Returns the monotonic time since which a node is offline, or null.</param>
-    /// <param name="doubted">The nodes that may be offline. All others are online.</param>
+    /// <param name="suspects">The nodes that may be offline. All others are online.</param>
     /// <param name="claims">Provides each node's claim reliability.</param>
-    internal ImmutableSortedDictionary<NodeId, NodeView> Views(
-        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> doubted, ClaimBook claims)
+    internal ImmutableSortedDictionary<NodeId, NodeView> GetViews(
+        Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects, ClaimTracker claims)
     {
-        _changed.UnionWith(doubted);
+        _changed.UnionWith(suspects);
         _changed.UnionWith(_absent);
         if (_changed.Count == 0) return _views;
         var views = _views.ToBuilder();
         foreach (var id in _changed)
         {
-            if (!_known.TryGetValue(id, out var node) || !Census.IsAdmitted(id)) continue;
+            if (!_known.TryGetValue(id, out var node) || !Admission.IsAdmitted(id)) continue;
             var since = absentSinceMs(id);
             if (since is null) _absent.Remove(id);
             else _absent.Add(id);
-            var young = Census.YoungUntilMs(id);
+            var probationEndMs = Admission.GetProbationEndMs(id);
             var unreliable = claims.IsUnreliable(id);
-            views[id] = since is null && young is null && !unreliable ? node.View
-                : node.View with { AbsentSinceMs = since, YoungUntilMs = young, BreaksClaims = unreliable };
+            views[id] = since is null && probationEndMs is null && !unreliable ? node.View
+                : node.View with { AbsentSinceMs = since, ProbationEndMs = probationEndMs, BreaksClaims = unreliable };
         }
         _changed.Clear();
         return _views = views.ToImmutable();
     }
 
     private void CountBuckets(V1.Node? before, V1.Node? after) =>
-        OfSomeBuckets += (after?.Buckets.Count > 0 ? 1 : 0) - (before?.Buckets.Count > 0 ? 1 : 0);
+        ShardedCount += (after?.Buckets.Count > 0 ? 1 : 0) - (before?.Buckets.Count > 0 ? 1 : 0);
 
-    private void Depart()
+    private void RecordDeparture()
     {
         Version++;
         Departures++;
@@ -145,14 +145,15 @@ internal sealed class Members(NodeId self, ulong salt)
     }
 
     private bool IsReachable(NodeId author, V1.Node node) =>
-        node.Endpoints.Any(e => e.GossipPort > 0) && Census.IsAdmitted(author);
+        node.Endpoints.Any(e => e.GossipPort > 0) && Admission.IsAdmitted(author);
 
     private SortedSet<NodeId> FindReachable() =>
         [.. _nodes.Where(n => IsReachable(n.Key, n.Value)).Select(n => n.Key)];
 
-    private static NodeView PresentView(Record record) => PresentView(record.Author, RecordBodies.Node(record));
+    private static NodeView CreateOnlineView(Record record) =>
+        CreateOnlineView(record.Author, RecordBodies.ReadNode(record));
 
-    private static NodeView PresentView(NodeId id, V1.Node node) => new()
+    private static NodeView CreateOnlineView(NodeId id, V1.Node node) => new()
     {
         Id = id,
         DonatedBytes = (long)node.DonatedBytes,
@@ -161,16 +162,16 @@ internal sealed class Members(NodeId self, ulong salt)
         Site = node.Site,
         Asn = node.Asn,
         Country = node.Country,
-        Subnets = [.. node.Endpoints.Select(e => SubnetOf(e.Ip.Span)).Distinct().Order(StringComparer.Ordinal)],
+        Subnets = [.. node.Endpoints.Select(e => FormatSubnet(e.Ip.Span)).Distinct().Order(StringComparer.Ordinal)],
         Draining = node.Draining,
         AcceptsNothingNew = node.AcceptsNothingNew,
         Buckets = [.. node.Buckets.Select(b => (int)b)],
-        Declines = DeclineBodies.Declines(node),
+        Declines = DeclineBodies.Decode(node),
         StartedMs = (long)Math.Min(node.StartedMs, 1UL << 53),
     };
 
     /// <summary>The /24 of an IPv4 address or the /48 of an IPv6 one, as text.</summary>
-    internal static string SubnetOf(ReadOnlySpan<byte> ip)
+    internal static string FormatSubnet(ReadOnlySpan<byte> ip)
     {
         Span<byte> masked = stackalloc byte[16];
         ip.CopyTo(masked);

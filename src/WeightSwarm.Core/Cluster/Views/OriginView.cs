@@ -36,23 +36,25 @@ public sealed class OriginView
     /// <summary>
     /// Computes a holder's score for watching a model. It is the same on every node, and the lowest comes first.
     /// </summary>
-    public static Hash256 LotOf(Hash256 model, NodeId holder) =>
-        Hash256.Of([.. "weightswarm/origin/1\0"u8, .. model.ToArray(), .. holder.Hash.ToArray()]);
+    public static Hash256 ComputeScore(Hash256 model, NodeId holder) =>
+        Hash256.Compute([.. "weightswarm/origin/1\0"u8, .. model.ToArray(), .. holder.Hash.ToArray()]);
 
     /// <summary>Computes the verdict from the reports of a model's holders.</summary>
-    public static OriginView Of(Hash256 model, IEnumerable<OriginWatcher> reports, Pace pace)
+    public static OriginView FromReports(Hash256 model, IEnumerable<OriginWatcher> reports, Timings timings)
     {
-        ImmutableArray<OriginWatcher> watchers = [.. reports.OrderBy(r => LotOf(model, r.Node)).Take(MaxWatchers)];
-        var votes = watchers.Select(watcher => watcher.Finding).Where(finding => Tells(finding, pace)).ToList();
+        ImmutableArray<OriginWatcher> watchers =
+            [.. reports.OrderBy(r => ComputeScore(model, r.Node)).Take(MaxWatchers)];
+        var votes = watchers.Select(watcher => watcher.Finding).Where(finding => IsConclusive(finding, timings))
+            .ToList();
         var changed = votes.FindAll(finding => finding.State != OriginState.There);
         // A tie counts as a change: a false alarm costs one replica, but a missed change may cost the model.
         var agreed = (2 * changed.Count >= votes.Count ? changed : votes).GroupBy(finding => finding.State)
             .MaxBy(same => (same.Count(), same.Key));
         return new OriginView(watchers, agreed is null ? null
-            : agreed.MaxBy(finding => finding.LookedMs)! with { SinceMs = agreed.Min(finding => finding.SinceMs) });
+            : agreed.MaxBy(finding => finding.CheckedMs)! with { SinceMs = agreed.Min(finding => finding.SinceMs) });
     }
 
     // Servers have outages, so "unreachable" counts only once it has lasted from one weekly check to the next.
-    private static bool Tells(OriginFinding finding, Pace pace) =>
-        finding.State != OriginState.Unreachable || finding.LookedMs - finding.SinceMs >= pace.OriginLookMs;
+    private static bool IsConclusive(OriginFinding finding, Timings timings) =>
+        finding.State != OriginState.Unreachable || finding.CheckedMs - finding.SinceMs >= timings.OriginCheckMs;
 }

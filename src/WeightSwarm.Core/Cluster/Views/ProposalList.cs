@@ -10,17 +10,17 @@ internal static class ProposalList
     /// <summary>
     /// Lists the proposals for models that are not in the view, oldest first, each with its refusal if any.
     /// </summary>
-    public static IReadOnlyList<Proposal> Of(IEnumerable<Record> records, SwarmView? view)
+    public static IReadOnlyList<Proposal> Build(IEnumerable<Record> records, SwarmView? view)
     {
         var all = records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
         var refusals = all.Where(r => r.Kind == RecordKind.Refusal).ToLookup(
-            r => (RecordBodies.ModelOf(r), RecordBodies.ProposerOf(r)));
+            r => (RecordBodies.GetModel(r), RecordBodies.GetProposer(r)));
         var catalogued = new SortedSet<Hash256>(view?.Models.Select(m => m.Entry.ModelId) ?? []);
         return
         [
             .. all.Where(r => r is { Kind: RecordKind.Proposal, IsRetraction: false } && !RecordBodies.IsMisnamed(r))
-                .Select(RecordBodies.Proposal).Where(p => !catalogued.Contains(p.Entry.ModelId))
-                .Select(p => p with { Refusal = ReasonOf(refusals[(p.Entry.ModelId, p.Proposer)], p) })
+                .Select(RecordBodies.MapProposal).Where(p => !catalogued.Contains(p.Entry.ModelId))
+                .Select(p => p with { RejectionReason = FindRefusalReason(refusals[(p.Entry.ModelId, p.Proposer)], p) })
                 .OrderBy(p => p.ProposedMs).ThenBy(p => p.Entry.ModelId),
         ];
     }
@@ -28,7 +28,7 @@ internal static class ProposalList
     /// <summary>
     /// Returns the reason of the newest refusal issued after the proposal, so proposing again clears a refusal.
     /// </summary>
-    private static string? ReasonOf(IEnumerable<Record> refusals, Proposal proposal) => refusals
+    private static string? FindRefusalReason(IEnumerable<Record> refusals, Proposal proposal) => refusals
         .Where(r => r.IssuedMs > proposal.ProposedMs).OrderByDescending(r => r.IssuedMs)
-        .Select(r => RecordBodies.Refusal(r).Reason).FirstOrDefault();
+        .Select(r => RecordBodies.ReadRefusal(r).Reason).FirstOrDefault();
 }

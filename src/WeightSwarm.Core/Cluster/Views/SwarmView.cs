@@ -77,7 +77,7 @@ public sealed record NodeView
     /// <summary>Whether the node takes no new slices.</summary>
     public bool AcceptsNothingNew { get; init; }
     /// <summary>Rules for the models that the node declines.</summary>
-    public Declines Declines { get; init; } = Declines.None;
+    public DeclineRuleSet Declines { get; init; } = DeclineRuleSet.None;
     /// <summary>The subscribed buckets in ascending order; empty means all.</summary>
     public ImmutableArray<int> Buckets { get; init; } = [];
     /// <summary>The daemon's start time in Unix milliseconds, by its own clock; 0 if unknown.</summary>
@@ -86,16 +86,16 @@ public sealed record NodeView
     public long? AbsentSinceMs { get; init; }
 
     /// <summary>End of the node's probation, on the viewer's monotonic clock; null if it has none.</summary>
-    public long? YoungUntilMs { get; init; }
+    public long? ProbationEndMs { get; init; }
 
     /// <summary>Whether the node's claims are ignored because it failed to fetch slices that it claimed.</summary>
     public bool BreaksClaims { get; init; }
 
     /// <summary>Whether the viewer has not yet known the node long enough to rely on it.</summary>
-    public bool IsYoung(Instant now) => YoungUntilMs > now.MonotonicMs;
+    public bool IsOnProbation(Instant now) => ProbationEndMs > now.MonotonicMs;
 
     /// <summary>Returns how long the node has been offline; 0 while it is online.</summary>
-    public long AbsentMs(Instant now) =>
+    public long GetAbsentMs(Instant now) =>
         AbsentSinceMs is { } since ? Math.Max(1, now.MonotonicMs - since) : 0;
 }
 
@@ -112,22 +112,22 @@ public sealed record ModelView(Entry Entry, ImmutableArray<Holder> Holders, Immu
     /// <summary>When the model was first catalogued, in Unix milliseconds; 0 means long ago.</summary>
     public long AddedMs { get; init; }
     /// <summary>Whether the entry is the founder's rather than a curator's.</summary>
-    public bool IsFounders { get; init; } = true;
+    public bool IsFounderEntry { get; init; } = true;
     /// <summary>Whether the viewer knows the model's holders. If not, other nodes track it.</summary>
     public bool IsWatched { get; init; } = true;
     /// <summary>The state of the model's origin.</summary>
     public OriginView Origin { get; init; } = OriginView.Unwatched;
 
     /// <summary>Returns the number of replicas per slice specified by the entry, or else by the charter.</summary>
-    public int CataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
+    public int GetCataloguedTarget(Policy policy) => Entry.Copies > 0 ? Entry.Copies : policy.Copies;
 
     /// <summary>
     /// Returns the target number of replicas per slice. If the origin has changed, the target rises by a third, but by
     /// at most two: daemons without origin support would trim any more than that, releasing what others fetch.
     /// </summary>
-    public int Target(Policy policy)
+    public int GetTarget(Policy policy)
     {
-        var catalogued = CataloguedTarget(policy);
+        var catalogued = GetCataloguedTarget(policy);
         return Origin.HasChanged ? catalogued + Math.Min(2, (catalogued + 2) / 3) : catalogued;
     }
 }
@@ -159,10 +159,10 @@ public sealed record SliceClaim(
     NodeId Node, int Slice, ulong Epoch, ulong Score, int ProgressPercent, long ProgressAtMs)
 {
     /// <summary>When the attempt was first seen, on the viewer's monotonic clock.</summary>
-    public long BeganMs { get; init; } = ProgressAtMs;
+    public long StartedMs { get; init; } = ProgressAtMs;
 
     /// <summary>Whether the viewer accepts only proven progress for this claim.</summary>
-    public bool IsDoubted { get; init; }
+    public bool IsSuspect { get; init; }
 
     /// <summary>Whether the claimant failed to prove the progress that it reported.</summary>
     public bool IsDisproved { get; init; }

@@ -16,8 +16,8 @@ namespace WeightSwarm.Core.Cluster.Views;
 /// <param name="salt">Salt for the hash table. Must be unknown to anyone generating node keys.</param>
 internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
 {
-    private readonly SortedDictionary<Hash256, ModelParts> _models = [];
-    private readonly ClaimBook _claims = new(self);
+    private readonly SortedDictionary<Hash256, ModelRecords> _models = [];
+    private readonly ClaimTracker _claims = new(self);
     private ImmutableSortedDictionary<CopyKey, long> _failedAudits = ImmutableSortedDictionary<CopyKey, long>.Empty;
     private Charter? _charter;
     private NodeId _founder;
@@ -33,92 +33,92 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     /// <summary>There are 2^BucketBits buckets.</summary>
     internal int BucketBits { get; init; } = Bucket.MaxBits;
 
-    private Pace Pace => _charter?.Policy.Pace ?? Pace.Real;
+    private Timings Timings => _charter?.Policy.Timings ?? Timings.Real;
 
     /// <summary>
     /// Applies a record that the set has accepted. An unchanged record leaves the view as it is, so lease renewals in
     /// an idle network do not trigger replanning.
     /// </summary>
-    public void Accepted(Record record, Instant now)
+    public void OnAccepted(Record record, Instant now)
     {
         switch (record.Kind)
         {
             case RecordKind.Charter:
-                _charter = RecordBodies.Charter(record);
+                _charter = RecordBodies.MapCharter(record);
                 _founder = record.Author;
-                Reconsider();
-                Members.Rule(_charter.Policy);
+                InvalidateEntries();
+                Members.ApplyPolicy(_charter.Policy);
                 _version++;
                 break;
             case RecordKind.Node when record.IsRetraction:
             case RecordKind.Entry when RecordBodies.IsMisnamed(record):
-                Ended(record, now);
+                OnExpired(record, now);
                 break;
             case RecordKind.Node:
-                if (Members.Take(record, now)) _version++;
+                if (Members.Apply(record, now)) _version++;
                 break;
             case RecordKind.Entry:
-                Parts(record).Entries[record.Author] = RecordBodies.CuratedEntry(record);
-                MindBudgets();
+                GetForUpdate(record).Entries[record.Author] = RecordBodies.ReadCuratedEntry(record);
+                InvalidateBudgets();
                 break;
             case RecordKind.Holding:
-                TakeHolding(record, now);
+                ApplyHolding(record, now);
                 break;
             case RecordKind.Claim:
-                if (_claims.Take(Parts(record), record, Pace, now)) Judged(record.Author);
+                if (_claims.Apply(GetForUpdate(record), record, Timings, now)) OnReliabilityChanged(record.Author);
                 break;
             case RecordKind.ReleaseIntent:
-                TakeIntent(record);
+                ApplyIntent(record);
                 break;
             case RecordKind.OriginReport:
-                TakeOriginReport(record, OriginReports.Read(record));
+                ApplyOriginReport(record, OriginReports.Read(record));
                 break;
         }
     }
 
     /// <summary>Removes an expired record.</summary>
-    public void Ended(Record record, Instant now)
+    public void OnExpired(Record record, Instant now)
     {
         switch (record.Kind)
         {
             case RecordKind.Node:
-                Members.End(record.Author);
+                Members.Remove(record.Author);
                 _version++;
                 break;
             case RecordKind.Entry:
-                Parts(record).Entries.Remove(record.Author);
-                MindBudgets();
+                GetForUpdate(record).Entries.Remove(record.Author);
+                InvalidateBudgets();
                 break;
             case RecordKind.Holding:
-                Parts(record).Holdings.Remove(record.Author);
+                GetForUpdate(record).Holdings.Remove(record.Author);
                 break;
             case RecordKind.Claim:
-                ClaimBook.End(Parts(record), record, now);
+                ClaimTracker.End(GetForUpdate(record), record, now);
                 break;
             case RecordKind.ReleaseIntent:
-                Parts(record).Intents.Remove((RecordBodies.SliceOf(record), record.Author));
+                GetForUpdate(record).Intents.Remove((RecordBodies.GetSlice(record), record.Author));
                 break;
             case RecordKind.OriginReport:
-                TakeOriginReport(record, finding: null);
+                ApplyOriginReport(record, finding: null);
                 break;
         }
     }
 
     /// <summary>Returns the current view; null until the charter is known.</summary>
     /// <param name="absentSinceMs">Returns the monotonic time since which a node is offline, or null.</param>
-    /// <param name="doubted">The nodes that may be offline. All others are online.</param>
-    public SwarmView? Build(Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> doubted)
+    /// <param name="suspects">The nodes that may be offline. All others are online.</param>
+    public SwarmView? Build(Func<NodeId, long?> absentSinceMs, IReadOnlyCollection<NodeId> suspects)
     {
         if (_charter is null) return null;
-        var nodes = Members.Views(absentSinceMs, doubted, _claims);
+        var nodes = Members.GetViews(absentSinceMs, suspects, _claims);
         return new SwarmView
         {
             Version = _version,
             Self = self,
             Policy = _charter.Policy,
-            EpochSalt = Hash256.Of("weightswarm epoch 0"u8),
+            EpochSalt = Hash256.Compute("weightswarm epoch 0"u8),
             Nodes = nodes,
-            Models = [.. _models.Values.Select(ViewOf).OfType<ModelView>()],
+            Models = [.. _models.Values.Select(GetView).OfType<ModelView>()],
             FailedAudits = _failedAudits,
             WatchesAll = _watched is null,
             BucketBits = BucketBits,
@@ -126,49 +126,49 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     }
 
     /// <summary>Replaces the set of replicas that failed this node's audits.</summary>
-    public void Failed(ImmutableSortedDictionary<CopyKey, long> copies)
+    public void SetFailedAudits(ImmutableSortedDictionary<CopyKey, long> copies)
     {
         _failedAudits = copies;
         _version++;
     }
 
     /// <summary>Restricts tracking to the models in these buckets; null means all models.</summary>
-    internal void Watch(IReadOnlySet<int>? buckets)
+    internal void SetWatchedBuckets(IReadOnlySet<int>? buckets)
     {
         _watched = buckets;
         _version++;
     }
 
     /// <summary>Finds this node's history of a claim; null if there is none.</summary>
-    internal ClaimTry? TryOf(CopyKey claim) => PartsOf(claim) is { } parts &&
-        parts.Tries.TryGetValue((claim.Slice, claim.Holder), out var once) ? once : null;
+    internal ClaimAttempt? FindAttempt(CopyKey claim) => FindModel(claim) is { } parts &&
+        parts.Attempts.TryGetValue((claim.Slice, claim.Holder), out var attempt) ? attempt : null;
 
     /// <summary>Marks a claim as suspect, so that only proven progress counts.</summary>
-    internal void Doubt(CopyKey claim, long ttlMs, Instant now)
+    internal void RequireProof(CopyKey claim, long ttlMs, Instant now)
     {
-        if (PartsOf(claim) is { } parts && ClaimBook.Doubt(parts, claim, ttlMs, now)) Changed(parts);
+        if (FindModel(claim) is { } parts && ClaimTracker.RequireProof(parts, claim, ttlMs, now)) Invalidate(parts);
     }
 
     /// <summary>
     /// Records that a claimant proved a leaf of some parts, confirming the progress it had reported by that time.
     /// </summary>
-    internal void Shown(CopyKey claim, PartMap shown, long saidAtMs, Instant now)
+    internal void OnProven(CopyKey claim, SliceProgressMap proven, long reportedAtMs, Instant now)
     {
-        if (_claims.Shown(PartsOf(claim), claim, shown, saidAtMs, now)) Changed(PartsOf(claim)!);
+        if (_claims.OnProven(FindModel(claim), claim, proven, reportedAtMs, now)) Invalidate(FindModel(claim)!);
     }
 
     /// <summary>Records that a claimant gave no conclusive answer to a challenge.</summary>
-    internal void NotShown(CopyKey claim) => _claims.NotShown(claim);
+    internal void OnUnproven(CopyKey claim) => _claims.OnUnproven(claim);
 
     /// <summary>Records that a claim was disproved.</summary>
-    internal void Disproved(CopyKey claim)
+    internal void OnDisproved(CopyKey claim)
     {
-        if (_claims.Disproved(PartsOf(claim), claim)) Changed(PartsOf(claim)!);
+        if (_claims.OnDisproved(FindModel(claim), claim)) Invalidate(FindModel(claim)!);
     }
 
     /// <summary>Each curator's entries and remaining budget.</summary>
     public Curation Curation => _curation ??=
-        Curation.Of(_charter, _models.Values.SelectMany(m => m.Entries.Values));
+        Curation.Compute(_charter, _models.Values.SelectMany(m => m.Entries.Values));
 
     /// <summary>Every author's entry for a model, withdrawals included, ordered by author.</summary>
     internal IReadOnlyCollection<CuratedEntry> GetEntries(Hash256 model) =>
@@ -179,82 +179,83 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
     {
         if (!_models.TryGetValue(model, out var parts)) return null;
         var entries = parts.Entries;
-        if (EntryChoice.Of(entries.Values, _founder, Curation) is { } choice) return entries[choice.Author];
+        if (EffectiveEntry.Select(entries.Values, _founder, Curation) is { } choice) return entries[choice.Author];
         return entries.GetValueOrDefault(_founder) ?? entries.Values.FirstOrDefault(e => !e.Entry.Active);
     }
 
     /// <summary>Adding or removing an entry can change which other entries fit in its curator's budget.</summary>
-    private void MindBudgets()
+    private void InvalidateBudgets()
     {
         _curation = null;
-        if (_charter is { } charter && charter.Curators.Any(c => c.BudgetBytes > 0)) Reconsider();
+        if (_charter is { } charter && charter.Curators.Any(c => c.BudgetBytes > 0)) InvalidateEntries();
     }
 
     /// <summary>Invalidates every model's effective entry, after a change to the curators or their budgets.</summary>
-    private void Reconsider()
+    private void InvalidateEntries()
     {
         _curation = null;
         foreach (var parts in _models.Values) parts.View = null;
     }
 
-    private void TakeHolding(Record record, Instant now)
+    private void ApplyHolding(Record record, Instant now)
     {
-        var body = RecordBodies.Holding(record);
-        var known = _models.GetValueOrDefault(RecordBodies.ModelOf(record))?.Holdings.GetValueOrDefault(record.Author);
+        var body = RecordBodies.ReadHolding(record);
+        var known = _models.GetValueOrDefault(RecordBodies.GetModel(record))?.Holdings.GetValueOrDefault(record.Author);
         if (body.Equals(known)) return;
-        var parts = Parts(record);
+        var parts = GetForUpdate(record);
         parts.Holdings[record.Author] = body;
-        foreach (var node in _claims.Settle(parts, record.Author, known, body, Pace, now)) Judged(node);
+        foreach (var node in _claims.Settle(parts, record.Author, known, body, Timings, now))
+            OnReliabilityChanged(node);
     }
 
-    private void Judged(NodeId node)
+    private void OnReliabilityChanged(NodeId node)
     {
-        Members.Changed(node);
+        Members.Invalidate(node);
         _version++;
     }
 
     /// <summary>Returns the state of a record's model for modification, and invalidates its view.</summary>
-    private ModelParts Parts(Record record)
+    private ModelRecords GetForUpdate(Record record)
     {
-        var model = RecordBodies.ModelOf(record);
-        if (!_models.TryGetValue(model, out var parts)) _models[model] = parts = new ModelParts();
-        Changed(parts);
+        var model = RecordBodies.GetModel(record);
+        if (!_models.TryGetValue(model, out var parts)) _models[model] = parts = new ModelRecords();
+        Invalidate(parts);
         return parts;
     }
 
-    private ModelParts? PartsOf(CopyKey copy) => _models.GetValueOrDefault(copy.Model);
+    private ModelRecords? FindModel(CopyKey copy) => _models.GetValueOrDefault(copy.Model);
 
-    private void Changed(ModelParts parts)
+    private void Invalidate(ModelRecords parts)
     {
         parts.View = null;
         _version++;
     }
 
-    private void TakeIntent(Record record)
+    private void ApplyIntent(Record record)
     {
-        var intents = Parts(record).Intents;
-        var body = RecordBodies.ReleaseIntent(record);
-        var key = (RecordBodies.SliceOf(record), record.Author);
+        var intents = GetForUpdate(record).Intents;
+        var body = RecordBodies.ReadReleaseIntent(record);
+        var key = (RecordBodies.GetSlice(record), record.Author);
         if (body.Cancelled) intents.Remove(key);
         else intents[key] = new SliceIntent(
             key.Item1, new ReleaseTicket((long)body.TicketMs, record.Author));
     }
 
-    private void TakeOriginReport(Record record, OriginFinding? finding)
+    private void ApplyOriginReport(Record record, OriginFinding? finding)
     {
         if (!OriginReports.IsAboutModel(record)) return;
-        var known = _models.GetValueOrDefault(RecordBodies.ModelOf(record))?.OriginReports;
+        var known = _models.GetValueOrDefault(RecordBodies.GetModel(record))?.OriginReports;
         if (finding == known?.GetValueOrDefault(record.Author)) return;
-        if (finding is null) Parts(record).OriginReports.Remove(record.Author);
-        else Parts(record).OriginReports[record.Author] = finding;
+        if (finding is null) GetForUpdate(record).OriginReports.Remove(record.Author);
+        else GetForUpdate(record).OriginReports[record.Author] = finding;
     }
 
-    private ModelView? ViewOf(ModelParts parts)
+    private ModelView? GetView(ModelRecords parts)
     {
-        if (parts.View is not null) return Seen(parts.View, parts);
-        if (EntryChoice.Of(parts.Entries.Values, _founder, Curation) is not { } choice) return null;
+        if (parts.View is not null) return UpdateWatched(parts.View, parts);
+        if (EffectiveEntry.Select(parts.Entries.Values, _founder, Curation) is not { } choice) return null;
         var entry = choice.Entry;
-        var holders = parts.Holdings.Select(h => HolderOf(h.Key, h.Value, entry))
+        var holders = parts.Holdings.Select(h => CreateHolder(h.Key, h.Value, entry))
             .Where(h => !h.Verified.IsEmpty || !h.Trash.IsEmpty).ToImmutableArray();
         var claims = parts.Claims.Values.Where(c => c.Slice < entry.Slices);
         parts.View = new ModelView(entry, holders, [.. claims])
@@ -262,28 +263,28 @@ internal sealed class SwarmViewBuilder(NodeId self, ulong salt = 0)
             Intents = [.. parts.Intents.Values.Where(i => i.Slice < entry.Slices)],
             ChangedMs = choice.ChangedMs,
             AddedMs = choice.AddedMs,
-            IsFounders = choice.Author == _founder,
-            Origin = OriginOf(entry.ModelId, parts, holders),
+            IsFounderEntry = choice.Author == _founder,
+            Origin = CreateOriginView(entry.ModelId, parts, holders),
         };
-        return Seen(parts.View, parts);
+        return UpdateWatched(parts.View, parts);
     }
 
-    private OriginView OriginOf(Hash256 model, ModelParts parts, ImmutableArray<Holder> holders)
+    private OriginView CreateOriginView(Hash256 model, ModelRecords parts, ImmutableArray<Holder> holders)
     {
         if (parts.OriginReports.Count == 0) return OriginView.Unwatched;
         var reports = holders.Where(h => !h.Verified.IsEmpty && parts.OriginReports.ContainsKey(h.Node))
             .Select(h => new OriginWatcher(h.Node, parts.OriginReports[h.Node]));
-        return OriginView.Of(model, reports, Pace);
+        return OriginView.FromReports(model, reports, Timings);
     }
 
-    private ModelView Seen(ModelView view, ModelParts parts)
+    private ModelView UpdateWatched(ModelView view, ModelRecords parts)
     {
         if (_watched is null && view.IsWatched) return view;
-        var watched = _watched?.Contains(parts.Bucket ??= Bucket.Of(view.Entry.ModelId, BucketBits)) ?? true;
+        var watched = _watched?.Contains(parts.Bucket ??= Bucket.Compute(view.Entry.ModelId, BucketBits)) ?? true;
         return watched == view.IsWatched ? view : parts.View = view with { IsWatched = watched };
     }
 
-    private static Holder HolderOf(NodeId node, V1.Holding holding, Entry entry) => new(
+    private static Holder CreateHolder(NodeId node, V1.Holding holding, Entry entry) => new(
         node, SliceSet.FromBitmap(holding.Verified.Span, entry.Slices),
         SliceSet.FromBitmap(holding.Releasing.Span, entry.Slices), holding.InPlace)
     {

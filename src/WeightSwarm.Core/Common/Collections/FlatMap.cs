@@ -14,20 +14,21 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
     public int Count { get; private set; }
 
     /// <summary>Returns the value for a key, or the default.</summary>
-    public TValue? Find(TKey key) => SlotOf(key, HashOf(key)) is >= 0 and var slot ? _slots[slot].Value : default;
+    public TValue? Find(TKey key) =>
+        FindSlot(key, ComputeHash(key)) is >= 0 and var slot ? _slots[slot].Value : default;
 
     public bool TryGetValue(TKey key, out TValue value)
     {
-        var slot = SlotOf(key, HashOf(key));
+        var slot = FindSlot(key, ComputeHash(key));
         value = slot < 0 ? default! : _slots[slot].Value;
         return slot >= 0;
     }
 
     /// <summary>Returns a reference to the key's value, adding a default value if the key is missing.</summary>
-    public ref TValue At(TKey key)
+    public ref TValue GetOrAddRef(TKey key)
     {
-        var hash = HashOf(key);
-        var slot = SlotOf(key, hash);
+        var hash = ComputeHash(key);
+        var slot = FindSlot(key, hash);
         if (slot >= 0) return ref _slots[slot].Value;
         if (Count == _slots.Length) Array.Resize(ref _slots, Count + Count / 2);
         _index.Add(hash, Count);
@@ -37,8 +38,8 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
 
     public bool Remove(TKey key)
     {
-        var hash = HashOf(key);
-        var slot = SlotOf(key, hash);
+        var hash = ComputeHash(key);
+        var slot = FindSlot(key, hash);
         if (slot >= 0) RemoveAt(slot, hash);
         return slot >= 0;
     }
@@ -54,7 +55,7 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
     }
 
     /// <summary>Returns all values in ascending order.</summary>
-    public TValue[] SortedValues()
+    public TValue[] GetSortedValues()
     {
         var values = new TValue[Count];
         for (var slot = 0; slot < Count; slot++) values[slot] = _slots[slot].Value;
@@ -67,7 +68,7 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
     {
         for (var slot = Count - 1; slot >= 0; slot--)
             if (condition(_slots[slot].Key, _slots[slot].Value))
-                RemoveAt(slot, HashOf(_slots[slot].Key));
+                RemoveAt(slot, ComputeHash(_slots[slot].Key));
     }
 
     private void RemoveAt(int slot, uint hash)
@@ -76,20 +77,20 @@ internal sealed class FlatMap<TKey, TValue>(ulong salt) where TKey : struct, IEq
         var last = --Count;
         if (slot != last)
         {
-            _index.Move(HashOf(_slots[last].Key), last, slot);
+            _index.Move(ComputeHash(_slots[last].Key), last, slot);
             _slots[slot] = _slots[last];
         }
         _slots[last] = default;
     }
 
-    private int SlotOf(TKey key, uint hash)
+    private int FindSlot(TKey key, uint hash)
     {
-        SlotIndex.Place place = default;
-        for (int slot; (slot = _index.Next(hash, ref place)) >= 0;)
+        SlotIndex.Cursor cursor = default;
+        for (int slot; (slot = _index.FindNext(hash, ref cursor)) >= 0;)
             if (_slots[slot].Key.Equals(key))
                 return slot;
         return -1;
     }
 
-    private uint HashOf(TKey key) => (uint)(SplitMix64.Mix(salt ^ (uint)key.GetHashCode()) >> 32);
+    private uint ComputeHash(TKey key) => (uint)(SplitMix64.Mix(salt ^ (uint)key.GetHashCode()) >> 32);
 }

@@ -6,20 +6,20 @@ namespace WeightSwarm.Core.Common.Collections;
 /// </summary>
 internal sealed class SlotIndex
 {
-    private const int Least = 8;
+    private const int MinCapacity = 8;
 
     // High 32 bits: the hash. Low 32 bits: the slot plus one. 0 marks an empty entry.
-    private ulong[] _entries = new ulong[Least];
+    private ulong[] _entries = new ulong[MinCapacity];
     private int _count;
 
     /// <summary>Returns the next slot with this hash and advances the cursor, or returns -1 if none is left.</summary>
-    public int Next(uint hash, ref Place place)
+    public int FindNext(uint hash, ref Cursor cursor)
     {
         var mask = _entries.Length - 1;
-        for (var at = place.At(hash) & mask; _entries[at] is var entry and not 0; at = at + 1 & mask)
+        for (var at = cursor.GetPosition(hash) & mask; _entries[at] is var entry and not 0; at = at + 1 & mask)
         {
             if ((uint)(entry >> 32) != hash) continue;
-            place = Place.After(at);
+            cursor = Cursor.After(at);
             return (int)(uint)entry - 1;
         }
         return -1;
@@ -75,14 +75,14 @@ internal sealed class SlotIndex
     }
 
     /// <summary>The position of a search. The default value starts a new search.</summary>
-    internal readonly struct Place
+    internal readonly struct Cursor
     {
         private readonly int _next;
 
-        private Place(int next) => _next = next;
+        private Cursor(int next) => _next = next;
 
-        public static Place After(int at) => new(at + 2);
+        public static Cursor After(int at) => new(at + 2);
 
-        public int At(uint hash) => _next == 0 ? (int)hash : _next - 1;
+        public int GetPosition(uint hash) => _next == 0 ? (int)hash : _next - 1;
     }
 }

@@ -30,7 +30,7 @@ internal static class Base32
         int buffer = 0, bits = 0, at = 0;
         foreach (var c in text)
         {
-            var digit = Digit(c);
+            var digit = DecodeDigit(c);
             if (digit < 0) return false;
             buffer = (buffer << 5 | digit) & 0xFFF;
             bits += 5;
@@ -41,7 +41,7 @@ internal static class Base32
         return bits < 5 && (buffer & ((1 << bits) - 1)) == 0;
     }
 
-    private static int Digit(char c) => c switch
+    private static int DecodeDigit(char c) => c switch
     {
         >= 'a' and <= 'z' => c - 'a',
         >= 'A' and <= 'Z' => c - 'A',

@@ -22,7 +22,7 @@ public sealed record Invite(NetworkId Network, ImmutableArray<IPEndPoint> Addres
         problem = text.Contains(InviteText.Prefix, StringComparison.OrdinalIgnoreCase)
             ? "the invite is incomplete or mistyped; copy all of it again, and put it in quotes if it has several lines"
             : $"an invite starts with \"{InviteText.Prefix}\"; copy all of it";
-        foreach (var body in InviteText.Bodies(text))
+        foreach (var body in InviteText.EnumerateCandidates(text))
         {
             if (!Base32.TryDecode(body, out var bytes)) continue;
             if (bytes.Length < Hash256.Size + 1 + ChecksumBytes || !HasChecksum(bytes)) continue;
@@ -46,7 +46,7 @@ public sealed record Invite(NetworkId Network, ImmutableArray<IPEndPoint> Addres
             bytes.AddRange(ip);
             bytes.AddRange(port);
         }
-        bytes.AddRange(Checksum(bytes.ToArray()));
+        bytes.AddRange(ComputeChecksum(bytes.ToArray()));
         return InviteText.Prefix + Base32.Encode(bytes.ToArray());
     }
 
@@ -67,8 +67,9 @@ public sealed record Invite(NetworkId Network, ImmutableArray<IPEndPoint> Addres
     }
 
     private static bool HasChecksum(byte[] bytes) =>
-        Checksum(bytes.AsSpan(0, bytes.Length - ChecksumBytes)).AsSpan()
+        ComputeChecksum(bytes.AsSpan(0, bytes.Length - ChecksumBytes)).AsSpan()
             .SequenceEqual(bytes.AsSpan(bytes.Length - ChecksumBytes));
 
-    private static byte[] Checksum(ReadOnlySpan<byte> bytes) => Hash256.Of(bytes).ToArray()[..ChecksumBytes];
+    private static byte[] ComputeChecksum(ReadOnlySpan<byte> bytes) =>
+        Hash256.Compute(bytes).ToArray()[..ChecksumBytes];
 }

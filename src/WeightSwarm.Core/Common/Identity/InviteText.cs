@@ -10,25 +10,26 @@ internal static class InviteText
 {
     public const string Prefix = "wsw1";
 
-    private const int LongestBody = 396, LongestText = 10_000;
+    private const int MaxBodyLength = 396, MaxTextLength = 10_000;
 
     /// <summary>
     /// Yields the candidates after each prefix: one word, two words and so on, keeping only letters and digits.
     /// </summary>
-    public static IEnumerable<string> Bodies(string text)
+    public static IEnumerable<string> EnumerateCandidates(string text)
     {
-        if (text.Length > LongestText) text = text[..LongestText];
-        for (var at = Next(text, 0); at >= 0; at = Next(text, at + Prefix.Length))
+        if (text.Length > MaxTextLength) text = text[..MaxTextLength];
+        for (var at = FindPrefix(text, 0); at >= 0; at = FindPrefix(text, at + Prefix.Length))
         {
             var body = new StringBuilder();
             foreach (var word in text[(at + Prefix.Length)..].Split((char[]?)null))
             {
                 body.Append([.. word.Where(char.IsAsciiLetterOrDigit)]);
-                if (body.Length > LongestBody) break;
+                if (body.Length > MaxBodyLength) break;
                 yield return body.ToString();
             }
         }
     }
 
-    private static int Next(string text, int from) => text.IndexOf(Prefix, from, StringComparison.OrdinalIgnoreCase);
+    private static int FindPrefix(string text, int from) =>
+        text.IndexOf(Prefix, from, StringComparison.OrdinalIgnoreCase);
 }

@@ -8,9 +8,9 @@ public readonly record struct NetworkId(Hash256 Hash)
     /// <summary>Parses the full base32 form.</summary>
     public static bool TryParse(string text, out NetworkId id)
     {
-        var known = NodeId.TryParse(text, out var node);
+        var parsed = NodeId.TryParse(text, out var node);
         id = new NetworkId(node.Hash);
-        return known;
+        return parsed;
     }
 
     /// <summary>Returns 52 lower-case base32 characters.</summary>

@@ -8,10 +8,11 @@ namespace WeightSwarm.Core.Common.Identity;
 public readonly record struct NodeId(Hash256 Hash) : IComparable<NodeId>
 {
     /// <summary>Minimum length of an id prefix that the CLI accepts, in characters.</summary>
-    public const int ShortestPrefix = 8;
+    public const int MinPrefixLength = 8;
 
     /// <summary>Computes the id of a public key.</summary>
-    public static NodeId Of(ReadOnlySpan<byte> subjectPublicKeyInfo) => new(Hash256.Of(subjectPublicKeyInfo));
+    public static NodeId FromPublicKey(ReadOnlySpan<byte> subjectPublicKeyInfo) =>
+        new(Hash256.Compute(subjectPublicKeyInfo));
 
     /// <summary>Parses the full base32 form.</summary>
     public static bool TryParse(string text, out NodeId id)
@@ -26,7 +27,7 @@ public readonly record struct NodeId(Hash256 Hash) : IComparable<NodeId>
     public int CompareTo(NodeId other) => Hash.CompareTo(other.Hash);
 
     /// <summary>The first ten characters, enough for people to tell nodes apart.</summary>
-    public string Brief => ToString()[..10];
+    public string ShortId => ToString()[..10];
 
     /// <summary>Returns 52 lower-case base32 characters.</summary>
     public override string ToString() => Base32.Encode(Hash.ToArray());

@@ -3,7 +3,7 @@ namespace WeightSwarm.Core.Common.Names;
 /// <summary>Lower-cases only A to Z, so the result does not depend on the machine or culture.</summary>
 internal static class AsciiCase
 {
-    public static string Lower(string text) => text.Any(char.IsAsciiLetterUpper)
+    public static string ToLower(string text) => text.Any(char.IsAsciiLetterUpper)
         ? string.Create(text.Length, text, static (to, from) =>
         {
             for (var i = 0; i < to.Length; i++)

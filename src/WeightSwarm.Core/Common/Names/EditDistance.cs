@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Common.Names;
 public static class EditDistance
 {
     /// <summary>Computes the distance, in time proportional to the product of the lengths.</summary>
-    public static int Of(string a, string b)
+    public static int Compute(string a, string b)
     {
         var (older, old, row) = (new int[b.Length + 1], new int[b.Length + 1], new int[b.Length + 1]);
         for (var j = 0; j <= b.Length; j++) row[j] = j;

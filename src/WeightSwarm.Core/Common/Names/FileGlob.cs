@@ -9,13 +9,13 @@ public sealed class FileGlob
 {
     private readonly string[] _segments;
 
-    /// <param name="pattern">At most <see cref="ModelPath.LongestPath"/> characters.</param>
+    /// <param name="pattern">At most <see cref="ModelPath.MaxPathBytes"/> characters.</param>
     /// <exception cref="ArgumentException">The pattern is empty or too long.</exception>
     public FileGlob(string pattern)
     {
-        if (pattern.Length is 0 or > ModelPath.LongestPath)
+        if (pattern.Length is 0 or > ModelPath.MaxPathBytes)
             throw new ArgumentException(
-                $"a pattern must have 1 to {ModelPath.LongestPath} characters", nameof(pattern));
+                $"a pattern must have 1 to {ModelPath.MaxPathBytes} characters", nameof(pattern));
         Pattern = pattern;
         _segments = pattern.Split('/');
     }
@@ -30,11 +30,11 @@ public sealed class FileGlob
         // covered[n]: the segments so far can match the first n names. No backtracking, so no pattern is slow.
         var covered = new bool[names.Length + 1];
         covered[0] = true;
-        foreach (var segment in _segments) covered = Next(covered, segment, names);
+        foreach (var segment in _segments) covered = Advance(covered, segment, names);
         return covered[names.Length];
     }
 
-    private static bool[] Next(bool[] covered, string segment, string[] names)
+    private static bool[] Advance(bool[] covered, string segment, string[] names)
     {
         var next = new bool[covered.Length];
         for (var n = 0; n < covered.Length; n++)

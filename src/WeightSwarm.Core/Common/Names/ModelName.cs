@@ -4,9 +4,9 @@ namespace WeightSwarm.Core.Common.Names;
 public sealed record ModelName
 {
     /// <summary>Maximum length of the organisation or model part, in characters.</summary>
-    public const int MaxPart = 96;
+    public const int MaxPartLength = 96;
     /// <summary>Maximum length of a revision, in characters.</summary>
-    public const int LongestRevision = 128;
+    public const int MaxRevisionLength = 128;
 
     private ModelName(string organisation, string model)
     {
@@ -26,7 +26,7 @@ public sealed record ModelName
     /// <returns>The name, or null with a reason that quotes the text and gives a remedy.</returns>
     public static ModelName? Parse(string text, out string reason)
     {
-        reason = Fault(text) is { } fault ? $"the model name '{Brief(text)}' {fault}; write it as ORG/MODEL" : "";
+        reason = Validate(text) is { } error ? $"the model name '{Truncate(text)}' {error}; write it as ORG/MODEL" : "";
         if (reason.Length > 0) return null;
         var slash = text.IndexOf('/');
         return new ModelName(text[..slash], text[(slash + 1)..]);
@@ -35,13 +35,13 @@ public sealed record ModelName
     /// <summary>
     /// Returns an error message, or null if the revision is valid: 1 to 128 letters, digits or "._-/+@:".
     /// </summary>
-    public static string? RevisionFault(string revision)
+    public static string? ValidateRevision(string revision)
     {
-        if (revision.Length is 0 or > LongestRevision)
-            return $"the revision has {revision.Length} characters; 1 to {LongestRevision} are accepted";
+        if (revision.Length is 0 or > MaxRevisionLength)
+            return $"the revision has {revision.Length} characters; 1 to {MaxRevisionLength} are accepted";
         return revision.All(c => char.IsAsciiLetterOrDigit(c) || "._-/+@:".Contains(c))
             ? null
-            : $"the revision '{Brief(revision)}' has a character other than letters, digits and ._-/+@:";
+            : $"the revision '{Truncate(revision)}' has a character other than letters, digits and ._-/+@:";
     }
 
     /// <summary>Whether the revision is a commit hash (40 lower-case hex digits), which pins the files.</summary>
@@ -51,25 +51,25 @@ public sealed record ModelName
     /// Returns the torrent's name: the commit if the revision is one, otherwise ORG--MODEL. Using the commit makes a
     /// hub's file URLs match "base/commit/path" (BEP 19) and gives everyone who adds it the same info-hash.
     /// </summary>
-    public string TorrentName(string revision) => IsCommit(revision) ? revision : $"{Organisation}--{Model}";
+    public string GetTorrentName(string revision) => IsCommit(revision) ? revision : $"{Organisation}--{Model}";
 
     /// <summary>Returns ORG/MODEL.</summary>
     public override string ToString() => $"{Organisation}/{Model}";
 
-    private static string? Fault(string text)
+    private static string? Validate(string text)
     {
         var parts = text.Split('/');
         if (parts.Length != 2) return "does not have exactly one '/'";
         foreach (var part in parts)
-            if (PartFault(part) is { } fault)
-                return fault;
+            if (ValidatePart(part) is { } error)
+                return error;
         return text.EndsWith(".git", StringComparison.OrdinalIgnoreCase) ? "ends with '.git'" : null;
     }
 
-    private static string? PartFault(string part)
+    private static string? ValidatePart(string part)
     {
         if (part.Length == 0) return "has an empty part";
-        if (part.Length > MaxPart) return $"has a part of {part.Length} characters, more than {MaxPart}";
+        if (part.Length > MaxPartLength) return $"has a part of {part.Length} characters, more than {MaxPartLength}";
         foreach (var c in part)
             if (!char.IsAsciiLetterOrDigit(c) && c is not ('.' or '_' or '-'))
                 return $"has the character U+{(int)c:X4}";
@@ -78,5 +78,5 @@ public sealed record ModelName
         return part.Contains("..", StringComparison.Ordinal) ? "has '..'" : null;
     }
 
-    private static string Brief(string text) => text.Length <= 100 ? text : text[..100] + "…";
+    private static string Truncate(string text) => text.Length <= 100 ? text : text[..100] + "…";
 }

@@ -11,30 +11,30 @@ namespace WeightSwarm.Core.Common.Names;
 public static class ModelPath
 {
     /// <summary>Maximum length of a segment, in UTF-8 bytes.</summary>
-    public const int LongestSegment = 240;
+    public const int MaxSegmentBytes = 240;
     /// <summary>Maximum length of a path, in UTF-8 bytes.</summary>
-    public const int LongestPath = 1024;
+    public const int MaxPathBytes = 1024;
     /// <summary>Maximum number of segments in a path.</summary>
     public const int MaxSegments = 64;
 
     /// <summary>Returns null if the path is valid, otherwise an error phrase to append to the path.</summary>
-    public static string? Fault(string path)
+    public static string? Validate(string path)
     {
         if (path.Length == 0) return "is empty";
         if (path[0] == '/') return "is absolute";
         var segments = path.Split('/');
         if (segments.Length > MaxSegments) return $"has {segments.Length} segments; {MaxSegments} is the limit";
-        if (Encoding.UTF8.GetByteCount(path) > LongestPath) return $"is longer than {LongestPath} bytes";
+        if (Encoding.UTF8.GetByteCount(path) > MaxPathBytes) return $"is longer than {MaxPathBytes} bytes";
         if (segments[0].Equals(".pad", StringComparison.OrdinalIgnoreCase))
             return "is in .pad, which is reserved for padding files";
         foreach (var segment in segments)
-            if (SegmentFault(segment) is { } fault)
-                return fault;
+            if (ValidateSegment(segment) is { } error)
+                return error;
         return null;
     }
 
-    /// <summary>Like <see cref="Fault"/>, for one segment (a file, folder or torrent name).</summary>
-    public static string? SegmentFault(string segment)
+    /// <summary>Like <see cref="Validate"/>, for one segment (a file, folder or torrent name).</summary>
+    public static string? ValidateSegment(string segment)
     {
         if (segment.Length == 0) return "has an empty segment";
         if (segment is "." or "..") return $"has the segment '{segment}'";
@@ -42,20 +42,20 @@ public static class ModelPath
         foreach (var rune in segment.EnumerateRunes())
         {
             if (rune == Rune.ReplacementChar) return "is not plain UTF-8";
-            if (Forbidden(rune.Value)) return $"has the character U+{rune.Value:X4}";
+            if (IsForbidden(rune.Value)) return $"has the character U+{rune.Value:X4}";
             bytes += rune.Utf8SequenceLength;
         }
-        return bytes > LongestSegment ? $"has a segment of {bytes} bytes; {LongestSegment} is the limit" : null;
+        return bytes > MaxSegmentBytes ? $"has a segment of {bytes} bytes; {MaxSegmentBytes} is the limit" : null;
     }
 
     /// <summary>Decodes and validates an untrusted segment. Returns null and a reason if it is invalid.</summary>
     public static string? ReadSegment(ReadOnlySpan<byte> utf8, out string reason)
     {
-        reason = utf8.Length > LongestSegment ? $"has a segment of {utf8.Length} bytes; {LongestSegment} is the limit"
+        reason = utf8.Length > MaxSegmentBytes ? $"has a segment of {utf8.Length} bytes; {MaxSegmentBytes} is the limit"
             : !Utf8.IsValid(utf8) ? "is not valid UTF-8" : "";
         if (reason.Length > 0) return null;
         var segment = Encoding.UTF8.GetString(utf8);
-        reason = SegmentFault(segment) ?? "";
+        reason = ValidateSegment(segment) ?? "";
         return reason.Length == 0 ? segment : null;
     }
 
@@ -64,13 +64,13 @@ public static class ModelPath
     {
         var common = left.AsSpan().CommonPrefixLength(right);
         if (common == left.Length || common == right.Length) return left.Length - right.Length;
-        return Weight(left[common]) - Weight(right[common]);
+        return GetSortKey(left[common]) - GetSortKey(right[common]);
     }
 
     // '/' ends a segment, so it sorts first. Surrogates encode the highest code points, so they sort last.
-    private static int Weight(char c) => c == '/' ? 0 : char.IsSurrogate(c) ? c + 0x10000 : c;
+    private static int GetSortKey(char c) => c == '/' ? 0 : char.IsSurrogate(c) ? c + 0x10000 : c;
 
-    private static bool Forbidden(int rune) => rune switch
+    private static bool IsForbidden(int rune) => rune switch
     {
         < 0x20 or 0x7F or '\\' or '/' => true,
         0x200E or 0x200F or (>= 0x202A and <= 0x202E) => true,

@@ -15,12 +15,12 @@ public sealed class PathSet
     public string? Add(string path)
     {
         var slash = path.LastIndexOf('/');
-        if (slash >= 0 && FolderFault(path[..slash]) is { } fault) return fault;
+        if (slash >= 0 && AddFolders(path[..slash]) is { } error) return error;
         if (_names.TryAdd(path, (path, true))) return null;
-        return Collision(path, _names[path].Spelling);
+        return DescribeCollision(path, _names[path].Spelling);
     }
 
-    private string? FolderFault(string folder)
+    private string? AddFolders(string folder)
     {
         if (folder == _folder) return null;
         for (var end = folder.IndexOf('/'); ; end = folder.IndexOf('/', end + 1))
@@ -30,7 +30,7 @@ public sealed class PathSet
             {
                 var (spelling, isFile) = _names[name];
                 if (isFile) return $"'{spelling}' is both a file and a folder";
-                if (spelling != name) return Collision(name, spelling);
+                if (spelling != name) return DescribeCollision(name, spelling);
             }
             if (end < 0) break;
         }
@@ -38,7 +38,7 @@ public sealed class PathSet
         return null;
     }
 
-    private static string Collision(string path, string other) => path == other
+    private static string DescribeCollision(string path, string other) => path == other
         ? $"'{path}' appears twice, or is both a file and a folder"
         : $"'{path}' and '{other}' differ only in upper and lower case";
 }

@@ -14,11 +14,11 @@ public sealed record Charter(string Name, ImmutableArray<Curator> Curators, Poli
     /// here. Pass the entry's time, so that entries outlive their curator's term: expiry does not revoke past work, but
     /// removing the key from the charter does.
     /// </summary>
-    public bool IsCurator(NodeId key, string model, long unixMs) => Of(key) is { } curator &&
-        !curator.HasEndedBy(unixMs) && model.StartsWith(curator.Scope, StringComparison.Ordinal);
+    public bool IsCurator(NodeId key, string model, long unixMs) => FindCurator(key) is { } curator &&
+        !curator.IsExpiredAt(unixMs) && model.StartsWith(curator.Scope, StringComparison.Ordinal);
 
     /// <summary>Returns the curator with this id, or null.</summary>
-    public Curator? Of(NodeId key) => Curators.FirstOrDefault(c => c.Key == key);
+    public Curator? FindCurator(NodeId key) => Curators.FirstOrDefault(c => c.Key == key);
 }
 
 /// <summary>A key that may add catalogue entries.</summary>
@@ -29,8 +29,8 @@ public sealed record Charter(string Name, ImmutableArray<Curator> Curators, Poli
 public sealed record Curator(ImmutableArray<byte> PublicKey, long ExpiresMs, string Scope, long BudgetBytes)
 {
     /// <summary>The key's id.</summary>
-    public NodeId Key { get; } = NodeId.Of(PublicKey.AsSpan());
+    public NodeId Key { get; } = NodeId.FromPublicKey(PublicKey.AsSpan());
 
     /// <summary>Whether the term has expired at the given Unix time in milliseconds.</summary>
-    public bool HasEndedBy(long unixMs) => ExpiresMs != 0 && ExpiresMs <= unixMs;
+    public bool IsExpiredAt(long unixMs) => ExpiresMs != 0 && ExpiresMs <= unixMs;
 }

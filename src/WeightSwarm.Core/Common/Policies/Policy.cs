@@ -11,14 +11,14 @@ public enum DomainRule
 
 /// <summary>The rules that the charter sets for every node of a network.</summary>
 /// <param name="Copies">Target number of copies of each slice, 1 to 64.</param>
-/// <param name="Pace">The timing profile.</param>
+/// <param name="Timings">The timing profile.</param>
 /// <param name="Domains">The failure domain rule.</param>
 /// <param name="SliceBytes">Target size of a slice in bytes, 1 MiB to 1 TiB.</param>
-public sealed record Policy(int Copies, Pace Pace, DomainRule Domains, long SliceBytes)
+public sealed record Policy(int Copies, Timings Timings, DomainRule Domains, long SliceBytes)
 {
     /// <summary>Whether the network's torrents stay off the public DHT, peer exchange and local discovery.</summary>
     public bool IsPrivate { get; init; }
 
     /// <summary>Five copies, the real timing profile, one copy per subnet and 1 GiB slices.</summary>
-    public static Policy Default { get; } = new(5, Pace.Real, DomainRule.Subnet, 1L << 30);
+    public static Policy Default { get; } = new(5, Timings.Real, DomainRule.Subnet, 1L << 30);
 }

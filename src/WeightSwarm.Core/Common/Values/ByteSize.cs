@@ -8,7 +8,7 @@ namespace WeightSwarm.Core.Common.Values;
 /// </summary>
 public static class ByteSize
 {
-    private static readonly string[] SiUnits = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
+    private static readonly string[] _siUnits = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
     private const string Prefixes = "kmgtpe";
 
     /// <summary>
@@ -23,14 +23,14 @@ public static class ByteSize
         if (trimmed.IndexOf(',', StringComparison.Ordinal) is var comma && comma > 0)
         {
             if (trimmed.Contains('.', StringComparison.Ordinal)) return false;
-            if (trimmed[..comma] != "0" && DigitsIn(trimmed.AsSpan(comma + 1)) == 3) return false;
+            if (trimmed[..comma] != "0" && CountLeadingDigits(trimmed.AsSpan(comma + 1)) == 3) return false;
             trimmed = trimmed.Replace(',', '.');
         }
         var digits = trimmed.AsSpan().IndexOfAnyExceptInRange('0', '9') is var end && end < 0 ? trimmed.Length : end;
         if (digits < trimmed.Length && trimmed[digits] == '.')
-            digits = digits + 1 + DigitsIn(trimmed.AsSpan(digits + 1));
+            digits = digits + 1 + CountLeadingDigits(trimmed.AsSpan(digits + 1));
         var number = trimmed[..digits];
-        if (!TryFactor(trimmed[digits..].Trim(), out var factor)) return false;
+        if (!TryGetFactor(trimmed[digits..].Trim(), out var factor)) return false;
         if (factor == 1 && number.Contains('.', StringComparison.Ordinal)) return false;
         if (number.EndsWith('.') || number.StartsWith('.') || number.Length is 0 or > 28) return false;
         var value = decimal.Parse(number, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture);
@@ -60,23 +60,23 @@ public static class ByteSize
         if (size < 1000) return string.Create(CultureInfo.InvariantCulture, $"{sign}{size:0} B");
         var unit = 0;
         var tenths = size * 10;
-        while (tenths >= 10_000 && unit < SiUnits.Length - 1)
+        while (tenths >= 10_000 && unit < _siUnits.Length - 1)
         {
             unit++;
             size /= 1000;
             tenths = decimal.Round(size * 10, MidpointRounding.AwayFromZero);
         }
         var format = compact && (tenths >= 1000 || tenths % 10 == 0) ? "0" : "0.0";
-        return $"{sign}{(tenths / 10).ToString(format, CultureInfo.InvariantCulture)} {SiUnits[unit]}";
+        return $"{sign}{(tenths / 10).ToString(format, CultureInfo.InvariantCulture)} {_siUnits[unit]}";
     }
 
-    private static int DigitsIn(ReadOnlySpan<char> text)
+    private static int CountLeadingDigits(ReadOnlySpan<char> text)
     {
         var end = text.IndexOfAnyExceptInRange('0', '9');
         return end < 0 ? text.Length : end;
     }
 
-    private static bool TryFactor(string unit, out decimal factor)
+    private static bool TryGetFactor(string unit, out decimal factor)
     {
         factor = 1;
         var name = unit.ToLowerInvariant();

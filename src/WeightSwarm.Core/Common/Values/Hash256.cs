@@ -24,7 +24,7 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
     }
 
     /// <summary>Computes the SHA-256 of the data.</summary>
-    public static Hash256 Of(ReadOnlySpan<byte> data)
+    public static Hash256 Compute(ReadOnlySpan<byte> data)
     {
         Span<byte> digest = stackalloc byte[Size];
         SHA256.HashData(data, digest);

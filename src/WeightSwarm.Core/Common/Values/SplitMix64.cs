@@ -21,7 +21,7 @@ public sealed class SplitMix64(ulong seed)
     /// Returns a number in [0, <paramref name="bound"/>), where the bound is at least 1. The bias is below 2^-32 for
     /// bounds below 2^32.
     /// </summary>
-    public long Below(long bound)
+    public long NextBelow(long bound)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bound, 1);
         return (long)Math.BigMul(Next(), (ulong)bound, out _);

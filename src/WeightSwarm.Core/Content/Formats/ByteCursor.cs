@@ -8,47 +8,47 @@ internal ref struct ByteCursor(ReadOnlySpan<byte> window, bool bigEndian)
     private readonly ReadOnlySpan<byte> _window = window;
 
     /// <summary>Number of bytes consumed.</summary>
-    public int At { get; private set; }
+    public int Position { get; private set; }
 
-    public bool U16(out uint value)
+    public bool TryReadUInt16(out uint value)
     {
         value = 0;
-        if (!Bytes(2, out var b)) return false;
+        if (!TryReadBytes(2, out var b)) return false;
         value = bigEndian ? BinaryPrimitives.ReadUInt16BigEndian(b) : BinaryPrimitives.ReadUInt16LittleEndian(b);
         return true;
     }
 
-    public bool U32(out uint value)
+    public bool TryReadUInt32(out uint value)
     {
         value = 0;
-        if (!Bytes(4, out var b)) return false;
+        if (!TryReadBytes(4, out var b)) return false;
         value = bigEndian ? BinaryPrimitives.ReadUInt32BigEndian(b) : BinaryPrimitives.ReadUInt32LittleEndian(b);
         return true;
     }
 
-    public bool U64(out ulong value)
+    public bool TryReadUInt64(out ulong value)
     {
         value = 0;
-        if (!Bytes(8, out var b)) return false;
+        if (!TryReadBytes(8, out var b)) return false;
         value = bigEndian ? BinaryPrimitives.ReadUInt64BigEndian(b) : BinaryPrimitives.ReadUInt64LittleEndian(b);
         return true;
     }
 
     /// <summary>Reads an 8-byte size, or the 4-byte size of a format's first version.</summary>
-    public bool Size(bool wide, out ulong value)
+    public bool TryReadSize(bool wide, out ulong value)
     {
-        if (wide) return U64(out value);
-        var enough = U32(out var narrow);
+        if (wide) return TryReadUInt64(out value);
+        var enough = TryReadUInt32(out var narrow);
         value = narrow;
         return enough;
     }
 
-    public bool Bytes(int count, out ReadOnlySpan<byte> bytes)
+    public bool TryReadBytes(int count, out ReadOnlySpan<byte> bytes)
     {
         bytes = default;
-        if (count > _window.Length - At) return false;
-        bytes = _window.Slice(At, count);
-        At += count;
+        if (count > _window.Length - Position) return false;
+        bytes = _window.Slice(Position, count);
+        Position += count;
         return true;
     }
 }

@@ -3,26 +3,26 @@ namespace WeightSwarm.Core.Content.Formats;
 /// <summary>
 /// A push parser that receives a file in chunks of any size and buffers only unparsed bytes. The caller reads at
 /// <see cref="Offset"/>, which may jump ahead because the parser skips what it does not need. Any input ends in a
-/// result or a <see cref="Fault"/>, never an exception.
+/// result or a <see cref="Error"/>, never an exception.
 /// </summary>
 /// <param name="file">Relative path, for error messages.</param>
-/// <param name="mostKept">Maximum size of one item in bytes. Memory use can reach twice this.</param>
+/// <param name="maxItemBytes">Maximum size of one item in bytes. Memory use can reach twice this.</param>
 /// <param name="start">File offset at which parsing starts.</param>
-public abstract class ChunkParser(string file, int mostKept, long start = 0)
+public abstract class ChunkParser(string file, int maxItemBytes, long start = 0)
 {
-    private byte[] _kept = [];
-    private int _keptCount;
+    private byte[] _buffer = [];
+    private int _bufferedCount;
     private int _retryAt;
     private long _skip;
 
     /// <summary>The file's relative path.</summary>
     public string File => file;
     /// <summary>The parse error, or null.</summary>
-    public Fault? Fault { get; private set; }
+    public FormatError? Error { get; private set; }
     /// <summary>Whether parsing has completed or failed, so no more input is needed.</summary>
     public bool IsDone { get; private set; }
     /// <summary>File offset of the next byte to feed.</summary>
-    public long Offset => Position + _keptCount;
+    public long Offset => Position + _bufferedCount;
 
     /// <summary>File offset of the window passed to <see cref="Consume"/>.</summary>
     protected long Position { get; private set; } = start;
@@ -31,85 +31,85 @@ public abstract class ChunkParser(string file, int mostKept, long start = 0)
     public void Feed(ReadOnlySpan<byte> bytes)
     {
         if (IsDone || bytes.IsEmpty) return;
-        if (_keptCount == 0)
+        if (_bufferedCount == 0)
         {
-            var taken = Run(bytes, isLast: false);
-            if (!IsDone) Keep(bytes[taken..]);
+            var totalConsumed = Run(bytes, isLast: false);
+            if (!IsDone) Append(bytes[totalConsumed..]);
             return;
         }
-        Keep(bytes);
+        Append(bytes);
         // Retry an incomplete item only when the buffer has doubled, to avoid quadratic work.
-        if (_keptCount >= _retryAt || _keptCount > mostKept) RunKept(isLast: false);
+        if (_bufferedCount >= _retryAt || _bufferedCount > maxItemBytes) RunBuffered(isLast: false);
     }
 
     /// <summary>Signals that the file ends at <see cref="Offset"/>.</summary>
     public void End()
     {
-        if (!IsDone) RunKept(isLast: true);
-        if (!IsDone) Ended();
+        if (!IsDone) RunBuffered(isLast: true);
+        if (!IsDone) OnEndOfFile();
         IsDone = true;
-        _kept = [];
+        _buffer = [];
     }
 
     /// <summary>Parses from the start of the window. Returns the bytes consumed, or 0 if more are needed.</summary>
     protected abstract int Consume(ReadOnlySpan<byte> window, bool isLast);
 
-    /// <summary>Called if the file ends before <see cref="Done"/>. Fails by default.</summary>
-    protected virtual void Ended() => Fail(Offset, "the file ends within its header");
+    /// <summary>Called if the file ends before <see cref="Complete"/>. Fails by default.</summary>
+    protected virtual void OnEndOfFile() => Fail(Offset, "the file ends within its header");
 
     /// <summary>Skips bytes after those the current <see cref="Consume"/> call consumes, fed yet or not.</summary>
     protected void Skip(long bytes) => _skip = bytes;
 
     /// <summary>Marks parsing as complete.</summary>
-    protected void Done() => IsDone = true;
+    protected void Complete() => IsDone = true;
 
     /// <summary>Stops parsing with an error.</summary>
-    protected void Fail(long offset, string what)
+    protected void Fail(long offset, string message)
     {
         if (IsDone) return;
-        Fault = new Fault(file, offset, what);
+        Error = new FormatError(file, offset, message);
         IsDone = true;
     }
 
-    private void RunKept(bool isLast)
+    private void RunBuffered(bool isLast)
     {
-        var taken = Run(_kept.AsSpan(0, _keptCount), isLast);
+        var totalConsumed = Run(_buffer.AsSpan(0, _bufferedCount), isLast);
         if (IsDone) return;
-        _kept.AsSpan(taken, _keptCount - taken).CopyTo(_kept);
-        _keptCount -= taken;
-        Grown();
+        _buffer.AsSpan(totalConsumed, _bufferedCount - totalConsumed).CopyTo(_buffer);
+        _bufferedCount -= totalConsumed;
+        OnBufferChanged();
     }
 
     private int Run(ReadOnlySpan<byte> window, bool isLast)
     {
-        var taken = 0;
+        var totalConsumed = 0;
         while (!IsDone)
         {
-            var consumed = Consume(window[taken..], isLast);
-            taken += consumed;
+            var consumed = Consume(window[totalConsumed..], isLast);
+            totalConsumed += consumed;
             Position += consumed;
             if (consumed == 0 && _skip == 0) break;
-            var seen = (int)Math.Min(_skip, window.Length - taken);
-            taken += seen;
+            var seen = (int)Math.Min(_skip, window.Length - totalConsumed);
+            totalConsumed += seen;
             Position += _skip;
             _skip = 0;
         }
-        return taken;
+        return totalConsumed;
     }
 
-    private void Keep(ReadOnlySpan<byte> bytes)
+    private void Append(ReadOnlySpan<byte> bytes)
     {
         if (bytes.IsEmpty) return;
-        if (_keptCount + bytes.Length > _kept.Length)
-            Array.Resize(ref _kept, Math.Max(_keptCount + bytes.Length, 2 * _kept.Length));
-        bytes.CopyTo(_kept.AsSpan(_keptCount));
-        _keptCount += bytes.Length;
-        if (_retryAt == 0) Grown();
+        if (_bufferedCount + bytes.Length > _buffer.Length)
+            Array.Resize(ref _buffer, Math.Max(_bufferedCount + bytes.Length, 2 * _buffer.Length));
+        bytes.CopyTo(_buffer.AsSpan(_bufferedCount));
+        _bufferedCount += bytes.Length;
+        if (_retryAt == 0) OnBufferChanged();
     }
 
-    private void Grown()
+    private void OnBufferChanged()
     {
-        _retryAt = _keptCount == 0 ? 0 : 2 * _keptCount;
-        if (_keptCount > mostKept) Fail(Position, $"one value is longer than {mostKept} bytes");
+        _retryAt = _bufferedCount == 0 ? 0 : 2 * _bufferedCount;
+        if (_bufferedCount > maxItemBytes) Fail(Position, $"one value is longer than {maxItemBytes} bytes");
     }
 }

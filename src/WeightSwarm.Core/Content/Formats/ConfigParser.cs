@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Content.Formats;
 public sealed class ConfigParser(string file) : JsonChunkParser(file)
 {
     /// <summary>Maximum size of a config file that is parsed, in bytes.</summary>
-    public const long LargestFile = 64 << 20;
+    public const long MaxFileBytes = 64 << 20;
 
     private Key _key;
 
@@ -15,7 +15,7 @@ public sealed class ConfigParser(string file) : JsonChunkParser(file)
 
     /// <summary>
     /// The first "architectures" entry or "_class_name", otherwise "model_type", otherwise empty. See
-    /// <see cref="Facts"/>.
+    /// <see cref="WeightFacts"/>.
     /// </summary>
     public string Architecture => _architecture.Length > 0 ? _architecture : _modelType;
 
@@ -30,37 +30,37 @@ public sealed class ConfigParser(string file) : JsonChunkParser(file)
     private string _architecture = "";
     private string _modelType = "";
 
-    private protected override void Token(ref Utf8JsonReader reader, long at)
+    private protected override void OnToken(ref Utf8JsonReader reader, long at)
     {
         var token = reader.TokenType;
-        Packing(ref reader, at);
-        if (reader.CurrentDepth == 1 && token == JsonTokenType.PropertyName) Open(ref reader);
+        ReadQuantisation(ref reader, at);
+        if (reader.CurrentDepth == 1 && token == JsonTokenType.PropertyName) OnTopLevelKey(ref reader);
         else if (_key == Key.AutoMap) HasAutoMap |= token is JsonTokenType.String;
-        else if (token == JsonTokenType.String && reader.CurrentDepth is 1 or 2) Value(ref reader, at);
+        else if (token == JsonTokenType.String && reader.CurrentDepth is 1 or 2) OnStringValue(ref reader, at);
     }
 
     /// <inheritdoc/>
-    protected override void Ended() => Done();
+    protected override void OnEndOfFile() => Complete();
 
-    private void Open(ref Utf8JsonReader reader) =>
+    private void OnTopLevelKey(ref Utf8JsonReader reader) =>
         _key = reader.ValueTextEquals("architectures"u8) ? Key.Architectures
             : reader.ValueTextEquals("model_type"u8) ? Key.ModelType
             : reader.ValueTextEquals("_class_name"u8) ? Key.ClassName
             : reader.ValueTextEquals("auto_map"u8) ? Key.AutoMap : Key.Other;
 
-    private void Value(ref Utf8JsonReader reader, long at)
+    private void OnStringValue(ref Utf8JsonReader reader, long at)
     {
-        if (_key == Key.ModelType && reader.CurrentDepth == 1) _modelType = Name(Text(ref reader, at));
+        if (_key == Key.ModelType && reader.CurrentDepth == 1) _modelType = SanitiseName(ReadText(ref reader, at));
         else if (_key is Key.Architectures or Key.ClassName && _architecture.Length == 0)
-            _architecture = Name(Text(ref reader, at));
+            _architecture = SanitiseName(ReadText(ref reader, at));
     }
 
     /// <summary>Reads "quantization_config". The first value of each field wins, at any depth.</summary>
-    private void Packing(ref Utf8JsonReader reader, long at)
+    private void ReadQuantisation(ref Utf8JsonReader reader, long at)
     {
         if (reader.TokenType == JsonTokenType.PropertyName)
         {
-            var name = Text(ref reader, at);
+            var name = ReadText(ref reader, at);
             _field = name.Length <= 32 ? Encoding.UTF8.GetString(name) : "";
             if (_field == "quantization_config" && reader.CurrentDepth is 1 or 2 && _quantisationDepth == 0)
                 _quantisationDepth = reader.CurrentDepth;
@@ -68,19 +68,19 @@ public sealed class ConfigParser(string file) : JsonChunkParser(file)
         }
         if (reader.TokenType == JsonTokenType.EndObject && reader.CurrentDepth == _quantisationDepth)
             _quantisationDepth = 0;
-        var known = Quantisation;
+        var current = Quantisation;
         if (reader.CurrentDepth is 1 or 2 && _field == "expert_dtype" && reader.TokenType == JsonTokenType.String)
-            Quantisation = known with { ExpertDtype = Name(Text(ref reader, at)) };
+            Quantisation = current with { ExpertDtype = SanitiseName(ReadText(ref reader, at)) };
         if (_quantisationDepth == 0) return;
         if (reader.TokenType == JsonTokenType.True && _field is "load_in_4bit" or "_load_in_4bit")
-            Quantisation = known with { IsIn4Bit = reader.TokenType == JsonTokenType.True || known.IsIn4Bit };
-        else if (reader.TokenType == JsonTokenType.Number && _field is "bits" or "num_bits" && known.Bits == 0)
-            Quantisation = known with { Bits = reader.TryGetInt32(out var bits) ? Math.Clamp(bits, 0, 64) : 0 };
-        else if (reader.TokenType == JsonTokenType.String && _field == "quant_method" && known.Method.Length == 0)
-            Quantisation = known with { Method = Name(Text(ref reader, at)).ToLowerInvariant() };
-        else if (reader.TokenType == JsonTokenType.String && _field == "format" && known.Format.Length == 0)
-            Quantisation = known with { Format = Name(Text(ref reader, at)).ToLowerInvariant() };
+            Quantisation = current with { IsIn4Bit = reader.TokenType == JsonTokenType.True || current.IsIn4Bit };
+        else if (reader.TokenType == JsonTokenType.Number && _field is "bits" or "num_bits" && current.Bits == 0)
+            Quantisation = current with { Bits = reader.TryGetInt32(out var bits) ? Math.Clamp(bits, 0, 64) : 0 };
+        else if (reader.TokenType == JsonTokenType.String && _field == "quant_method" && current.Method.Length == 0)
+            Quantisation = current with { Method = SanitiseName(ReadText(ref reader, at)).ToLowerInvariant() };
+        else if (reader.TokenType == JsonTokenType.String && _field == "format" && current.Format.Length == 0)
+            Quantisation = current with { Format = SanitiseName(ReadText(ref reader, at)).ToLowerInvariant() };
     }
 
-    private static string Name(ReadOnlySpan<byte> text) => Facts.ArchitectureOf(text);
+    private static string SanitiseName(ReadOnlySpan<byte> text) => WeightFacts.SanitiseArchitecture(text);
 }

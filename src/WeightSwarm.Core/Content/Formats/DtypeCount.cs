@@ -18,23 +18,23 @@ public sealed record TensorTotals(long Tensors, ImmutableArray<DtypeCount> Dtype
     public static TensorTotals None { get; } = new(0, []);
 
     /// <summary>Total number of elements, capped at 2^60.</summary>
-    public long Parameters => Dtypes.Aggregate(0L, (sum, d) => TensorTally.Capped(sum, d.Parameters));
+    public long Parameters => Dtypes.Aggregate(0L, (sum, d) => TensorTally.AddSaturating(sum, d.Parameters));
     /// <summary>Total bytes of the tensors whose size is known, capped at 2^60.</summary>
-    public long Bytes => Dtypes.Aggregate(0L, (sum, d) => TensorTally.Capped(sum, d.Bytes));
+    public long Bytes => Dtypes.Aggregate(0L, (sum, d) => TensorTally.AddSaturating(sum, d.Bytes));
 
     /// <summary>Adds up the totals of several files.</summary>
     public static TensorTotals Sum(IEnumerable<TensorTotals> parts)
     {
         var tally = new TensorTally();
         foreach (var part in parts) tally.Add(part);
-        return tally.Totals();
+        return tally.ToTotals();
     }
 }
 
 /// <summary>Accumulates tensor totals. Sums saturate at 2^60.</summary>
 internal sealed class TensorTally
 {
-    public const long Most = 1L << 60;
+    public const long MaxTotal = 1L << 60;
 
     private readonly SortedDictionary<string, (long Parameters, long Bytes)> _dtypes = new(StringComparer.Ordinal);
     private long _tensors;
@@ -42,26 +42,27 @@ internal sealed class TensorTally
     public void Add(string dtype, long parameters, long bytes)
     {
         _tensors++;
-        Put(dtype, parameters, bytes);
+        Accumulate(dtype, parameters, bytes);
     }
 
     public void Add(TensorTotals totals)
     {
-        _tensors = Capped(_tensors, totals.Tensors);
-        foreach (var d in totals.Dtypes) Put(d.Dtype, d.Parameters, d.Bytes);
+        _tensors = AddSaturating(_tensors, totals.Tensors);
+        foreach (var d in totals.Dtypes) Accumulate(d.Dtype, d.Parameters, d.Bytes);
     }
 
-    public TensorTotals Totals() => new(_tensors,
+    public TensorTotals ToTotals() => new(_tensors,
     [
         .. _dtypes.OrderByDescending(d => d.Value.Parameters)
             .Select(d => new DtypeCount(d.Key, d.Value.Parameters, d.Value.Bytes)),
     ]);
 
-    private void Put(string dtype, long parameters, long bytes)
+    private void Accumulate(string dtype, long parameters, long bytes)
     {
         var old = _dtypes.GetValueOrDefault(dtype);
-        _dtypes[dtype] = (Capped(old.Parameters, parameters), Capped(old.Bytes, bytes));
+        _dtypes[dtype] = (AddSaturating(old.Parameters, parameters), AddSaturating(old.Bytes, bytes));
     }
 
-    public static long Capped(long a, long b) => Math.Min(Math.Min(a, Most) + Math.Min(b, Most), Most);
+    public static long AddSaturating(long a, long b) =>
+        Math.Min(Math.Min(a, MaxTotal) + Math.Min(b, MaxTotal), MaxTotal);
 }

@@ -5,8 +5,8 @@ namespace WeightSwarm.Core.Content.Formats;
 /// <summary>A safety warning about one file.</summary>
 /// <param name="Label">One of <see cref="HazardLabels"/>.</param>
 /// <param name="File">Relative path.</param>
-/// <param name="Why">Explanatory phrase that follows the path.</param>
-public sealed record Hazard(string Label, string File, string Why);
+/// <param name="Reason">Explanatory phrase that follows the path.</param>
+public sealed record Hazard(string Label, string File, string Reason);
 
 /// <summary>The immutable result of inspecting one file.</summary>
 public sealed record FileFinding
@@ -19,7 +19,7 @@ public sealed record FileFinding
     /// <summary>The file's size.</summary>
     public long Bytes { get; init; }
     /// <summary>The kind of file it was inspected as.</summary>
-    public FileForm Form { get; init; }
+    public ModelFileKind Kind { get; init; }
     /// <summary>Tensor totals from a complete header; empty for kinds without one.</summary>
     public TensorTotals Tensors { get; init; } = TensorTotals.None;
     /// <summary>The architecture that the file declares, or empty.</summary>
@@ -27,15 +27,15 @@ public sealed record FileFinding
     /// <summary>Number of files that the model is split into, as this file declares; otherwise 0.</summary>
     public int Splits { get; init; }
     /// <summary>Quantisation of the weights next to this file, or null if not specified.</summary>
-    public Quantisation? Packing { get; init; }
+    public Quantisation? Quantisation { get; init; }
     /// <summary>The shards that an index lists, relative to the model root.</summary>
     public ImmutableArray<IndexedShard> Shards { get; init; } = [];
     /// <summary>Other files that this file requires, relative to the model root.</summary>
-    public ImmutableArray<NeededFile> Needed { get; init; } = [];
+    public ImmutableArray<RequiredFile> RequiredFiles { get; init; } = [];
     /// <summary>Safety warnings about the file.</summary>
     public ImmutableArray<Hazard> Hazards { get; init; } = [];
     /// <summary>The file's structural error, or null.</summary>
-    public Fault? Fault { get; init; }
+    public FormatError? Error { get; init; }
     /// <summary>An informational note, or empty.</summary>
     public string Note { get; init; } = "";
 

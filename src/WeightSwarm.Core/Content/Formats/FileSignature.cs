@@ -8,7 +8,7 @@ public static class FileSignature
     /// <summary>Number of leading bytes needed to identify a file.</summary>
     public const int HeadBytes = 4096;
 
-    private const int TarMagicAt = 257;
+    private const int TarMagicOffset = 257;
 
     // Images, audio, video, documents, fonts, tables and pre-GGUF ggml weights.
     private static readonly byte[][] _harmless =
@@ -23,17 +23,18 @@ public static class FileSignature
     /// <param name="head">The file's first <see cref="HeadBytes"/> bytes, or all if shorter.</param>
     /// <param name="isPickled">Whether the name suggests pickles, in which case zlib's weak signature is
     /// accepted.</param>
-    public static FileForm? Form(ReadOnlySpan<byte> head, bool isPickled)
+    public static ModelFileKind? DetectKind(ReadOnlySpan<byte> head, bool isPickled)
     {
-        if (head.StartsWith("GGUF"u8)) return FileForm.Gguf;
-        if (IsZip(head)) return FileForm.Archive;
-        if (IsPickle(head)) return FileForm.Pickle;
-        if (Hdf5Header.IsHdf5(head)) return FileForm.Hdf5;
-        if (NumpyHeader.IsNumpy(head)) return FileForm.Numpy;
-        if (head.Length > TarMagicAt && head[TarMagicAt..].StartsWith("ustar"u8)) return FileForm.Tar;
-        if (Compression(head) is not PackedBy.Nothing and not PackedBy.Zlib) return FileForm.Packed;
-        if (isPickled && Compression(head) == PackedBy.Zlib) return FileForm.Packed;
-        return IsSafetensors(head) ? FileForm.Safetensors : null;
+        if (head.StartsWith("GGUF"u8)) return ModelFileKind.Gguf;
+        if (IsZip(head)) return ModelFileKind.Archive;
+        if (IsPickle(head)) return ModelFileKind.Pickle;
+        if (Hdf5Header.IsHdf5(head)) return ModelFileKind.Hdf5;
+        if (NumpyHeader.IsNumpy(head)) return ModelFileKind.Numpy;
+        if (head.Length > TarMagicOffset && head[TarMagicOffset..].StartsWith("ustar"u8)) return ModelFileKind.Tar;
+        if (DetectCompression(head) is not CompressionFormat.None and not CompressionFormat.Zlib)
+            return ModelFileKind.Compressed;
+        if (isPickled && DetectCompression(head) == CompressionFormat.Zlib) return ModelFileKind.Compressed;
+        return IsSafetensors(head) ? ModelFileKind.Safetensors : null;
     }
 
     /// <summary>Whether the content is inert to loaders: text, media or a known numeric format.</summary>
@@ -41,7 +42,7 @@ public static class FileSignature
     /// <param name="head">The file's first <see cref="HeadBytes"/> bytes, or all if shorter.</param>
     public static bool IsHarmless(string path, ReadOnlySpan<byte> head)
     {
-        if (PlainText.IsOfAnyEncoding(head)) return true;
+        if (PlainText.IsTextInAnyEncoding(head)) return true;
         foreach (var magic in _harmless)
             if (head.StartsWith(magic))
                 return true;
@@ -55,21 +56,21 @@ public static class FileSignature
     }
 
     /// <summary>Detects the compression format.</summary>
-    public static PackedBy Compression(ReadOnlySpan<byte> head)
+    public static CompressionFormat DetectCompression(ReadOnlySpan<byte> head)
     {
-        if (head.StartsWith((ReadOnlySpan<byte>)[0x1F, 0x8B, 8])) return PackedBy.Gzip;
-        if (head.Length > 1 && head[0] == 0x78 && (head[0] << 8 | head[1]) % 31 == 0) return PackedBy.Zlib;
+        if (head.StartsWith((ReadOnlySpan<byte>)[0x1F, 0x8B, 8])) return CompressionFormat.Gzip;
+        if (head.Length > 1 && head[0] == 0x78 && (head[0] << 8 | head[1]) % 31 == 0) return CompressionFormat.Zlib;
         return head.StartsWith("BZh"u8) || head.StartsWith((ReadOnlySpan<byte>)[0xFD, .. "7zXZ"u8])
             || head.StartsWith((ReadOnlySpan<byte>)[0x5D, 0, 0])
             || head.StartsWith((ReadOnlySpan<byte>)[.. "7z"u8, 0xBC])
             || head.StartsWith("Rar!"u8) || head.StartsWith((ReadOnlySpan<byte>)[0x04, 0x22, 0x4D, 0x18])
             || head.StartsWith((ReadOnlySpan<byte>)[0x28, 0xB5, 0x2F, 0xFD])
-            ? PackedBy.Other
-            : PackedBy.Nothing;
+            ? CompressionFormat.Other
+            : CompressionFormat.None;
     }
 
     /// <summary>Describes an executable, such as "a script". Returns null for other content.</summary>
-    public static string? Program(ReadOnlySpan<byte> head)
+    public static string? DescribeExecutable(ReadOnlySpan<byte> head)
     {
         if (head.StartsWith("MZqFpD"u8)) return "a cross-platform program (llamafile)";
         if (head.StartsWith("\u007fELF"u8)) return "a Linux program or library";
@@ -92,7 +93,7 @@ public static class FileSignature
         head.Length >= 2 && head[0] == 0x80 && head[1] is >= 2 and <= 5;
 
     private static bool IsSafetensors(ReadOnlySpan<byte> head) => head.Length > 9
-        && BinaryPrimitives.ReadUInt64LittleEndian(head) is >= 2 and <= SafetensorsParser.LargestHeader
+        && BinaryPrimitives.ReadUInt64LittleEndian(head) is >= 2 and <= SafetensorsParser.MaxHeaderBytes
         && head[8] == '{' && head[9] is (byte)'"' or (byte)' ' or (byte)'}';
 
     private static bool IsPortableExecutable(ReadOnlySpan<byte> head)
@@ -104,10 +105,10 @@ public static class FileSignature
 }
 
 /// <summary>The compression format of a single file.</summary>
-public enum PackedBy
+public enum CompressionFormat
 {
     /// <summary>Not compressed.</summary>
-    Nothing,
+    None,
     /// <summary>RFC 1952.</summary>
     Gzip,
     /// <summary>RFC 1950.</summary>

@@ -8,15 +8,15 @@ namespace WeightSwarm.Core.Content.Formats;
 /// </summary>
 internal static class GgmlType
 {
-    private static readonly (string Name, int Elements, int Bytes)[] _types = Table();
+    private static readonly (string Name, int Elements, int Bytes)[] _types = BuildTable();
 
     /// <summary>Returns the name used in GGUF file names, such as Q4_K, or "type_N" for an unknown type.</summary>
-    public static string Name(uint type) => type < _types.Length && _types[type].Name.Length > 0
+    public static string GetName(uint type) => type < _types.Length && _types[type].Name.Length > 0
         ? _types[type].Name
         : string.Create(CultureInfo.InvariantCulture, $"type_{type}");
 
     /// <summary>Gets the elements and bytes per block. Returns false if they are unknown.</summary>
-    public static bool Block(uint type, out int elements, out int bytes)
+    public static bool TryGetBlockSize(uint type, out int elements, out int bytes)
     {
         (elements, bytes) = type < _types.Length ? (_types[type].Elements, _types[type].Bytes) : (0, 0);
         return bytes > 0;
@@ -29,16 +29,16 @@ internal static class GgmlType
     /// Returns a tensor's size in the densest variant of its type. The llama.cpp fork that introduced Q2_0 writes one
     /// scale per 128 elements instead of 64.
     /// </summary>
-    public static UInt128 LeastBytes(uint type, long elements, UInt128 bytes) =>
+    public static UInt128 GetMinBytes(uint type, long elements, UInt128 bytes) =>
         type == 42 ? (UInt128)(ulong)elements / 128 * 34 : bytes;
 
-    private static (string, int, int)[] Table()
+    private static (string, int, int)[] BuildTable()
     {
         var types = new (string, int, int)[43];
         Array.Fill(types, ("", 0, 0));
-        Plain(types);
-        Legacy(types);
-        KAndI(types);
+        AddPlainTypes(types);
+        AddLegacyTypes(types);
+        AddKAndIQuantTypes(types);
         types[39] = ("MXFP4", 32, 17);
         types[40] = ("NVFP4", 64, 36);
         types[41] = ("Q1_0", 128, 18);
@@ -46,7 +46,7 @@ internal static class GgmlType
         return types;
     }
 
-    private static void Plain((string, int, int)[] types)
+    private static void AddPlainTypes((string, int, int)[] types)
     {
         types[0] = ("F32", 1, 4);
         types[1] = ("F16", 1, 2);
@@ -58,7 +58,7 @@ internal static class GgmlType
         types[30] = ("BF16", 1, 2);
     }
 
-    private static void Legacy((string, int, int)[] types)
+    private static void AddLegacyTypes((string, int, int)[] types)
     {
         types[2] = ("Q4_0", 32, 18);
         types[3] = ("Q4_1", 32, 20);
@@ -68,7 +68,7 @@ internal static class GgmlType
         types[9] = ("Q8_1", 32, 36);
     }
 
-    private static void KAndI((string, int, int)[] types)
+    private static void AddKAndIQuantTypes((string, int, int)[] types)
     {
         types[10] = ("Q2_K", 256, 84);
         types[11] = ("Q3_K", 256, 110);

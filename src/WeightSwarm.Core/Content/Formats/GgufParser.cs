@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Content.Formats;
 /// Parses the counts, key-value pairs and tensors of a GGUF header, versions 1 to 3, in either byte order
 /// (ggml/docs/gguf.md). Strings may be as long as ggml allows; one tokenizer is stored as a single 17 MB string.
 /// </summary>
-public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, LongestItem)
+public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, MaxItemBytes)
 {
     /// <summary>Maximum number of keys.</summary>
     public const int MaxKeys = 100_000;
@@ -15,15 +15,15 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
     /// <summary>Maximum number of elements in an array.</summary>
     public const int MaxElements = 1 << 24;
     /// <summary>Maximum length of a string value, in bytes.</summary>
-    public const int LongestString = 1 << 30;
+    public const int MaxStringBytes = 1 << 30;
     /// <summary>Maximum length of a key, in bytes.</summary>
-    public const int LongestKey = 65_535;
+    public const int MaxKeyBytes = 65_535;
     /// <summary>
     /// Maximum length of a tensor name, in bytes. The format specifies 64, but some writers exceed it.
     /// </summary>
-    public const int LongestName = 1024;
+    public const int MaxNameBytes = 1024;
 
-    private const int LongestItem = 1 << 18;
+    private const int MaxItemBytes = 1 << 18;
     private const uint NewestVersion = 3;
 
     private bool _bigEndian;
@@ -33,7 +33,7 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
 
     /// <summary>The tensor totals. Also set if the file is truncated after its header.</summary>
     public TensorTotals Totals { get; private set; } = TensorTotals.None;
-    /// <summary>The value of general.architecture, or empty. See <see cref="Facts"/>.</summary>
+    /// <summary>The value of general.architecture, or empty. See <see cref="WeightFacts"/>.</summary>
     public string Architecture => _keys?.Architecture ?? "";
     /// <summary>Whether the file is an adapter for another model rather than a standalone model.</summary>
     public bool IsAdapter => _keys?.Type == "adapter";
@@ -46,7 +46,7 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
     /// <summary>The format's version.</summary>
     public uint Version { get; private set; }
     /// <summary>False for a version newer than this program supports, in which case nothing else is parsed.</summary>
-    public bool IsUnderstood => Version <= NewestVersion;
+    public bool IsSupportedVersion => Version <= NewestVersion;
 
     private bool IsWide => Version >= 2;
 
@@ -54,23 +54,24 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast)
     {
         var cursor = new ByteCursor(window, _bigEndian);
-        var taken = _keys is null ? Start(window)
-            : _tensors is null ? Keys(_keys, ref cursor) : Tensors(_tensors, ref cursor);
-        if (IsDone || _keys is not { IsDone: true }) return taken;
-        var skipped = _tensors is null ? _keys.Skipped : 0;
+        var consumed = _keys is null ? ReadPreamble(window)
+            : _tensors is null ? ReadKeys(_keys, ref cursor) : ReadTensor(_tensors, ref cursor);
+        if (IsDone || _keys is not { IsDone: true }) return consumed;
+        var skipped = _tensors is null ? _keys.BytesToSkip : 0;
         _tensors ??= new GgufTensors(_tensorCount, IsWide, _keys.Alignment, fileBytes);
-        if (_tensors.Left == 0) Finish(_tensors, Position + taken + skipped);
-        return taken;
+        if (_tensors.Remaining == 0) Finish(_tensors, Position + consumed + skipped);
+        return consumed;
     }
 
     /// <inheritdoc/>
-    protected override void Ended() =>
-        Fail(fileBytes, $"the file is truncated: it ends within its header, with {Missing()} still to be read");
+    protected override void OnEndOfFile() =>
+        Fail(fileBytes,
+            $"the file is truncated: it ends within its header, with {DescribeRemainder()} still to be read");
 
-    private string Missing() => _keys is null ? "its counts"
-        : _tensors is null ? $"{_keys.Left} keys and {_tensorCount} tensors" : $"{_tensors.Left} tensors";
+    private string DescribeRemainder() => _keys is null ? "its counts"
+        : _tensors is null ? $"{_keys.Remaining} keys and {_tensorCount} tensors" : $"{_tensors.Remaining} tensors";
 
-    private int Start(ReadOnlySpan<byte> window)
+    private int ReadPreamble(ReadOnlySpan<byte> window)
     {
         if (window.Length < 8) return 0;
         if (!window.StartsWith("GGUF"u8)) Fail(0, "the file does not start with 'GGUF'");
@@ -78,34 +79,35 @@ public sealed class GgufParser(string file, long fileBytes) : ChunkParser(file, 
         _bigEndian = (version & 0xFFFF) == 0;
         Version = _bigEndian ? BinaryPrimitives.ReverseEndianness(version) : version;
         if (Version is 0 or > 0xFFFF) Fail(4, $"the version {Version} is invalid");
-        if (!IsUnderstood) Done();
+        if (!IsSupportedVersion) Complete();
         var cursor = new ByteCursor(window[8..], _bigEndian);
-        if (IsDone || !cursor.Size(IsWide, out var tensors) || !cursor.Size(IsWide, out var keys)) return 0;
+        if (IsDone || !cursor.TryReadSize(IsWide, out var tensors) || !cursor.TryReadSize(IsWide, out var keys))
+            return 0;
         if (tensors > MaxTensors) Fail(8, $"it claims {tensors} tensors; {MaxTensors} is the limit");
         if (keys > MaxKeys) Fail(8, $"it claims {keys} keys; {MaxKeys} is the limit");
         (_tensorCount, _keys) = (tensors, new GgufKeys(keys, IsWide));
-        return 8 + cursor.At;
+        return 8 + cursor.Position;
     }
 
-    private int Keys(GgufKeys keys, ref ByteCursor cursor)
+    private int ReadKeys(GgufKeys keys, ref ByteCursor cursor)
     {
-        var taken = keys.Take(ref cursor, fileBytes - Position);
-        if (keys.Fault is { } fault) Fail(Position, fault);
-        Skip(keys.Skipped);
-        return taken;
+        var consumed = keys.Consume(ref cursor, fileBytes - Position);
+        if (keys.Error is { } error) Fail(Position, error);
+        Skip(keys.BytesToSkip);
+        return consumed;
     }
 
-    private int Tensors(GgufTensors tensors, ref ByteCursor cursor)
+    private int ReadTensor(GgufTensors tensors, ref ByteCursor cursor)
     {
-        var taken = tensors.Take(ref cursor);
-        if (tensors.Fault is { } fault) Fail(tensors.IsTruncated ? fileBytes : Position, fault);
-        return taken;
+        var consumed = tensors.Consume(ref cursor);
+        if (tensors.Error is { } error) Fail(tensors.IsTruncated ? fileBytes : Position, error);
+        return consumed;
     }
 
     private void Finish(GgufTensors tensors, long headerEnd)
     {
-        if (tensors.FaultOfEnd(headerEnd) is { } fault) Fail(fileBytes, fault);
+        if (tensors.ValidateFileEnd(headerEnd) is { } error) Fail(fileBytes, error);
         Totals = tensors.Totals;
-        Done();
+        Complete();
     }
 }

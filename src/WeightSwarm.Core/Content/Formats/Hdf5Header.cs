@@ -11,7 +11,7 @@ public static class Hdf5Header
     public static bool IsHdf5(ReadOnlySpan<byte> head) => head.StartsWith(Magic);
 
     /// <summary>Returns the declared file size in bytes, or 0 unless it uses the customary 8-byte offsets.</summary>
-    public static long EndOfFile(ReadOnlySpan<byte> head)
+    public static long GetDeclaredSize(ReadOnlySpan<byte> head)
     {
         if (!IsHdf5(head) || head.Length < 48) return 0;
         var (size, at) = head[8] switch

@@ -7,19 +7,19 @@ namespace WeightSwarm.Core.Content.Formats;
 public abstract class JsonChunkParser : ChunkParser
 {
     /// <summary>Maximum length of a string or number, in bytes.</summary>
-    public const int LongestToken = 16 << 20;
+    public const int MaxTokenBytes = 16 << 20;
     /// <summary>Maximum nesting depth.</summary>
-    public const int Deepest = 64;
+    public const int MaxJsonDepth = 64;
 
-    private JsonReaderState _state = new(new JsonReaderOptions { MaxDepth = Deepest });
+    private JsonReaderState _state = new(new JsonReaderOptions { MaxDepth = MaxJsonDepth });
     private byte[] _unescaped = [];
 
-    private protected JsonChunkParser(string file) : base(file, LongestToken)
+    private protected JsonChunkParser(string file) : base(file, MaxTokenBytes)
     {
     }
 
     /// <summary>Handles one token that starts at the given file offset.</summary>
-    private protected abstract void Token(ref Utf8JsonReader reader, long at);
+    private protected abstract void OnToken(ref Utf8JsonReader reader, long at);
 
     /// <inheritdoc/>
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast) => ConsumeJson(window, isLast);
@@ -30,18 +30,18 @@ public abstract class JsonChunkParser : ChunkParser
         var reader = new Utf8JsonReader(window, isLast, _state);
         try
         {
-            while (!IsDone && reader.Read()) Token(ref reader, Position + reader.TokenStartIndex);
+            while (!IsDone && reader.Read()) OnToken(ref reader, Position + reader.TokenStartIndex);
         }
         catch (JsonException e)
         {
-            Fail(Position + reader.BytesConsumed, $"it is not valid JSON: {Reason(e)}");
+            Fail(Position + reader.BytesConsumed, $"it is not valid JSON: {StripPosition(e)}");
         }
         _state = reader.CurrentState;
         return (int)reader.BytesConsumed;
     }
 
     /// <summary>Returns the unescaped bytes of a name or string. Fails and returns empty if they are invalid.</summary>
-    private protected ReadOnlySpan<byte> Text(ref Utf8JsonReader reader, long at)
+    private protected ReadOnlySpan<byte> ReadText(ref Utf8JsonReader reader, long at)
     {
         if (!reader.ValueIsEscaped) return reader.ValueSpan;
         if (_unescaped.Length < reader.ValueSpan.Length) _unescaped = new byte[reader.ValueSpan.Length];
@@ -57,16 +57,16 @@ public abstract class JsonChunkParser : ChunkParser
     }
 
     /// <summary>Truncates and sanitises text for use in a message.</summary>
-    internal static string Brief(ReadOnlySpan<byte> text)
+    internal static string Abbreviate(ReadOnlySpan<byte> text)
     {
-        const int longest = 100;
-        var brief = Encoding.UTF8.GetString(text.Length <= longest ? text : text[..longest]);
+        const int maxLength = 100;
+        var brief = Encoding.UTF8.GetString(text.Length <= maxLength ? text : text[..maxLength]);
         brief = string.Concat(brief.Select(c => char.IsControl(c) ? '?' : c));
-        return text.Length <= longest ? brief : brief + "…";
+        return text.Length <= maxLength ? brief : brief + "…";
     }
 
     // The exception's line number is relative to the chunk, so it would be misleading.
-    private static string Reason(JsonException e)
+    private static string StripPosition(JsonException e)
     {
         var end = e.Message.IndexOf(" LineNumber:", StringComparison.Ordinal);
         return end < 0 ? e.Message : e.Message[..end];

@@ -19,10 +19,10 @@ public sealed class KerasSettingsParser(string file, long searchedBytes) : Chunk
     {
         HasLambda |= window.IndexOf("\"Lambda\""u8) >= 0;
         HasTorchModule |= window.IndexOf("TorchModuleWrapper\""u8) >= 0;
-        if (HasLambda && HasTorchModule || Position >= searchedBytes) Done();
+        if (HasLambda && HasTorchModule || Position >= searchedBytes) Complete();
         return Math.Max(window.Length - Overlap, 0);
     }
 
     /// <inheritdoc/>
-    protected override void Ended() => Done();
+    protected override void OnEndOfFile() => Complete();
 }

@@ -9,7 +9,7 @@ namespace WeightSwarm.Core.Content.Formats;
 /// </summary>
 internal static class NameHash
 {
-    public static ulong Of(ReadOnlySpan<byte> name)
+    public static ulong Compute(ReadOnlySpan<byte> name)
     {
         var hash = SplitMix64.Mix((ulong)name.Length + 0x9E3779B97F4A7C15UL);
         for (; name.Length >= 8; name = name[8..])

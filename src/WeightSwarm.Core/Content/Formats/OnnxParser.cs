@@ -10,14 +10,14 @@ namespace WeightSwarm.Core.Content.Formats;
 /// </summary>
 /// <param name="file">Relative path, for error messages.</param>
 /// <param name="fileBytes">The file's size.</param>
-public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, LongestItem)
+public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, MaxItemBytes)
 {
     /// <summary>Maximum number of external files tracked.</summary>
     public const int MaxFiles = 10_000;
 
-    private const int LongestItem = 1 << 16;
-    private const int LongestText = 4096;
-    private const int Deepest = 64;
+    private const int MaxItemBytes = 1 << 16;
+    private const int MaxTextBytes = 4096;
+    private const int MaxDepth = 64;
 
     private readonly Stack<(Kind Kind, long End)> _open = new([(Kind.Model, fileBytes)]);
     private readonly SortedDictionary<string, long> _files = new(StringComparer.Ordinal);
@@ -28,26 +28,27 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
     private enum Kind { None, Model, Graph, Node, Attribute, Function, Sparse, Tensor, Entry, Key, Value }
 
     /// <summary>External tensor files, relative to this file's folder, with their minimum sizes.</summary>
-    public ImmutableArray<NeededFile> Needed => [.. _files.Select(f => new NeededFile(f.Key, f.Value))];
+    public ImmutableArray<RequiredFile> RequiredFiles => [.. _files.Select(f => new RequiredFile(f.Key, f.Value))];
 
     /// <inheritdoc/>
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast)
     {
-        while (_open.Count > 1 && Position >= _open.Peek().End) Close();
+        while (_open.Count > 1 && Position >= _open.Peek().End) CloseMessage();
         if (Position >= fileBytes)
         {
-            Done();
+            Complete();
             return 0;
         }
         var at = 0;
-        if (!Number(window, ref at, out var tag)) return 0;
+        if (!TryReadVarint(window, ref at, out var tag)) return 0;
         switch (tag & 7)
         {
-            case 0: return Number(window, ref at, out _) ? at : 0;
+            case 0: return TryReadVarint(window, ref at, out _) ? at : 0;
             case 1 or 5:
-                Jump((tag & 7) == 1 ? 8 : 4, at);
+                SkipField((tag & 7) == 1 ? 8 : 4, at);
                 return at;
-            case 2: return Number(window, ref at, out var length) ? Field(window, (int)(tag >> 3), length, at) : 0;
+            case 2: return TryReadVarint(window, ref at, out var length)
+                ? ReadLengthDelimited(window, (int)(tag >> 3), length, at) : 0;
             default:
                 Fail(Position, "it is not valid ONNX: a field has an unknown protobuf wire type");
                 return 0;
@@ -55,14 +56,14 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
     }
 
     /// <inheritdoc/>
-    protected override void Ended()
+    protected override void OnEndOfFile()
     {
-        while (_open.Count > 1) Close();
-        if (Position >= fileBytes) Done();
+        while (_open.Count > 1) CloseMessage();
+        if (Position >= fileBytes) Complete();
         else Fail(fileBytes, "the file ends within an ONNX field");
     }
 
-    private int Field(ReadOnlySpan<byte> window, int field, ulong length, int at)
+    private int ReadLengthDelimited(ReadOnlySpan<byte> window, int field, ulong length, int at)
     {
         var end = Position + at + (long)Math.Min(length, 1UL << 60);
         if (end > _open.Peek().End)
@@ -72,25 +73,25 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
                 : "it is not valid ONNX: a field extends beyond its enclosing message");
             return 0;
         }
-        var kind = Below(_open.Peek().Kind, field);
-        if (kind is Kind.Key or Kind.Value && length <= LongestText)
+        var kind = GetChildKind(_open.Peek().Kind, field);
+        if (kind is Kind.Key or Kind.Value && length <= MaxTextBytes)
         {
             if (window.Length - at < (int)length) return 0;
-            Text(kind, Encoding.UTF8.GetString(window.Slice(at, (int)length)));
+            OnEntryText(kind, Encoding.UTF8.GetString(window.Slice(at, (int)length)));
             return at + (int)length;
         }
-        if (kind is Kind.None or Kind.Key or Kind.Value || _open.Count == Deepest) Jump((long)length, at);
+        if (kind is Kind.None or Kind.Key or Kind.Value || _open.Count == MaxDepth) SkipField((long)length, at);
         else _open.Push((kind, end));
         return at;
     }
 
-    private void Jump(long bytes, int at)
+    private void SkipField(long bytes, int at)
     {
         if (Position + at + bytes > fileBytes) Fail(fileBytes, "the file ends within an ONNX field");
         else Skip(bytes);
     }
 
-    private void Text(Kind kind, string text)
+    private void OnEntryText(Kind kind, string text)
     {
         if (kind == Kind.Key) _key = text;
         else if (_key == "location") _location = text;
@@ -101,18 +102,18 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
         }
     }
 
-    private void Close()
+    private void CloseMessage()
     {
         if (_open.Pop().Kind != Kind.Tensor) return;
         if (_location.StartsWith("./", StringComparison.Ordinal)) _location = _location[2..];
-        if (_location.Length > 0 && ModelPath.Fault(_location) is null
+        if (_location.Length > 0 && ModelPath.Validate(_location) is null
             && (_files.Count < MaxFiles || _files.ContainsKey(_location)))
             _files[_location] = Math.Max(
                 _files.GetValueOrDefault(_location), (long)UInt128.Min((UInt128)_offset + (ulong)_length, 1UL << 60));
         (_location, _offset, _length) = ("", 0, 0);
     }
 
-    private static Kind Below(Kind kind, int field) => (kind, field) switch
+    private static Kind GetChildKind(Kind kind, int field) => (kind, field) switch
     {
         (Kind.Model, 7) or (Kind.Attribute, 6 or 11) => Kind.Graph,
         (Kind.Model, 25) => Kind.Function,
@@ -127,7 +128,7 @@ public sealed class OnnxParser(string file, long fileBytes) : ChunkParser(file, 
     };
 
     /// <summary>Reads a protobuf varint. Returns false if it is incomplete or invalid.</summary>
-    private bool Number(ReadOnlySpan<byte> window, ref int at, out ulong number)
+    private bool TryReadVarint(ReadOnlySpan<byte> window, ref int at, out ulong number)
     {
         number = 0;
         for (var shift = 0; shift < 64; shift += 7)

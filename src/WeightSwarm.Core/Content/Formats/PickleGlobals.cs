@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Content.Formats;
 /// </summary>
 internal static class PickleGlobals
 {
-    private static readonly SortedSet<string> _allowed = new(Names(), StringComparer.Ordinal);
+    private static readonly SortedSet<string> _allowed = new(GetAllowedNames(), StringComparer.Ordinal);
 
     public static bool IsAllowed(string module, string name) =>
         _allowed.Contains($"{module} {name}") || IsSetting(module, name)
@@ -25,7 +25,7 @@ internal static class PickleGlobals
         "axolotl", "swift", "unsloth", "optimum", "deepspeed", "alignment", "__main__",
     ];
 
-    private static readonly string[] _settings =
+    private static readonly string[] _settingsSuffixes =
     [
         "Arguments", "Args", "Config", "Strategy", "Type", "Names", "Name", "Option", "Plugin", "State", "Mode",
         "Level", "Backend", "Kwargs", "Samplers",
@@ -41,9 +41,9 @@ internal static class PickleGlobals
         || name.EndsWith("TrainingArguments", StringComparison.Ordinal) && name.All(char.IsAsciiLetterOrDigit)
         || _trainers.Contains(module.Split('.')[0], StringComparer.Ordinal)
             && name.Length > 0 && char.IsAsciiLetterUpper(name[0]) && !name.Contains('.', StringComparison.Ordinal)
-            && _settings.Any(ending => name.EndsWith(ending, StringComparison.Ordinal));
+            && _settingsSuffixes.Any(suffix => name.EndsWith(suffix, StringComparison.Ordinal));
 
-    private static IEnumerable<string> Names()
+    private static IEnumerable<string> GetAllowedNames()
     {
         foreach (var builtins in (string[])["builtins", "__builtin__"])
             foreach (var name in (string[])["bytearray", "complex", "dict", "frozenset", "list", "set", "tuple"])
@@ -70,10 +70,10 @@ internal static class PickleGlobals
     }
 
     private static bool IsStorage(string name) =>
-        name.EndsWith("Storage", StringComparison.Ordinal) && IsElement(name[..^"Storage".Length]);
+        name.EndsWith("Storage", StringComparison.Ordinal) && IsElementType(name[..^"Storage".Length]);
 
     private static bool IsTensor(string name) =>
-        name.EndsWith("Tensor", StringComparison.Ordinal) && IsElement(name[..^"Tensor".Length]);
+        name.EndsWith("Tensor", StringComparison.Ordinal) && IsElementType(name[..^"Tensor".Length]);
 
     /// <summary>Whether the name is an element type or a quantisation scheme.</summary>
     private static bool IsDtype(string name) => name is "bool" or "bfloat16" or "complex32" or "complex64"
@@ -88,7 +88,8 @@ internal static class PickleGlobals
         name is "int1" or "int2" or "int3" or "int4" or "int5" or "int6" or "int7" or "int8" or "int16" or "int32"
             or "int64";
 
-    private static bool IsElement(string name) => name is "BFloat16" or "Bool" or "Byte" or "Char" or "ComplexDouble"
+    private static bool IsElementType(string name) =>
+        name is "BFloat16" or "Bool" or "Byte" or "Char" or "ComplexDouble"
         or "ComplexFloat" or "Double" or "Float" or "Half" or "Int" or "Long" or "QInt32" or "QInt8" or "QUInt2x4"
         or "QUInt4x2" or "QUInt8" or "Short" or "Untyped" or "Typed";
 }

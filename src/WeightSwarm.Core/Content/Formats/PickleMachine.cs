@@ -11,13 +11,13 @@ namespace WeightSwarm.Core.Content.Formats;
 /// </summary>
 internal sealed class PickleMachine
 {
-    private const int DeepestStack = 1 << 20;
+    private const int MaxStackDepth = 1 << 20;
     private const int MaxMemo = 1 << 16;
     private const int MaxNames = 64;
-    private const long MaxKeptCharacters = 16 << 20;
+    private const long MaxStoredCharacters = 16 << 20;
 
     // Placeholder for a string that was not stored.
-    private static readonly object _someText = new();
+    private static readonly object _unknownText = new();
 
     // Items are strings, numbers, TorchStorage.Type or TorchStorage values; null for anything else.
     private readonly List<object?> _stack = [];
@@ -30,14 +30,14 @@ internal sealed class PickleMachine
     private int _arrayHeight = -1;
     private uint _memoized;
     private bool _hasPut;
-    private long _kept;
+    private long _storedCharacters;
 
     /// <summary>The first 64 imports that tensors do not need, such as "os.system".</summary>
-    public ImmutableArray<string> Suspicious => [.. _suspicious];
+    public ImmutableArray<string> SuspiciousImports => [.. _suspicious];
     /// <summary>The reason the pickle cannot be analysed, or null.</summary>
-    public string? Lost { get; private set; }
+    public string? AnalysisFailure { get; private set; }
     /// <summary>Whether the pickle has an import whose names are printable ASCII or were not stored.</summary>
-    public bool HasName { get; private set; }
+    public bool HasImport { get; private set; }
     /// <summary>Total bytes of the storages that follow the pickles in torch's legacy format; 0 if none.</summary>
     public long StorageBytes => _storages.Bytes;
 
@@ -57,8 +57,8 @@ internal sealed class PickleMachine
     /// <summary>Pushes a string. Pass null for one that has escapes or is too long to be a name.</summary>
     public void PushText(string? text)
     {
-        if (text is not null && (_kept += text.Length) > MaxKeptCharacters) text = null;
-        Push(text ?? _someText);
+        if (text is not null && (_storedCharacters += text.Length) > MaxStoredCharacters) text = null;
+        Push(text ?? _unknownText);
     }
 
     /// <summary>Pushes a value that is not tracked.</summary>
@@ -67,9 +67,9 @@ internal sealed class PickleMachine
     public void PushNumber(long number) => Push(number);
 
     /// <summary>Handles an opcode that has a global's name as its argument.</summary>
-    public void Named(byte opcode, string module, string name)
+    public void OnGlobal(byte opcode, string module, string name)
     {
-        Check(module, name);
+        CheckImport(module, name);
         if (opcode == PickleOpcode.Inst) PopMark();
         PushGlobal(module, name);
     }
@@ -78,12 +78,12 @@ internal sealed class PickleMachine
     public void Put(uint index)
     {
         _hasPut = true;
-        Remember(index);
+        StoreInMemo(index);
     }
 
     /// <summary>Handles all forms of GET.</summary>
     public void Get(uint index) =>
-        Push(_memo.GetValueOrDefault(index) ?? (_memo.Count >= MaxMemo ? _someText : null));
+        Push(_memo.GetValueOrDefault(index) ?? (_memo.Count >= MaxMemo ? _unknownText : null));
 
     /// <summary>Applies an opcode for which only the stack effect matters.</summary>
     public void Step(byte opcode)
@@ -115,10 +115,10 @@ internal sealed class PickleMachine
             case PickleOpcode.Tuple1: Replace(1); break;
             case PickleOpcode.Reduce or PickleOpcode.NewObj or PickleOpcode.Tuple2: Replace(2); break;
             case PickleOpcode.NewObjEx or PickleOpcode.Tuple3: Replace(3); break;
-            case PickleOpcode.StackGlobal: StackGlobal(); break;
+            case PickleOpcode.StackGlobal: OnStackGlobal(); break;
             case PickleOpcode.Memoize: Memoize(); break;
             case PickleOpcode.Ext1 or PickleOpcode.Ext2 or PickleOpcode.Ext4:
-                Lose("it uses the pickle extension registry");
+                FailAnalysis("it uses the pickle extension registry");
                 Push(null);
                 break;
             case PickleOpcode.Proto or PickleOpcode.Frame or PickleOpcode.ReadOnlyBuffer or PickleOpcode.Stop: break;
@@ -127,59 +127,59 @@ internal sealed class PickleMachine
     }
 
     /// <summary>Records that the analysis is unreliable from this point on.</summary>
-    public void Lose(string why) => Lost ??= why;
+    public void FailAnalysis(string reason) => AnalysisFailure ??= reason;
 
-    private void StackGlobal()
+    private void OnStackGlobal()
     {
         var marked = _marks.TryPeek(out var height) ? height : 0;
         var (module, name) = _stack.Count - marked >= 2 ? (_stack[^2], _stack[^1]) : (null, null);
-        if (module is string from && name is string what)
+        if (module is string from && name is string globalName)
         {
-            Check(from, what);
+            CheckImport(from, globalName);
             Drop(2);
-            PushGlobal(from, what);
+            PushGlobal(from, globalName);
         }
         else
         {
-            Lose("it imports something whose name cannot be determined");
-            HasName |= IsText(module) && IsText(name);
+            FailAnalysis("it imports something whose name cannot be determined");
+            HasImport |= IsText(module) && IsText(name);
             Replace(2);
         }
     }
 
     private void PushGlobal(string module, string name)
     {
-        Push(TorchStorage.TypeOf(module, name));
+        Push(TorchStorage.FindType(module, name));
         if (module == "joblib.numpy_pickle" && name == "NumpyArrayWrapper") _arrayHeight = _stack.Count;
     }
 
-    private static bool IsText(object? item) => item is string || item == _someText;
+    private static bool IsText(object? item) => item is string || item == _unknownText;
 
     private TorchStorage? PopStorage()
     {
         var from = _marks.TryPeek(out var height) ? height : _stack.Count;
-        var storage = TorchStorage.Of(CollectionsMarshal.AsSpan(_stack)[from..]);
+        var storage = TorchStorage.FromTuple(CollectionsMarshal.AsSpan(_stack)[from..]);
         PopMark();
         return storage;
     }
 
-    private void Check(string module, string name)
+    private void CheckImport(string module, string name)
     {
-        HasName |= IsWritten(module) && IsWritten(name);
+        HasImport |= IsPrintableName(module) && IsPrintableName(name);
         if (PickleGlobals.IsAllowed(module, name)) return;
         if (_suspicious.Count < MaxNames) _suspicious.Add($"{module}.{name}");
     }
 
-    private static bool IsWritten(string name) => name.Length > 0 && name.All(c => c is > ' ' and <= '~');
+    private static bool IsPrintableName(string name) => name.Length > 0 && name.All(c => c is > ' ' and <= '~');
 
     // MEMOIZE uses the entry count as its index, and that count is not tracked once PUT may overwrite entries.
     private void Memoize()
     {
-        if (_hasPut) Lose("it mixes two ways of numbering its memo");
-        Remember(_memoized++);
+        if (_hasPut) FailAnalysis("it mixes two ways of numbering its memo");
+        StoreInMemo(_memoized++);
     }
 
-    private void Remember(uint index)
+    private void StoreInMemo(uint index)
     {
         var top = _stack.Count > 0 ? _stack[^1] : null;
         if (top is null || _memo.Count >= MaxMemo) _memo.Remove(index);
@@ -188,8 +188,8 @@ internal sealed class PickleMachine
 
     private void Push(object? value)
     {
-        if (_stack.Count < DeepestStack) _stack.Add(value);
-        else Lose(string.Create(CultureInfo.InvariantCulture, $"its stack is deeper than {DeepestStack}"));
+        if (_stack.Count < MaxStackDepth) _stack.Add(value);
+        else FailAnalysis(string.Create(CultureInfo.InvariantCulture, $"its stack is deeper than {MaxStackDepth}"));
     }
 
     private void Replace(int count)
@@ -200,8 +200,8 @@ internal sealed class PickleMachine
 
     private void Mark()
     {
-        if (_marks.Count < DeepestStack) _marks.Push(_stack.Count);
-        else Lose(string.Create(CultureInfo.InvariantCulture, $"it has more than {DeepestStack} marks"));
+        if (_marks.Count < MaxStackDepth) _marks.Push(_stack.Count);
+        else FailAnalysis(string.Create(CultureInfo.InvariantCulture, $"it has more than {MaxStackDepth} marks"));
     }
 
     private void Pop()
@@ -212,15 +212,15 @@ internal sealed class PickleMachine
 
     private void Drop(int count)
     {
-        var there = _stack.Count - (_marks.TryPeek(out var height) ? height : 0);
-        if (there < count) Lose("it pops more items than its stack holds");
-        count = Math.Min(count, there);
+        var available = _stack.Count - (_marks.TryPeek(out var height) ? height : 0);
+        if (available < count) FailAnalysis("it pops more items than its stack holds");
+        count = Math.Min(count, available);
         _stack.RemoveRange(_stack.Count - count, count);
     }
 
     private void PopMark()
     {
         if (_marks.TryPop(out var height)) _stack.RemoveRange(height, _stack.Count - height);
-        else Lose("it pops a mark that is not on its stack");
+        else FailAnalysis("it pops a mark that is not on its stack");
     }
 }

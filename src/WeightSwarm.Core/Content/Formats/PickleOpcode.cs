@@ -7,10 +7,10 @@ internal enum PickleArgument
     Unknown,
     /// <summary>No argument.</summary>
     None,
-    /// <summary>A fixed number of bytes, given by <see cref="PickleOpcode.Size"/>.</summary>
+    /// <summary>A fixed number of bytes, given by <see cref="PickleOpcode.GetArgumentSize"/>.</summary>
     Fixed,
     /// <summary>A length prefix followed by that many bytes.</summary>
-    Counted,
+    LengthPrefixed,
     /// <summary>One or two lines of text.</summary>
     Lines,
 }
@@ -29,7 +29,7 @@ internal static class PickleOpcode
         Tuple3 = 0x87, Long1 = 0x8A, Long4 = 0x8B, ShortBinUnicode = 0x8C, BinUnicode8 = 0x8D, AddItems = 0x90,
         FrozenSet = 0x91, NewObjEx = 0x92, StackGlobal = 0x93, Memoize = 0x94, Frame = 0x95, ReadOnlyBuffer = 0x98;
 
-    public static PickleArgument Argument(byte opcode) => opcode switch
+    public static PickleArgument GetArgumentKind(byte opcode) => opcode switch
     {
         Mark or Stop or Pop or PopMark or Dup or Reduce or BinPersId or Append or Build or Dict or Appends or List
             or Obj or SetItem or Tuple or SetItems or (byte)'N' or (byte)'}' or (byte)']' or (byte)')' or NewObj
@@ -37,14 +37,14 @@ internal static class PickleOpcode
         (byte)'J' or (byte)'K' or (byte)'M' or (byte)'G' or BinGet or LongBinGet or BinPut or LongBinPut or Proto
             or (>= Ext1 and <= Ext4) or Frame => PickleArgument.Fixed,
         ShortBinString or Long1 or ShortBinUnicode or (byte)'C' or BinString or (byte)'B' or BinUnicode or 0x8B
-            or BinUnicode8 or 0x8E or 0x96 => PickleArgument.Counted,
+            or BinUnicode8 or 0x8E or 0x96 => PickleArgument.LengthPrefixed,
         (byte)'F' or (byte)'I' or (byte)'L' or (byte)'P' or String or Unicode or Get or Put or Global or Inst =>
             PickleArgument.Lines,
         _ => PickleArgument.Unknown,
     };
 
     /// <summary>Returns the size in bytes of a fixed argument or length prefix, or the number of lines.</summary>
-    public static int Size(byte opcode) => opcode switch
+    public static int GetArgumentSize(byte opcode) => opcode switch
     {
         Global or Inst or (byte)'M' or Ext2 => 2,
         (byte)'J' or LongBinGet or LongBinPut or Ext4 or BinString or (byte)'B' or BinUnicode or 0x8B => 4,

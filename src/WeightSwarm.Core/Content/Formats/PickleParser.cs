@@ -14,18 +14,18 @@ namespace WeightSwarm.Core.Content.Formats;
 /// <param name="fileBytes">The file's size; omit for a pickle inside an archive.</param>
 /// <param name="start">File offset at which the pickle starts.</param>
 public sealed class PickleParser(string file, long fileBytes = long.MaxValue, long start = 0)
-    : ChunkParser(file, LongestItem, start)
+    : ChunkParser(file, MaxItemBytes, start)
 {
-    private const int LongestItem = 1 << 20;
-    private const int LongestText = 128;
-    private const int PicklesOfTorch = 5;
+    private const int MaxItemBytes = 1 << 20;
+    private const int MaxTextBytes = 128;
+    private const int TorchPickleCount = 5;
     // Picklers start a new frame after 64 KiB; one long value may make it larger.
-    private const ulong LargestFirstFrame = 1UL << 32;
+    private const ulong MaxFirstFrameBytes = 1UL << 32;
 
     private readonly long _start = start;
     private readonly PickleMachine _machine = new();
     private int _pickles;
-    private long _opcodeAt;
+    private long _opcodeOffset;
     private bool _isTorch;
     private bool _betweenPickles;
     private bool _hasFrame;
@@ -36,95 +36,96 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         BigInteger.Parse("1950a86a20f9469cfc6c", NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 
     /// <summary>The first 64 imports that tensors do not need, such as "os.system".</summary>
-    public ImmutableArray<string> Suspicious => _machine.Suspicious;
+    public ImmutableArray<string> SuspiciousImports => _machine.SuspiciousImports;
 
     /// <summary>Whether the pickle imports anything.</summary>
-    public bool HasName => _machine.HasName;
+    public bool HasImport => _machine.HasImport;
 
     /// <summary>
     /// Whether the data has a feature that picklers write and raw numbers rarely match by chance: a complete pickle, a
     /// first frame of plausible size, a memo that starts at 0, or an import.
     /// </summary>
-    public bool IsMeant => _pickles > 0 || _isTorch || _hasFrame || _hasMemo || _machine.HasName;
+    public bool IsLikelyPickle => _pickles > 0 || _isTorch || _hasFrame || _hasMemo || _machine.HasImport;
 
     /// <summary>Whether parsing stopped at joblib's first inline array, leaving the rest unchecked.</summary>
     public bool EndsAtArray => _machine.IsAtArray;
 
     /// <summary>The reason the pickle is dangerous to load, or null if none was found.</summary>
-    public string? Danger => Suspicious.Length > 0
-        ? $"it imports {string.Join(", ", Suspicious.Take(5))}{(Suspicious.Length > 5 ? " and more" : "")}"
-        : _machine.Lost;
+    public string? Danger => SuspiciousImports.Length > 0
+        ? $"it imports " +
+            $"{string.Join(", ", SuspiciousImports.Take(5))}{(SuspiciousImports.Length > 5 ? " and more" : "")}"
+        : _machine.AnalysisFailure;
 
     /// <inheritdoc/>
     protected override int Consume(ReadOnlySpan<byte> window, bool isLast)
     {
-        var taken = 0;
-        while (!IsDone && taken < window.Length)
+        var consumed = 0;
+        while (!IsDone && consumed < window.Length)
         {
-            _opcodeAt = Position + taken;
-            var length = Opcode(window[taken..], out var skip);
+            _opcodeOffset = Position + consumed;
+            var length = ReadOpcode(window[consumed..], out var skip);
             if (length == 0) break;
-            taken += length;
+            consumed += length;
             if (skip == 0) continue;
             Skip(skip);
             break;
         }
-        return taken;
+        return consumed;
     }
 
     /// <inheritdoc/>
-    protected override void Ended()
+    protected override void OnEndOfFile()
     {
-        if (_betweenPickles && !_isTorch) Done();
+        if (_betweenPickles && !_isTorch) Complete();
         else Fail(Offset, "the pickle ends before its STOP");
     }
 
     /// <summary>Parses one opcode and returns its length, including the argument except for bytes to skip.</summary>
-    private int Opcode(ReadOnlySpan<byte> bytes, out long skip)
+    private int ReadOpcode(ReadOnlySpan<byte> bytes, out long skip)
     {
         skip = 0;
         // After its magic number, torch loads four more pickles regardless of how they start.
         if (_betweenPickles && !_isTorch && bytes[0] != PickleOpcode.Proto)
         {
-            Done();
+            Complete();
             return 0;
         }
         _betweenPickles = false;
         var opcode = bytes[0];
-        var size = PickleOpcode.Size(opcode);
-        switch (PickleOpcode.Argument(opcode))
+        var size = PickleOpcode.GetArgumentSize(opcode);
+        switch (PickleOpcode.GetArgumentKind(opcode))
         {
-            case PickleArgument.None: return Plain(opcode);
-            case PickleArgument.Fixed: return Fixed(opcode, bytes[1..], size);
-            case PickleArgument.Counted: return Counted(opcode, bytes[1..], size, out skip);
-            case PickleArgument.Lines: return Lines(opcode, bytes[1..], size);
+            case PickleArgument.None: return ReadPlainOpcode(opcode);
+            case PickleArgument.Fixed: return ReadFixedArgument(opcode, bytes[1..], size);
+            case PickleArgument.LengthPrefixed: return ReadLengthPrefixedArgument(opcode, bytes[1..], size, out skip);
+            case PickleArgument.Lines: return ReadLineArgument(opcode, bytes[1..], size);
             default:
-                Fail(_opcodeAt, $"0x{opcode:X2} is not a pickle opcode");
+                Fail(_opcodeOffset, $"0x{opcode:X2} is not a pickle opcode");
                 return 0;
         }
     }
 
-    private int Plain(byte opcode)
+    private int ReadPlainOpcode(byte opcode)
     {
         _machine.Step(opcode);
-        if (_machine.IsAtArray) Done();
+        if (_machine.IsAtArray) Complete();
         if (opcode != PickleOpcode.Stop) return 1;
         _machine.Reset();
         _pickles++;
         _betweenPickles = true;
-        if (_isTorch && _pickles == PicklesOfTorch) EndTorch();
+        if (_isTorch && _pickles == TorchPickleCount) FinishTorchFile();
         return 1;
     }
 
-    private void EndTorch()
+    private void FinishTorchFile()
     {
-        var end = _opcodeAt + 1 + _machine.StorageBytes;
+        var end = _opcodeOffset + 1 + _machine.StorageBytes;
         if (end > fileBytes)
             Fail(fileBytes, $"the file is truncated: it ends here, but its tensors extend to {end}");
-        else Done();
+        else Complete();
     }
 
-    private int Fixed(byte opcode, ReadOnlySpan<byte> rest, int size)
+    private int ReadFixedArgument(byte opcode, ReadOnlySpan<byte> rest, int size)
     {
         if (rest.Length < size) return 0;
         var index = size switch
@@ -144,15 +145,15 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
             case PickleOpcode.BinInt: _machine.PushNumber((int)index); break;
             case PickleOpcode.BinInt1 or PickleOpcode.BinInt2: _machine.PushNumber(index); break;
             case PickleOpcode.Frame:
-                _hasFrame |= _opcodeAt == _start + 2
-                    && BinaryPrimitives.ReadUInt64LittleEndian(rest) < LargestFirstFrame;
+                _hasFrame |= _opcodeOffset == _start + 2
+                    && BinaryPrimitives.ReadUInt64LittleEndian(rest) < MaxFirstFrameBytes;
                 break;
             default: _machine.Step(opcode); break;
         }
         return 1 + size;
     }
 
-    private int Counted(byte opcode, ReadOnlySpan<byte> rest, int size, out long skip)
+    private int ReadLengthPrefixedArgument(byte opcode, ReadOnlySpan<byte> rest, int size, out long skip)
     {
         skip = 0;
         if (rest.Length < size) return 0;
@@ -164,20 +165,20 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         };
         // Clamp to a length that no file reaches, so nothing after it is ever parsed.
         count = Math.Min(count, 1UL << 60);
-        if (count > LongestText)
+        if (count > MaxTextBytes)
         {
             skip = (long)count;
-            Text(opcode, null);
+            OnText(opcode, null);
             return 1 + size;
         }
         if (rest.Length < size + (int)count) return 0;
         var bytes = rest.Slice(size, (int)count);
-        if (opcode is PickleOpcode.Long1 or PickleOpcode.Long4) Number(new BigInteger(bytes));
-        else Text(opcode, Encoding.UTF8.GetString(bytes));
+        if (opcode is PickleOpcode.Long1 or PickleOpcode.Long4) OnNumber(new BigInteger(bytes));
+        else OnText(opcode, Encoding.UTF8.GetString(bytes));
         return 1 + size + (int)count;
     }
 
-    private int Lines(byte opcode, ReadOnlySpan<byte> rest, int lines)
+    private int ReadLineArgument(byte opcode, ReadOnlySpan<byte> rest, int lines)
     {
         var first = rest.IndexOf((byte)'\n');
         var second = first < 0 || lines == 1 ? -1 : rest[(first + 1)..].IndexOf((byte)'\n');
@@ -185,42 +186,43 @@ public sealed class PickleParser(string file, long fileBytes = long.MaxValue, lo
         var line = rest[..first];
         if (lines == 2)
         {
-            _machine.Named(opcode, JsonChunkParser.Brief(line), JsonChunkParser.Brief(rest.Slice(first + 1, second)));
+            _machine.OnGlobal(
+                opcode, JsonChunkParser.Abbreviate(line), JsonChunkParser.Abbreviate(rest.Slice(first + 1, second)));
             return 3 + first + second;
         }
-        if (opcode is PickleOpcode.Get or PickleOpcode.Put) Memo(opcode, line);
+        if (opcode is PickleOpcode.Get or PickleOpcode.Put) OnMemoOpcode(opcode, line);
         else if (opcode is PickleOpcode.Int or PickleOpcode.Long
-            && BigInteger.TryParse(Encoding.Latin1.GetString(line[..Math.Min(line.Length, LongestText)]).TrimEnd('L'),
-                NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)) Number(number);
-        else Text(opcode, Literal(opcode, line));
+            && BigInteger.TryParse(Encoding.Latin1.GetString(line[..Math.Min(line.Length, MaxTextBytes)]).TrimEnd('L'),
+                NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)) OnNumber(number);
+        else OnText(opcode, DecodeLiteral(opcode, line));
         return 2 + first;
     }
 
-    private void Number(BigInteger number)
+    private void OnNumber(BigInteger number)
     {
         _isTorch |= _pickles == 0 && number == _torchMagic;
         if (number >= long.MinValue && number <= long.MaxValue) _machine.PushNumber((long)number);
         else _machine.PushOther();
     }
 
-    private void Text(byte opcode, string? text)
+    private void OnText(byte opcode, string? text)
     {
         if (PickleOpcode.IsText(opcode)) _machine.PushText(text);
         else _machine.PushOther();
     }
 
-    private void Memo(byte opcode, ReadOnlySpan<byte> line)
+    private void OnMemoOpcode(byte opcode, ReadOnlySpan<byte> line)
     {
         if (!uint.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out var index))
-            _machine.Lose("its memo has a non-numeric index");
+            _machine.FailAnalysis("its memo has a non-numeric index");
         if (opcode == PickleOpcode.Put) _machine.Put(index);
         else _machine.Get(index);
     }
 
     /// <summary>Decodes a protocol 0 string. Returns null if it has escapes, which module names never do.</summary>
-    private static string? Literal(byte opcode, ReadOnlySpan<byte> line)
+    private static string? DecodeLiteral(byte opcode, ReadOnlySpan<byte> line)
     {
-        if (line.Length > LongestText || line.Contains((byte)'\\')) return null;
+        if (line.Length > MaxTextBytes || line.Contains((byte)'\\')) return null;
         if (opcode == PickleOpcode.String) line = line.Length >= 2 ? line[1..^1] : [];
         return Encoding.UTF8.GetString(line);
     }

@@ -10,7 +10,7 @@ internal static class PlainText
     /// Whether the bytes are UTF-8 with no control characters except whitespace. A truncated final character is
     /// allowed.
     /// </summary>
-    public static bool Is(ReadOnlySpan<byte> text)
+    public static bool IsUtf8Text(ReadOnlySpan<byte> text)
     {
         foreach (var octet in text)
             if (octet is < 0x20 and not ((byte)'\t' or (byte)'\n' or (byte)'\r' or (byte)'\f') or 0x7F)
@@ -25,7 +25,7 @@ internal static class PlainText
     /// <summary>
     /// Whether the bytes could be text in any encoding, judging by the absence of control characters.
     /// </summary>
-    public static bool IsOfAnyEncoding(ReadOnlySpan<byte> text) =>
+    public static bool IsTextInAnyEncoding(ReadOnlySpan<byte> text) =>
         text.IndexOfAnyInRange((byte)0, (byte)8) < 0 && text.IndexOfAnyInRange((byte)0x0E, (byte)0x1A) < 0
         && text.IndexOfAnyInRange((byte)0x1C, (byte)0x1F) < 0;
 

@@ -24,29 +24,29 @@ public sealed record Quantisation
     public string ExpertDtype { get; init; } = "";
 
     /// <summary>Counts a tensor's parameters from its name, safetensors dtype and stored element count.</summary>
-    public long Parameters(ReadOnlySpan<char> name, string dtype, long elements)
+    public long CountParameters(ReadOnlySpan<char> name, string dtype, long elements)
     {
         if (dtype == "F8_E8M0") return 0;
         if (Method.Length == 0) return elements;
-        var ending = name[(name.LastIndexOf('.') + 1)..];
-        if (IsBookkeeping(ending, dtype)) return 0;
-        var (container, bits) = Packing(name, ending, dtype);
+        var suffix = name[(name.LastIndexOf('.') + 1)..];
+        if (IsBookkeeping(suffix, dtype)) return 0;
+        var (container, bits) = GetPacking(name, suffix, dtype);
         return bits == 0 || bits >= container ? elements
             : (long)UInt128.Min(((UInt128)(ulong)elements * (uint)container + (uint)bits / 2) / (uint)bits, 1UL << 60);
     }
 
-    private bool IsBookkeeping(ReadOnlySpan<char> ending, string dtype) =>
-        _scales.Contains(ending.ToString()) || Method switch
+    private bool IsBookkeeping(ReadOnlySpan<char> suffix, string dtype) =>
+        _scales.Contains(suffix.ToString()) || Method switch
         {
-            "mxfp4" => dtype == "U8" && ending.EndsWith("_scales", StringComparison.Ordinal),
-            "gptq" or "awq" => ending is "qzeros" or "g_idx" or "scales",
-            "bitsandbytes" => ending is "absmax" or "quant_map" or "nested_absmax" or "nested_quant_map"
-                || ending.StartsWith("bitsandbytes__", StringComparison.Ordinal),
+            "mxfp4" => dtype == "U8" && suffix.EndsWith("_scales", StringComparison.Ordinal),
+            "gptq" or "awq" => suffix is "qzeros" or "g_idx" or "scales",
+            "bitsandbytes" => suffix is "absmax" or "quant_map" or "nested_absmax" or "nested_quant_map"
+                || suffix.StartsWith("bitsandbytes__", StringComparison.Ordinal),
             _ => false,
         };
 
     /// <summary>Returns the bits per element and per parameter. The latter is 0 if elements are not packed.</summary>
-    private (int Container, int Bits) Packing(ReadOnlySpan<char> name, ReadOnlySpan<char> ending, string dtype)
+    private (int Container, int Bits) GetPacking(ReadOnlySpan<char> name, ReadOnlySpan<char> suffix, string dtype)
     {
         var container = dtype switch
         {
@@ -58,12 +58,12 @@ public sealed record Quantisation
         if (container == 0) return (0, 0);
         return Method switch
         {
-            "mxfp4" => (container, dtype == "U8" && ending.EndsWith("_blocks", StringComparison.Ordinal) ? 4 : 0),
+            "mxfp4" => (container, dtype == "U8" && suffix.EndsWith("_blocks", StringComparison.Ordinal) ? 4 : 0),
             // Parameters do not span 32-bit words, so a word holds ten 3-bit parameters.
-            "gptq" or "awq" when ending is "qweight" => (32 / BitsOr4 * BitsOr4, BitsOr4),
+            "gptq" or "awq" when suffix is "qweight" => (32 / BitsOr4 * BitsOr4, BitsOr4),
             "compressed-tensors" => (container, Format.EndsWith("pack-quantized", StringComparison.Ordinal)
-                ? Bits > 0 ? Bits : BitsIn(Format, 4) : 0),
-            "fp8" => (container, IsRoutedExpert(name) ? BitsIn(ExpertDtype, 0) : 0),
+                ? Bits > 0 ? Bits : GetFormatBits(Format, 4) : 0),
+            "fp8" => (container, IsRoutedExpert(name) ? GetFormatBits(ExpertDtype, 0) : 0),
             _ => (container, dtype == "U8" && (IsIn4Bit || Bits == 4) ? 4 : 0),
         };
     }
@@ -74,8 +74,8 @@ public sealed record Quantisation
         name.Contains(".experts.", StringComparison.Ordinal)
         && !name.Contains("shared_experts", StringComparison.Ordinal);
 
-    private static int BitsIn(string format, int otherwise) =>
+    private static int GetFormatBits(string format, int fallback) =>
         format.Contains("fp4", StringComparison.Ordinal) || format.Contains("int4", StringComparison.Ordinal)
             || format.Contains("nf4", StringComparison.Ordinal) ? 4
-        : format.Contains("int2", StringComparison.Ordinal) ? 2 : otherwise;
+        : format.Contains("int2", StringComparison.Ordinal) ? 2 : fallback;
 }

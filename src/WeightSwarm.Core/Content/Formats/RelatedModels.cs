@@ -6,23 +6,23 @@ namespace WeightSwarm.Core.Content.Formats;
 /// <summary>Another model that is required to run this one, such as an adapter's base model.</summary>
 /// <param name="Model">ORG/MODEL.</param>
 /// <param name="Parts">The components used, such as "base-model" or "tokenizer": one or more labels of a-z and '-',
-/// each at most <see cref="LongestPart"/> characters.</param>
-public sealed record NeededModel(string Model, ImmutableArray<string> Parts)
+/// each at most <see cref="MaxPartLength"/> characters.</param>
+public sealed record RequiredModel(string Model, ImmutableArray<string> Parts)
 {
     /// <summary>Maximum length of a component label, in characters.</summary>
-    public const int LongestPart = 32;
+    public const int MaxPartLength = 32;
     /// <summary>Maximum number of components per model.</summary>
     public const int MaxParts = 8;
 
     /// <summary>Whether the text is a valid component label.</summary>
-    internal static bool IsPart(string text) =>
-        text.Length is > 0 and <= LongestPart && text.All(c => char.IsAsciiLetterLower(c) || c == '-');
+    internal static bool IsValidPart(string text) =>
+        text.Length is > 0 and <= MaxPartLength && text.All(c => char.IsAsciiLetterLower(c) || c == '-');
 }
 
 /// <summary>An immutable list of the models that a model refers to, small enough for its catalogue entry.</summary>
 /// <param name="Needed">Models required to run it.</param>
 /// <param name="MadeFrom">ORG/MODEL names of the models it was derived from but does not require.</param>
-public sealed record RelatedModels(ImmutableArray<NeededModel> Needed, ImmutableArray<string> MadeFrom)
+public sealed record RelatedModels(ImmutableArray<RequiredModel> Needed, ImmutableArray<string> MadeFrom)
 {
     /// <summary>No related models.</summary>
     public static readonly RelatedModels None = new([], []);
@@ -33,20 +33,20 @@ public sealed record RelatedModels(ImmutableArray<NeededModel> Needed, Immutable
     public const int MaxCharacters = 1024;
 
     /// <summary>Creates an instance from as many items as fit, skipping invalid names and labels.</summary>
-    public static RelatedModels Of(IEnumerable<NeededModel> needed, IEnumerable<string> madeFrom)
+    public static RelatedModels Create(IEnumerable<RequiredModel> needed, IEnumerable<string> madeFrom)
     {
         var left = MaxCharacters;
-        var sound = needed.Where(item => IsName(item.Model))
+        var valid = needed.Where(item => IsValidName(item.Model))
             .Select(item => item with
             {
-                Parts = [.. item.Parts.Where(NeededModel.IsPart).Distinct().Take(NeededModel.MaxParts)],
+                Parts = [.. item.Parts.Where(RequiredModel.IsValidPart).Distinct().Take(RequiredModel.MaxParts)],
             })
             .Where(item => item.Parts.Length > 0).Take(MaxModels)
             .TakeWhile(item => (left -= item.Model.Length + item.Parts.Sum(part => part.Length)) >= 0)
             .ToImmutableArray();
         return new RelatedModels(
-            sound, [.. madeFrom.Where(IsName).Take(MaxModels).TakeWhile(name => (left -= name.Length) >= 0)]);
+            valid, [.. madeFrom.Where(IsValidName).Take(MaxModels).TakeWhile(name => (left -= name.Length) >= 0)]);
     }
 
-    private static bool IsName(string text) => ModelName.Parse(text, out _) is not null;
+    private static bool IsValidName(string text) => ModelName.Parse(text, out _) is not null;
 }

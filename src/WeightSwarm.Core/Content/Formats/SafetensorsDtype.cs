@@ -4,7 +4,7 @@ namespace WeightSwarm.Core.Content.Formats;
 internal static class SafetensorsDtype
 {
     /// <summary>Returns the bits per element, or 0 for a dtype newer than this program.</summary>
-    public static int Bits(string dtype) => dtype switch
+    public static int GetBits(string dtype) => dtype switch
     {
         "F4" => 4,
         "F6_E2M3" or "F6_E3M2" => 6,
@@ -16,7 +16,7 @@ internal static class SafetensorsDtype
     };
 
     /// <summary>Whether the text is a well-formed dtype name, known or not.</summary>
-    public static bool IsName(ReadOnlySpan<byte> text)
+    public static bool IsValidName(ReadOnlySpan<byte> text)
     {
         if (text.Length is 0 or > 16) return false;
         foreach (var c in text)

@@ -17,7 +17,7 @@ public sealed record IndexedShard(string File, long Tensors);
 public sealed class ShardIndexParser(string file) : JsonChunkParser(file)
 {
     /// <summary>Maximum size of an index, in bytes.</summary>
-    public const long LargestFile = 250_000_000;
+    public const long MaxFileBytes = 250_000_000;
     /// <summary>Maximum number of files in one index.</summary>
     public const int MaxShards = 10_000;
 
@@ -30,7 +30,7 @@ public sealed class ShardIndexParser(string file) : JsonChunkParser(file)
     /// <summary>The shards, sorted by name. Set once parsing has succeeded.</summary>
     public ImmutableArray<IndexedShard> Shards { get; private set; } = [];
 
-    private protected override void Token(ref Utf8JsonReader reader, long at)
+    private protected override void OnToken(ref Utf8JsonReader reader, long at)
     {
         var token = reader.TokenType;
         if (reader.CurrentDepth == 0)
@@ -39,12 +39,12 @@ public sealed class ShardIndexParser(string file) : JsonChunkParser(file)
                 Fail(at, "it is not a JSON object");
             _complete = token == JsonTokenType.EndObject;
         }
-        else if (reader.CurrentDepth == 1) Section(ref reader, at);
-        else if (_inWeightMap && token != JsonTokenType.PropertyName) Tensor(ref reader, at);
+        else if (reader.CurrentDepth == 1) OnSection(ref reader, at);
+        else if (_inWeightMap && token != JsonTokenType.PropertyName) OnWeightMapValue(ref reader, at);
     }
 
     /// <inheritdoc/>
-    protected override void Ended()
+    protected override void OnEndOfFile()
     {
         if (!_complete) Fail(Offset, "the file ends within its JSON");
         else if (!_hasWeightMap) Fail(Offset, "it has no 'weight_map'");
@@ -54,7 +54,7 @@ public sealed class ShardIndexParser(string file) : JsonChunkParser(file)
         ];
     }
 
-    private void Section(ref Utf8JsonReader reader, long at)
+    private void OnSection(ref Utf8JsonReader reader, long at)
     {
         if (reader.TokenType == JsonTokenType.PropertyName)
         {
@@ -66,30 +66,30 @@ public sealed class ShardIndexParser(string file) : JsonChunkParser(file)
             Fail(at, "'weight_map' is not an object");
     }
 
-    private void Tensor(ref Utf8JsonReader reader, long at)
+    private void OnWeightMapValue(ref Utf8JsonReader reader, long at)
     {
         if (reader.TokenType != JsonTokenType.String)
         {
             Fail(at, "a value of 'weight_map' is not a file name");
             return;
         }
-        var name = Text(ref reader, at);
+        var name = ReadText(ref reader, at);
         if (IsDone) return;
-        var hash = NameHash.Of(name);
+        var hash = NameHash.Compute(name);
         if (!_indexOf.TryGetValue(hash, out var index))
         {
             index = _shards.Count;
-            if (!Open(name, at)) return;
+            if (!TryAddShard(name, at)) return;
             _indexOf.Add(hash, index);
         }
         _shards[index] = _shards[index] with { Tensors = _shards[index].Tensors + 1 };
     }
 
-    private bool Open(ReadOnlySpan<byte> name, long at)
+    private bool TryAddShard(ReadOnlySpan<byte> name, long at)
     {
-        var text = name.Length <= ModelPath.LongestPath ? Encoding.UTF8.GetString(name) : Brief(name);
+        var text = name.Length <= ModelPath.MaxPathBytes ? Encoding.UTF8.GetString(name) : Abbreviate(name);
         if (_shards.Count == MaxShards) Fail(at, $"it lists more than {MaxShards} files");
-        else if (ModelPath.Fault(text) is { } fault) Fail(at, $"the listed file '{Brief(name)}' {fault}");
+        else if (ModelPath.Validate(text) is { } error) Fail(at, $"the listed file '{Abbreviate(name)}' {error}");
         else _shards.Add((text, 0));
         return !IsDone;
     }

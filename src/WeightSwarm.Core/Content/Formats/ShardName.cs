@@ -15,20 +15,20 @@ namespace WeightSwarm.Core.Content.Formats;
 /// <param name="TotalText">The total as written.</param>
 public sealed record ShardName(string Stem, int Number, int Total, string Extension, int Width, string TotalText)
 {
-    private const string Of = "-of-";
-    private const string TensorFlow = ".data-";
+    private const string TotalSeparator = "-of-";
+    private const string TensorFlowMarker = ".data-";
 
     /// <summary>Parses a shard's path. Returns null for any other path.</summary>
     public static ShardName? Parse(string path)
     {
-        var of = path.LastIndexOf(Of, StringComparison.Ordinal);
+        var of = path.LastIndexOf(TotalSeparator, StringComparison.Ordinal);
         if (of <= path.LastIndexOf('/')) return null;
-        var total = DigitsFrom(path, of + Of.Length);
-        var number = DigitsBefore(path, of);
-        var (stem, end) = (of - number, of + Of.Length + total);
+        var total = CountDigitsFrom(path, of + TotalSeparator.Length);
+        var number = CountDigitsBefore(path, of);
+        var (stem, end) = (of - number, of + TotalSeparator.Length + total);
         if (total == 0 || number == 0 || stem == 0 || path[stem - 1] is not ('-' or '_')) return null;
         var hasExtension = end < path.Length && path[end] == '.';
-        if (!hasExtension && !(end == path.Length && path[..stem].EndsWith(TensorFlow, StringComparison.Ordinal)))
+        if (!hasExtension && !(end == path.Length && path[..stem].EndsWith(TensorFlowMarker, StringComparison.Ordinal)))
             return null;
         return new ShardName(
             path[..stem], int.Parse(path.AsSpan(stem, number), NumberStyles.None, CultureInfo.InvariantCulture),
@@ -37,24 +37,24 @@ public sealed record ShardName(string Stem, int Number, int Total, string Extens
     }
 
     /// <summary>A key shared by all shards of one set.</summary>
-    public string Set => $"{Stem}*-of-{Total.ToString(CultureInfo.InvariantCulture)}{Extension}";
+    public string SetKey => $"{Stem}*-of-{Total.ToString(CultureInfo.InvariantCulture)}{Extension}";
 
     /// <summary>Whether numbering always starts at 0, regardless of which shards are present.</summary>
-    public bool StartsWithZero => Stem.EndsWith(TensorFlow, StringComparison.Ordinal);
+    public bool StartsWithZero => Stem.EndsWith(TensorFlowMarker, StringComparison.Ordinal);
 
     /// <summary>Returns the path of another shard in the same set.</summary>
-    public string Sibling(int number) =>
+    public string GetSiblingPath(int number) =>
         $"{Stem}{number.ToString(CultureInfo.InvariantCulture).PadLeft(Width, '0')}-of-{TotalText}{Extension}";
 
     /// <summary>Counts the digits before a position. Returns 0 unless there are five or six.</summary>
-    private static int DigitsBefore(string path, int end)
+    private static int CountDigitsBefore(string path, int end)
     {
         var count = 0;
         while (count < end && count < 7 && char.IsAsciiDigit(path[end - 1 - count])) count++;
         return count is 5 or 6 ? count : 0;
     }
 
-    private static int DigitsFrom(string path, int start)
+    private static int CountDigitsFrom(string path, int start)
     {
         var count = 0;
         while (start + count < path.Length && count < 7 && char.IsAsciiDigit(path[start + count])) count++;

@@ -16,7 +16,7 @@ public sealed record ShardSets(
     public const int MaxNamed = 64;
 
     /// <summary>Groups a model's paths into shard sets.</summary>
-    public static ShardSets Of(IEnumerable<string> paths)
+    public static ShardSets FromPaths(IEnumerable<string> paths)
     {
         var sets = new SortedDictionary<string, SortedDictionary<int, ShardName>>(StringComparer.Ordinal);
         List<string> present = [], missing = [], duplicates = [];
@@ -25,16 +25,16 @@ public sealed record ShardSets(
         {
             if (ShardName.Parse(path) is not { } name) continue;
             present.Add(path);
-            if (!sets.TryGetValue(name.Set, out var set)) sets[name.Set] = set = [];
+            if (!sets.TryGetValue(name.SetKey, out var set)) sets[name.SetKey] = set = [];
             if (!set.TryAdd(name.Number, name)) duplicates.Add(path);
         }
         var count = 0;
-        foreach (var set in sets.Values) count += Lacking(set, missing);
-        foreach (var cut in PartSet.Of(all))
+        foreach (var set in sets.Values) count += CollectMissing(set, missing);
+        foreach (var splitFile in SplitFile.FromParts(all))
         {
-            present.AddRange(cut.Parts);
-            missing.AddRange(cut.Missing.Take(MaxNamed - missing.Count));
-            count += cut.Missing.Length;
+            present.AddRange(splitFile.Parts);
+            missing.AddRange(splitFile.Missing.Take(MaxNamed - missing.Count));
+            count += splitFile.Missing.Length;
         }
         return new ShardSets([.. present], [.. missing], count, [.. duplicates]);
     }
@@ -43,15 +43,15 @@ public sealed record ShardSets(
     /// Lists and counts missing shards. Numbering starts at 1, or at 0 if that shard exists, in which case the total
     /// may be either the count or the last number.
     /// </summary>
-    private static int Lacking(SortedDictionary<int, ShardName> set, List<string> missing)
+    private static int CollectMissing(SortedDictionary<int, ShardName> set, List<string> missing)
     {
         var any = set.Values.First();
         var (first, last) = any.StartsWithZero || set.ContainsKey(0) ? (0, any.Total - 1) : (1, any.Total);
-        var there = set.Keys.Count(number => number >= first && number <= last);
-        var lacking = last - first + 1 - there;
-        for (var number = first; number <= last && lacking > 0 && missing.Count < MaxNamed; number++)
+        var presentCount = set.Keys.Count(number => number >= first && number <= last);
+        var missingCount = last - first + 1 - presentCount;
+        for (var number = first; number <= last && missingCount > 0 && missing.Count < MaxNamed; number++)
             if (!set.ContainsKey(number))
-                missing.Add(any.Sibling(number));
-        return lacking;
+                missing.Add(any.GetSiblingPath(number));
+        return missingCount;
     }
 }

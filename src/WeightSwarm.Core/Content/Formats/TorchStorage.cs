@@ -12,18 +12,18 @@ internal sealed record TorchStorage(string Key, long Bytes)
     internal sealed record Type(int Bytes);
 
     /// <summary>Returns the storage class that a global names, or null for other globals.</summary>
-    public static Type? TypeOf(string module, string name) =>
+    public static Type? FindType(string module, string name) =>
         module is "torch" or "torch.cuda" or "torch.storage" && name.EndsWith("Storage", StringComparison.Ordinal)
-            ? new Type(ElementBytes(name[..^"Storage".Length]))
+            ? new Type(GetElementBytes(name[..^"Storage".Length]))
             : null;
 
     /// <summary>Parses a storage tuple. Returns null for any other tuple.</summary>
-    public static TorchStorage? Of(ReadOnlySpan<object?> items) =>
+    public static TorchStorage? FromTuple(ReadOnlySpan<object?> items) =>
         items is ["storage", Type type, string key, _, long elements, ..] && elements >= 0
             ? new TorchStorage(key, (long)UInt128.Min((UInt128)(ulong)elements * (uint)type.Bytes, 1UL << 60))
             : null;
 
-    private static int ElementBytes(string type) => type switch
+    private static int GetElementBytes(string type) => type switch
     {
         "ComplexDouble" => 16,
         "Double" or "Long" or "ComplexFloat" => 8,

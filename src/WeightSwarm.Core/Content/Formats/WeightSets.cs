@@ -13,36 +13,39 @@ internal static class WeightSets
     /// consolidated*, *.fp16.*) counts. Folders are components of one model, except those conventionally used for
     /// alternative formats. Only one GGUF set counts, since each is a quantisation of the entire model.
     /// </summary>
-    public static IEnumerable<FileFinding> Counted(IReadOnlyList<FileFinding> files)
+    public static IEnumerable<FileFinding> SelectCountedFiles(IReadOnlyList<FileFinding> files)
     {
-        var safetensors = files.Where(f => f.Form == FileForm.Safetensors).ToList();
+        var safetensors = files.Where(f => f.Kind == ModelFileKind.Safetensors).ToList();
         var indexOf = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var index in files)
             foreach (var shard in index.Shards)
                 indexOf[shard.File] = index.Path;
-        var main = safetensors.Where(f => !IsOtherForm(f.Folder)).ToList();
+        var main = safetensors.Where(f => !IsAlternativeFormatFolder(f.Folder)).ToList();
         if (main.Count > 0) safetensors = main;
         // A pipeline's components are in folders; a top-level file is a single-file version of the same model.
         if (files.Any(f => f.Path == "model_index.json") && safetensors.Exists(f => f.Folder.Length > 0))
             safetensors.RemoveAll(f => f.Folder.Length == 0);
         if (safetensors.Count > 0) return safetensors.GroupBy(f => f.Folder)
-                .SelectMany(folder => Largest(folder, f => indexOf.GetValueOrDefault(f.Path) ?? SetOf(f.Path)));
-        return Largest(files.Where(f => f.Form == FileForm.Gguf), f => ShardName.Parse(f.Path)?.Set ?? f.Path);
+                .SelectMany(
+                    folder => SelectLargestSet(folder, f => indexOf.GetValueOrDefault(f.Path) ?? GetSetKey(f.Path)));
+        return SelectLargestSet(
+            files.Where(f => f.Kind == ModelFileKind.Gguf), f => ShardName.Parse(f.Path)?.SetKey ?? f.Path);
     }
 
     /// <summary>Whether the folder is conventionally used for alternative formats of the weights.</summary>
     /// <param name="folder">Relative path with a trailing '/'.</param>
-    public static bool IsOtherForm(string folder) =>
+    public static bool IsAlternativeFormatFolder(string folder) =>
         folder.Split('/')[0] is "original" or "metal" or "onnx" or "openvino";
 
-    private static IEnumerable<FileFinding> Largest(IEnumerable<FileFinding> files, Func<FileFinding, string> setOf) =>
-        files.GroupBy(setOf).OrderByDescending(set => TensorTotals.Sum(set.Select(f => f.Tensors)).Parameters)
+    private static IEnumerable<FileFinding> SelectLargestSet(
+        IEnumerable<FileFinding> files, Func<FileFinding, string> getSetKey) =>
+        files.GroupBy(getSetKey).OrderByDescending(set => TensorTotals.Sum(set.Select(f => f.Tensors)).Parameters)
             .ThenByDescending(set => TensorTotals.Sum(set.Select(f => f.Tensors)).Bytes)
             .ThenBy(set => set.Key, StringComparer.Ordinal)
             .FirstOrDefault() ?? Enumerable.Empty<FileFinding>();
 
     // consolidated.00 and consolidated.01 form one set; model and model.fp16 are two, as are fp16 and fp32.
-    private static string SetOf(string path) =>
-        ShardName.Parse(path)?.Set ?? string.Join('.', path.Split('.').Select(part =>
+    private static string GetSetKey(string path) =>
+        ShardName.Parse(path)?.SetKey ?? string.Join('.', path.Split('.').Select(part =>
             int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out _) ? "*" : part));
 }

@@ -16,12 +16,12 @@ public sealed record ZipMember(string Name, long Offset, long Bytes, int Method,
 /// Parses a zip archive's central directory. Checks that members are within the file, and keeps only those that may
 /// contain pickles or settings.
 /// </summary>
-public sealed class ZipDirectoryParser(string file, ZipEnd end) : ChunkParser(file, LongestItem, end.Offset)
+public sealed class ZipDirectoryParser(string file, ZipEndRecord end) : ChunkParser(file, MaxItemBytes, end.Offset)
 {
     /// <summary>Maximum number of members inspected.</summary>
     public const int MaxMembers = 10_000;
 
-    private const int LongestItem = 1 << 18;
+    private const int MaxItemBytes = 1 << 18;
     private const int HeaderBytes = 46;
 
     private readonly List<ZipMember> _members = [];
@@ -46,16 +46,16 @@ public sealed class ZipDirectoryParser(string file, ZipEnd end) : ChunkParser(fi
         if (!window.StartsWith("PK\u0001\u0002"u8)) Fail(Position, "the archive's directory is damaged here");
         var name = BinaryPrimitives.ReadUInt16LittleEndian(window[28..]);
         var extra = BinaryPrimitives.ReadUInt16LittleEndian(window[30..]);
-        var whole = HeaderBytes + name + extra;
-        if (IsDone || window.Length < whole) return 0;
+        var entryBytes = HeaderBytes + name + extra;
+        if (IsDone || window.Length < entryBytes) return 0;
         Skip(BinaryPrimitives.ReadUInt16LittleEndian(window[32..]));
-        Member(window[..HeaderBytes], window.Slice(HeaderBytes, name), window.Slice(HeaderBytes + name, extra));
+        ReadMember(window[..HeaderBytes], window.Slice(HeaderBytes, name), window.Slice(HeaderBytes + name, extra));
         _seen++;
-        return whole;
+        return entryBytes;
     }
 
     /// <inheritdoc/>
-    protected override void Ended()
+    protected override void OnEndOfFile()
     {
         if (Position >= end.Offset + end.Bytes) Finish();
         else Fail(Offset, "the archive's directory ends within a member");
@@ -65,20 +65,20 @@ public sealed class ZipDirectoryParser(string file, ZipEnd end) : ChunkParser(fi
     {
         if (_seen != end.Members)
             Fail(Position, $"the archive's directory lists {_seen} members, but its end record declares {end.Members}");
-        Done();
+        Complete();
     }
 
-    private void Member(ReadOnlySpan<byte> header, ReadOnlySpan<byte> name, ReadOnlySpan<byte> extra)
+    private void ReadMember(ReadOnlySpan<byte> header, ReadOnlySpan<byte> name, ReadOnlySpan<byte> extra)
     {
         ulong stored = BinaryPrimitives.ReadUInt32LittleEndian(header[20..]);
-        ulong plain = BinaryPrimitives.ReadUInt32LittleEndian(header[24..]);
+        ulong uncompressed = BinaryPrimitives.ReadUInt32LittleEndian(header[24..]);
         ulong offset = BinaryPrimitives.ReadUInt32LittleEndian(header[42..]);
-        Widen(extra, ref plain, ref stored, ref offset);
-        var room = (ulong)(end.Offset - end.Shift);
-        if (offset > room || stored > room - offset)
+        ApplyZip64Field(extra, ref uncompressed, ref stored, ref offset);
+        var directoryStart = (ulong)(end.Offset - end.PrefixBytes);
+        if (offset > directoryStart || stored > directoryStart - offset)
         {
-            Fail(Position, $"the member '{JsonChunkParser.Brief(name)}' has {stored} bytes at {offset}, but the " +
-                $"archive's directory starts at {room}: part of the archive is missing");
+            Fail(Position, $"the member '{JsonChunkParser.Abbreviate(name)}' has {stored} bytes at {offset}, but the " +
+                $"archive's directory starts at {directoryStart}: part of the archive is missing");
             return;
         }
         HasCode |= name.EndsWith(".py"u8) && name.IndexOf("/code/"u8) >= 0;
@@ -89,11 +89,12 @@ public sealed class ZipDirectoryParser(string file, ZipEnd end) : ChunkParser(fi
         var encrypted = (header[8] & 1) != 0;
         var method = BinaryPrimitives.ReadUInt16LittleEndian(header[10..]);
         _members.Add(new ZipMember(
-            Encoding.UTF8.GetString(name), (long)offset + end.Shift, (long)stored, method, encrypted));
+            Encoding.UTF8.GetString(name), (long)offset + end.PrefixBytes, (long)stored, method, encrypted));
     }
 
     /// <summary>The zip64 extra field holds, in this order, the values that are 0xFFFFFFFF in the header.</summary>
-    private static void Widen(ReadOnlySpan<byte> extra, ref ulong plain, ref ulong stored, ref ulong offset)
+    private static void ApplyZip64Field(
+        ReadOnlySpan<byte> extra, ref ulong uncompressed, ref ulong stored, ref ulong offset)
     {
         while (extra.Length >= 4)
         {
@@ -102,16 +103,16 @@ public sealed class ZipDirectoryParser(string file, ZipEnd end) : ChunkParser(fi
             var field = extra.Slice(4, size);
             if (BinaryPrimitives.ReadUInt16LittleEndian(extra) == 1)
             {
-                Take(ref field, ref plain);
-                Take(ref field, ref stored);
-                Take(ref field, ref offset);
+                ReadZip64Value(ref field, ref uncompressed);
+                ReadZip64Value(ref field, ref stored);
+                ReadZip64Value(ref field, ref offset);
                 return;
             }
             extra = extra[(4 + size)..];
         }
     }
 
-    private static void Take(ref ReadOnlySpan<byte> field, ref ulong number)
+    private static void ReadZip64Value(ref ReadOnlySpan<byte> field, ref ulong number)
     {
         if (number != uint.MaxValue || field.Length < 8) return;
         number = BinaryPrimitives.ReadUInt64LittleEndian(field);

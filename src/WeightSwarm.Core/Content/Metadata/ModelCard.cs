@@ -33,29 +33,30 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
         if (first < 0 || lines[first].TrimEnd() != Fence) return null;
         var end = Array.FindIndex(lines, first + 1, line => line.TrimEnd() is Fence or "...");
         if (end < 0) return null;
-        var matter = lines[(first + 1)..end];
-        return new ModelCard(Values(matter, "license"), Values(matter, "license_name").FirstOrDefault(""))
+        var frontMatter = lines[(first + 1)..end];
+        return new ModelCard(
+            ReadValues(frontMatter, "license"), ReadValues(frontMatter, "license_name").FirstOrDefault(""))
         {
-            BaseModels = Values(matter, "base_model"),
-            BaseRelation = Values(matter, "base_model_relation").FirstOrDefault(""),
-            Library = Values(matter, "library_name").FirstOrDefault(""),
-            Tags = Values(matter, "tags"),
+            BaseModels = ReadValues(frontMatter, "base_model"),
+            BaseRelation = ReadValues(frontMatter, "base_model_relation").FirstOrDefault(""),
+            Library = ReadValues(frontMatter, "library_name").FirstOrDefault(""),
+            Tags = ReadValues(frontMatter, "tags"),
         };
     }
 
-    private static ImmutableArray<string> Values(string[] lines, string key)
+    private static ImmutableArray<string> ReadValues(string[] lines, string key)
     {
         var at = Array.FindIndex(lines, line => IsKey(line, key));
         if (at < 0) return [];
-        var value = Plain(lines[at][(lines[at].IndexOf(':', StringComparison.Ordinal) + 1)..]);
+        var value = ParseScalar(lines[at][(lines[at].IndexOf(':', StringComparison.Ordinal) + 1)..]);
         if (value.StartsWith('['))
-            return [.. value.Trim('[', ']').Split(',').Select(Plain).Where(item => item.Length > 0)];
+            return [.. value.Trim('[', ']').Split(',').Select(ParseScalar).Where(item => item.Length > 0)];
         if (value.Length > 0 && value[0] is not ('>' or '|')) return [value];
         // A list or block scalar: the following lines that are indented or start with a dash.
         return
         [
             .. lines.Skip(at + 1).TakeWhile(line => line.Length == 0 || char.IsWhiteSpace(line[0]) || line[0] == '-')
-                .Select(line => Plain(line.TrimStart().TrimStart('-'))).Where(item => item.Length > 0),
+                .Select(line => ParseScalar(line.TrimStart().TrimStart('-'))).Where(item => item.Length > 0),
         ];
     }
 
@@ -66,7 +67,7 @@ public sealed record ModelCard(ImmutableArray<string> Licences, string LicenceNa
     }
 
     /// <summary>Strips quotes and any trailing comment from a scalar.</summary>
-    private static string Plain(string text)
+    private static string ParseScalar(string text)
     {
         text = text.Trim();
         if (text.Length > 1 && text[0] is '"' or '\'' && text.IndexOf(text[0], 1) is var quote and > 0)

@@ -8,10 +8,10 @@ namespace WeightSwarm.Core.Content.Metadata;
 /// </summary>
 internal static class RepositoryName
 {
-    private const int LongestText = 1024;
+    private const int MaxTextLength = 1024;
     private const string CachePrefix = "models--", CheckpointPrefix = "checkpoint-";
 
-    private static readonly string[] _hubs =
+    private static readonly string[] _hubPrefixes =
     [
         "https://huggingface.co/", "http://huggingface.co/", "https://www.huggingface.co/", "https://hf.co/", "hf:",
     ];
@@ -26,20 +26,20 @@ internal static class RepositoryName
     ];
 
     /// <summary>Returns ORG/MODEL, or null for a local path or any other text.</summary>
-    public static string? Of(string text)
+    public static string? Parse(string text)
     {
         text = text.Trim();
-        if (text.Length is 0 or > LongestText) return null;
+        if (text.Length is 0 or > MaxTextLength) return null;
         // A path into a Hugging Face cache contains the model's name.
         if (text.Split('/', '\\').FirstOrDefault(part => part.StartsWith(CachePrefix, StringComparison.Ordinal)) is
             { } cached) text = cached;
-        else if (!IsOnHub(text) && (text[0] is '/' or '.' or '~' || text.AsSpan().IndexOfAny('\\', ':') >= 0))
+        else if (!IsHubUrl(text) && (text[0] is '/' or '.' or '~' || text.AsSpan().IndexOfAny('\\', ':') >= 0))
             return null;
-        var name = ModelName.Parse(OldNames.Today(ModelAddress.Of(text).Name), out _);
+        var name = ModelName.Parse(LegacyModelNames.Resolve(ModelAddress.Parse(text).Name), out _);
         return name is null || _folders.Contains(name.Organisation.ToLowerInvariant())
             || name.Model.StartsWith(CheckpointPrefix, StringComparison.OrdinalIgnoreCase) ? null : name.ToString();
     }
 
-    private static bool IsOnHub(string text) =>
-        _hubs.Any(hub => text.StartsWith(hub, StringComparison.OrdinalIgnoreCase));
+    private static bool IsHubUrl(string text) =>
+        _hubPrefixes.Any(hub => text.StartsWith(hub, StringComparison.OrdinalIgnoreCase));
 }

@@ -17,8 +17,8 @@ public sealed record CuratedEntry(NodeId Author, Entry Entry, EntryDates Dates)
 /// <summary>A curator's usage of its budget.</summary>
 /// <param name="Entries">Active entries within the budget.</param>
 /// <param name="Bytes">Their total size.</param>
-/// <param name="Over">Active entries over the budget, which are not replicated.</param>
-public sealed record CuratorAccount(int Entries, long Bytes, int Over);
+/// <param name="OverBudget">Active entries over the budget, which are not replicated.</param>
+public sealed record CuratorAccount(int Entries, long Bytes, int OverBudget);
 
 /// <summary>
 /// Applies curators' budgets: entries count, in sequence order, as long as their total size fits. Nodes with the same
@@ -26,28 +26,28 @@ public sealed record CuratorAccount(int Entries, long Bytes, int Over);
 /// </summary>
 public sealed class Curation
 {
-    private readonly SortedSet<(NodeId Author, Hash256 Model)> _over = [];
+    private readonly SortedSet<(NodeId Author, Hash256 Model)> _overBudget = [];
     private readonly SortedDictionary<NodeId, CuratorAccount> _accounts = [];
 
     /// <summary>The account of each author with an active entry.</summary>
     public IReadOnlyDictionary<NodeId, CuratorAccount> Accounts => _accounts;
 
     /// <summary>Whether an author's active entry is within its budget.</summary>
-    public bool Counts(CuratedEntry entry) => !_over.Contains((entry.Author, entry.Entry.ModelId));
+    public bool IsWithinBudget(CuratedEntry entry) => !_overBudget.Contains((entry.Author, entry.Entry.ModelId));
 
     /// <summary>Applies a charter's budgets to all entries.</summary>
-    public static Curation Of(Charter? charter, IEnumerable<CuratedEntry> entries)
+    public static Curation Compute(Charter? charter, IEnumerable<CuratedEntry> entries)
     {
         var curation = new Curation();
         foreach (var author in entries.Where(e => e.Entry.Active).GroupBy(e => e.Author))
         {
-            var budget = charter?.Of(author.Key)?.BudgetBytes ?? 0;
+            var budget = charter?.FindCurator(author.Key)?.BudgetBytes ?? 0;
             var (count, bytes, over) = (0, 0L, 0);
             foreach (var entry in author.OrderBy(e => e.Dates.AddedSeq).ThenBy(e => e.Entry.ModelId))
             {
                 var fits = budget == 0 || entry.Entry.Bytes <= budget - bytes;
                 if (fits) (count, bytes) = (count + 1, bytes + entry.Entry.Bytes);
-                else if (curation._over.Add((author.Key, entry.Entry.ModelId))) over++;
+                else if (curation._overBudget.Add((author.Key, entry.Entry.ModelId))) over++;
             }
             curation._accounts[author.Key] = new CuratorAccount(count, bytes, over);
         }

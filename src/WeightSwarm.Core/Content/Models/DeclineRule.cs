@@ -10,17 +10,17 @@ namespace WeightSwarm.Core.Content.Models;
 public sealed record DeclineRule
 {
     /// <summary>Maximum number of rules per node.</summary>
-    public const int Most = 32;
+    public const int MaxRules = 32;
     /// <summary>Maximum serialised size of all of a node's rules.</summary>
     public const int MaxBytes = 8 << 10;
     /// <summary>Maximum length of a licence pattern, in characters.</summary>
-    public const int LongestLicence = 64;
+    public const int MaxLicenceLength = 64;
     /// <summary>Maximum length of a name pattern, in characters.</summary>
-    public const int LongestName = 96;
+    public const int MaxNameLength = 96;
     /// <summary>Maximum length of a hazard label, in characters.</summary>
-    public const int LongestHazard = 32;
+    public const int MaxHazardLength = 32;
     /// <summary>Maximum length of a reason, in characters.</summary>
-    public const int LongestReason = 128;
+    public const int MaxReasonLength = 128;
 
     /// <summary>A pattern over SPDX identifiers with <c>*</c> and <c>?</c>; empty if unset.</summary>
     public string Licence { get; init; } = "";
@@ -39,7 +39,7 @@ public sealed record DeclineRule
     /// <summary>
     /// Describes the conditions: "licence CC-BY-NC-* and larger than 10.0 GB". Empty if there are none.
     /// </summary>
-    public string Words()
+    public string Describe()
     {
         var parts = new List<string>(4);
         if (Licence.Length > 0) parts.Add($"licence {Licence}");
@@ -50,5 +50,5 @@ public sealed record DeclineRule
     }
 
     /// <summary>Describes the conditions and the reason: "licence CC-BY-NC-*: no such weights here".</summary>
-    public string WordsWithReason() => Reason.Length == 0 ? Words() : $"{Words()}: {Reason}";
+    public string DescribeWithReason() => Reason.Length == 0 ? Describe() : $"{Describe()}: {Reason}";
 }

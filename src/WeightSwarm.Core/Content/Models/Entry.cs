@@ -56,21 +56,21 @@ public sealed record Entry
     /// <summary>File bytes of each slice, rounded up to 16 KiB leaves. Has one element per slice.</summary>
     public required ImmutableArray<int> SliceLeaves { get; init; }
     /// <summary>Metadata from the weight files' headers; null if they were not inspected.</summary>
-    public Facts? Facts { get; init; }
+    public WeightFacts? Facts { get; init; }
 
     /// <summary>Number of slices.</summary>
     public int Slices => SliceLeaves.Length;
 
     /// <summary>Returns a slice's size on disk in bytes, rounded up to whole leaves.</summary>
-    public long SliceBytes(int slice) => (long)SliceLeaves[slice] << 14;
+    public long GetSliceBytes(int slice) => (long)SliceLeaves[slice] << 14;
 
     /// <summary>Returns a slice's first piece and piece count.</summary>
-    public (int First, int Count) PiecesOf(int slice)
+    public (int First, int Count) GetPieceRange(int slice)
     {
         var first = slice * PiecesPerSlice;
         return (first, Math.Min(PiecesPerSlice, Pieces - first));
     }
 
     /// <summary>Returns the slice that contains a piece.</summary>
-    public int SliceOf(int piece) => piece / PiecesPerSlice;
+    public int GetSliceIndex(int piece) => piece / PiecesPerSlice;
 }

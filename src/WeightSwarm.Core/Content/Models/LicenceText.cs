@@ -9,7 +9,7 @@ public static class LicenceText
     public const int MaxBytes = 4096;
 
     /// <summary>Returns the SPDX identifier for the start of a licence text, or null if unrecognised.</summary>
-    public static string? Read(string text)
+    public static string? Identify(string text)
     {
         if (text.Contains("Permission is hereby granted, free of charge, to any person", StringComparison.Ordinal))
             return "MIT";
@@ -20,6 +20,6 @@ public static class LicenceText
         // For example "Apache License", followed by a line "Version 2.0, January 2004".
         var version = lines.Length > 1 && lines[1].StartsWith("Version", StringComparison.OrdinalIgnoreCase)
             ? " " + lines[1].Split(',')[0] : "";
-        return LicenceSpellings.Read(lines[0] + version).Licence;
+        return LicenceNameParser.Parse(lines[0] + version).Licence;
     }
 }

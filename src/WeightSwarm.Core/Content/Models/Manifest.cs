@@ -35,7 +35,7 @@ public sealed class Manifest
     {
         Files = files;
         _bytes = bytes;
-        Hash = Hash256.Of(bytes);
+        Hash = Hash256.Compute(bytes);
     }
 
     /// <summary>The files in torrent order.</summary>
@@ -52,35 +52,35 @@ public sealed class Manifest
 
     /// <summary>Creates a manifest from metainfo and the SHA-256 of each of its files, in the same order.</summary>
     /// <exception cref="ArgumentException">The number of hashes differs from the number of files.</exception>
-    public static Manifest Of(Metainfo metainfo, IReadOnlyList<Hash256> sha256)
+    public static Manifest Create(Metainfo metainfo, IReadOnlyList<Hash256> sha256)
     {
         if (sha256.Count != metainfo.Files.Length)
             throw new ArgumentException($"{sha256.Count} hashes for {metainfo.Files.Length} files", nameof(sha256));
         var files = metainfo.Files.Select((f, i) => new ManifestFile(f.Path, f.Bytes, sha256[i], f.PiecesRoot));
-        return Of([.. files]);
+        return Create([.. files]);
     }
 
     /// <summary>Parses and validates an untrusted manifest of at most <see cref="MaxBytes"/>.</summary>
     public static ManifestResult Parse(ReadOnlyMemory<byte> bytes)
     {
-        if (bytes.Length > MaxBytes) return Refused($"it has {bytes.Length} bytes; {MaxBytes} is the limit");
+        if (bytes.Length > MaxBytes) return Reject($"it has {bytes.Length} bytes; {MaxBytes} is the limit");
         try
         {
             var files = ReadFiles(bytes, out var reason);
-            if (files is null) return Refused(reason);
-            var manifest = Of(files.Value);
+            if (files is null) return Reject(reason);
+            var manifest = Create(files.Value);
             return manifest._bytes.AsSpan().SequenceEqual(bytes.Span)
                 ? new ManifestResult(manifest, "")
-                : Refused("it is not in canonical form");
+                : Reject("it is not in canonical form");
         }
-        catch (Exception e) when (ProtobufFault.IsMalformed(e))
+        catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {
-            return Refused(e.Message);
+            return Reject(e.Message);
         }
     }
 
     /// <summary>Returns null if paths, sizes and pieces roots match the metainfo, otherwise the difference.</summary>
-    public string? Disagreement(Metainfo metainfo)
+    public string? FindMismatch(Metainfo metainfo)
     {
         if (metainfo.Files.Length != Files.Length)
             return $"the manifest has {Files.Length} files, but the .torrent has {metainfo.Files.Length}";
@@ -97,7 +97,7 @@ public sealed class Manifest
         return null;
     }
 
-    private static Manifest Of(ImmutableArray<ManifestFile> files)
+    private static Manifest Create(ImmutableArray<ManifestFile> files)
     {
         var message = new V1.Manifest();
         message.Files.AddRange(files.Select(ToMessage));
@@ -132,7 +132,7 @@ public sealed class Manifest
 
     private static string? ReadFile(V1.ManifestFile file, ImmutableArray<ManifestFile>.Builder files, PathSet paths)
     {
-        if (ModelPath.Fault(file.Path) is { } fault) return $"the path '{file.Path}' {fault}";
+        if (ModelPath.Validate(file.Path) is { } error) return $"the path '{file.Path}' {error}";
         if (files.Count > 0 && ModelPath.Compare(files[^1].Path, file.Path) >= 0)
             return $"'{file.Path}' is not in torrent order";
         if (paths.Add(file.Path) is { } collision) return $"the path {collision}";
@@ -146,5 +146,5 @@ public sealed class Manifest
         return null;
     }
 
-    private static ManifestResult Refused(string reason) => new(null, $"the manifest is invalid: {reason}");
+    private static ManifestResult Reject(string reason) => new(null, $"the manifest is invalid: {reason}");
 }

@@ -21,17 +21,17 @@ public sealed record ModelAddress(string Name, string Revision)
         path.Length == 0 || file == path || file.StartsWith(path + "/", StringComparison.Ordinal);
 
     /// <summary>Parses any text. Text that is not an address is treated as a name.</summary>
-    public static ModelAddress Of(string text)
+    public static ModelAddress Parse(string text)
     {
         text = text.Trim();
-        var path = PathOf(text);
-        if (path is null) return WithRevision(OfFolder(text.Trim('/')));
+        var path = GetRemotePath(text);
+        if (path is null) return SplitRevision(ParseCacheFolder(text.Trim('/')));
         var end = path.AsSpan().IndexOfAny('?', '#');
         var parts = (end < 0 ? path : path[..end]).Split('/', StringSplitOptions.RemoveEmptyEntries);
         if (parts is ["api", "models", _, ..]) parts = parts[1..];
         if (parts is ["models", _, ..]) parts = parts[1..];
-        if (parts.Length < 2) return WithRevision(string.Join('/', parts));
-        var name = WithRevision($"{parts[0]}/{WithoutGit(parts[1])}");
+        if (parts.Length < 2) return SplitRevision(string.Join('/', parts));
+        var name = SplitRevision($"{parts[0]}/{StripGitSuffix(parts[1])}");
         var rest = parts[2..];
         if (rest.Length > 1 && _pages.Contains(rest[0]))
         {
@@ -41,13 +41,13 @@ public sealed record ModelAddress(string Name, string Revision)
         }
         // hf://ORG/MODEL[@REVISION]/PATH has no page name.
         else if (text.StartsWith("hf:", StringComparison.OrdinalIgnoreCase)) name = name with { Path = Decode(rest) };
-        return end >= 0 && FileInQuery(path[end..]) is { } shown ? name with { Path = shown } : name;
+        return end >= 0 && FindFileInQuery(path[end..]) is { } shown ? name with { Path = shown } : name;
     }
 
     private static string Decode(string[] segments) => Uri.UnescapeDataString(string.Join('/', segments));
 
     // Hugging Face opens its viewer for one GGUF or safetensors file with this parameter.
-    private static string? FileInQuery(string query)
+    private static string? FindFileInQuery(string query)
     {
         const string Key = "show_file_info=";
         return query.Split('#')[0].Split('?', '&').Where(pair => pair.StartsWith(Key, StringComparison.Ordinal))
@@ -55,7 +55,7 @@ public sealed record ModelAddress(string Name, string Revision)
     }
 
     // Model names never contain "--".
-    private static string OfFolder(string text)
+    private static string ParseCacheFolder(string text)
     {
         const string Prefix = "models--";
         if (text.StartsWith(Prefix, StringComparison.Ordinal)) text = text[Prefix.Length..];
@@ -64,7 +64,7 @@ public sealed record ModelAddress(string Name, string Revision)
     }
 
     /// <summary>Returns the part after the host, or null if the text is not a remote address.</summary>
-    private static string? PathOf(string text)
+    private static string? GetRemotePath(string text)
     {
         foreach (var scheme in _schemes)
             if (text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase))
@@ -83,12 +83,12 @@ public sealed record ModelAddress(string Name, string Revision)
             : null;
     }
 
-    private static ModelAddress WithRevision(string name)
+    private static ModelAddress SplitRevision(string name)
     {
         var at = name.IndexOf('@', StringComparison.Ordinal);
         return at < 0 ? new ModelAddress(name, "") : new ModelAddress(name[..at], name[(at + 1)..]);
     }
 
-    private static string WithoutGit(string part) =>
+    private static string StripGitSuffix(string part) =>
         part.EndsWith(".git", StringComparison.OrdinalIgnoreCase) ? part[..^4] : part;
 }

@@ -5,5 +5,5 @@ namespace WeightSwarm.Core.Content.Models;
 /// <param name="OfferedMs">When the owner offered it, Unix milliseconds.</param>
 /// <param name="OverridesMs">Rejections and withdrawals up to this time (Unix milliseconds) were known to the owner and
 /// do not apply.</param>
-/// <param name="Refusal">A curator's reason for rejecting it; null while it is pending.</param>
-public sealed record Offer(Entry Entry, long OfferedMs, long OverridesMs = 0, string? Refusal = null);
+/// <param name="RejectionReason">A curator's reason for rejecting it; null while it is pending.</param>
+public sealed record Offer(Entry Entry, long OfferedMs, long OverridesMs = 0, string? RejectionReason = null);

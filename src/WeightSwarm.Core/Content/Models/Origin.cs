@@ -7,7 +7,7 @@ namespace WeightSwarm.Core.Content.Models;
 public sealed record Origin
 {
     /// <summary>Maximum length of the URL, in characters.</summary>
-    public const int LongestText = 512;
+    public const int MaxUrlLength = 512;
 
     private readonly Uri _prefix;
 
@@ -20,35 +20,35 @@ public sealed record Origin
     public string Host => _prefix.DnsSafeHost;
 
     /// <summary>Parses an origin. On failure, returns null and an error phrase to append to the URL.</summary>
-    public static Origin? Parse(string text, out string fault)
+    public static Origin? Parse(string text, out string error)
     {
-        fault = FaultOf(text, out var uri);
-        return fault.Length == 0 ? new Origin(uri!) : null;
+        error = Validate(text, out var uri);
+        return error.Length == 0 ? new Origin(uri!) : null;
     }
 
     /// <summary>Returns the URL of a file, given its path in the manifest.</summary>
-    public Uri UrlOf(string path) => new(
+    public Uri GetFileUrl(string path) => new(
         _prefix.AbsoluteUri + string.Join('/', path.Split('/').Select(Uri.EscapeDataString)), UriKind.Absolute);
 
     /// <summary>
     /// Returns the parent URL, which is the BEP 19 web seed for a torrent with this name. Returns null if the origin's
     /// last folder has a different name.
     /// </summary>
-    public Uri? Above(string name)
+    public Uri? GetWebSeedUrl(string name)
     {
-        var ending = Uri.EscapeDataString(name) + "/";
-        return _prefix.AbsolutePath.EndsWith("/" + ending, StringComparison.Ordinal)
-            ? new Uri(_prefix.AbsoluteUri[..^ending.Length], UriKind.Absolute)
+        var suffix = Uri.EscapeDataString(name) + "/";
+        return _prefix.AbsolutePath.EndsWith("/" + suffix, StringComparison.Ordinal)
+            ? new Uri(_prefix.AbsoluteUri[..^suffix.Length], UriKind.Absolute)
             : null;
     }
 
     /// <summary>Returns the URL with a trailing slash.</summary>
     public override string ToString() => _prefix.AbsoluteUri;
 
-    private static string FaultOf(string text, out Uri? uri)
+    private static string Validate(string text, out Uri? uri)
     {
         uri = null;
-        if (text.Length > LongestText) return $"has {text.Length} characters; {LongestText} is the limit";
+        if (text.Length > MaxUrlLength) return $"has {text.Length} characters; {MaxUrlLength} is the limit";
         if (text.Any(c => c is <= ' ' or > '~')) return "has characters that must be escaped in a URL";
         if (!Uri.TryCreate(text.EndsWith('/') ? text : text + "/", UriKind.Absolute, out uri))
             return "is not an absolute URL";

@@ -7,9 +7,9 @@ namespace WeightSwarm.Core.Content.Models;
 /// <param name="Entry">The entry as a curator would catalogue it.</param>
 /// <param name="Note">The proposer's note; may be empty.</param>
 /// <param name="ProposedMs">Time of the proposal in Unix milliseconds, by the proposer's clock.</param>
-/// <param name="Refusal">A curator's reason for rejecting it; null if not rejected.</param>
-public sealed record Proposal(NodeId Proposer, Entry Entry, string Note, long ProposedMs, string? Refusal)
+/// <param name="RejectionReason">A curator's reason for rejecting it; null if not rejected.</param>
+public sealed record Proposal(NodeId Proposer, Entry Entry, string Note, long ProposedMs, string? RejectionReason)
 {
     /// <summary>Maximum number of proposals per proposer. Only the newest count.</summary>
-    public const int MaxOfOne = 16;
+    public const int MaxPerProposer = 16;
 }

@@ -15,34 +15,34 @@ public sealed record SliceLayout(int PiecesPerSlice, ImmutableArray<int> SliceLe
     /// Computes the layout for slices of about <paramref name="sliceBytes"/> (from the policy). A slice is one or more
     /// whole pieces, enlarged if the model would otherwise exceed <see cref="MaxSlices"/> slices.
     /// </summary>
-    public static SliceLayout For(Metainfo metainfo, long sliceBytes)
+    public static SliceLayout Compute(Metainfo metainfo, long sliceBytes)
     {
-        var perSlice = PiecesFor(metainfo.Pieces, metainfo.PieceLength, sliceBytes);
-        return new SliceLayout(perSlice, Leaves(metainfo, perSlice));
+        var perSlice = ComputePiecesPerSlice(metainfo.Pieces, metainfo.PieceLength, sliceBytes);
+        return new SliceLayout(perSlice, ComputeSliceLeaves(metainfo, perSlice));
     }
 
     /// <summary>Whether an entry's slice sizes match the metainfo, given its pieces per slice.</summary>
     public static bool Fits(Metainfo metainfo, int piecesPerSlice, ImmutableArray<int> sliceLeaves) =>
         piecesPerSlice >= 1 && (metainfo.Pieces - 1L) / piecesPerSlice + 1 == sliceLeaves.Length
-        && Leaves(metainfo, piecesPerSlice).SequenceEqual(sliceLeaves);
+        && ComputeSliceLeaves(metainfo, piecesPerSlice).SequenceEqual(sliceLeaves);
 
     /// <summary>Number of slices.</summary>
     public int Slices => SliceLeaves.Length;
 
-    private static int PiecesFor(int pieces, long pieceLength, long sliceBytes)
+    private static int ComputePiecesPerSlice(int pieces, long pieceLength, long sliceBytes)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(sliceBytes, 1);
         var wanted = Math.Max(1, sliceBytes / pieceLength);
-        var least = (pieces + MaxSlices - 1) / MaxSlices;
-        return (int)Math.Min(pieces, Math.Max(wanted, least));
+        var minPieces = (pieces + MaxSlices - 1) / MaxSlices;
+        return (int)Math.Min(pieces, Math.Max(wanted, minPieces));
     }
 
-    private static ImmutableArray<int> Leaves(Metainfo metainfo, int perSlice)
+    private static ImmutableArray<int> ComputeSliceLeaves(Metainfo metainfo, int perSlice)
     {
         var bytes = new long[(metainfo.Pieces - 1) / perSlice + 1];
         foreach (var file in metainfo.Files)
             AddFile(bytes, file, perSlice, metainfo.PieceLength);
-        return [.. bytes.Select(sum => checked((int)MerkleTree.Leaves(sum)))];
+        return [.. bytes.Select(sum => checked((int)MerkleTree.CountLeaves(sum)))];
     }
 
     private static void AddFile(long[] bytes, MetainfoFile file, int perSlice, long pieceLength)

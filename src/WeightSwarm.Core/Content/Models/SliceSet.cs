@@ -14,10 +14,10 @@ public sealed class SliceSet : IEquatable<SliceSet>
     public static SliceSet Empty { get; } = new([]);
 
     /// <summary>Returns slices 0 to <paramref name="count"/> - 1.</summary>
-    public static SliceSet All(int count) => Of(Enumerable.Range(0, count));
+    public static SliceSet All(int count) => Create(Enumerable.Range(0, count));
 
     /// <summary>Creates a set of the given slices.</summary>
-    public static SliceSet Of(IEnumerable<int> slices)
+    public static SliceSet Create(IEnumerable<int> slices)
     {
         var bits = new List<byte>();
         foreach (var slice in slices)
@@ -53,10 +53,10 @@ public sealed class SliceSet : IEquatable<SliceSet>
     public bool IsEmpty => _bits.Length == 0;
 
     /// <summary>Returns a copy with one slice added.</summary>
-    public SliceSet With(int slice) => Of(Slices.Append(slice));
+    public SliceSet With(int slice) => Create(Slices.Append(slice));
 
     /// <summary>Returns a copy with one slice removed.</summary>
-    public SliceSet Without(int slice) => Of(Slices.Where(s => s != slice));
+    public SliceSet Without(int slice) => Create(Slices.Where(s => s != slice));
 
     /// <summary>The slices in ascending order.</summary>
     public IEnumerable<int> Slices

@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Content.Provenance;
 
 /// <summary>
 /// The git objects that bind a model's files to a commit: the commit, and the trees and symbolic links that lead to the
-/// files. Nothing in it is trusted: <see cref="CommitCheck"/> recomputes every id.
+/// files. Nothing in it is trusted: <see cref="CommitProofVerifier"/> recomputes every id.
 /// </summary>
 /// <param name="Commit">The commit object's bytes.</param>
 /// <param name="Trees">The tree objects, in the order in which the files need them.</param>
@@ -20,27 +20,27 @@ public sealed record CommitProof(
     /// <summary>Collects only the objects needed for the given files.</summary>
     /// <param name="commit">The commit object's bytes.</param>
     /// <param name="paths">The model's files.</param>
-    /// <param name="treeOf">Returns a tree's bytes by id, or null if unavailable.</param>
-    /// <param name="linkOf">Returns a link's target by id, or null to treat the link as a plain file.</param>
+    /// <param name="getTree">Returns a tree's bytes by id, or null if unavailable.</param>
+    /// <param name="getLink">Returns a link's target by id, or null to treat the link as a plain file.</param>
     public static CommitProof Gather(
-        ReadOnlyMemory<byte> commit, IEnumerable<string> paths, Func<string, ReadOnlyMemory<byte>?> treeOf,
-        Func<string, ReadOnlyMemory<byte>?> linkOf)
+        ReadOnlyMemory<byte> commit, IEnumerable<string> paths, Func<string, ReadOnlyMemory<byte>?> getTree,
+        Func<string, ReadOnlyMemory<byte>?> getLink)
     {
         var trees = ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>();
         var links = new SortedDictionary<string, ReadOnlyMemory<byte>>(StringComparer.Ordinal);
         if (GitCommit.Parse(commit.Span) is { } parsed)
         {
             // The walk requests each tree only once.
-            var walk = new CommitWalk(
+            var walk = new CommitWalker(
                 id =>
                 {
-                    var tree = treeOf(id);
+                    var tree = getTree(id);
                     if (tree is { } bytes) trees.Add(bytes);
                     return tree;
                 },
                 id =>
                 {
-                    var link = linkOf(id);
+                    var link = getLink(id);
                     if (link is { } text) links[id] = text;
                     return link;
                 });
@@ -69,7 +69,7 @@ public sealed record CommitProof(
                 message.Commit.Memory, [.. message.Trees.Select(tree => tree.Memory)],
                 [.. message.Links.Select(link => link.Memory)]);
         }
-        catch (Exception e) when (ProtobufFault.IsMalformed(e))
+        catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {
             return null;
         }

@@ -18,12 +18,12 @@ public sealed record GitPerson(string Name, long UnixS);
 public sealed record GitCommit(
     string Tree, int Parents, GitPerson Author, GitPerson Committer, bool IsSigned, string Title)
 {
-    private const int IdLetters = 40;
+    private const int IdLength = 40;
 
     // 9999-12-31. Later times cannot be displayed and are treated as absent.
-    private const long LastS = 253_402_300_799;
+    private const long MaxUnixSeconds = 253_402_300_799;
 
-    private static readonly GitPerson _nobody = new("", 0);
+    private static readonly GitPerson _unknownPerson = new("", 0);
 
     /// <summary>Parses a commit object. Returns null if it is malformed.</summary>
     public static GitCommit? Parse(ReadOnlySpan<byte> bytes)
@@ -31,24 +31,26 @@ public sealed record GitCommit(
         var text = Encoding.UTF8.GetString(bytes);
         var end = text.IndexOf("\n\n", StringComparison.Ordinal);
         var headers = (end < 0 ? text : text[..end]).Split('\n');
-        var tree = ValuesOf(headers, "tree").FirstOrDefault("");
-        if (!headers[0].StartsWith("tree ", StringComparison.Ordinal) || tree.Length != IdLetters ||
+        var tree = GetHeaderValues(headers, "tree").FirstOrDefault("");
+        if (!headers[0].StartsWith("tree ", StringComparison.Ordinal) || tree.Length != IdLength ||
             !tree.All(char.IsAsciiHexDigitLower)) return null;
         return new GitCommit(
-            tree, ValuesOf(headers, "parent").Count(), PersonOf(headers, "author"), PersonOf(headers, "committer"),
-            ValuesOf(headers, "gpgsig").Any(), end < 0 ? "" : text[(end + 2)..].TrimStart('\n').Split('\n')[0].Trim());
+            tree, GetHeaderValues(headers, "parent").Count(), ParsePerson(headers, "author"),
+            ParsePerson(headers, "committer"),
+            GetHeaderValues(headers, "gpgsig").Any(), end < 0
+                ? "" : text[(end + 2)..].TrimStart('\n').Split('\n')[0].Trim());
     }
 
-    private static IEnumerable<string> ValuesOf(string[] headers, string key) => headers
+    private static IEnumerable<string> GetHeaderValues(string[] headers, string key) => headers
         .Where(line => line.StartsWith(key + " ", StringComparison.Ordinal)).Select(line => line[(key.Length + 1)..]);
 
     /// <summary>Parses "NAME &lt;MAIL> SECONDS ZONE".</summary>
-    private static GitPerson PersonOf(string[] headers, string key)
+    private static GitPerson ParsePerson(string[] headers, string key)
     {
-        if (ValuesOf(headers, key).FirstOrDefault() is not { } line) return _nobody;
+        if (GetHeaderValues(headers, key).FirstOrDefault() is not { } line) return _unknownPerson;
         var end = line.LastIndexOf('>') + 1;
         var time = line[end..].Split(' ', StringSplitOptions.RemoveEmptyEntries).FirstOrDefault("");
         var isTime = long.TryParse(time, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds);
-        return new GitPerson(line[..end].Trim(), isTime && seconds <= LastS ? seconds : 0);
+        return new GitPerson(line[..end].Trim(), isTime && seconds <= MaxUnixSeconds ? seconds : 0);
     }
 }

@@ -15,9 +15,9 @@ public static class GitObject
     public const long MaxBlobBytes = 100 << 20;
 
     /// <summary>Computes the id of a commit, tree or blob as 40 hexadecimal digits.</summary>
-    public static string IdOf(string type, ReadOnlySpan<byte> content)
+    public static string ComputeId(string type, ReadOnlySpan<byte> content)
     {
-        using var hash = Begin(type, content.Length);
+        using var hash = StartHash(type, content.Length);
         hash.AppendData(content);
         return Convert.ToHexStringLower(hash.GetHashAndReset());
     }
@@ -26,26 +26,27 @@ public static class GitObject
     /// <param name="content">The entire content.</param>
     /// <param name="bytes">The content's length, which is hashed first.</param>
     /// <exception cref="IOException">The stream cannot be read.</exception>
-    public static string IdOfBlob(Stream content, long bytes)
+    public static string ComputeBlobId(Stream content, long bytes)
     {
-        using var hash = Begin("blob", bytes);
+        using var hash = StartHash("blob", bytes);
         var block = new byte[128 << 10];
         while (content.Read(block) is var read and > 0) hash.AppendData(block.AsSpan(0, read));
         return Convert.ToHexStringLower(hash.GetHashAndReset());
     }
 
     /// <summary>Returns the header that precedes an object's content when it is hashed or stored.</summary>
-    public static byte[] HeaderOf(string type, long bytes) =>
+    public static byte[] CreateHeader(string type, long bytes) =>
         Encoding.ASCII.GetBytes(FormattableString.Invariant($"{type} {bytes}\0"));
 
     /// <summary>Returns the Git LFS pointer for a file with the given SHA-256 and size.</summary>
-    public static byte[] PointerTo(Hash256 sha256, long bytes) => Encoding.ASCII.GetBytes(FormattableString.Invariant(
+    public static byte[] CreateLfsPointer(Hash256 sha256, long bytes) =>
+        Encoding.ASCII.GetBytes(FormattableString.Invariant(
         $"version https://git-lfs.github.com/spec/v1\noid sha256:{sha256}\nsize {bytes}\n"));
 
-    private static IncrementalHash Begin(string type, long bytes)
+    private static IncrementalHash StartHash(string type, long bytes)
     {
         var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA1);
-        hash.AppendData(HeaderOf(type, bytes));
+        hash.AppendData(CreateHeader(type, bytes));
         return hash;
     }
 }

@@ -14,9 +14,9 @@ public enum BencodeKind : byte
 }
 
 /// <summary>Parser limits, enforced before the corresponding memory is allocated.</summary>
-/// <param name="Depth">Maximum nesting depth of lists and dictionaries, at least 1.</param>
-/// <param name="Values">Maximum total number of values and keys, at least 1. Each costs 16 bytes of memory.</param>
-public readonly record struct BencodeLimits(int Depth, int Values)
+/// <param name="MaxDepth">Maximum nesting depth of lists and dictionaries, at least 1.</param>
+/// <param name="MaxValues">Maximum total number of values and keys, at least 1. Each costs 16 bytes of memory.</param>
+public readonly record struct BencodeLimits(int MaxDepth, int MaxValues)
 {
     /// <summary>32 levels and a million values.</summary>
     public static BencodeLimits Default { get; } = new(32, 1_000_000);
@@ -43,7 +43,7 @@ public sealed class BencodeDocument
     {
         var tokens = new List<BencodeToken>();
         var scanner = new BencodeScanner(bytes.Span, tokens, limits);
-        reason = scanner.Run() ?? "";
+        reason = scanner.Scan() ?? "";
         return reason.Length == 0 ? new BencodeDocument(bytes, tokens) : null;
     }
 
@@ -52,7 +52,7 @@ public sealed class BencodeDocument
 
     internal ReadOnlyMemory<byte> Bytes => _bytes;
 
-    internal BencodeToken Token(int index) => _tokens[index];
+    internal BencodeToken GetToken(int index) => _tokens[index];
 }
 
 /// <summary>The byte range of one value or key, with a link to the token after it and its children.</summary>

@@ -24,14 +24,14 @@ public readonly struct BencodeNode
     public ReadOnlySpan<byte> Span => Memory.Span;
 
     /// <summary>Gets the value if it is an integer.</summary>
-    public bool TryInteger(out long value)
+    public bool TryGetInteger(out long value)
     {
         value = 0;
         return Kind == BencodeKind.Number && Utf8Parser.TryParse(Span[1..^1], out value, out _);
     }
 
     /// <summary>Gets the content if the value is a string.</summary>
-    public bool TryString(out ReadOnlyMemory<byte> value)
+    public bool TryGetString(out ReadOnlyMemory<byte> value)
     {
         value = Kind == BencodeKind.Text ? Memory : default;
         return Kind == BencodeKind.Text;
@@ -55,7 +55,7 @@ public readonly struct BencodeNode
         get
         {
             if (Kind != BencodeKind.List) yield break;
-            for (var at = _index + 1; at < Token.Next; at = _document.Token(at).Next)
+            for (var at = _index + 1; at < Token.Next; at = _document.GetToken(at).Next)
                 yield return new BencodeNode(_document, at);
         }
     }
@@ -66,10 +66,10 @@ public readonly struct BencodeNode
         get
         {
             if (Kind != BencodeKind.Dictionary) yield break;
-            for (var at = _index + 1; at < Token.Next; at = _document.Token(at + 1).Next)
+            for (var at = _index + 1; at < Token.Next; at = _document.GetToken(at + 1).Next)
                 yield return new(new BencodeNode(_document, at).Memory, new BencodeNode(_document, at + 1));
         }
     }
 
-    private BencodeToken Token => _document.Token(_index);
+    private BencodeToken Token => _document.GetToken(_index);
 }

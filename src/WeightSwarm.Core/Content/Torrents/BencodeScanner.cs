@@ -6,44 +6,44 @@ namespace WeightSwarm.Core.Content.Torrents;
 internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> tokens, BencodeLimits limits)
 {
     private readonly ReadOnlySpan<byte> _bytes = bytes;
-    private readonly Frame[] _open = new Frame[limits.Depth];
+    private readonly Frame[] _open = new Frame[limits.MaxDepth];
     private int _depth = 0;
-    private int _at = 0;
-    private string? _fault;
+    private int _position = 0;
+    private string? _error;
 
     /// <summary>Returns null if the input is exactly one canonical value, otherwise an error.</summary>
-    public string? Run()
+    public string? Scan()
     {
         do
         {
-            if (_at >= _bytes.Length) return $"it ends at offset {_at} within a value";
-            if (_depth > 0 && _bytes[_at] == 'e') Close();
-            else if (_depth > 0 && _open[_depth - 1].WantsKey) Key();
-            else Value();
+            if (_position >= _bytes.Length) return $"it ends at offset {_position} within a value";
+            if (_depth > 0 && _bytes[_position] == 'e') CloseContainer();
+            else if (_depth > 0 && _open[_depth - 1].ExpectsKey) ReadKey();
+            else ReadValue();
         }
-        while (_fault is null && _depth > 0);
-        if (_fault is null && _at != _bytes.Length) Fail($"{_bytes.Length - _at} bytes follow the value");
-        return _fault;
+        while (_error is null && _depth > 0);
+        if (_error is null && _position != _bytes.Length) Fail($"{_bytes.Length - _position} bytes follow the value");
+        return _error;
     }
 
-    private void Value()
+    private void ReadValue()
     {
-        if (_depth > 0) _open[_depth - 1].WantsKey = _open[_depth - 1].IsDictionary;
-        switch (_bytes[_at])
+        if (_depth > 0) _open[_depth - 1].ExpectsKey = _open[_depth - 1].IsDictionary;
+        switch (_bytes[_position])
         {
-            case (byte)'i': Integer(); break;
-            case (byte)'l': Open(BencodeKind.List); break;
-            case (byte)'d': Open(BencodeKind.Dictionary); break;
-            default: String(); break;
+            case (byte)'i': ReadInteger(); break;
+            case (byte)'l': OpenContainer(BencodeKind.List); break;
+            case (byte)'d': OpenContainer(BencodeKind.Dictionary); break;
+            default: TryReadString(); break;
         }
     }
 
-    private void Key()
+    private void ReadKey()
     {
         var previous = _open[_depth - 1];
-        if (!String()) return;
+        if (!TryReadString()) return;
         var key = tokens[^1];
-        var frame = previous with { KeyStart = key.Start, KeyEnd = key.End, HasKey = true, WantsKey = false };
+        var frame = previous with { KeyStart = key.Start, KeyEnd = key.End, HasKey = true, ExpectsKey = false };
         _open[_depth - 1] = frame;
         if (!previous.HasKey) return;
         var order = _bytes[previous.KeyStart..previous.KeyEnd].SequenceCompareTo(_bytes[key.Start..key.End]);
@@ -51,72 +51,74 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
         if (order > 0) Fail("the keys of a dictionary are not in ascending order");
     }
 
-    private void Open(BencodeKind kind)
+    private void OpenContainer(BencodeKind kind)
     {
         if (_depth == _open.Length) { Fail($"values are nested more than {_open.Length} levels deep"); return; }
-        if (!Add(new BencodeToken(_at, 0, 0, kind))) return;
+        if (!Add(new BencodeToken(_position, 0, 0, kind))) return;
         var isDictionary = kind == BencodeKind.Dictionary;
-        _open[_depth++] = new Frame { Index = tokens.Count - 1, IsDictionary = isDictionary, WantsKey = isDictionary };
-        _at++;
+        _open[_depth++] =
+            new Frame { Index = tokens.Count - 1, IsDictionary = isDictionary, ExpectsKey = isDictionary };
+        _position++;
     }
 
-    private void Close()
+    private void CloseContainer()
     {
         var frame = _open[_depth - 1];
-        if (frame.IsDictionary && !frame.WantsKey) { Fail("a key has no value"); return; }
+        if (frame.IsDictionary && !frame.ExpectsKey) { Fail("a key has no value"); return; }
         _depth--;
-        _at++;
-        tokens[frame.Index] = tokens[frame.Index] with { End = _at, Next = tokens.Count };
+        _position++;
+        tokens[frame.Index] = tokens[frame.Index] with { End = _position, Next = tokens.Count };
     }
 
-    private void Integer()
+    private void ReadInteger()
     {
-        var start = _at++;
-        var negative = _at < _bytes.Length && _bytes[_at] == '-';
-        if (negative) _at++;
-        if (!Digits((byte)'e', negative ? 1UL << 63 : long.MaxValue, out var size)) return;
+        var start = _position++;
+        var negative = _position < _bytes.Length && _bytes[_position] == '-';
+        if (negative) _position++;
+        if (!TryReadDigits((byte)'e', negative ? 1UL << 63 : long.MaxValue, out var size)) return;
         if (negative && size == 0) { Fail("an integer is spelled -0"); return; }
-        Add(new BencodeToken(start, _at, tokens.Count + 1, BencodeKind.Number));
+        Add(new BencodeToken(start, _position, tokens.Count + 1, BencodeKind.Number));
     }
 
-    private bool String()
+    private bool TryReadString()
     {
-        if (!Digits((byte)':', int.MaxValue, out var length)) return false;
-        if (length > (ulong)(_bytes.Length - _at))
-            return Fail($"a string claims {length} bytes where {_bytes.Length - _at} remain");
-        var start = _at;
-        _at += (int)length;
-        return Add(new BencodeToken(start, _at, tokens.Count + 1, BencodeKind.Text));
+        if (!TryReadDigits((byte)':', int.MaxValue, out var length)) return false;
+        if (length > (ulong)(_bytes.Length - _position))
+            return Fail($"a string claims {length} bytes where {_bytes.Length - _position} remain");
+        var start = _position;
+        _position += (int)length;
+        return Add(new BencodeToken(start, _position, tokens.Count + 1, BencodeKind.Text));
     }
 
     /// <summary>Reads a decimal number without leading zeros, and its terminator.</summary>
-    private bool Digits(byte terminator, ulong largest, out ulong value)
+    private bool TryReadDigits(byte terminator, ulong max, out ulong value)
     {
         value = 0;
-        var start = _at;
-        for (; _at < _bytes.Length && _bytes[_at] is >= (byte)'0' and <= (byte)'9'; _at++)
+        var start = _position;
+        for (; _position < _bytes.Length && _bytes[_position] is >= (byte)'0' and <= (byte)'9'; _position++)
         {
-            var digit = (ulong)(_bytes[_at] - '0');
-            if (value > (largest - digit) / 10) return Fail("a number is too large");
+            var digit = (ulong)(_bytes[_position] - '0');
+            if (value > (max - digit) / 10) return Fail("a number is too large");
             value = value * 10 + digit;
         }
-        if (_at == start) return Fail("a value or a number is expected");
-        if (_bytes[start] == '0' && _at > start + 1) return Fail("a number has a leading zero");
-        if (_at == _bytes.Length || _bytes[_at] != terminator) return Fail($"'{(char)terminator}' is expected");
-        _at++;
+        if (_position == start) return Fail("a value or a number is expected");
+        if (_bytes[start] == '0' && _position > start + 1) return Fail("a number has a leading zero");
+        if (_position == _bytes.Length || _bytes[_position] != terminator)
+            return Fail($"'{(char)terminator}' is expected");
+        _position++;
         return true;
     }
 
     private bool Add(BencodeToken token)
     {
-        if (tokens.Count == limits.Values) return Fail($"it has more than {limits.Values} values");
+        if (tokens.Count == limits.MaxValues) return Fail($"it has more than {limits.MaxValues} values");
         tokens.Add(token);
         return true;
     }
 
-    private bool Fail(string what)
+    private bool Fail(string message)
     {
-        _fault ??= $"{what}, at offset {_at}";
+        _error ??= $"{message}, at offset {_position}";
         return false;
     }
 
@@ -126,7 +128,7 @@ internal ref struct BencodeScanner(ReadOnlySpan<byte> bytes, List<BencodeToken> 
         public int KeyStart;
         public int KeyEnd;
         public bool IsDictionary;
-        public bool WantsKey;
+        public bool ExpectsKey;
         public bool HasKey;
     }
 }

@@ -24,7 +24,7 @@ internal sealed class BencodeWriter
     /// <summary>Writes a byte string as a key or value.</summary>
     public BencodeWriter Bytes(ReadOnlySpan<byte> value)
     {
-        Decimal(value.Length);
+        WriteDecimal(value.Length);
         return Raw(":"u8).Raw(value);
     }
 
@@ -34,7 +34,7 @@ internal sealed class BencodeWriter
     /// <summary>Writes an integer.</summary>
     public BencodeWriter Number(long value)
     {
-        Raw("i"u8).Decimal(value);
+        Raw("i"u8).WriteDecimal(value);
         return End();
     }
 
@@ -48,7 +48,7 @@ internal sealed class BencodeWriter
     /// <summary>Returns the bytes written so far.</summary>
     public byte[] ToArray() => _out.WrittenSpan.ToArray();
 
-    private void Decimal(long value)
+    private void WriteDecimal(long value)
     {
         Utf8Formatter.TryFormat(value, _out.GetSpan(20), out var written);
         _out.Advance(written);

@@ -13,7 +13,7 @@ public sealed record MagnetLink(
     private const string Scheme = "magnet:?";
 
     /// <summary>Whether the text starts with the magnet scheme.</summary>
-    public static bool IsOne(string text) => text.StartsWith("magnet:", StringComparison.OrdinalIgnoreCase);
+    public static bool IsMagnetLink(string text) => text.StartsWith("magnet:", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Parses a magnet link. Returns null if the text does not identify a torrent.</summary>
     public static MagnetLink? Parse(string text)
@@ -21,13 +21,14 @@ public sealed record MagnetLink(
         if (!text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)) return null;
         var pairs = text[Scheme.Length..].Split('&').Select(pair => pair.Split('=', 2)).Where(pair => pair.Length == 2)
             .Select(pair => (Key: pair[0].ToLowerInvariant(), Value: Uri.UnescapeDataString(pair[1]))).ToList();
-        var hashes = Values("xt").Where(IsHash).Distinct(StringComparer.OrdinalIgnoreCase).ToImmutableArray();
+        var hashes = GetValues("xt").Where(IsHash).Distinct(StringComparer.OrdinalIgnoreCase).ToImmutableArray();
         return hashes.IsEmpty ? null : new MagnetLink(
-            hashes, [.. Values("tr")],
-            [.. Values("x.pe").Select(peer => IPEndPoint.TryParse(peer, out var at) ? at : null).OfType<IPEndPoint>()]);
+            hashes, [.. GetValues("tr")],
+            [.. GetValues("x.pe").Select(peer => IPEndPoint.TryParse(peer, out var at) ? at : null)
+                .OfType<IPEndPoint>()]);
 
         // Repeated keys may be numbered: tr.1, tr.2.
-        IEnumerable<string> Values(string key) => pairs
+        IEnumerable<string> GetValues(string key) => pairs
             .Where(pair => pair.Key == key || pair.Key.StartsWith(key + ".", StringComparison.Ordinal))
             .Select(pair => pair.Value);
     }

@@ -13,10 +13,10 @@ public static class MerkleTree
     private const int Size = Hash256.Size;
 
     /// <summary>Returns the number of leaves in a file of the given size.</summary>
-    public static long Leaves(long bytes) => PieceLength.Count(bytes, PieceLength.Leaf);
+    public static long CountLeaves(long bytes) => PieceLength.CountPieces(bytes, PieceLength.LeafBytes);
 
     /// <summary>Returns the smallest k such that 2^k is at least <paramref name="count"/>.</summary>
-    public static int Height(long count)
+    public static int GetHeight(long count)
     {
         var height = 0;
         while (1L << height < count) height++;
@@ -24,10 +24,10 @@ public static class MerkleTree
     }
 
     /// <summary>Returns the number of levels between the leaves and the piece layer.</summary>
-    public static int PieceHeight(long pieceLength) => Height(pieceLength / PieceLength.Leaf);
+    public static int GetPieceHeight(long pieceLength) => GetHeight(pieceLength / PieceLength.LeafBytes);
 
     /// <summary>Computes the root of a tree of the given height whose leaves are all zero hashes.</summary>
-    public static Hash256 Pad(int height)
+    public static Hash256 ComputePadHash(int height)
     {
         Span<byte> pair = stackalloc byte[2 * Size];
         pair.Clear();
@@ -44,7 +44,7 @@ public static class MerkleTree
     /// </summary>
     /// <exception cref="ArgumentException">The row is empty, not a multiple of 32 bytes, or too long for the
     /// height.</exception>
-    public static Hash256 Root(ReadOnlySpan<byte> row, int height, Hash256 pad)
+    public static Hash256 ComputeRoot(ReadOnlySpan<byte> row, int height, Hash256 pad)
     {
         if (row.IsEmpty || row.Length % Size != 0 || row.Length / Size > 1L << height)
             throw new ArgumentException(
@@ -55,8 +55,8 @@ public static class MerkleTree
         var count = row.Length / Size;
         for (; height > 0; height--)
         {
-            count = Fold(work, count, pad);
-            pad = Parent(pad, pad);
+            count = ReduceRow(work, count, pad);
+            pad = HashPair(pad, pad);
         }
         return new Hash256(work.AsSpan(0, Size));
     }
@@ -64,31 +64,31 @@ public static class MerkleTree
     /// <summary>
     /// Computes the hash of a piece of a multi-piece file from its leaves. The last piece may be short.
     /// </summary>
-    public static Hash256 PieceHash(ReadOnlySpan<byte> leaves, long pieceLength) =>
-        Root(leaves, PieceHeight(pieceLength), default);
+    public static Hash256 ComputePieceHash(ReadOnlySpan<byte> leaves, long pieceLength) =>
+        ComputeRoot(leaves, GetPieceHeight(pieceLength), default);
 
     /// <summary>Computes the pieces root of a single-piece file from its leaves.</summary>
-    public static Hash256 SmallFileRoot(ReadOnlySpan<byte> leaves) =>
-        Root(leaves, Height(leaves.Length / Size), default);
+    public static Hash256 ComputeSmallFileRoot(ReadOnlySpan<byte> leaves) =>
+        ComputeRoot(leaves, GetHeight(leaves.Length / Size), default);
 
     /// <summary>Computes the pieces root of a multi-piece file from its piece layer.</summary>
-    public static Hash256 LargeFileRoot(ReadOnlySpan<byte> pieceLayer, long pieceLength) =>
-        Root(pieceLayer, Height(pieceLayer.Length / Size), Pad(PieceHeight(pieceLength)));
+    public static Hash256 ComputeLargeFileRoot(ReadOnlySpan<byte> pieceLayer, long pieceLength) =>
+        ComputeRoot(pieceLayer, GetHeight(pieceLayer.Length / Size), ComputePadHash(GetPieceHeight(pieceLength)));
 
     /// <summary>Computes the leaf hash of up to 16 KiB of a file.</summary>
-    public static Hash256 Leaf(ReadOnlySpan<byte> block)
+    public static Hash256 HashLeaf(ReadOnlySpan<byte> block)
     {
-        if (block.Length is 0 or > PieceLength.Leaf)
+        if (block.Length is 0 or > PieceLength.LeafBytes)
             throw new ArgumentException(
-                $"a leaf covers 1 to {PieceLength.Leaf} bytes, not {block.Length}", nameof(block));
-        return Hash256.Of(block);
+                $"a leaf covers 1 to {PieceLength.LeafBytes} bytes, not {block.Length}", nameof(block));
+        return Hash256.Compute(block);
     }
 
     /// <summary>
     /// Returns the uncle hashes from a position in a row up to, but excluding, the root of a tree of the given height,
     /// lowest first.
     /// </summary>
-    public static ImmutableArray<Hash256> Proof(ReadOnlySpan<byte> row, int index, int height, Hash256 pad)
+    public static ImmutableArray<Hash256> BuildProof(ReadOnlySpan<byte> row, int index, int height, Hash256 pad)
     {
         var count = row.Length / Size;
         ArgumentOutOfRangeException.ThrowIfNegative(index);
@@ -100,35 +100,35 @@ public static class MerkleTree
         {
             var sibling = index ^ 1;
             uncles.Add(sibling < count ? new Hash256(work.AsSpan(sibling * Size, Size)) : pad);
-            count = Fold(work, count, pad);
-            pad = Parent(pad, pad);
+            count = ReduceRow(work, count, pad);
+            pad = HashPair(pad, pad);
         }
         return uncles.MoveToImmutable();
     }
 
     /// <summary>Whether a hash at the given index, combined with the uncle hashes, yields the root.</summary>
-    public static bool Check(Hash256 hash, long index, IReadOnlyList<Hash256> uncles, Hash256 root)
+    public static bool VerifyProof(Hash256 hash, long index, IReadOnlyList<Hash256> uncles, Hash256 root)
     {
         if (index < 0 || uncles.Count > 62 || index >> uncles.Count != 0) return false;
         foreach (var uncle in uncles)
         {
-            hash = (index & 1) == 0 ? Parent(hash, uncle) : Parent(uncle, hash);
+            hash = (index & 1) == 0 ? HashPair(hash, uncle) : HashPair(uncle, hash);
             index >>= 1;
         }
         return hash == root;
     }
 
     /// <summary>Computes the SHA-256 of two concatenated hashes.</summary>
-    public static Hash256 Parent(Hash256 left, Hash256 right)
+    public static Hash256 HashPair(Hash256 left, Hash256 right)
     {
         Span<byte> pair = stackalloc byte[2 * Size];
         left.CopyTo(pair);
         right.CopyTo(pair[Size..]);
-        return Hash256.Of(pair);
+        return Hash256.Compute(pair);
     }
 
     // Replaces the row with its parents in place. The buffer must have space for one extra hash.
-    private static int Fold(Span<byte> work, int count, Hash256 pad)
+    private static int ReduceRow(Span<byte> work, int count, Hash256 pad)
     {
         if (count % 2 == 1) pad.CopyTo(work[(count++ * Size)..]);
         for (var parent = 0; parent < count / 2; parent++)

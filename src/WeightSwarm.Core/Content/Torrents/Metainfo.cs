@@ -24,7 +24,7 @@ public sealed class Metainfo
     private readonly ReadOnlyMemory<byte> _info;
     private readonly ReadOnlyMemory<byte> _layers;
     private readonly ReadOnlyMemory<byte> _piecesV1;
-    private readonly ImmutableSortedDictionary<Hash256, ReadOnlyMemory<byte>> _layerOf;
+    private readonly ImmutableSortedDictionary<Hash256, ReadOnlyMemory<byte>> _layersByRoot;
 
     internal Metainfo(MetainfoParts parts)
     {
@@ -38,7 +38,7 @@ public sealed class Metainfo
         _info = parts.Info;
         _layers = parts.Layers;
         _piecesV1 = parts.PiecesV1;
-        _layerOf = parts.LayerOf;
+        _layersByRoot = parts.LayersByRoot;
     }
 
     /// <summary>
@@ -64,41 +64,41 @@ public sealed class Metainfo
     /// <summary>Whether the torrent also has v1 data, so that v1 clients can use it.</summary>
     public bool IsHybrid => !InfoHashV1.IsEmpty;
 
-    /// <summary>Returns a piece's 20-byte SHA-1, over <see cref="PieceV1Bytes"/> bytes; empty if v2 only.</summary>
-    public ReadOnlySpan<byte> PieceHashV1(int piece) => IsHybrid ? _piecesV1.Span.Slice(piece * 20, 20) : default;
+    /// <summary>Returns a piece's 20-byte SHA-1, over <see cref="GetPieceV1Bytes"/> bytes; empty if v2 only.</summary>
+    public ReadOnlySpan<byte> GetPieceHashV1(int piece) => IsHybrid ? _piecesV1.Span.Slice(piece * 20, 20) : default;
 
     /// <summary>Returns the number of bytes that a piece's v1 hash covers: file data plus zero padding.</summary>
-    public long PieceV1Bytes(int piece)
+    public long GetPieceV1Bytes(int piece)
     {
-        var file = Files[FileOf(piece)];
+        var file = Files[GetFileIndex(piece)];
         return Math.Min(PieceLength, file.Bytes + file.PadBytes - (piece - file.FirstPiece) * PieceLength);
     }
 
     /// <summary>Returns a piece's size without padding, from 1 to the piece length.</summary>
-    public long PieceBytes(int piece)
+    public long GetPieceBytes(int piece)
     {
-        var file = Files[FileOf(piece)];
+        var file = Files[GetFileIndex(piece)];
         return Math.Min(PieceLength, file.Bytes - (piece - file.FirstPiece) * PieceLength);
     }
 
     /// <summary>
     /// Returns a piece's BEP 52 hash: its piece layer entry, or the pieces root of a single-piece file. To compute it
-    /// from leaves, use <see cref="MerkleTree.PieceHash"/> or <see cref="MerkleTree.SmallFileRoot"/>.
+    /// from leaves, use <see cref="MerkleTree.ComputePieceHash"/> or <see cref="MerkleTree.ComputeSmallFileRoot"/>.
     /// </summary>
-    public Hash256 PieceHashV2(int piece)
+    public Hash256 GetPieceHashV2(int piece)
     {
-        var file = Files[FileOf(piece)];
+        var file = Files[GetFileIndex(piece)];
         return file.Pieces == 1
             ? file.PiecesRoot
-            : new Hash256(PieceLayer(file).Slice((piece - file.FirstPiece) * Hash256.Size, Hash256.Size));
+            : new Hash256(GetPieceLayer(file).Slice((piece - file.FirstPiece) * Hash256.Size, Hash256.Size));
     }
 
     /// <summary>Returns a file's piece layer, one hash per piece. Empty for a file of at most one piece.</summary>
-    public ReadOnlySpan<byte> PieceLayer(MetainfoFile file) =>
-        file.Pieces > 1 ? _layerOf[file.PiecesRoot].Span : default;
+    public ReadOnlySpan<byte> GetPieceLayer(MetainfoFile file) =>
+        file.Pieces > 1 ? _layersByRoot[file.PiecesRoot].Span : default;
 
     /// <summary>Returns the index of the file that contains a piece. Empty files have no pieces.</summary>
-    public int FileOf(int piece)
+    public int GetFileIndex(int piece)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(piece);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(piece, Pieces);
@@ -151,4 +151,4 @@ public sealed class Metainfo
 internal sealed record MetainfoParts(
     string Name, long PieceLength, ImmutableArray<MetainfoFile> Files, ImmutableArray<byte> InfoHashV1,
     Hash256 InfoHashV2, ReadOnlyMemory<byte> Info, ReadOnlyMemory<byte> Layers, ReadOnlyMemory<byte> PiecesV1,
-    ImmutableSortedDictionary<Hash256, ReadOnlyMemory<byte>> LayerOf);
+    ImmutableSortedDictionary<Hash256, ReadOnlyMemory<byte>> LayersByRoot);

@@ -18,8 +18,8 @@ public sealed record HashedFile(string Path, long Bytes, Hash256 PiecesRoot, Rea
 public static class MetainfoBuilder
 {
     /// <summary>Writes a .torrent and reads it back with <see cref="Metainfo.Parse"/>.</summary>
-    /// <param name="name">The torrent's name; see <see cref="ModelName.TorrentName"/>.</param>
-    /// <param name="pieceLength">Piece length in bytes; see <see cref="PieceLength.For"/>.</param>
+    /// <param name="name">The torrent's name; see <see cref="ModelName.GetTorrentName"/>.</param>
+    /// <param name="pieceLength">Piece length in bytes; see <see cref="PieceLength.Choose"/>.</param>
     /// <param name="files">The files in torrent order (<see cref="ModelPath.Compare"/>).</param>
     /// <param name="piecesV1">The 20-byte SHA-1 of each piece of the padded v1 data.</param>
     /// <param name="bytes">The .torrent.</param>
@@ -66,7 +66,7 @@ public static class MetainfoBuilder
             writer.Dictionary().Bytes("length"u8).Number(file.Bytes).Bytes("path"u8).List();
             foreach (var segment in file.Path.Split('/')) writer.Text(segment);
             writer.End().End();
-            var pad = PieceLength.Count(file.Bytes, pieceLength) * pieceLength - file.Bytes;
+            var pad = PieceLength.CountPieces(file.Bytes, pieceLength) * pieceLength - file.Bytes;
             if (files.Count > 1 && pad > 0) WritePad(writer, pad);
         }
         writer.End();

@@ -15,5 +15,5 @@ public sealed record MetainfoFile(
     string Path, long Bytes, Hash256 PiecesRoot, long Offset, long PadBytes, int FirstPiece, int Pieces)
 {
     /// <summary>Splits <see cref="Path"/> into segments.</summary>
-    public string[] Segments() => Path.Split('/');
+    public string[] GetSegments() => Path.Split('/');
 }

@@ -9,14 +9,14 @@ namespace WeightSwarm.Core.Content.Torrents;
 internal static class MetainfoLayout
 {
     /// <summary>Assigns offsets and pieces to files in the given order, leaving their padding at 0.</summary>
-    public static ImmutableArray<MetainfoFile> Place(
+    public static ImmutableArray<MetainfoFile> PlaceFiles(
         IEnumerable<(string Path, long Bytes, Hash256 Root)> files, long pieceLength, out long pieces)
     {
         pieces = 0;
         var placed = ImmutableArray.CreateBuilder<MetainfoFile>();
         foreach (var (path, bytes, root) in files)
         {
-            var count = PieceLength.Count(bytes, pieceLength);
+            var count = PieceLength.CountPieces(bytes, pieceLength);
             // The caller rejects a torrent over the limit; clamping only prevents overflow until then.
             var first = Math.Min(pieces, Metainfo.MaxPieces);
             count = Math.Min(count, Metainfo.MaxPieces + 1);
@@ -30,11 +30,12 @@ internal static class MetainfoLayout
     /// Adds padding after every file, including the last, unless the torrent has a single file. This follows BEP 52 and
     /// libtorrent since 2.0.8.
     /// </summary>
-    public static ImmutableArray<MetainfoFile> Padded(
-        ImmutableArray<MetainfoFile> files, long pieceLength, bool several) =>
-        several ? [.. files.Select(file => file with { PadBytes = file.Pieces * pieceLength - file.Bytes })] : files;
+    public static ImmutableArray<MetainfoFile> AddPadding(
+        ImmutableArray<MetainfoFile> files, long pieceLength, bool hasMultipleFiles) =>
+        hasMultipleFiles ? [.. files.Select(file => file with { PadBytes = file.Pieces * pieceLength - file.Bytes })]
+            : files;
 
     /// <summary>Removes the padding after the last file.</summary>
-    public static ImmutableArray<MetainfoFile> WithoutTail(ImmutableArray<MetainfoFile> files) =>
+    public static ImmutableArray<MetainfoFile> RemoveTailPadding(ImmutableArray<MetainfoFile> files) =>
         files.SetItem(files.Length - 1, files[^1] with { PadBytes = 0 });
 }

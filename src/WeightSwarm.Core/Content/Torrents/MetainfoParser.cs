@@ -19,7 +19,7 @@ internal sealed class MetainfoParser
 
     private readonly List<TreeFile> _files = [];
     private readonly PathSet _paths = new();
-    private string _fault = "";
+    private string _error = "";
     private string _name = "";
     private long _pieceLength;
     private long _pathCharacters;
@@ -29,15 +29,15 @@ internal sealed class MetainfoParser
     public static MetainfoResult Parse(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Length > Metainfo.MaxBytes)
-            return Refused($"it has {bytes.Length} bytes; {Metainfo.MaxBytes} is the limit");
+            return Reject($"it has {bytes.Length} bytes; {Metainfo.MaxBytes} is the limit");
         var document = BencodeDocument.Parse(bytes.ToArray(), Limits, out var reason);
-        if (document is null) return Refused($"it is not canonical bencoding: {reason}");
+        if (document is null) return Reject($"it is not canonical bencoding: {reason}");
         var parser = new MetainfoParser();
         var parts = parser.Read(document.Root);
-        return parts is null ? Refused(parser._fault) : new MetainfoResult(new Metainfo(parts), "");
+        return parts is null ? Reject(parser._error) : new MetainfoResult(new Metainfo(parts), "");
     }
 
-    private static MetainfoResult Refused(string reason) => new(null, $"the .torrent is invalid: {reason}");
+    private static MetainfoResult Reject(string reason) => new(null, $"the .torrent is invalid: {reason}");
 
     private MetainfoParts? Read(BencodeNode root)
     {
@@ -47,34 +47,36 @@ internal sealed class MetainfoParser
         if (!info.TryGet("meta version"u8, out var version))
             return Fail(
                 "it is BitTorrent v1 only, which has no per-file hashes; create a hybrid torrent from the files");
-        if (!version.TryInteger(out var number) || number != 2) return Fail("its meta version is not 2");
+        if (!version.TryGetInteger(out var number) || number != 2) return Fail("its meta version is not 2");
         if (!ReadInfo(info) || !ReadTree(info)) return null;
-        var files = MetainfoLayout.Place(_files.Select(f => (f.Path, f.Bytes, f.Root)), _pieceLength, out var pieces);
+        var files = MetainfoLayout.PlaceFiles(
+            _files.Select(f => (f.Path, f.Bytes, f.Root)), _pieceLength, out var pieces);
         if (pieces is 0 or > Metainfo.MaxPieces)
             return Fail($"it has {pieces} pieces; 1 to {Metainfo.MaxPieces} are accepted");
         var layers = ReadLayers(root, files, out var layerNode);
         if (layers is null) return null;
-        files = MetainfoLayout.Padded(files, _pieceLength, _files.Count > 1);
-        return Finish(info, layerNode, layers, files, (int)pieces);
+        files = MetainfoLayout.AddPadding(files, _pieceLength, _files.Count > 1);
+        return BuildParts(info, layerNode, layers, files, (int)pieces);
     }
 
     private bool ReadInfo(BencodeNode info)
     {
         foreach (var (key, _) in info.Pairs)
-            if (!IsKnown(key.Span))
-                return False(
+            if (!IsKnownInfoKey(key.Span))
+                return FailCheck(
                     $"its info dictionary has the key '{Quote(key.Span)}', which the catalogue does not allow");
-        if (!info.TryGet("name"u8, out var name) || !name.TryString(out var utf8)) return False("it has no name");
+        if (!info.TryGet("name"u8, out var name) || !name.TryGetString(out var utf8))
+            return FailCheck("it has no name");
         _name = ModelPath.ReadSegment(utf8.Span, out var reason) ?? "";
-        if (_name.Length == 0) return False($"its name {reason}");
-        if (!info.TryGet("piece length"u8, out var length) || !length.TryInteger(out _pieceLength))
-            return False("it has no piece length");
-        return PieceLength.IsValid(_pieceLength) || False(
+        if (_name.Length == 0) return FailCheck($"its name {reason}");
+        if (!info.TryGet("piece length"u8, out var length) || !length.TryGetInteger(out _pieceLength))
+            return FailCheck("it has no piece length");
+        return PieceLength.IsValid(_pieceLength) || FailCheck(
             $"its piece length is {_pieceLength}; "
-                + $"powers of two from {PieceLength.Leaf} to {PieceLength.Largest} are accepted");
+                + $"powers of two from {PieceLength.LeafBytes} to {PieceLength.Max} are accepted");
     }
 
-    private static bool IsKnown(ReadOnlySpan<byte> key) =>
+    private static bool IsKnownInfoKey(ReadOnlySpan<byte> key) =>
         key.SequenceEqual("file tree"u8) || key.SequenceEqual("files"u8)
             || key.SequenceEqual("meta version"u8) || key.SequenceEqual("name"u8) || key.SequenceEqual("piece length"u8)
             || key.SequenceEqual("pieces"u8);
@@ -82,11 +84,11 @@ internal sealed class MetainfoParser
     private bool ReadTree(BencodeNode info)
     {
         if (!info.TryGet("file tree"u8, out var tree) || tree.Kind != BencodeKind.Dictionary)
-            return False("it has no file tree");
+            return FailCheck("it has no file tree");
         if (!ReadFolder(tree, "", 1)) return false;
         var isHybrid = info.TryGet("files"u8, out _) || info.TryGet("pieces"u8, out _);
         if (!isHybrid && _files.Count == 1 && _files[0].Path == _name)
-            return False(
+            return FailCheck(
                 $"its only file has the torrent's own name, '{_name}'; files must be in a folder of that name");
         return true;
     }
@@ -94,41 +96,43 @@ internal sealed class MetainfoParser
     // Recursion is bounded by the bencode depth limit.
     private bool ReadFolder(BencodeNode folder, string prefix, int depth)
     {
-        if (depth > ModelPath.MaxSegments) return False($"a path has more than {ModelPath.MaxSegments} segments");
+        if (depth > ModelPath.MaxSegments) return FailCheck($"a path has more than {ModelPath.MaxSegments} segments");
         var any = false;
         foreach (var (key, node) in folder.Pairs)
         {
             any = true;
             if (ModelPath.ReadSegment(key.Span, out var reason) is not { } segment)
-                return False($"a file in '{prefix}' {reason}");
+                return FailCheck($"a file in '{prefix}' {reason}");
             if (node.Kind != BencodeKind.Dictionary)
-                return False($"'{prefix}{segment}' is neither a file nor a folder");
+                return FailCheck($"'{prefix}{segment}' is neither a file nor a folder");
             var isFile = node.TryGet(""u8, out var properties);
-            if (isFile && node.Pairs.Skip(1).Any()) return False($"'{prefix}{segment}' is both a file and a folder");
+            if (isFile && node.Pairs.Skip(1).Any())
+                return FailCheck($"'{prefix}{segment}' is both a file and a folder");
             var path = prefix + segment;
             if (isFile ? !ReadFile(properties, path) : !ReadFolder(node, path + "/", depth + 1)) return false;
         }
-        return any || False(prefix.Length == 0 ? "it has no files" : $"the folder '{prefix}' is empty");
+        return any || FailCheck(prefix.Length == 0 ? "it has no files" : $"the folder '{prefix}' is empty");
     }
 
     private bool ReadFile(BencodeNode properties, string path)
     {
-        if (ModelPath.Fault(path) is { } fault) return False($"the path '{path}' {fault}");
+        if (ModelPath.Validate(path) is { } error) return FailCheck($"the path '{path}' {error}");
         if ((_pathCharacters += path.Length) > MaxPathCharacters)
-            return False($"its paths total more than {MaxPathCharacters} characters");
-        if (_files.Count == Metainfo.MaxFiles) return False($"it has more than {Metainfo.MaxFiles} files");
-        if (!properties.TryGet("length"u8, out var node) || !node.TryInteger(out var bytes) || bytes < 0)
-            return False($"'{path}' has no length");
+            return FailCheck($"its paths total more than {MaxPathCharacters} characters");
+        if (_files.Count == Metainfo.MaxFiles) return FailCheck($"it has more than {Metainfo.MaxFiles} files");
+        if (!properties.TryGet("length"u8, out var node) || !node.TryGetInteger(out var bytes) || bytes < 0)
+            return FailCheck($"'{path}' has no length");
         if (bytes > _pieceLength * Metainfo.MaxPieces)
-            return False($"'{path}' has {bytes} bytes, which needs too many pieces");
+            return FailCheck($"'{path}' has {bytes} bytes, which needs too many pieces");
         var root = default(Hash256);
         var hasRoot = properties.TryGet("pieces root"u8, out var rootNode);
-        if (hasRoot && (!rootNode.TryString(out var hash) || !Hash256.TryRead(hash.Span, out root)))
-            return False($"the pieces root of '{path}' does not have 32 bytes");
-        if (hasRoot != bytes > 0) return False($"'{path}' has {bytes} bytes and {(hasRoot ? "a" : "no")} pieces root");
+        if (hasRoot && (!rootNode.TryGetString(out var hash) || !Hash256.TryRead(hash.Span, out root)))
+            return FailCheck($"the pieces root of '{path}' does not have 32 bytes");
+        if (hasRoot != bytes > 0)
+            return FailCheck($"'{path}' has {bytes} bytes and {(hasRoot ? "a" : "no")} pieces root");
         if (properties.Pairs.Count() != (hasRoot ? 2 : 1))
-            return False($"'{path}' has attributes, which are not accepted");
-        if (_paths.Add(path) is { } collision) return False($"the path {collision}");
+            return FailCheck($"'{path}' has attributes, which are not accepted");
+        if (_paths.Add(path) is { } collision) return FailCheck($"the path {collision}");
         _files.Add(new TreeFile(path, bytes, root));
         return true;
     }
@@ -138,26 +142,27 @@ internal sealed class MetainfoParser
     {
         var known = new SortedDictionary<Hash256, ReadOnlyMemory<byte>>();
         if (!root.TryGet("piece layers"u8, out layers) || layers.Kind != BencodeKind.Dictionary)
-            return NoLayers("it has no piece layers");
+            return FailLayers("it has no piece layers");
         foreach (var (key, node) in layers.Pairs)
-            if (!Hash256.TryRead(key.Span, out var hash) || !node.TryString(out var layer)
+            if (!Hash256.TryRead(key.Span, out var hash) || !node.TryGetString(out var layer)
                 || !known.TryAdd(hash, layer))
-                return NoLayers("its piece layers are not strings keyed by pieces root");
-        var proven = new SortedSet<Hash256>();
+                return FailLayers("its piece layers are not strings keyed by pieces root");
+        var verified = new SortedSet<Hash256>();
         foreach (var file in files.Where(file => file.Pieces > 1))
         {
             if (!known.TryGetValue(file.PiecesRoot, out var layer))
-                return NoLayers($"'{file.Path}' has no piece layer");
+                return FailLayers($"'{file.Path}' has no piece layer");
             if (layer.Length != (long)file.Pieces * Hash256.Size)
-                return NoLayers($"the piece layer of '{file.Path}' has {layer.Length} bytes, not {file.Pieces} hashes");
-            if (!proven.Add(file.PiecesRoot)) continue;
-            if (MerkleTree.LargeFileRoot(layer.Span, _pieceLength) != file.PiecesRoot)
-                return NoLayers($"the piece layer of '{file.Path}' does not match its pieces root");
+                return FailLayers(
+                    $"the piece layer of '{file.Path}' has {layer.Length} bytes, not {file.Pieces} hashes");
+            if (!verified.Add(file.PiecesRoot)) continue;
+            if (MerkleTree.ComputeLargeFileRoot(layer.Span, _pieceLength) != file.PiecesRoot)
+                return FailLayers($"the piece layer of '{file.Path}' does not match its pieces root");
         }
-        return proven.Count == known.Count ? known : NoLayers("it has a piece layer that belongs to no file");
+        return verified.Count == known.Count ? known : FailLayers("it has a piece layer that belongs to no file");
     }
 
-    private MetainfoParts? Finish(
+    private MetainfoParts? BuildParts(
         BencodeNode info, BencodeNode layerNode, SortedDictionary<Hash256, ReadOnlyMemory<byte>> layers,
         ImmutableArray<MetainfoFile> files, int pieces)
     {
@@ -166,33 +171,33 @@ internal sealed class MetainfoParser
         if (hasFiles != hasPieces)
             return Fail($"it has v1 {(hasFiles ? "files without pieces" : "pieces without files")}");
         var hashes = default(ReadOnlyMemory<byte>);
-        if (hasPieces && (!node.TryString(out hashes) || hashes.Length != pieces * 20L))
+        if (hasPieces && (!node.TryGetString(out hashes) || hashes.Length != pieces * 20L))
             return Fail($"its v1 pieces have {hashes.Length} bytes, not {pieces} times 20");
         if (hasFiles)
         {
-            if (MetainfoV1Files.Fault(list, files, out var tailPadded) is { } fault) return Fail(fault);
-            if (!tailPadded) files = MetainfoLayout.WithoutTail(files);
+            if (MetainfoV1Files.Validate(list, files, out var tailPadded) is { } error) return Fail(error);
+            if (!tailPadded) files = MetainfoLayout.RemoveTailPadding(files);
         }
         return new MetainfoParts(
-            _name, _pieceLength, files, hasFiles ? [.. Sha1.Of(info.Span)] : [], Hash256.Of(info.Span),
+            _name, _pieceLength, files, hasFiles ? [.. Sha1.Compute(info.Span)] : [], Hash256.Compute(info.Span),
             info.Memory, layerNode.Memory, hashes, layers.ToImmutableSortedDictionary());
     }
 
-    private SortedDictionary<Hash256, ReadOnlyMemory<byte>>? NoLayers(string fault)
+    private SortedDictionary<Hash256, ReadOnlyMemory<byte>>? FailLayers(string error)
     {
-        _fault = fault;
+        _error = error;
         return null;
     }
 
-    private MetainfoParts? Fail(string fault)
+    private MetainfoParts? Fail(string error)
     {
-        _fault = fault;
+        _error = error;
         return null;
     }
 
-    private bool False(string fault)
+    private bool FailCheck(string error)
     {
-        _fault = fault;
+        _error = error;
         return false;
     }
 

@@ -11,7 +11,7 @@ internal static class MetainfoV1Files
     /// Returns an error, or null if they match. Padding after the last file is optional, because libtorrent up to 2.0.7
     /// omitted it.
     /// </summary>
-    public static string? Fault(BencodeNode list, ImmutableArray<MetainfoFile> files, out bool tailPadded)
+    public static string? Validate(BencodeNode list, ImmutableArray<MetainfoFile> files, out bool tailPadded)
     {
         tailPadded = true;
         if (list.Kind != BencodeKind.List) return "its v1 files are not a list";
@@ -37,10 +37,10 @@ internal static class MetainfoV1Files
     private static bool IsPad(BencodeNode entry, long bytes) =>
         entry.Pairs.Count() == 3 && HasLength(entry, bytes)
         && HasPath(entry, ".pad/" + bytes.ToString(CultureInfo.InvariantCulture))
-        && entry.TryGet("attr"u8, out var attr) && attr.TryString(out var flags) && flags.Span.SequenceEqual("p"u8);
+        && entry.TryGet("attr"u8, out var attr) && attr.TryGetString(out var flags) && flags.Span.SequenceEqual("p"u8);
 
     private static bool HasLength(BencodeNode entry, long bytes) =>
-        entry.TryGet("length"u8, out var node) && node.TryInteger(out var length) && length == bytes;
+        entry.TryGet("length"u8, out var node) && node.TryGetInteger(out var length) && length == bytes;
 
     private static bool HasPath(BencodeNode entry, string path)
     {
@@ -48,7 +48,8 @@ internal static class MetainfoV1Files
         ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(path);
         foreach (var item in node.Items)
         {
-            if (!item.TryString(out var segment) || segment.IsEmpty || segment.Span.Contains((byte)'/')) return false;
+            if (!item.TryGetString(out var segment) || segment.IsEmpty || segment.Span.Contains((byte)'/'))
+                return false;
             if (!rest.StartsWith(segment.Span)) return false;
             rest = rest[segment.Length..];
             if (rest.IsEmpty) rest = "/"u8;

@@ -7,28 +7,29 @@ namespace WeightSwarm.Core.Content.Torrents;
 public static class PieceLength
 {
     /// <summary>The BEP 52 leaf size and minimum piece length, 16 KiB.</summary>
-    public const int Leaf = 1 << 14;
+    public const int LeafBytes = 1 << 14;
     /// <summary>Maximum piece length accepted in metainfo, in bytes.</summary>
-    public const long Largest = 1L << 27;
+    public const long Max = 1L << 27;
 
-    private const long FewPieces = 98_304, ManyPieces = 192_000;
+    private const long TargetMaxPieces = 98_304, HugeModelPieces = 192_000;
 
     /// <summary>
     /// Returns the smallest power of two from 1 MiB to 16 MiB that gives at most 98,304 pieces, else 16 MiB, or 32 MiB
     /// if that would give more than 192,000. <paramref name="totalBytes"/> excludes padding.
     /// </summary>
-    public static long For(long totalBytes)
+    public static long Choose(long totalBytes)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(totalBytes);
         var length = 1L << 20;
-        while (length < 1L << 24 && Count(totalBytes, length) > FewPieces) length <<= 1;
-        return Count(totalBytes, length) > ManyPieces ? 1L << 25 : length;
+        while (length < 1L << 24 && CountPieces(totalBytes, length) > TargetMaxPieces) length <<= 1;
+        return CountPieces(totalBytes, length) > HugeModelPieces ? 1L << 25 : length;
     }
 
-    /// <summary>Whether the length is a power of two from 16 KiB to <see cref="Largest"/>.</summary>
+    /// <summary>Whether the length is a power of two from 16 KiB to <see cref="Max"/>.</summary>
     public static bool IsValid(long length) =>
-        length is >= Leaf and <= Largest && (length & (length - 1)) == 0;
+        length is >= LeafBytes and <= Max && (length & (length - 1)) == 0;
 
     /// <summary>Returns the number of pieces needed for the given size, rounded up.</summary>
-    public static long Count(long bytes, long pieceLength) => bytes / pieceLength + (bytes % pieceLength == 0 ? 0 : 1);
+    public static long CountPieces(long bytes, long pieceLength) =>
+        bytes / pieceLength + (bytes % pieceLength == 0 ? 0 : 1);
 }

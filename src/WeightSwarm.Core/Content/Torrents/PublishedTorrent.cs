@@ -33,60 +33,60 @@ public sealed record PublishedTorrent(
         reason = "it has no list of files";
         if (!document.Root.TryGet("info"u8, out var info)) return null;
         // Engines prefer the key that declares its encoding.
-        if (!info.TryGet("name.utf-8"u8, out var called) && !info.TryGet("name"u8, out called)) return null;
-        var name = Segment(called);
-        var first = new List<PublishedFile>();
-        var second = new List<PublishedFile>();
-        if (info.TryGet("files"u8, out var list)) first.AddRange(list.Items.Where(IsNoPadding).Select(FileOf));
-        else if (info.TryGet("length"u8, out _)) first.Add(new PublishedFile(name, LengthOf(info)));
-        if (info.TryGet("file tree"u8, out var tree)) AddTree(second, tree, "");
+        if (!info.TryGet("name.utf-8"u8, out var nameNode) && !info.TryGet("name"u8, out nameNode)) return null;
+        var name = ReadSegment(nameNode);
+        var v1Files = new List<PublishedFile>();
+        var v2Files = new List<PublishedFile>();
+        if (info.TryGet("files"u8, out var list)) v1Files.AddRange(list.Items.Where(IsNotPadding).Select(ReadFile));
+        else if (info.TryGet("length"u8, out _)) v1Files.Add(new PublishedFile(name, ReadLength(info)));
+        if (info.TryGet("file tree"u8, out var tree)) AddTree(v2Files, tree, "");
         // An engine may use either list, so check both.
-        if (first.Concat(second).Select(file => file.Path).Append(name).FirstOrDefault(IsOutside) is { } path)
+        if (v1Files.Concat(v2Files).Select(file => file.Path).Append(name).FirstOrDefault(IsOutside) is { } path)
         {
             reason = $"its file '{path}' would be outside its folder";
             return null;
         }
-        var files = second.Count > 0 ? second : first;
+        var files = v2Files.Count > 0 ? v2Files : v1Files;
         if (files.Count == 0 || files.Any(file => file.Bytes < 0)) return null;
         reason = "";
-        return new PublishedTorrent(name, [.. files], TrackersOf(document.Root));
+        return new PublishedTorrent(name, [.. files], ReadTrackers(document.Root));
     }
 
     private static bool IsOutside(string path) =>
         path.Contains('\0', StringComparison.Ordinal) || path.Split('/').Any(part => part is "" or "." or "..");
 
-    private static bool IsNoPadding(BencodeNode file) =>
+    private static bool IsNotPadding(BencodeNode file) =>
         !(file.TryGet("attr"u8, out var attributes) && attributes.Span.Contains((byte)'p'));
 
-    private static PublishedFile FileOf(BencodeNode file) => new(
+    private static PublishedFile ReadFile(BencodeNode file) => new(
         file.TryGet("path.utf-8"u8, out var path) || file.TryGet("path"u8, out path)
-            ? string.Join('/', path.Items.Select(Segment)) : "",
-        LengthOf(file));
+            ? string.Join('/', path.Items.Select(ReadSegment)) : "",
+        ReadLength(file));
 
-    private static void AddTree(List<PublishedFile> files, BencodeNode tree, string above)
+    private static void AddTree(List<PublishedFile> files, BencodeNode tree, string prefix)
     {
         foreach (var (key, node) in tree.Pairs)
-            if (key.IsEmpty) files.Add(new PublishedFile(above.TrimEnd('/'), LengthOf(node)));
-            else AddTree(files, node, above + Segment(key.Span) + "/");
+            if (key.IsEmpty) files.Add(new PublishedFile(prefix.TrimEnd('/'), ReadLength(node)));
+            else AddTree(files, node, prefix + ReadSegment(key.Span) + "/");
     }
 
-    private static long LengthOf(BencodeNode node) =>
-        node.TryGet("length"u8, out var length) && length.TryInteger(out var bytes) ? bytes : -1;
+    private static long ReadLength(BencodeNode node) =>
+        node.TryGet("length"u8, out var length) && length.TryGetInteger(out var bytes) ? bytes : -1;
 
-    private static ImmutableArray<string> TrackersOf(BencodeNode root)
+    private static ImmutableArray<string> ReadTrackers(BencodeNode root)
     {
         var urls = new List<string>();
-        if (root.TryGet("announce"u8, out var one)) urls.Add(Text(one));
+        if (root.TryGet("announce"u8, out var one)) urls.Add(ReadText(one));
         if (root.TryGet("announce-list"u8, out var tiers))
-            urls.AddRange(tiers.Items.SelectMany(tier => tier.Items).Select(Text));
+            urls.AddRange(tiers.Items.SelectMany(tier => tier.Items).Select(ReadText));
         return [.. urls.Where(url => url.Length > 0).Distinct(StringComparer.Ordinal)];
     }
 
-    private static string Text(BencodeNode node) => Encoding.UTF8.GetString(node.Span);
+    private static string ReadText(BencodeNode node) => Encoding.UTF8.GetString(node.Span);
 
-    private static string Segment(BencodeNode node) => Segment(node.Span);
+    private static string ReadSegment(BencodeNode node) => ReadSegment(node.Span);
 
     // A segment containing '/' is mapped to "..", so that the path is rejected.
-    private static string Segment(ReadOnlySpan<byte> bytes) =>
+    private static string ReadSegment(ReadOnlySpan<byte> bytes) =>
         bytes.Contains((byte)'/') ? ".." : Encoding.UTF8.GetString(bytes);
 }

@@ -14,5 +14,5 @@ public static class Sha1
 
     /// <summary>Computes the 20-byte SHA-1 of the data.</summary>
     [SuppressMessage("Security", "CA5350", Justification = "BEP 3 prescribes SHA-1")]
-    public static byte[] Of(ReadOnlySpan<byte> data) => SHA1.HashData(data);
+    public static byte[] Compute(ReadOnlySpan<byte> data) => SHA1.HashData(data);
 }

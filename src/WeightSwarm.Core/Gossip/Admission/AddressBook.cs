@@ -6,14 +6,14 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Gossip.Admission;
 
 /// <summary>The table (tried or new), bucket and slot of an address in the address book.</summary>
-internal readonly record struct BookPlace(bool IsTried, int Bucket, int Slot);
+internal readonly record struct AddressBookSlot(bool IsTried, int Bucket, int Slot);
 
 /// <summary>An entry in the address book.</summary>
-internal interface IBookEntry
+internal interface IAddressBookEntry
 {
     IPEndPoint EndPoint { get; }
     /// <summary>The entry's position; null while it is not in the book.</summary>
-    BookPlace? Place { get; set; }
+    AddressBookSlot? Place { get; set; }
     /// <summary>Whether the address has failed recently and may be evicted.</summary>
     bool IsBad { get; }
 }
@@ -27,9 +27,10 @@ internal interface IBookEntry
 /// weight. Buckets are allocated on first use.
 /// </summary>
 internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
-    where T : class, IBookEntry
+    where T : class, IAddressBookEntry
 {
-    private const int Slots = 64, NewBuckets = 1024, TriedBuckets = 256, NewOfSource = 64, TriedOfGroup = 8;
+    private const int Slots = 64, NewBuckets = 1024, TriedBuckets = 256, NewBucketsPerSource = 64,
+        TriedBucketsPerGroup = 8;
     private const int MaxDraws = 32;
 
     private readonly Table _new = new(), _tried = new();
@@ -44,37 +45,37 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
     public int Count => _new.Count + _tried.Count;
 
     /// <summary>Number of addresses that have responded.</summary>
-    public int Tried => _tried.Count;
+    public int TriedCount => _tried.Count;
 
     /// <summary>Adds an address to the new table; returns false if its slot is occupied.</summary>
     /// <param name="entry">An entry that is not yet in the book.</param>
     /// <param name="source">The peer that supplied the address; null if it is its own source.</param>
     public bool Add(T entry, IPAddress? source)
     {
-        var group = GroupOf(entry.EndPoint.Address);
-        var from = source is null ? group : GroupOf(source);
-        var part = (int)(Draw("part", from, group) % NewOfSource);
+        var group = GetGroupKey(entry.EndPoint.Address);
+        var from = source is null ? group : GetGroupKey(source);
+        var part = (int)(Draw("part", from, group) % NewBucketsPerSource);
         var bucket = (int)(Draw("new", from, (ulong)part) % NewBuckets);
-        return Put(_new, entry, new BookPlace(false, bucket, SlotOf("new", bucket, entry)));
+        return Put(_new, entry, new AddressBookSlot(false, bucket, ComputeSlot("new", bucket, entry)));
     }
 
     /// <summary>
     /// Moves an address that responded to the tried table, unless a responsive address occupies its slot.
     /// </summary>
-    public void Answered(T entry)
+    public void MarkTried(T entry)
     {
         if (entry.Place is { IsTried: true }) return;
-        var group = GroupOf(entry.EndPoint.Address);
-        var part = Draw("part", (ulong)entry.EndPoint.Port, HostOf(entry.EndPoint.Address)) % TriedOfGroup;
+        var group = GetGroupKey(entry.EndPoint.Address);
+        var part = Draw("part", (ulong)entry.EndPoint.Port, GetHostKey(entry.EndPoint.Address)) % TriedBucketsPerGroup;
         var bucket = (int)(Draw("tried", group, part) % TriedBuckets);
-        var place = new BookPlace(true, bucket, SlotOf("tried", bucket, entry));
+        var place = new AddressBookSlot(true, bucket, ComputeSlot("tried", bucket, entry));
         var before = entry.Place;
-        if (At(_tried, place) is { IsBad: true } old)
+        if (FindAt(_tried, place) is { IsBad: true } old)
         {
             Remove(old);
             Add(old, null);
         }
-        if (At(_tried, place) is not null) return;
+        if (FindAt(_tried, place) is not null) return;
         if (before is not null) Remove(entry);
         Put(_tried, entry, place);
     }
@@ -82,7 +83,7 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
     public void Remove(T entry)
     {
         if (entry.Place is not { } place) return;
-        var table = TableOf(place);
+        var table = GetTable(place);
         table.Buckets[place.Bucket].Remove(entry);
         table.Count--;
         entry.Place = null;
@@ -93,23 +94,23 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
     {
         for (var draw = 0; draw < MaxDraws && Count > 0; draw++)
         {
-            var table = random.Below(2) == 0 ? _tried : _new;
+            var table = random.NextBelow(2) == 0 ? _tried : _new;
             if (table.Count == 0) table = table == _tried ? _new : _tried;
-            var row = table.Rows[(int)random.Below(table.Rows.Count)];
-            if (row.Count > 0 && row[(int)random.Below(row.Count)] is var entry && fits(entry)) return entry;
+            var row = table.Rows[(int)random.NextBelow(table.Rows.Count)];
+            if (row.Count > 0 && row[(int)random.NextBelow(row.Count)] is var entry && fits(entry)) return entry;
         }
         var all = _tried.Rows.Concat(_new.Rows).SelectMany(row => row).Where(entry => fits(entry)).ToList();
-        return all.Count == 0 ? null : all[(int)random.Below(all.Count)];
+        return all.Count == 0 ? null : all[(int)random.NextBelow(all.Count)];
     }
 
-    private Table TableOf(BookPlace place) => place.IsTried ? _tried : _new;
+    private Table GetTable(AddressBookSlot place) => place.IsTried ? _tried : _new;
 
-    private static T? At(Table table, BookPlace place) => table.Buckets.TryGetValue(place.Bucket, out var row)
+    private static T? FindAt(Table table, AddressBookSlot place) => table.Buckets.TryGetValue(place.Bucket, out var row)
         ? row.Find(e => e.Place!.Value.Slot == place.Slot) : null;
 
-    private bool Put(Table table, T entry, BookPlace place)
+    private bool Put(Table table, T entry, AddressBookSlot place)
     {
-        if (At(table, place) is { } other)
+        if (FindAt(table, place) is { } other)
         {
             if (!other.IsBad) return false;
             Remove(other);
@@ -125,14 +126,14 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
         return true;
     }
 
-    private int SlotOf(string table, int bucket, T entry) => (int)(Draw(
-        table + " slot", (ulong)bucket << 16 | (uint)entry.EndPoint.Port, HostOf(entry.EndPoint.Address)) % Slots);
+    private int ComputeSlot(string table, int bucket, T entry) => (int)(Draw(
+        table + " slot", (ulong)bucket << 16 | (uint)entry.EndPoint.Port, GetHostKey(entry.EndPoint.Address)) % Slots);
 
     /// <summary>Returns the wide range of an address as a number. Each private address is its own range.</summary>
-    private static ulong GroupOf(IPAddress address) => AddressGroup.WideOf(address) is { } wide
-        ? wide.Prefix << 1 | (wide.IsV6 ? 1UL : 0) : HostOf(address);
+    private static ulong GetGroupKey(IPAddress address) => AddressGroup.GetWideRange(address) is { } wide
+        ? wide.Prefix << 1 | (wide.IsV6 ? 1UL : 0) : GetHostKey(address);
 
-    private static ulong HostOf(IPAddress address)
+    private static ulong GetHostKey(IPAddress address)
     {
         Span<byte> bytes = stackalloc byte[16];
         address.TryWriteBytes(bytes, out _);
@@ -147,6 +148,6 @@ internal sealed class AddressBook<T>(ReadOnlyMemory<byte> secret)
         BinaryPrimitives.WriteUInt64BigEndian(text[32..], a);
         BinaryPrimitives.WriteUInt64BigEndian(text[40..], b);
         var length = System.Text.Encoding.ASCII.GetBytes(what, text[48..]);
-        return Hash256.Of(text[..(48 + length)]).Prefix;
+        return Hash256.Compute(text[..(48 + length)]).Prefix;
     }
 }

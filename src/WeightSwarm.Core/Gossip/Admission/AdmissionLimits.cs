@@ -15,22 +15,22 @@ internal sealed record AdmissionLimits
     /// <summary>Maximum size in bytes of a frame that carries content or proofs.</summary>
     public const int BulkFrameBytes = 256 * 1024;
     /// <summary>Average number of bytes allowed per requested record.</summary>
-    public const int BytesPerAskedRecord = 2048;
+    public const int BytesPerRequestedRecord = 2048;
     /// <summary>Maximum number of outstanding requested records per peer.</summary>
-    public const int MaxOnOrder = 16 * ReconcileLimits.MaxPushPerStep;
+    public const int MaxOutstanding = 16 * ReconcileLimits.MaxPushPerStep;
 
     private const long One = 1_000, Rounds = 4 * ReconcileLimits.MaxRounds;
 
     /// <summary>Records on an overlay link.</summary>
     public required TokenRate Records { get; init; }
     /// <summary>Records on any other stream, which normally carries only requested records.</summary>
-    public required TokenRate StrayRecords { get; init; }
+    public required TokenRate NonNeighbourRecords { get; init; }
     /// <summary>Bytes of records.</summary>
     public required TokenRate RecordBytes { get; init; }
     /// <summary>Announced ids, and prunes, which are about as frequent.</summary>
     public required TokenRate Announced { get; init; }
     /// <summary>Requested ids.</summary>
-    public required TokenRate Asked { get; init; }
+    public required TokenRate Requested { get; init; }
     /// <summary>Reconciliation messages.</summary>
     public required TokenRate Reconciled { get; init; }
     /// <summary>Reconciliation messages with a bucket scope. Two nodes may share up to 64 buckets.</summary>
@@ -50,27 +50,27 @@ internal sealed record AdmissionLimits
     /// <summary>
     /// Shared by all authors without a node record, because keys are free and each record costs a signature check.
     /// </summary>
-    public required TokenRate Strangers { get; init; }
+    public required TokenRate UnknownAuthors { get; init; }
 
     /// <summary>Creates the limits for a timing profile.</summary>
-    public static AdmissionLimits Of(Pace pace)
+    public static AdmissionLimits Create(Timings timings)
     {
-        var hurry = Math.Max(1, Pace.Real.TickMs / pace.TickMs);
+        var speedup = Math.Max(1, Timings.Real.TickMs / timings.TickMs);
         return new AdmissionLimits
         {
-            Records = new TokenRate(4096, 200 * One).Times(hurry),
-            StrayRecords = new TokenRate(512, 20 * One).Times(hurry),
-            RecordBytes = new TokenRate(4 << 20, 32_000 * One).Times(hurry),
-            Announced = new TokenRate(8192, 400 * One).Times(hurry),
-            Asked = new TokenRate(MaxOnOrder, 200 * One).Times(hurry),
-            Reconciled = new TokenRate(Rounds, PerMs(Rounds, pace.ReconcileMs)),
-            ReconciledBuckets = new TokenRate(4 * Rounds, PerMs(4 * Rounds, pace.ReconcileMs)),
-            Contents = new TokenRate(4096, 32 * One).Times(hurry),
-            Control = new TokenRate(256, 4 * One).Times(hurry),
-            Promises = new TokenRate(1024, 10 * One).Times(hurry),
-            WideKind = new TokenRate(4096, PerMs(16, pace.HoldingGapMs)),
-            NarrowKind = new TokenRate(16, PerMs(1, pace.HoldingGapMs)),
-            Strangers = new TokenRate(1 << 18, 500 * One),
+            Records = new TokenRate(4096, 200 * One).Scale(speedup),
+            NonNeighbourRecords = new TokenRate(512, 20 * One).Scale(speedup),
+            RecordBytes = new TokenRate(4 << 20, 32_000 * One).Scale(speedup),
+            Announced = new TokenRate(8192, 400 * One).Scale(speedup),
+            Requested = new TokenRate(MaxOutstanding, 200 * One).Scale(speedup),
+            Reconciled = new TokenRate(Rounds, PerMs(Rounds, timings.ReconcileMs)),
+            ReconciledBuckets = new TokenRate(4 * Rounds, PerMs(4 * Rounds, timings.ReconcileMs)),
+            Contents = new TokenRate(4096, 32 * One).Scale(speedup),
+            Control = new TokenRate(256, 4 * One).Scale(speedup),
+            Promises = new TokenRate(1024, 10 * One).Scale(speedup),
+            WideKind = new TokenRate(4096, PerMs(16, timings.HoldingGapMs)),
+            NarrowKind = new TokenRate(16, PerMs(1, timings.HoldingGapMs)),
+            UnknownAuthors = new TokenRate(1 << 18, 500 * One),
         };
     }
 

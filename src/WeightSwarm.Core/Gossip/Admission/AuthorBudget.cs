@@ -13,7 +13,7 @@ internal sealed class AuthorBudget
     private const int MaxBuckets = 1 << 16;
 
     private readonly FlatMap<(NodeId Author, RecordKind Kind), TokenBucket> _spent = new(salt: 0);
-    private TokenBucket _strangers;
+    private TokenBucket _unknownAuthors;
 
     /// <summary>
     /// Whether a record, not yet validated, is within the limit. Others are dropped and arrive later through
@@ -22,29 +22,29 @@ internal sealed class AuthorBudget
     public bool Allows(Record record, bool known, AdmissionLimits limits, long nowMs)
     {
         if (IsCatalogue(record.Kind)) return true;
-        if (!known && !_strangers.Has(limits.Strangers, 1, nowMs)) return false;
+        if (!known && !_unknownAuthors.Has(limits.UnknownAuthors, 1, nowMs)) return false;
         return !_spent.TryGetValue((record.Author, record.Kind), out var bucket) ||
-            bucket.Has(RateOf(record.Kind, limits), 1, nowMs);
+            bucket.Has(GetRate(record.Kind, limits), 1, nowMs);
     }
 
     /// <summary>Charges an accepted record to its author.</summary>
     public void Charge(Record record, bool known, AdmissionLimits limits, long nowMs)
     {
         if (IsCatalogue(record.Kind)) return;
-        if (!known) _strangers.TryTake(limits.Strangers, 1, nowMs);
+        if (!known) _unknownAuthors.TryTake(limits.UnknownAuthors, 1, nowMs);
         var key = (record.Author, record.Kind);
         if (_spent.Count >= MaxBuckets && !_spent.TryGetValue(key, out _)) Sweep(limits, nowMs);
-        _spent.At(key).TryTake(RateOf(record.Kind, limits), 1, nowMs);
+        _spent.GetOrAddRef(key).TryTake(GetRate(record.Kind, limits), 1, nowMs);
     }
 
     private void Sweep(AdmissionLimits limits, long nowMs)
     {
-        _spent.RemoveWhere((key, bucket) => bucket.IsFull(RateOf(key.Kind, limits), nowMs));
+        _spent.RemoveWhere((key, bucket) => bucket.IsFull(GetRate(key.Kind, limits), nowMs));
         // All buckets are in use and there is no cheap way to rank them. Clearing them errs on the lenient side.
         if (_spent.Count >= MaxBuckets) _spent.RemoveWhere((_, _) => true);
     }
 
-    private static TokenRate RateOf(RecordKind kind, AdmissionLimits limits) =>
+    private static TokenRate GetRate(RecordKind kind, AdmissionLimits limits) =>
         kind is RecordKind.Holding or RecordKind.Claim or RecordKind.ReleaseIntent or RecordKind.Observation
             or RecordKind.AuditReport ? limits.WideKind : limits.NarrowKind;
 

@@ -12,21 +12,21 @@ namespace WeightSwarm.Core.Gossip.Admission;
 /// </summary>
 public sealed class BanList
 {
-    private const long FirstMs = 60_000, RememberedMs = 86_400_000;
-    private const int MaxDoublings = 10, MaxBans = 4096, HostsOfNetwork = 3;
+    private const long FirstBanMs = 60_000, RetentionMs = 86_400_000;
+    private const int MaxDoublings = 10, MaxBans = 4096, HostsPerRangeBan = 3;
 
     private readonly SortedDictionary<NodeId, Ban> _bans = [];
     private readonly SortedDictionary<AddressGroup, List<(AddressGroup Host, long UntilMs)>> _networks = [];
 
     /// <summary>Returns the active bans.</summary>
-    public IEnumerable<Ban> InForce(long nowMs) => _bans.Values.Where(b => b.UntilMs > nowMs);
+    public IEnumerable<Ban> GetActive(long nowMs) => _bans.Values.Where(b => b.UntilMs > nowMs);
 
     /// <summary>Bans a peer, for longer than its previous ban.</summary>
     public Ban Add(NodeId peer, IPAddress remote, string reason, long nowMs)
     {
         var times = (_bans.GetValueOrDefault(peer)?.Times ?? 0) + 1;
         var ban = new Ban(
-            peer, remote, nowMs + (FirstMs << Math.Min(times - 1, MaxDoublings)), times, reason);
+            peer, remote, nowMs + (FirstBanMs << Math.Min(times - 1, MaxDoublings)), times, reason);
         Put(ban, nowMs);
         return ban;
     }
@@ -34,33 +34,33 @@ public sealed class BanList
     /// <summary>Adds an existing ban, such as one from another list.</summary>
     public void Put(Ban ban, long nowMs)
     {
-        Forget(nowMs);
+        Prune(nowMs);
         _bans[ban.Peer] = ban;
-        if (AddressGroup.NetworkOf(ban.Remote) is not { } network) return;
+        if (AddressGroup.GetSubnet(ban.Remote) is not { } network) return;
         if (!_networks.TryGetValue(network, out var hosts)) _networks.Add(network, hosts = []);
-        var host = AddressGroup.HostOf(ban.Remote)!.Value;
+        var host = AddressGroup.GetHost(ban.Remote)!.Value;
         hosts.RemoveAll(h => h.Host == host && h.UntilMs <= ban.UntilMs);
         hosts.Add((host, ban.UntilMs));
     }
 
     /// <summary>Finds a peer's active ban; null if there is none.</summary>
-    public Ban? Of(NodeId peer, long nowMs) =>
+    public Ban? Find(NodeId peer, long nowMs) =>
         _bans.TryGetValue(peer, out var ban) && ban.UntilMs > nowMs ? ban : null;
 
     /// <summary>Whether an address is banned.</summary>
-    public bool Refuses(IPAddress address, long nowMs)
+    public bool IsBanned(IPAddress address, long nowMs)
     {
-        if (_networks.Count == 0 || AddressGroup.NetworkOf(address) is not { } network ||
+        if (_networks.Count == 0 || AddressGroup.GetSubnet(address) is not { } network ||
             !_networks.TryGetValue(network, out var hosts))
             return false;
-        var host = AddressGroup.HostOf(address);
+        var host = AddressGroup.GetHost(address);
         return hosts.Exists(h => h.Host == host && h.UntilMs > nowMs) ||
-            hosts.Count(h => h.UntilMs > nowMs) >= HostsOfNetwork;
+            hosts.Count(h => h.UntilMs > nowMs) >= HostsPerRangeBan;
     }
 
-    private void Forget(long nowMs)
+    private void Prune(long nowMs)
     {
-        foreach (var old in _bans.Values.Where(b => b.UntilMs + RememberedMs <= nowMs).ToList()) _bans.Remove(old.Peer);
+        foreach (var old in _bans.Values.Where(b => b.UntilMs + RetentionMs <= nowMs).ToList()) _bans.Remove(old.Peer);
         if (_bans.Count >= MaxBans) _bans.Remove(_bans.Values.MinBy(b => b.UntilMs)!.Peer);
         foreach (var (network, hosts) in _networks.ToList())
             if (hosts.RemoveAll(h => h.UntilMs <= nowMs) > 0 && hosts.Count == 0)

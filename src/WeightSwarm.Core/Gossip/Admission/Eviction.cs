@@ -9,9 +9,9 @@ namespace WeightSwarm.Core.Gossip.Admission;
 /// <param name="Network">The wide address range of the peer; null for a private address.</param>
 /// <param name="OpenedMs">When the stream opened, on the monotonic clock.</param>
 /// <param name="RttMs">The latest round-trip time; -1 if unknown.</param>
-/// <param name="BroughtMs">When it last delivered a new record; <see cref="long.MinValue"/> for never.</param>
-internal readonly record struct Guest(
-    SessionId Session, AddressGroup? Network, long OpenedMs, long RttMs, long BroughtMs);
+/// <param name="LastDeliveryMs">When it last delivered a new record; <see cref="long.MinValue"/> for never.</param>
+internal readonly record struct EvictionCandidate(
+    SessionId Session, AddressGroup? Network, long OpenedMs, long RttMs, long LastDeliveryMs);
 
 /// <summary>
 /// Selects the stream to evict for a new one, as in Bitcoin Core (Heilman, Kendler, Zohar and Goldberg, 2015). It
@@ -21,28 +21,30 @@ internal readonly record struct Guest(
 /// </summary>
 internal static class Eviction
 {
-    private const int FromNetworks = 4, Nearest = 8, Useful = 4;
+    private const int ProtectedByRange = 4, ProtectedByLatency = 8, ProtectedByDelivery = 4;
 
     /// <summary>
     /// Returns the stream to close, or null if all are protected. The secret selects the protected ranges.
     /// </summary>
-    public static SessionId? Choose(IReadOnlyCollection<Guest> guests, ulong secret)
+    public static SessionId? Choose(IReadOnlyCollection<EvictionCandidate> candidates, ulong secret)
     {
-        var left = guests.OrderBy(g => g.Session).ToList();
-        Keep(left, FromNetworks, left.Where(g => g.Network is not null).OrderBy(g => Draw(g.Network!.Value, secret)));
-        Keep(left, Nearest, left.Where(g => g.RttMs >= 0).OrderBy(g => g.RttMs));
-        Keep(left, Useful, left.Where(g => g.BroughtMs > long.MinValue).OrderByDescending(g => g.BroughtMs));
-        Keep(left, left.Count / 2, left.OrderBy(g => g.OpenedMs));
+        var left = candidates.OrderBy(g => g.Session).ToList();
+        Protect(left, ProtectedByRange,
+            left.Where(g => g.Network is not null).OrderBy(g => HashRange(g.Network!.Value, secret)));
+        Protect(left, ProtectedByLatency, left.Where(g => g.RttMs >= 0).OrderBy(g => g.RttMs));
+        Protect(left, ProtectedByDelivery,
+            left.Where(g => g.LastDeliveryMs > long.MinValue).OrderByDescending(g => g.LastDeliveryMs));
+        Protect(left, left.Count / 2, left.OrderBy(g => g.OpenedMs));
         return left.Count == 0 ? null : left
             .GroupBy(g => g.Network).OrderByDescending(g => g.Key is null ? 1 : g.Count()).First()
             .OrderByDescending(g => g.OpenedMs).ThenByDescending(g => g.Session).First().Session;
     }
 
-    private static void Keep(List<Guest> left, int most, IEnumerable<Guest> best)
+    private static void Protect(List<EvictionCandidate> left, int count, IEnumerable<EvictionCandidate> best)
     {
-        foreach (var guest in best.Take(most).ToList()) left.Remove(guest);
+        foreach (var candidate in best.Take(count).ToList()) left.Remove(candidate);
     }
 
-    private static ulong Draw(AddressGroup network, ulong secret) =>
+    private static ulong HashRange(AddressGroup network, ulong secret) =>
         SplitMix64.Mix(SplitMix64.Mix(network.Prefix ^ secret) + (network.IsV6 ? 1UL : 0));
 }

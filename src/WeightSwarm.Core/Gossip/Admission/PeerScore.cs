@@ -9,73 +9,73 @@ namespace WeightSwarm.Core.Gossip.Admission;
 /// </summary>
 internal sealed class PeerScore
 {
-    private const long Point = 1024, FadeMs = 60_000;
-    private const int LongestFade = 256;
-    private const long MaxMerit = 20 * Point, MaxFuture = 15 * Point, MaxLapses = 1000 * Point;
+    private const long Point = 1024, DecayIntervalMs = 60_000;
+    private const int MaxDecaySteps = 256;
+    private const long MaxMerit = 20 * Point, MaxFuture = 15 * Point, MaxMinor = 1000 * Point;
     private const long Delivery = Point / 16;
     private const int InvalidWeight = 10, MaxInvalid = 100;
     private const int UnlinkedAt = -10, IgnoredAt = -20, BannedAt = -40;
 
-    private long _merit, _invalid, _lapses, _future;
+    private long _merit, _invalid, _minor, _future;
     private long _atMs;
 
     /// <summary>Returns the score, from about -100,000 to 20.</summary>
-    public int At(long nowMs)
+    public int GetPoints(long nowMs)
     {
-        Fade(nowMs);
+        Decay(nowMs);
         // Round, or a count that has decayed only slightly would be truncated.
         var invalid = Math.Min((_invalid + Point / 2) / Point, MaxInvalid);
-        return (int)((_merit - _lapses - _future) / Point - InvalidWeight * invalid * invalid);
+        return (int)((_merit - _minor - _future) / Point - InvalidWeight * invalid * invalid);
     }
 
     /// <summary>Maps a score to a status.</summary>
-    public static Standing StandingOf(int points) =>
-        points <= BannedAt ? Standing.Banned
-        : points <= IgnoredAt ? Standing.Ignored
-        : points <= UnlinkedAt ? Standing.Unlinked : Standing.Welcome;
+    public static PeerStatus GetStatus(int points) =>
+        points <= BannedAt ? PeerStatus.Banned
+        : points <= IgnoredAt ? PeerStatus.Ignored
+        : points <= UnlinkedAt ? PeerStatus.Unlinked : PeerStatus.Normal;
 
     /// <summary>Whether a single violation of this kind ends the stream.</summary>
-    public static bool IsInvalid(Offence offence) =>
-        offence is Offence.Malformed or Offence.BadSignature or Offence.Oversized or Offence.OutOfTurn
-            or Offence.Equivocation;
+    public static bool IsInvalid(Violation violation) =>
+        violation is Violation.Malformed or Violation.BadSignature or Violation.Oversized or Violation.OutOfTurn
+            or Violation.Equivocation;
 
     /// <summary>Records a first delivery.</summary>
-    public void Delivered(long nowMs)
+    public void RecordDelivery(long nowMs)
     {
-        Fade(nowMs);
+        Decay(nowMs);
         _merit = Math.Min(_merit + Delivery, MaxMerit);
     }
 
-    public void Did(Offence offence, long nowMs)
+    public void RecordViolation(Violation violation, long nowMs)
     {
-        Fade(nowMs);
-        if (IsInvalid(offence)) _invalid += Point;
+        Decay(nowMs);
+        if (IsInvalid(violation)) _invalid += Point;
         // A wrong clock is not malicious: it can cost the peer its links, but never leads to a ban.
-        else if (offence == Offence.Future) _future = Math.Min(_future + Point, MaxFuture);
-        else _lapses = Math.Min(_lapses + Point, MaxLapses);
+        else if (violation == Violation.Future) _future = Math.Min(_future + Point, MaxFuture);
+        else _minor = Math.Min(_minor + Point, MaxMinor);
     }
 
     /// <summary>Restores a negative score from the previous run as minor violations.</summary>
-    public void Recall(int points, long nowMs)
+    public void Restore(int points, long nowMs)
     {
-        Fade(nowMs);
-        _lapses = Math.Clamp(-(long)points, 0, -BannedAt - 1) * Point;
+        Decay(nowMs);
+        _minor = Math.Clamp(-(long)points, 0, -BannedAt - 1) * Point;
     }
 
     /// <summary>Clears the score after a ban, except for one invalid message.</summary>
-    public void Settle(long nowMs)
+    public void ResetAfterBan(long nowMs)
     {
-        Fade(nowMs);
-        (_merit, _invalid, _lapses, _future) = (0, Point, 0, 0);
+        Decay(nowMs);
+        (_merit, _invalid, _minor, _future) = (0, Point, 0, 0);
     }
 
-    private void Fade(long nowMs)
+    private void Decay(long nowMs)
     {
-        var steps = Math.Min((nowMs - _atMs) / FadeMs, LongestFade);
+        var steps = Math.Min((nowMs - _atMs) / DecayIntervalMs, MaxDecaySteps);
         if (steps <= 0) return;
         _atMs = nowMs;
         for (; steps > 0; steps--)
-            (_merit, _invalid, _lapses, _future) =
-                (_merit * 15 / 16, _invalid * 15 / 16, _lapses * 15 / 16, _future * 15 / 16);
+            (_merit, _invalid, _minor, _future) =
+                (_merit * 15 / 16, _invalid * 15 / 16, _minor * 15 / 16, _future * 15 / 16);
     }
 }

@@ -10,64 +10,65 @@ internal sealed class SessionBudget
 {
     private const int ShortIdBytes = 8, IdBytes = 32, ControlBytes = 256;
 
-    private TokenBucket _records, _recordBytes, _announced, _asked, _contents, _control, _promises;
+    private TokenBucket _records, _recordBytes, _announced, _requested, _contents, _control, _promises;
     private TokenBucket _reconciled, _reconciledBuckets;
-    private long _recordsOnOrder, _bytesOnOrder;
+    private long _recordAllowance, _byteAllowance;
 
     /// <summary>Returns the maximum size of a kind of frame, in bytes.</summary>
-    public static int MaxBytes(V1.Frame.KindOneofCase kind) =>
+    public static int GetMaxBytes(V1.Frame.KindOneofCase kind) =>
         kind is V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer
             ? AdmissionLimits.BulkFrameBytes : AdmissionLimits.FrameBytes;
 
     /// <summary>
     /// Extends the allowance for records requested by id, each of which may be preceded by a renewal.
     /// </summary>
-    public void Ordered(int records) => Order(_recordsOnOrder + 2L * records);
+    public void AllowRequested(int records) => SetAllowance(_recordAllowance + 2L * records);
 
     /// <summary>
     /// Extends the allowance for a sent reconciliation message, which the peer may answer with records and renewals.
     /// </summary>
-    public void Reconciles() => Order(Math.Max(_recordsOnOrder, 2 * ReconcileLimits.MaxPushPerStep));
+    public void AllowReconciliation() => SetAllowance(Math.Max(_recordAllowance, 2 * ReconcileLimits.MaxPushPerStep));
 
     /// <summary>
     /// Charges a frame; returns false if it must be dropped. <paramref name="linked"/> means an overlay link.
     /// </summary>
-    public bool TryPay(V1.Frame frame, int bytes, bool linked, AdmissionLimits limits, long nowMs) =>
+    public bool TryCharge(V1.Frame frame, int bytes, bool linked, AdmissionLimits limits, long nowMs) =>
         frame.KindCase switch
         {
-            V1.Frame.KindOneofCase.Push => TryPush(frame.Push.Envelopes.Count, bytes, linked, limits, nowMs),
+            V1.Frame.KindOneofCase.Push => TryChargePush(frame.Push.Envelopes.Count, bytes, linked, limits, nowMs),
             V1.Frame.KindOneofCase.IHave or V1.Frame.KindOneofCase.Prune =>
-                _announced.TryTake(limits.Announced, Units(bytes, ShortIdBytes), nowMs),
-            V1.Frame.KindOneofCase.Graft => _asked.TryTake(limits.Asked, Units(bytes, ShortIdBytes), nowMs),
-            V1.Frame.KindOneofCase.Want => _asked.TryTake(limits.Asked, Units(bytes, IdBytes), nowMs),
+                _announced.TryTake(limits.Announced, ToTokens(bytes, ShortIdBytes), nowMs),
+            V1.Frame.KindOneofCase.Graft => _requested.TryTake(limits.Requested, ToTokens(bytes, ShortIdBytes), nowMs),
+            V1.Frame.KindOneofCase.Want => _requested.TryTake(limits.Requested, ToTokens(bytes, IdBytes), nowMs),
             V1.Frame.KindOneofCase.Reconcile when frame.Reconcile.Scope > 1 =>
                 _reconciledBuckets.TryTake(limits.ReconciledBuckets, 1, nowMs),
             V1.Frame.KindOneofCase.Reconcile => _reconciled.TryTake(limits.Reconciled, 1, nowMs),
             V1.Frame.KindOneofCase.ContentGet or V1.Frame.KindOneofCase.Challenge or V1.Frame.KindOneofCase.Call =>
-                _contents.TryTake(limits.Contents, Units(bytes, ControlBytes), nowMs),
+                _contents.TryTake(limits.Contents, ToTokens(bytes, ControlBytes), nowMs),
             // Only the requester knows whether these were requested.
             V1.Frame.KindOneofCase.ContentPart or V1.Frame.KindOneofCase.Answer => true,
-            _ => _control.TryTake(limits.Control, Units(bytes, ControlBytes), nowMs),
+            _ => _control.TryTake(limits.Control, ToTokens(bytes, ControlBytes), nowMs),
         };
 
     /// <summary>Charges an announced record that was not delivered; returns false if there were too many.</summary>
-    public bool Forgives(AdmissionLimits limits, long nowMs) => _promises.TryTake(limits.Promises, 1, nowMs);
+    public bool TryChargeBrokenPromise(AdmissionLimits limits, long nowMs) =>
+        _promises.TryTake(limits.Promises, 1, nowMs);
 
-    private bool TryPush(int records, int bytes, bool linked, AdmissionLimits limits, long nowMs)
+    private bool TryChargePush(int records, int bytes, bool linked, AdmissionLimits limits, long nowMs)
     {
-        var (orderedRecords, orderedBytes) = (Math.Min(records, _recordsOnOrder), Math.Min(bytes, _bytesOnOrder));
-        _recordsOnOrder -= orderedRecords;
-        _bytesOnOrder -= orderedBytes;
-        var rate = linked ? limits.Records : limits.StrayRecords;
-        return _records.TryTake(rate, records - orderedRecords, nowMs) &&
-            _recordBytes.TryTake(limits.RecordBytes, bytes - orderedBytes, nowMs);
+        var (freeRecords, freeBytes) = (Math.Min(records, _recordAllowance), Math.Min(bytes, _byteAllowance));
+        _recordAllowance -= freeRecords;
+        _byteAllowance -= freeBytes;
+        var rate = linked ? limits.Records : limits.NonNeighbourRecords;
+        return _records.TryTake(rate, records - freeRecords, nowMs) &&
+            _recordBytes.TryTake(limits.RecordBytes, bytes - freeBytes, nowMs);
     }
 
-    private void Order(long records)
+    private void SetAllowance(long records)
     {
-        _recordsOnOrder = Math.Min(records, AdmissionLimits.MaxOnOrder);
-        _bytesOnOrder = _recordsOnOrder * AdmissionLimits.BytesPerAskedRecord;
+        _recordAllowance = Math.Min(records, AdmissionLimits.MaxOutstanding);
+        _byteAllowance = _recordAllowance * AdmissionLimits.BytesPerRequestedRecord;
     }
 
-    private static long Units(int bytes, int unit) => 1 + bytes / unit;
+    private static long ToTokens(int bytes, int unit) => 1 + bytes / unit;
 }

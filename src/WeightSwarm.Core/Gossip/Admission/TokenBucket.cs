@@ -6,7 +6,7 @@ namespace WeightSwarm.Core.Gossip.Admission;
 public readonly record struct TokenRate(long Burst, long MilliPerSecond)
 {
     /// <summary>Multiplies the refill rate, keeping the burst.</summary>
-    public TokenRate Times(long factor) => this with { MilliPerSecond = MilliPerSecond * factor };
+    public TokenRate Scale(long factor) => this with { MilliPerSecond = MilliPerSecond * factor };
 }
 
 /// <summary>
@@ -15,7 +15,7 @@ public readonly record struct TokenRate(long Burst, long MilliPerSecond)
 /// </summary>
 public struct TokenBucket
 {
-    private const long Micro = 1_000_000, LongestGapMs = 7L * 86_400_000;
+    private const long Micro = 1_000_000, MaxGapMs = 7L * 86_400_000;
 
     private long _spentMicro;
     private long _atMs;
@@ -48,8 +48,8 @@ public struct TokenBucket
     private void Refill(TokenRate rate, long nowMs)
     {
         // Milliseconds times thousandths per second are millionths.
-        var back = Math.Clamp(nowMs - _atMs, 0, LongestGapMs) * rate.MilliPerSecond;
-        _spentMicro = Math.Max(0, _spentMicro - back);
+        var refill = Math.Clamp(nowMs - _atMs, 0, MaxGapMs) * rate.MilliPerSecond;
+        _spentMicro = Math.Max(0, _spentMicro - refill);
         _atMs = nowMs;
     }
 }

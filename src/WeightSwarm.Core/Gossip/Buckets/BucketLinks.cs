@@ -10,10 +10,10 @@ namespace WeightSwarm.Core.Gossip.Buckets;
 /// buckets gets only one link for most of them.
 /// </summary>
 internal sealed class BucketLinks(
-    NodeId self, RecordSet records, Sessions sessions, BucketBook? buckets, Overlay overlay, Addresses addresses,
-    Dialler dialler, SplitMix64 random)
+    NodeId self, RecordSet records, Sessions sessions, SubscriptionTracker? buckets, Overlay overlay,
+    AddressDirectory addresses, Dialler dialler, SplitMix64 random)
 {
-    private const int LinksOfBucket = 3, MaxBucketLinks = 48;
+    private const int LinksPerBucket = 3, MaxBucketLinks = 48;
 
     /// <summary>
     /// Drops links that no longer serve a bucket and adds missing ones, for buckets with the fewest links first.
@@ -25,7 +25,7 @@ internal sealed class BucketLinks(
             if (session.Active && session.ForBucket && !overlay.ServesBucket(session.Peer)) overlay.Unlink(session);
         if (FindLacking() is not { Count: > 0 } lacking) return false;
         foreach (var session in sessions.All)
-            if (session.Greeted && Ask(session, lacking, now))
+            if (session.IsEstablished && TryRequestLink(session, lacking, now))
                 lacking = FindLacking();
         return lacking.Count > 0 && Dial(lacking, now);
     }
@@ -41,28 +41,30 @@ internal sealed class BucketLinks(
     }
 
     /// <summary>Requests a link on a stream that has completed its handshake, if a bucket needs one.</summary>
-    public void Greeted(Session session, Instant now)
+    public void OnHandshakeCompleted(Session session, Instant now)
     {
-        if (records.IsParted && !session.WeAskedActive) Ask(session, FindLacking(), now);
+        if (records.IsSharded && !session.WeWantLink) TryRequestLink(session, FindLacking(), now);
     }
 
-    private bool Ask(Session session, List<(int Links, int Bucket)> lacking, Instant now)
+    private bool TryRequestLink(Session session, List<(int Links, int Bucket)> lacking, Instant now)
     {
-        if (session.WeAskedActive || !lacking.Exists(l => buckets!.Has(session.Peer, l.Bucket))) return false;
-        if (!overlay.Ask(session, now)) return false;
+        if (session.WeWantLink || !lacking.Exists(l => buckets!.IsSubscribed(session.Peer, l.Bucket))) return false;
+        if (!overlay.RequestLink(session, now)) return false;
         return session.ForBucket = true;
     }
 
     private bool Dial(List<(int Links, int Bucket)> lacking, Instant now)
     {
-        var subscribers = buckets!.SubscribersOf(lacking.Select(l => l.Bucket));
+        var subscribers = buckets!.GetSubscribers(lacking.Select(l => l.Bucket));
         var isLacking = false;
         foreach (var (_, bucket) in lacking)
         {
-            var some = subscribers[bucket];
-            some.RemoveAll(n => n == self || sessions.With(n) is not null || addresses.Of(n).Count == 0);
-            isLacking |= some.Count > 0;
-            if (dialler.HasRoom && some.Count > 0) dialler.Dial(some[(int)random.Below(some.Count)], now);
+            var candidates = subscribers[bucket];
+            candidates.RemoveAll(
+                n => n == self || sessions.FindByPeer(n) is not null || addresses.GetAddresses(n).Count == 0);
+            isLacking |= candidates.Count > 0;
+            if (dialler.HasFreeSlot && candidates.Count > 0)
+                dialler.Dial(candidates[(int)random.NextBelow(candidates.Count)], now);
         }
         return isLacking;
     }
@@ -70,12 +72,12 @@ internal sealed class BucketLinks(
     /// <summary>Returns the subscribed buckets that have too few links, fewest first.</summary>
     private List<(int Links, int Bucket)> FindLacking()
     {
-        if (sessions.CountWhere(static s => s.ForBucket && s.WeAskedActive) >= MaxBucketLinks) return [];
+        if (sessions.CountWhere(static s => s.ForBucket && s.WeWantLink) >= MaxBucketLinks) return [];
         List<(int Links, int Bucket)> lacking = [];
         foreach (var bucket in buckets!.Own.Own)
         {
-            var links = sessions.CountWhere(s => s.WeAskedActive && buckets.Has(s.Peer, bucket));
-            if (links < LinksOfBucket) lacking.Add((links, bucket));
+            var links = sessions.CountWhere(s => s.WeWantLink && buckets.IsSubscribed(s.Peer, bucket));
+            if (links < LinksPerBucket) lacking.Add((links, bucket));
         }
         lacking.Sort();
         return lacking;

@@ -13,7 +13,7 @@ namespace WeightSwarm.Core.Gossip.Dialling;
 /// possible, no two neighbours share a wide address range.
 /// </summary>
 internal sealed class Dialler(
-    Sessions sessions, Addresses addresses, AdmissionControl admission, Overlay overlay, IMembers members,
+    Sessions sessions, AddressDirectory addresses, AdmissionControl admission, Overlay overlay, IMembers members,
     RecordSet records, SplitMix64 random)
 {
     private const int MaxDials = 4;
@@ -23,70 +23,71 @@ internal sealed class Dialler(
 
     public void Update(Instant now)
     {
-        var room = MaxDials - addresses.Dialling;
-        if (room > 0 && LacksMonitors())
+        var freeSlots = MaxDials - addresses.PendingDials;
+        if (freeSlots > 0 && LacksMonitors())
             foreach (var peer in members.OwnMonitors)
-                if (room > 0 && sessions.With(peer) is null && Dial(peer, now))
-                    room--;
+                if (freeSlots > 0 && sessions.FindByPeer(peer) is null && Dial(peer, now))
+                    freeSlots--;
         if (!overlay.WantsNeighbours) return;
-        for (; room > 0 && Choose(now) is { } address; room--) addresses.Dial(address);
+        for (; freeSlots > 0 && Choose(now) is { } address; freeSlots--) addresses.Dial(address);
     }
 
     /// <summary>Whether another dial can be started.</summary>
-    public bool HasRoom => addresses.Dialling < MaxDials;
+    public bool HasFreeSlot => addresses.PendingDials < MaxDials;
 
     /// <summary>Dials a node at its first eligible address; returns false if there is none.</summary>
     public bool Dial(NodeId peer, Instant now)
     {
-        var known = addresses.Of(peer);
+        var known = addresses.GetAddresses(peer);
         if (known.Any(a => a.Dialling) || known.FirstOrDefault(a => MayDial(a, now)) is not { } address) return false;
         addresses.Dial(address);
         return true;
     }
 
     /// <summary>Returns the monotonic time of the next possible dial.</summary>
-    public long NextDueMs(Instant now)
+    public long GetNextDueMs(Instant now)
     {
         // All dial slots are busy, and their results will wake the core.
-        if (!HasRoom) return long.MaxValue;
+        if (!HasFreeSlot) return long.MaxValue;
         var due = long.MaxValue;
         var wantsAny = overlay.WantsAnyNeighbours;
         if (wantsAny || overlay.LacksOwnChoice)
             foreach (var address in addresses.All)
-                if (wantsAny || TrustIn(address) != Trust.None)
-                    due = Math.Min(due, DueMs(address, now));
+                if (wantsAny || GetTrust(address) != Trust.None)
+                    due = Math.Min(due, GetDueMs(address, now));
         if (!LacksMonitors()) return due;
         foreach (var peer in members.OwnMonitors)
-            if (sessions.With(peer) is null)
-                foreach (var address in addresses.Of(peer))
-                    due = Math.Min(due, DueMs(address, now));
+            if (sessions.FindByPeer(peer) is null)
+                foreach (var address in addresses.GetAddresses(peer))
+                    due = Math.Min(due, GetDueMs(address, now));
         return due;
     }
 
-    private long DueMs(Address address, Instant now) =>
+    private long GetDueMs(PeerAddress address, Instant now) =>
         address.Dialling || IsConnected(address) ? long.MaxValue
-        : IsRefused(address, now) ? now.MonotonicMs + records.Pace.ProbeMs : address.NotBeforeMs;
+        : IsBlocked(address, now) ? now.MonotonicMs + records.Timings.ProbeMs : address.NotBeforeMs;
 
     /// <summary>Whether any of this node's monitors is not connected.</summary>
     private bool LacksMonitors()
     {
         var monitors = members.OwnMonitors;
-        if (ReferenceEquals(monitors, _linked.Monitors) && sessions.Closed == _linked.Closed) return false;
-        if (monitors.Any(m => sessions.With(m) is null)) return true;
-        _linked = (monitors, sessions.Closed);
+        if (ReferenceEquals(monitors, _linked.Monitors) && sessions.ClosedCount == _linked.Closed) return false;
+        if (monitors.Any(m => sessions.FindByPeer(m) is null)) return true;
+        _linked = (monitors, sessions.ClosedCount);
         return false;
     }
 
     /// <summary>Chooses the next address to dial for a neighbour; null if there is none.</summary>
-    private Address? Choose(Instant now)
+    private PeerAddress? Choose(Instant now)
     {
         // Do not consume random numbers when no address is eligible, so that an extra tick has no effect.
-        if (!Array.Exists(addresses.All, a => IsFree(a, now))) return null;
+        if (!Array.Exists(addresses.All, a => IsEligible(a, now))) return null;
         if (overlay.WantsAnyNeighbours && ChooseBesideDeadPeers(now) is { } other) return other;
-        var networks = LinkedNetworks();
+        var networks = GetLinkedRanges();
         if (overlay.LacksOwnChoice && ChooseTrusted(networks, now) is { } trusted) return trusted;
         if (!overlay.WantsAnyNeighbours) return null;
-        return addresses.Draw(a => IsFree(a, now) && !IsNear(a, networks)) ?? addresses.Draw(a => IsFree(a, now))
+        return addresses.Draw(a => IsEligible(a, now) && !SharesRange(a, networks))
+            ?? addresses.Draw(a => IsEligible(a, now))
             ?? ChooseOutsideBook(now);
     }
 
@@ -94,63 +95,64 @@ internal sealed class Dialler(
     /// An address that collides with another is left out of the book, but may be the only one that works. One from an
     /// untrusted source is tried only while there is no connection, so the book still limits eclipse attacks.
     /// </summary>
-    private Address? ChooseOutsideBook(Instant now) => addresses.All
-        .Where(a => a.Place is null && (a.Invited || sessions.Count == 0) && IsFree(a, now)).MinBy(a => a.NotBeforeMs);
+    private PeerAddress? ChooseOutsideBook(Instant now) => addresses.All
+        .Where(a => a.Place is null && (a.Invited || sessions.Count == 0) && IsEligible(a, now))
+        .MinBy(a => a.NotBeforeMs);
 
     /// <summary>
     /// Reserves the last dial slot for other addresses once peers of earlier runs fail. After years most of those are
     /// dead, and their timeouts would fill every slot ahead of a new invite or an address from the DHT.
     /// </summary>
-    private Address? ChooseBesideDeadPeers(Instant now)
+    private PeerAddress? ChooseBesideDeadPeers(Instant now)
     {
-        if (addresses.Dialling < MaxDials - 1) return null;
+        if (addresses.PendingDials < MaxDials - 1) return null;
         var earlier = Array.FindAll(addresses.All, a => a.Trust >= Trust.Reached);
         if (earlier.Count(a => a.Dialling) < MaxDials - 1 || earlier.Count(a => a.Failures > 0) < MaxDials) return null;
-        return addresses.All.Where(a => a.Trust < Trust.Reached && IsFree(a, now))
+        return addresses.All.Where(a => a.Trust < Trust.Reached && IsEligible(a, now))
             .MinBy(a => (a.NotBeforeMs, -a.KnownMs));
     }
 
-    private Address? ChooseTrusted(SortedSet<AddressGroup> networks, Instant now)
+    private PeerAddress? ChooseTrusted(SortedSet<AddressGroup> networks, Instant now)
     {
-        List<Address> best = [];
+        List<PeerAddress> best = [];
         var highest = (Trust.None, false);
         foreach (var address in addresses.All)
         {
-            var trust = TrustIn(address);
-            if (trust == Trust.None || !IsFree(address, now)) continue;
-            var worth = (trust, !IsNear(address, networks));
-            if (worth.CompareTo(highest) > 0) (highest, best) = (worth, []);
-            if (worth == highest) best.Add(address);
+            var trust = GetTrust(address);
+            if (trust == Trust.None || !IsEligible(address, now)) continue;
+            var rank = (trust, !SharesRange(address, networks));
+            if (rank.CompareTo(highest) > 0) (highest, best) = (rank, []);
+            if (rank == highest) best.Add(address);
         }
-        return best.Count == 0 ? null : best[(int)random.Below(best.Count)];
+        return best.Count == 0 ? null : best[(int)random.NextBelow(best.Count)];
     }
 
     /// <summary>
     /// A node on probation is not trusted, even if a previous run reached it, unless it is an anchor.
     /// </summary>
-    private Trust TrustIn(Address address) =>
+    private Trust GetTrust(PeerAddress address) =>
         address.Trust == Trust.Anchor ? Trust.Anchor
-        : address.Peer is not { } peer || members.IsYoung(peer) ? Trust.None
+        : address.Peer is not { } peer || members.IsOnProbation(peer) ? Trust.None
         : address.Trust > Trust.Known ? address.Trust : Trust.Known;
 
-    private bool IsFree(Address address, Instant now) => !address.Dialling && MayDial(address, now);
+    private bool IsEligible(PeerAddress address, Instant now) => !address.Dialling && MayDial(address, now);
 
-    private bool MayDial(Address address, Instant now) =>
-        address.NotBeforeMs <= now.MonotonicMs && !IsConnected(address) && !IsRefused(address, now);
+    private bool MayDial(PeerAddress address, Instant now) =>
+        address.NotBeforeMs <= now.MonotonicMs && !IsConnected(address) && !IsBlocked(address, now);
 
-    private bool IsConnected(Address address) => address.Peer is { } peer && sessions.CountOf(peer) > 0;
+    private bool IsConnected(PeerAddress address) => address.Peer is { } peer && sessions.CountStreams(peer) > 0;
 
-    private bool IsRefused(Address address, Instant now) =>
-        admission.IsRefused(address.Peer, address.EndPoint.Address, now);
+    private bool IsBlocked(PeerAddress address, Instant now) =>
+        admission.IsBlocked(address.Peer, address.EndPoint.Address, now);
 
-    private static bool IsNear(Address address, SortedSet<AddressGroup> networks) =>
-        AddressGroup.WideOf(address.EndPoint.Address) is { } wide && networks.Contains(wide);
+    private static bool SharesRange(PeerAddress address, SortedSet<AddressGroup> networks) =>
+        AddressGroup.GetWideRange(address.EndPoint.Address) is { } wide && networks.Contains(wide);
 
-    private SortedSet<AddressGroup> LinkedNetworks()
+    private SortedSet<AddressGroup> GetLinkedRanges()
     {
         SortedSet<AddressGroup> networks = [];
         foreach (var session in sessions.All)
-            if (session.WeAskedActive && AddressGroup.WideOf(session.Remote.Address) is { } wide)
+            if (session.WeWantLink && AddressGroup.GetWideRange(session.Remote.Address) is { } wide)
                 networks.Add(wide);
         return networks;
     }

@@ -7,13 +7,13 @@ using WeightSwarm.Core.Protocol.Messages;
 namespace WeightSwarm.Core.Gossip.Dialling;
 
 /// <summary>This node's reachability over one address family, IPv4 or IPv6.</summary>
-/// <param name="Seen">Its address as last reported by a peer; null before any report.</param>
+/// <param name="ObservedAddress">Its address as last reported by a peer; null before any report.</param>
 /// <param name="Reached">Whether a peer has dialled it successfully.</param>
 /// <param name="Unreached">Whether a peer has failed to dial it.</param>
-internal readonly record struct Way(IPAddress? Seen, bool Reached, bool Unreached)
+internal readonly record struct FamilyReachability(IPAddress? ObservedAddress, bool Reached, bool Unreached)
 {
     /// <summary>Whether peers have tried to dial this node and all have failed.</summary>
-    public bool IsHidden => Unreached && !Reached;
+    public bool IsBehindNat => Unreached && !Reached;
 }
 
 /// <summary>
@@ -26,68 +26,70 @@ internal sealed class Reachability(Sessions sessions, Outbox outbox)
 {
     private long _portSinceMs = long.MinValue;
 
-    public Way IPv4 { get; private set; }
+    public FamilyReachability IPv4 { get; private set; }
 
-    public Way IPv6 { get; private set; }
+    public FamilyReachability IPv6 { get; private set; }
 
     /// <summary>Whether peers have tried to dial this node and all have failed, in both address families.</summary>
-    public bool IsHidden => (IPv4.Unreached || IPv6.Unreached) && !IPv4.Reached && !IPv6.Reached;
+    public bool IsBehindNat => (IPv4.Unreached || IPv6.Unreached) && !IPv4.Reached && !IPv6.Reached;
 
     /// <summary>Returns the reachability for the family of an address.</summary>
-    public Way Of(IPAddress address) => IsIPv6(address) ? IPv6 : IPv4;
+    public FamilyReachability GetForFamily(IPAddress address) => IsIPv6(address) ? IPv6 : IPv4;
 
     /// <summary>Records the address at which a peer sees this node. A new address discards earlier results.</summary>
-    public void SeenAt(IPAddress address)
+    public void OnAddressObserved(IPAddress address)
     {
-        if (!IsAtHome(address) && !address.Equals(Of(address).Seen)) Set(address, new Way(address, false, false));
+        if (!IsOnLan(address) && !address.Equals(GetForFamily(address).ObservedAddress))
+            Set(address, new FamilyReachability(address, false, false));
     }
 
     /// <summary>
     /// Handles a change of the external IPv4 port. Discards earlier results and any from streams already open.
     /// </summary>
-    public void PortChanged(Instant now) =>
+    public void OnPortChanged(Instant now) =>
         (_portSinceMs, IPv4) = (now.MonotonicMs, IPv4 with { Reached = false, Unreached = false });
 
     /// <summary>
     /// Handles a handshake. An incoming stream shows that this node is reachable, and triggers a dial-back.
     /// </summary>
-    public void Greeted(Session session, V1.Hello hello)
+    public void OnHandshakeCompleted(Session session, V1.Hello hello)
     {
         // There is no NAT on loopback.
         var remote = session.Remote.Address;
         if (session.Outbound || IPAddress.IsLoopback(remote)) return;
-        if (!IsAtHome(remote)) Set(remote, Of(remote) with { Reached = true });
+        if (!IsOnLan(remote)) Set(remote, GetForFamily(remote) with { Reached = true });
         if (hello.GossipPort is 0 or > 65535) return;
-        outbox.Add(new CoreOutput.Knock(session.Id, session.Peer, new IPEndPoint(remote, (int)hello.GossipPort)));
+        outbox.Add(new CoreOutput.DialBack(session.Id, session.Peer, new IPEndPoint(remote, (int)hello.GossipPort)));
     }
 
     /// <summary>Reports the result of a dial-back to the peer.</summary>
-    public void Knocked(CoreInput.Knocked input)
+    public void OnDialBackEnded(CoreInput.DialBackEnded input)
     {
         if (sessions.Find(input.Session) is null) return;
-        outbox.Send(input.Session, new V1.Frame { Reached = new V1.Reached { Dialled = input.Answered } });
+        outbox.Send(input.Session, new V1.Frame { Reached = new V1.Reached { Dialled = input.Succeeded } });
     }
 
     /// <summary>Handles a peer's report of its dial-back to this node.</summary>
     public void OnReached(Session session, V1.Reached reached)
     {
         var isOld = !IsIPv6(session.Remote.Address) && session.OpenedMs < _portSinceMs;
-        if (!session.Outbound || isOld || IsAtHome(session.Remote.Address)) return;
-        var (address, way) = (session.Remote.Address, Of(session.Remote.Address));
-        Set(address, reached.Dialled ? way with { Reached = true } : way with { Unreached = true });
+        if (!session.Outbound || isOld || IsOnLan(session.Remote.Address)) return;
+        var (address, state) = (session.Remote.Address, GetForFamily(session.Remote.Address));
+        Set(address, reached.Dialled ? state with { Reached = true } : state with { Unreached = true });
     }
 
-    private void Set(IPAddress address, Way way)
+    private void Set(IPAddress address, FamilyReachability state)
     {
-        if (IsIPv6(address)) IPv6 = way;
-        else IPv4 = way;
+        if (IsIPv6(address)) IPv6 = state;
+        else IPv4 = state;
     }
 
     /// <summary>
     /// Whether the address is private while this node has a public one. LAN results then say nothing about outside.
     /// </summary>
-    private bool IsAtHome(IPAddress address) =>
-        Of(address).Seen is { } seen && AddressGroup.HostOf(seen) is not null && AddressGroup.HostOf(address) is null;
+    private bool IsOnLan(IPAddress address) =>
+        GetForFamily(address).ObservedAddress is { } seen && AddressGroup.GetHost(seen) is not null
+        && AddressGroup.GetHost(address) is null;
 
     private static bool IsIPv6(IPAddress address) => address.AddressFamily == AddressFamily.InterNetworkV6;
 }

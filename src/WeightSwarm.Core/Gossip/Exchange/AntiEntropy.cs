@@ -10,109 +10,111 @@ namespace WeightSwarm.Core.Gossip.Exchange;
 /// Finds records that broadcast missed by reconciling periodically with each neighbour and with a uniformly random
 /// node. The latter also repairs a partitioned overlay. Covers the main scope only; buckets are reconciled separately.
 /// </summary>
-internal sealed class AntiEntropy(RecordSet records, Sessions sessions, Comparisons comparisons)
+internal sealed class AntiEntropy(RecordSet records, Sessions sessions, ReconciliationExchange comparisons)
 {
     /// <summary>The scopes for all records and for global records.</summary>
     public const uint AllScope = 0, GlobalScope = 1;
 
-    private long _visitedMs = long.MinValue;
+    private long _lastRandomMs = long.MinValue;
 
     // The peer that this node is catching up from, or may be, and when it last sent old records.
-    private SessionId _filler;
-    private long _filledMs = long.MinValue;
-    private bool _fills;
+    private SessionId _catchUpPeer;
+    private long _catchUpMs = long.MinValue;
+    private bool _isCatchingUp;
 
     /// <summary>The scope reconciled with every peer: all records, or the global ones in sharded mode.</summary>
-    public uint MainScope => records.IsParted ? GlobalScope : AllScope;
+    public uint MainScope => records.IsSharded ? GlobalScope : AllScope;
 
     /// <summary>Monotonic time of the next reconciliation with a random node.</summary>
-    public long VisitDueMs => Timing.After(_visitedMs, Pace.ReconcileFarMs);
+    public long RandomPeerDueMs => Periodic.GetNextDueMs(_lastRandomMs, Timings.ReconcileFarMs);
 
-    private Pace Pace => records.Pace;
+    private Timings Timings => records.Timings;
 
     /// <summary>Records that a reconciliation with a random node has started.</summary>
-    public void Visited(Instant now) => _visitedMs = now.MonotonicMs;
+    public void OnRandomPeerReconciled(Instant now) => _lastRandomMs = now.MonotonicMs;
 
     /// <summary>Starts the reconciliations that are due by <paramref name="soon"/>.</summary>
     public void Update(Instant now, Instant soon)
     {
         foreach (var session in sessions.All)
-            if ((session.Active || session.Comparison.AgainSoon) &&
-                Timing.IsDue(session.Comparison.LastMs, Pace.ReconcileMs, session.Comparison.AgainSoon ? now : soon))
-                CompareInTurn(session, now);
+            if ((session.Active || session.ReconcileState.RepeatScheduled) &&
+                Periodic.IsDue(session.ReconcileState.LastMs, Timings.ReconcileMs,
+                    session.ReconcileState.RepeatScheduled ? now : soon))
+                ReconcileInTurn(session, now);
     }
 
     /// <summary>
     /// Reconciles with a peer, unless this node is catching up from another one and would receive the same records
     /// twice. No peer can delay the others for long.
     /// </summary>
-    public void CompareInTurn(Session session, Instant now)
+    public void ReconcileInTurn(Session session, Instant now)
     {
-        session.Comparison.Wait(now);
-        if (MustWait(session, now)) session.Comparison.RepeatSoon(Pace, now);
-        else Compare(session, now);
+        session.ReconcileState.Wait(now);
+        if (MustWait(session, now)) session.ReconcileState.RepeatSoon(Timings, now);
+        else Reconcile(session, now);
     }
 
     /// <summary>Reconciles with every neighbour, even while catching up.</summary>
-    public void CompareWithAll(Instant now)
+    public void ReconcileWithAll(Instant now)
     {
         foreach (var session in sessions.All)
             if (session.Active)
-                Compare(session, now);
+                Reconcile(session, now);
     }
 
     /// <summary>
     /// Records that a peer delivered an old record, which means that this node is catching up from it.
     /// </summary>
-    public void Filled(Session session, Instant now) =>
-        (_filler, _filledMs, _fills) = (session.Id, now.MonotonicMs, true);
+    public void OnOldRecord(Session session, Instant now) =>
+        (_catchUpPeer, _catchUpMs, _isCatchingUp) = (session.Id, now.MonotonicMs, true);
 
     /// <summary>Handles a reconciliation message in the main scope.</summary>
-    public Complaint? OnReconcile(Session session, V1.Reconcile message, Instant now)
+    public ViolationReport? OnReconcile(Session session, V1.Reconcile message, Instant now)
     {
-        var comparison = session.Comparison;
+        var comparison = session.ReconcileState;
         if (!message.Answer && MustWait(session, now))
         {
             // This node starts its own session once it has caught up.
             comparison.Wait(now);
-            comparison.RepeatSoon(Pace, now);
+            comparison.RepeatSoon(Timings, now);
             comparisons.End(session, message);
             return null;
         }
         comparison.LastMs = session.UsedMs = now.MonotonicMs;
-        comparison.AgainSoon = false;
+        comparison.RepeatScheduled = false;
         var step = GetReconciler(session, now).Handle(message);
-        if (comparisons.Carry(session, message, step, now) is { } complaint) return complaint;
-        if (step.Outcome == ReconcileOutcome.OutOfRounds) comparison.RepeatSoon(Pace, now);
+        if (comparisons.Execute(session, message, step, now) is { } violation) return violation;
+        if (step.Outcome == ReconcileOutcome.OutOfRounds) comparison.RepeatSoon(Timings, now);
         if (step.IsLast) comparison.FirstCompletedMs ??= now.MonotonicMs;
         // The peer had nothing new, so the others need not wait.
-        if (message.Answer && step is { Reply: null, ToWant.Count: 0 } && session.Id == _filler && !_fills)
-            _filledMs = long.MinValue;
+        if (message.Answer && step is { Reply: null, ToWant.Count: 0 } && session.Id == _catchUpPeer && !_isCatchingUp)
+            _catchUpMs = long.MinValue;
         return null;
     }
 
     private bool MustWait(Session session, Instant now)
     {
-        if (session.Id == _filler || _filledMs == long.MinValue) return false;
-        if (now.MonotonicMs - _filledMs >= 2 * Pace.GraftMs) return false;
-        var sinceMs = session.Comparison.WaitsSinceMs;
-        return sinceMs == long.MaxValue || now.MonotonicMs - sinceMs < Pace.ReconcileMs / 10;
+        if (session.Id == _catchUpPeer || _catchUpMs == long.MinValue) return false;
+        if (now.MonotonicMs - _catchUpMs >= 2 * Timings.GraftMs) return false;
+        var sinceMs = session.ReconcileState.WaitingSinceMs;
+        return sinceMs == long.MaxValue || now.MonotonicMs - sinceMs < Timings.ReconcileMs / 10;
     }
 
-    private void Compare(Session session, Instant now)
+    private void Reconcile(Session session, Instant now)
     {
-        var comparison = session.Comparison;
+        var comparison = session.ReconcileState;
         // Other peers wait until it is clear how much a new peer has to send.
-        if (comparison.Reconciler is null) (_filler, _filledMs, _fills) = (session.Id, now.MonotonicMs, false);
-        comparison.Begin(now);
-        comparisons.Begin(session, GetReconciler(session, now), MainScope);
+        if (comparison.Reconciler is null)
+            (_catchUpPeer, _catchUpMs, _isCatchingUp) = (session.Id, now.MonotonicMs, false);
+        comparison.Start(now);
+        comparisons.Start(session, GetReconciler(session, now), MainScope);
     }
 
     private Reconciler GetReconciler(Session session, Instant now)
     {
         // Fetched every time, because that also drops the records that have lapsed since.
-        var leased = records.IsParted ? records.Indexes.LeasedGlobal : records.Indexes.LeasedAll;
+        var leased = records.IsSharded ? records.Indexes.LeasedGlobal : records.Indexes.LeasedAll;
         var index = session.KeepsCatalogue ? records.Index : leased.Get(records.GetLeaseCutoffMs(now));
-        return session.Comparison.Reconciler ??= comparisons.Of(index);
+        return session.ReconcileState.Reconciler ??= comparisons.CreateReconciler(index);
     }
 }

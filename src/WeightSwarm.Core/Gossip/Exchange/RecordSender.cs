@@ -12,35 +12,35 @@ internal sealed class RecordSender(RecordSet records, Outbox outbox)
 {
     private const int MaxWanted = 1024;
 
-    public void Push(Session session, IEnumerable<Record> some, Instant now)
+    public void Push(Session session, IEnumerable<Record> toPush, Instant now)
     {
         // Forget sent renewals after a while, so that a lost one is resent in the next reconciliation.
-        if (session.Renewals is { } sent && now.MonotonicMs - sent.SinceMs >= records.Pace.ReconcileMs / 2)
-            EndRenewals(session);
-        foreach (var record in some)
+        if (session.Renewals is { } sent && now.MonotonicMs - sent.SinceMs >= records.Timings.ReconcileMs / 2)
+            ResetSentRenewals(session);
+        foreach (var record in toPush)
         {
-            if (Renewals.IsNeededBy(record, now)) PushInFront(session, records.RenewalsOf(record), now);
-            if (record.Kind != RecordKind.Renewal || !WentInFront(session, record)) outbox.Push(session.Id, record);
+            if (Renewals.IsRequiredFor(record, now)) PushRenewals(session, records.FindRenewals(record), now);
+            if (record.Kind != RecordKind.Renewal || !WasSentAhead(session, record)) outbox.Push(session.Id, record);
         }
     }
 
     /// <summary>Forgets the sent renewals, once all records requested in a reconciliation have been pushed.</summary>
-    public static void EndRenewals(Session session) => session.Renewals = null;
+    public static void ResetSentRenewals(Session session) => session.Renewals = null;
 
     /// <summary>Requests records by id, except those that have arrived in the meantime.</summary>
     public void Want(Session session, IReadOnlyList<Hash256> wanted)
     {
         foreach (var ids in wanted.Where(id => records.Find(id) is null).Chunk(MaxWanted))
         {
-            session.Budget.Ordered(ids.Length);
-            outbox.Send(session.Id, new V1.Frame { Want = WantOf(ids) });
+            session.Budget.AllowRequested(ids.Length);
+            outbox.Send(session.Id, new V1.Frame { Want = CreateWant(ids) });
         }
     }
 
     /// <summary>Handles a peer's request for records by id.</summary>
-    public Complaint? OnWant(Session session, V1.Want want, Instant now)
+    public ViolationReport? OnWant(Session session, V1.Want want, Instant now)
     {
-        if (Complaint.AboutLength("list of wanted ids", want.Ids.Length, MaxWanted * Hash256.Size) is { } tooLong)
+        if (ViolationReport.CheckLength("list of wanted ids", want.Ids.Length, MaxWanted * Hash256.Size) is { } tooLong)
             return tooLong;
         List<Record> found = [];
         for (var rest = want.Ids.Span; rest.Length >= Hash256.Size; rest = rest[Hash256.Size..])
@@ -50,25 +50,25 @@ internal sealed class RecordSender(RecordSet records, Outbox outbox)
         return null;
     }
 
-    private void PushInFront(Session session, IEnumerable<Record> renewals, Instant now)
+    private void PushRenewals(Session session, IEnumerable<Record> renewals, Instant now)
     {
         foreach (var renewal in renewals)
         {
             session.Renewals ??= new SentRenewals(now.MonotonicMs);
-            if (session.Renewals.InFront.TryAdd(renewal.Id.Prefix, true)) outbox.Push(session.Id, renewal);
+            if (session.Renewals.SentAhead.TryAdd(renewal.Id.Prefix, true)) outbox.Push(session.Id, renewal);
         }
     }
 
     /// <summary>Whether a requested renewal was already sent ahead of its records.</summary>
-    private static bool WentInFront(Session session, Record renewal)
+    private static bool WasSentAhead(Session session, Record renewal)
     {
         if (session.Renewals is not { } sent) return false;
-        var went = sent.InFront.GetValueOrDefault(renewal.Id.Prefix);
-        sent.InFront[renewal.Id.Prefix] = false;
-        return went;
+        var wasSent = sent.SentAhead.GetValueOrDefault(renewal.Id.Prefix);
+        sent.SentAhead[renewal.Id.Prefix] = false;
+        return wasSent;
     }
 
-    private static V1.Want WantOf(Hash256[] ids)
+    private static V1.Want CreateWant(Hash256[] ids)
     {
         var bytes = new byte[ids.Length * Hash256.Size];
         for (var i = 0; i < ids.Length; i++) ids[i].CopyTo(bytes.AsSpan(i * Hash256.Size));

@@ -9,5 +9,5 @@ internal sealed class SentRenewals(long sinceMs)
     /// <summary>
     /// By short id: true if the renewal was pushed ahead of its records and has not been requested since.
     /// </summary>
-    public SortedDictionary<ulong, bool> InFront { get; } = [];
+    public SortedDictionary<ulong, bool> SentAhead { get; } = [];
 }

@@ -8,10 +8,10 @@ namespace WeightSwarm.Core.Gossip.Publishing;
 
 /// <summary>Publishes this node's records: signs, stores and broadcasts them.</summary>
 internal sealed class Publisher(
-    RecordAuthor author, RecordSet records, ViewUpdater views, GossipState gossip, ClockWatch clocks, Outbox outbox,
+    RecordAuthor author, RecordSet records, ViewUpdater views, GossipState gossip, ClockMonitor clocks, Outbox outbox,
     CoreTime time)
 {
-    private bool TrustsClock => records.IsClockConfirmed || clocks.WhySuspect(time.Now, records.Pace) is null;
+    private bool TrustsClock => records.IsClockConfirmed || clocks.GetSuspectReason(time.Now, records.Timings) is null;
 
     /// <summary>
     /// Publishes and returns a new record, replacing any with the same kind and subject. The lease is extended if the
@@ -19,7 +19,8 @@ internal sealed class Publisher(
     /// </summary>
     public Record Publish(RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs)
     {
-        var record = author.Make(kind, subject, body, Math.Max(ttlMs, LeftMs(kind, subject)), time.Now, TrustsClock);
+        var record = author.Create(
+            kind, subject, body, Math.Max(ttlMs, GetRemainingLeaseMs(kind, subject)), time.Now, TrustsClock);
         Publish(record);
         return record;
     }
@@ -29,12 +30,12 @@ internal sealed class Publisher(
     {
         if (records.OfferLocal(record, time.Now) is not (Acceptance.Accepted or Acceptance.Equivocation)) return;
         outbox.Add(new CoreOutput.Persist(record));
-        views.Accepted(record, time.Now);
-        gossip.Spread(record, time.Now);
+        views.OnAccepted(record, time.Now);
+        gossip.Publish(record, time.Now);
     }
 
     /// <summary>Republishes an earlier record's content with the current time.</summary>
-    public void PublishAgain(Record record) => Publish(author.Again(record, time.Now, TrustsClock));
+    public void Republish(Record record) => Publish(author.Reissue(record, time.Now, TrustsClock));
 
     /// <summary>
     /// Continues numbering above one of this node's records that came from the network and is newer than any here.
@@ -43,12 +44,12 @@ internal sealed class Publisher(
 
     /// <summary>Finds this node's live record of a kind and subject; null if there is none.</summary>
     public Record? Find(RecordKind kind, ReadOnlySpan<byte> subject) =>
-        records.Find(RecordKey.Of(author.Id, kind, subject));
+        records.Find(RecordKey.Create(author.Id, kind, subject));
 
     /// <summary>
     /// Returns the remaining lease of the record being replaced. If its replacement expired first, a node that still
     /// had the old record could reintroduce it to nodes that had dropped both.
     /// </summary>
-    private long LeftMs(RecordKind kind, ReadOnlySpan<byte> subject) => Find(kind, subject) is { } old
-        ? Math.Min(old.IssuedMs + old.TtlMs + 999 - time.Now.UnixMs, records.Pace.LeaseTtlMs) : 0;
+    private long GetRemainingLeaseMs(RecordKind kind, ReadOnlySpan<byte> subject) => Find(kind, subject) is { } old
+        ? Math.Min(old.IssuedMs + old.TtlMs + 999 - time.Now.UnixMs, records.Timings.LeaseTtlMs) : 0;
 }

@@ -11,30 +11,30 @@ namespace WeightSwarm.Core.Gossip.Publishing;
 internal sealed class ViewUpdater(RecordSet records, SwarmViewBuilder views, LivenessState liveness, Outbox outbox)
 {
     /// <summary>Applies an accepted record, and removes any records that it invalidates.</summary>
-    public void Accepted(Record record, Instant now)
+    public void OnAccepted(Record record, Instant now)
     {
-        views.Accepted(record, now);
-        if (record.Kind == RecordKind.Charter) End(records.DropUnauthorised(), now);
-        End(records.DropOldProposals(record), now);
+        views.OnAccepted(record, now);
+        if (record.Kind == RecordKind.Charter) OnRemoved(records.DropUnauthorised(), now);
+        OnRemoved(records.DropOldProposals(record), now);
     }
 
     /// <summary>Removes expired records.</summary>
-    public void Expire(Instant now) => End(records.Expire(now), now);
+    public void Expire(Instant now) => OnRemoved(records.Expire(now), now);
 
     /// <summary>Removes the records outside the given buckets.</summary>
-    public void Keep(KeptBuckets kept, Instant now) => End(records.Keep(kept), now);
+    public void Restrict(BucketFilter filter, Instant now) => OnRemoved(records.Restrict(filter), now);
 
     /// <summary>Handles a record's removal from the set.</summary>
-    public void End(Record record, Instant now)
+    public void OnRemoved(Record record, Instant now)
     {
-        views.Ended(record, now);
+        views.OnExpired(record, now);
         if (record.Kind == RecordKind.Observation)
-            liveness.Unobserved(record.Author, new NodeId(RecordBodies.ModelOf(record)));
+            liveness.RemoveObservation(record.Author, new NodeId(RecordBodies.GetModel(record)));
         outbox.Add(new CoreOutput.Forget(record));
     }
 
-    private void End(IEnumerable<Record> ended, Instant now)
+    private void OnRemoved(IEnumerable<Record> removed, Instant now)
     {
-        foreach (var record in ended) End(record, now);
+        foreach (var record in removed) OnRemoved(record, now);
     }
 }

@@ -32,8 +32,8 @@ public abstract record CoreInput
     /// The driver detected a violation that the core cannot see: an invalid frame, an unrequested answer or a slow
     /// reader. <paramref name="Peer"/> and <paramref name="Remote"/> identify the peer if the stream is gone.
     /// </summary>
-    public sealed record Offended(
-        SessionId Session, NodeId Peer, IPAddress Remote, Offence Offence, string What) : CoreInput;
+    public sealed record ViolationDetected(
+        SessionId Session, NodeId Peer, IPAddress Remote, Violation Violation, string Detail) : CoreInput;
 
     /// <summary>The driver ran late by the given number of milliseconds.</summary>
     public sealed record Lagged(long Ms) : CoreInput;
@@ -42,7 +42,7 @@ public abstract record CoreInput
     public sealed record DialFailed(IPEndPoint Address) : CoreInput;
 
     /// <summary>A dial-back requested by the core succeeded or failed.</summary>
-    public sealed record Knocked(SessionId Session, bool Answered) : CoreInput;
+    public sealed record DialBackEnded(SessionId Session, bool Succeeded) : CoreInput;
 
     /// <summary>Addresses to try first, from an invite or the previous run.</summary>
     public sealed record Bootstrap(IReadOnlyList<IPEndPoint> Addresses) : CoreInput;
@@ -50,28 +50,28 @@ public abstract record CoreInput
     /// <summary>
     /// Untrusted addresses from the DHT. At most 32 that have not yet responded are kept, each for two dials.
     /// </summary>
-    public sealed record Found(IReadOnlyList<IPEndPoint> Addresses) : CoreInput;
+    public sealed record AddressesDiscovered(IReadOnlyList<IPEndPoint> Addresses) : CoreInput;
 
     /// <summary>Peer state saved by the previous run. Must precede the restored records.</summary>
-    public sealed record Remembered(EarlierRun Run) : CoreInput;
+    public sealed record PeersRestored(SavedPeerState Run) : CoreInput;
 
     /// <summary>Records saved by the previous run.</summary>
-    public sealed record Restored(IReadOnlyList<ReadOnlyMemory<byte>> Envelopes) : CoreInput;
+    public sealed record RecordsRestored(IReadOnlyList<ReadOnlyMemory<byte>> Envelopes) : CoreInput;
 
     /// <summary>A record, such as a charter or entry, signed by a key held on this machine.</summary>
     public sealed record Publish(Record Record) : CoreInput;
 
     /// <summary>This node's own description changed.</summary>
-    public sealed record Described(SelfDescription Self) : CoreInput;
+    public sealed record DescriptionChanged(SelfDescription Self) : CoreInput;
 
     /// <summary>The space available for another slice changed.</summary>
-    public sealed record RoomChanged(long RoomBytes, long FreeBytes, long DonatedBytes) : CoreInput
+    public sealed record CapacityChanged(long AvailableBytes, long FreeBytes, long DonatedBytes) : CoreInput
     {
         /// <summary>
         /// Lower limits, in bytes, for models that are already stored in one donation and can grow only there; 0 means
         /// no space.
         /// </summary>
-        public ImmutableSortedDictionary<Hash256, long> ModelRooms { get; init; } =
+        public ImmutableSortedDictionary<Hash256, long> AvailableByModel { get; init; } =
             ImmutableSortedDictionary<Hash256, long>.Empty;
 
         /// <summary>
@@ -100,7 +100,7 @@ public abstract record CoreInput
     /// All slices from previous runs have been reported through <see cref="SlicesHeld"/>. Anything else that those runs
     /// advertised is no longer held.
     /// </summary>
-    public sealed record TakenUp : CoreInput;
+    public sealed record StartupLoadCompleted : CoreInput;
 
     /// <summary>The held slices of a model that are on an unavailable volume; empty once the volume is back.</summary>
     public sealed record SlicesAway(Hash256 Model, SliceSet Slices) : CoreInput;
@@ -112,7 +112,7 @@ public abstract record CoreInput
     public sealed record ModelDropped(Hash256 Model) : CoreInput;
 
     /// <summary>Progress of a fetch: a percentage, and the parts of the slice that are verified on disk.</summary>
-    public sealed record SliceProgress(Hash256 Model, int Slice, int Percent, PartMap Parts) : CoreInput;
+    public sealed record SliceProgress(Hash256 Model, int Slice, int Percent, SliceProgressMap Parts) : CoreInput;
 
     /// <summary>A fetch failed.</summary>
     public sealed record FetchFailed(Hash256 Model, int Slice) : CoreInput;
@@ -127,11 +127,11 @@ public abstract record CoreInput
     /// A proof-of-possession challenge ended. <paramref name="TicketMs"/> is the ticket of the holder's own pending
     /// release intent for the slice, as given in its answer; 0 for none.
     /// </summary>
-    public sealed record ReceiptArrived(
-        NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, ReceiptOutcome Outcome, long TicketMs) : CoreInput;
+    public sealed record ProofEnded(
+        NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, ChallengeOutcome Outcome, long TicketMs) : CoreInput;
 
     /// <summary>An audit challenge ended. <paramref name="Fault"/> describes a bad answer, or is empty.</summary>
-    public sealed record AuditEnded(CopyKey Copy, Nonce Nonce, ReceiptOutcome Outcome, string Fault) : CoreInput;
+    public sealed record AuditEnded(CopyKey Copy, Nonce Nonce, ChallengeOutcome Outcome, string Fault) : CoreInput;
 
     /// <summary>A timed challenge ended.</summary>
     public sealed record TimedEnded(CopyKey Copy, Nonce Nonce, TimedOutcome Outcome) : CoreInput;
@@ -139,10 +139,10 @@ public abstract record CoreInput
     /// <summary>
     /// A challenge of a claim's progress ended. <paramref name="Fault"/> describes a bad answer, or is empty.
     /// </summary>
-    public sealed record ProgressEnded(CopyKey Claim, Nonce Nonce, ReceiptOutcome Outcome, string Fault) : CoreInput;
+    public sealed record ProgressEnded(CopyKey Claim, Nonce Nonce, ChallengeOutcome Outcome, string Fault) : CoreInput;
 
     /// <summary>Audit results saved by the previous run. Must precede the first audit.</summary>
-    public sealed record AuditsRemembered(IReadOnlyList<KeyValuePair<CopyKey, CopyAudits>> Kept) : CoreInput;
+    public sealed record AuditsRestored(IReadOnlyList<KeyValuePair<CopyKey, CopyAudits>> Saved) : CoreInput;
 
     /// <summary>The complete set of a model's slices that are in the trash.</summary>
     public sealed record TrashHeld(Hash256 Model, SliceSet Slices) : CoreInput;

@@ -21,9 +21,9 @@ public abstract record CoreOutput
     public sealed record Dial(IPEndPoint Address, NodeId? Peer) : CoreOutput;
 
     /// <summary>
-    /// Dial back a peer at its advertised port, and report the result as <see cref="CoreInput.Knocked"/>.
+    /// Dial back a peer at its advertised port, and report the result as <see cref="CoreInput.DialBackEnded"/>.
     /// </summary>
-    public sealed record Knock(SessionId Session, NodeId Peer, IPEndPoint Address) : CoreOutput;
+    public sealed record DialBack(SessionId Session, NodeId Peer, IPEndPoint Address) : CoreOutput;
 
     /// <summary>Close a stream and send the reason to the peer.</summary>
     public sealed record Close(SessionId Session, string Reason) : CoreOutput;
@@ -52,14 +52,15 @@ public abstract record CoreOutput
     /// <summary>
     /// Challenge a holder to prove possession of a slice. The outcome is always reported to the core.
     /// </summary>
-    public sealed record AskReceipt(NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, long WithinMs) : CoreOutput;
+    public sealed record RequestProof(NodeId Holder, Hash256 Model, int Slice, Nonce Nonce, long TimeoutMs)
+        : CoreOutput;
 
     /// <summary>Send an audit challenge. The outcome is always reported to the core.</summary>
     /// <param name="Copy">The replica to audit.</param>
     /// <param name="Nonce">Selects the leaves.</param>
-    /// <param name="Leaves">Number of leaves, 1 to <see cref="LeafDraw.Most"/>.</param>
-    /// <param name="WithinMs">Timeout for the answer.</param>
-    public sealed record AskAudit(CopyKey Copy, Nonce Nonce, int Leaves, long WithinMs) : CoreOutput;
+    /// <param name="Leaves">Number of leaves, 1 to <see cref="LeafDraw.MaxLeaves"/>.</param>
+    /// <param name="TimeoutMs">Timeout for the answer.</param>
+    public sealed record RequestAudit(CopyKey Copy, Nonce Nonce, int Leaves, long TimeoutMs) : CoreOutput;
 
     /// <summary>
     /// Ask a holder to hash random spans of a slice that this node also holds. The outcome is always reported to the
@@ -67,18 +68,19 @@ public abstract record CoreOutput
     /// </summary>
     /// <param name="Copy">The replica to challenge.</param>
     /// <param name="Nonce">Selects the spans.</param>
-    /// <param name="Spans">Number of spans, 1 to <see cref="SpanDraw.Most"/>.</param>
-    /// <param name="WithinMs">Timeout for the answer.</param>
-    public sealed record AskTimed(CopyKey Copy, Nonce Nonce, int Spans, long WithinMs) : CoreOutput;
+    /// <param name="Spans">Number of spans, 1 to <see cref="SpanDraw.MaxSpans"/>.</param>
+    /// <param name="TimeoutMs">Timeout for the answer.</param>
+    public sealed record RequestTimedHash(CopyKey Copy, Nonce Nonce, int Spans, long TimeoutMs) : CoreOutput;
 
     /// <summary>
     /// Challenge a claimant to prove one leaf, selected by the nonce, of the parts that its claim lists as downloaded.
     /// The outcome is always reported to the core.
     /// </summary>
-    public sealed record AskProgress(CopyKey Claim, Nonce Nonce, PartMap Parts, long WithinMs) : CoreOutput;
+    public sealed record RequestProgressProof(CopyKey Claim, Nonce Nonce, SliceProgressMap Parts, long TimeoutMs)
+        : CoreOutput;
 
     /// <summary>Save the audit results for a replica, or delete them if null.</summary>
-    public sealed record AuditsKept(CopyKey Copy, CopyAudits? Audits) : CoreOutput;
+    public sealed record SaveAudits(CopyKey Copy, CopyAudits? Audits) : CoreOutput;
 
     /// <summary>Move a released slice, which is no longer advertised, to the trash.</summary>
     /// <param name="Model">Model id.</param>

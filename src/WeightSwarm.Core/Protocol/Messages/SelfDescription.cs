@@ -19,7 +19,7 @@ public sealed record SelfDescription(
     public bool HasIPv6 => Endpoints.Any(e => e.Ip.AddressFamily == AddressFamily.InterNetworkV6);
 
     /// <summary>Returns the gossip port that a peer at the given address can dial, or 0 for none.</summary>
-    public int GossipPortFor(IPAddress peer) =>
+    public int GetGossipPort(IPAddress peer) =>
         Endpoints.OrderBy(e => e.Ip.AddressFamily != peer.AddressFamily).Select(e => e.GossipPort).FirstOrDefault();
 
     /// <summary>

@@ -41,6 +41,6 @@ public readonly record struct Nonce(UInt128 Value)
         rest = rest[(sizeof(long) + sizeof(int))..];
         model.CopyTo(rest);
         holder.Hash.CopyTo(rest[Hash256.Size..]);
-        return new Nonce(Hash256.Of(bytes).High);
+        return new Nonce(Hash256.Compute(bytes).High);
     }
 }

@@ -20,52 +20,55 @@ public static class PossessionProof
     /// <param name="metainfo">Must include the piece layers.</param>
     /// <param name="layout">The leaf layout of the same model.</param>
     /// <param name="place">The leaf.</param>
-    /// <param name="piece">The complete piece, of the length given by <see cref="Metainfo.PieceBytes"/>.</param>
-    public static LeafProof Prove(Metainfo metainfo, SliceLeaves layout, LeafPlace place, ReadOnlyMemory<byte> piece)
+    /// <param name="piece">The complete piece, of the length given by <see cref="Metainfo.GetPieceBytes"/>.</param>
+    public static LeafProof Prove(
+        Metainfo metainfo, SliceLeafMap layout, LeafPosition place, ReadOnlyMemory<byte> piece)
     {
-        var file = layout.File(place.File);
-        var perPiece = layout.PieceLength / PieceLength.Leaf;
+        var file = layout.GetFile(place.File);
+        var perPiece = layout.PieceLength / PieceLength.LeafBytes;
         var (pieceInFile, leafInPiece) = ((int)(place.Leaf / perPiece), (int)(place.Leaf % perPiece));
-        var block = piece.Slice(leafInPiece * PieceLength.Leaf, layout.BytesOf(place));
-        var row = RowOf(piece.Span);
+        var block = piece.Slice(leafInPiece * PieceLength.LeafBytes, layout.GetLeafBytes(place));
+        var row = HashLeaves(piece.Span);
         if (file.Pieces <= 1)
-            return new LeafProof(block, MerkleTree.Proof(row, leafInPiece, layout.HeightOf(place.File), default));
-        var pieceHeight = MerkleTree.PieceHeight(layout.PieceLength);
-        var below = MerkleTree.Proof(row, leafInPiece, pieceHeight, default);
-        var above = MerkleTree.Proof(
-            metainfo.PieceLayer(file), pieceInFile, MerkleTree.Height(file.Pieces), MerkleTree.Pad(pieceHeight));
+            return new LeafProof(
+                block, MerkleTree.BuildProof(row, leafInPiece, layout.GetTreeHeight(place.File), default));
+        var pieceHeight = MerkleTree.GetPieceHeight(layout.PieceLength);
+        var below = MerkleTree.BuildProof(row, leafInPiece, pieceHeight, default);
+        var above = MerkleTree.BuildProof(
+            metainfo.GetPieceLayer(file), pieceInFile, MerkleTree.GetHeight(file.Pieces),
+            MerkleTree.ComputePadHash(pieceHeight));
         return new LeafProof(block, below.AddRange(above));
     }
 
     /// <summary>Returns null if every selected leaf is proven, in order; otherwise describes the fault.</summary>
-    public static string? Fault(
-        SliceLeaves layout, IReadOnlyList<LeafPlace> drawn, IReadOnlyList<LeafProof> proofs)
+    public static string? FindFault(
+        SliceLeafMap layout, IReadOnlyList<LeafPosition> drawn, IReadOnlyList<LeafProof> proofs)
     {
         if (drawn.Count == 0) return "the slice has no leaves to prove";
         if (proofs.Count != drawn.Count) return $"the answer has {proofs.Count} leaves, not {drawn.Count}";
         for (var i = 0; i < drawn.Count; i++)
-            if (Fault(layout, drawn[i], proofs[i]) is { } fault)
-                return $"leaf {drawn[i].Leaf} of '{layout.File(drawn[i].File).Path}' {fault}";
+            if (FindFault(layout, drawn[i], proofs[i]) is { } fault)
+                return $"leaf {drawn[i].Leaf} of '{layout.GetFile(drawn[i].File).Path}' {fault}";
         return null;
     }
 
-    private static string? Fault(SliceLeaves layout, LeafPlace place, LeafProof proof)
+    private static string? FindFault(SliceLeafMap layout, LeafPosition place, LeafProof proof)
     {
-        var bytes = layout.BytesOf(place);
+        var bytes = layout.GetLeafBytes(place);
         if (proof.Block.Length != bytes) return $"has {proof.Block.Length} bytes, not {bytes}";
         // The file determines the height, so an inner node cannot be passed off as a leaf.
-        var height = layout.HeightOf(place.File);
+        var height = layout.GetTreeHeight(place.File);
         if (proof.Uncles.Length != height) return $"has {proof.Uncles.Length} hashes, not {height}";
-        var leaf = MerkleTree.Leaf(proof.Block.Span);
-        return MerkleTree.Check(leaf, place.Leaf, proof.Uncles, layout.File(place.File).PiecesRoot)
+        var leaf = MerkleTree.HashLeaf(proof.Block.Span);
+        return MerkleTree.VerifyProof(leaf, place.Leaf, proof.Uncles, layout.GetFile(place.File).PiecesRoot)
             ? null : "does not match the file's pieces root";
     }
 
-    private static byte[] RowOf(ReadOnlySpan<byte> piece)
+    private static byte[] HashLeaves(ReadOnlySpan<byte> piece)
     {
-        var row = new byte[MerkleTree.Leaves(piece.Length) * Hash256.Size];
-        for (int leaf = 0, at = 0; at < piece.Length; leaf++, at += PieceLength.Leaf)
-            MerkleTree.Leaf(piece.Slice(at, Math.Min(PieceLength.Leaf, piece.Length - at)))
+        var row = new byte[MerkleTree.CountLeaves(piece.Length) * Hash256.Size];
+        for (int leaf = 0, at = 0; at < piece.Length; leaf++, at += PieceLength.LeafBytes)
+            MerkleTree.HashLeaf(piece.Slice(at, Math.Min(PieceLength.LeafBytes, piece.Length - at)))
                 .CopyTo(row.AsSpan(leaf * Hash256.Size));
         return row;
     }

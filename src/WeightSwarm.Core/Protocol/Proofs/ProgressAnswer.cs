@@ -10,9 +10,9 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 /// A validated challenge to a claimant. The nonce selects one leaf from <paramref name="Parts"/>, a non-empty set of
 /// parts that the claim lists as downloaded and that have not been proven yet.
 /// </summary>
-public sealed record ProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, PartMap Parts)
+public sealed record ProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, SliceProgressMap Parts)
 {
-    internal ChallengeHead Head => new(Nonce, Model, Slice);
+    internal ChallengeHeader Head => new(Nonce, Model, Slice);
 
     /// <summary>Encodes the challenge. Older nodes see a challenge for zero leaves and do not answer.</summary>
     public V1.Challenge ToMessage()
@@ -24,14 +24,14 @@ public sealed record ProgressChallenge(Nonce Nonce, Hash256 Model, int Slice, Pa
 
     /// <summary>Decodes a challenge; null if it is out of limits or of another kind.</summary>
     public static ProgressChallenge? Read(V1.Challenge message) =>
-        ChallengeHead.Read(message) is { } head && message is { Leaves: 0, Spans: 0 } &&
-        message.Parts.Length is >= 1 and <= PartMap.MaxBytes &&
-        PartMap.Read(message.Parts.Span) is { IsEmpty: false } parts
+        ChallengeHeader.Read(message) is { } head && message is { Leaves: 0, Spans: 0 } &&
+        message.Parts.Length is >= 1 and <= SliceProgressMap.MaxBytes &&
+        SliceProgressMap.FromBitmap(message.Parts.Span) is { IsEmpty: false } parts
             ? new ProgressChallenge(head.Nonce, head.Model, head.Slice, parts)
             : null;
 
     /// <summary>Returns the requested leaf; null if the parts have no leaves.</summary>
-    public LeafPlace? LeafOf(SliceLeaves layout) => LeafDraw.Within(layout, Nonce, Model, Slice, Parts);
+    public LeafPosition? SelectLeaf(SliceLeafMap layout) => LeafDraw.SelectWithin(layout, Nonce, Model, Slice, Parts);
 }
 
 /// <summary>Creates and checks signed answers to progress challenges.</summary>
@@ -40,47 +40,48 @@ public static class ProgressAnswer
     private static ReadOnlySpan<byte> Domain => "weightswarm/progress/1\0"u8;
 
     /// <summary>Creates a signed answer. The state may be Held only if a proof is given.</summary>
-    public static V1.Answer Make(
+    public static V1.Answer Create(
         ISigner signer, NetworkId network, ProgressChallenge challenge, V1.AnswerState state, LeafProof? proof)
     {
-        var answer = SignedAnswer.Begin(signer, challenge.Head, state);
+        var answer = SignedAnswer.CreateUnsigned(signer, challenge.Head, state);
         if (proof is not null) answer.Proofs.Add(SignedAnswer.ToMessage(proof));
-        answer.Signature = ByteString.CopyFrom(signer.Sign(SignedBytes(answer, network, challenge)));
+        answer.Signature = ByteString.CopyFrom(signer.Sign(GetSignedBytes(answer, network, challenge)));
         return answer;
     }
 
     /// <summary>Checks an answer using only the manifest's layout. Never throws, even on malformed input.</summary>
-    public static ReceiptVerdict Judge(
+    public static ChallengeVerdict Check(
         V1.Answer answer, NodeId claimant, NetworkId network, ISignatureVerifier verifier,
-        ProgressChallenge challenge, SliceLeaves layout)
+        ProgressChallenge challenge, SliceLeafMap layout)
     {
-        var signed = SignedBytes(answer, network, challenge);
-        if (SignedAnswer.Fault(answer, claimant, challenge.Head, verifier, signed) is { } foreign)
-            return new ReceiptVerdict(ReceiptOutcome.Unknown, 0, foreign);
+        var signed = GetSignedBytes(answer, network, challenge);
+        if (SignedAnswer.FindFault(answer, claimant, challenge.Head, verifier, signed) is { } mismatch)
+            return new ChallengeVerdict(ChallengeOutcome.Unknown, 0, mismatch);
         return answer.State switch
         {
-            V1.AnswerState.NotHeld or V1.AnswerState.Trash => new ReceiptVerdict(ReceiptOutcome.NotHeld, 0, ""),
-            V1.AnswerState.Held => Judge(answer, challenge, layout),
-            _ => new ReceiptVerdict(ReceiptOutcome.Unknown, 0, "it is busy"),
+            V1.AnswerState.NotHeld or V1.AnswerState.Trash => new ChallengeVerdict(ChallengeOutcome.NotHeld, 0, ""),
+            V1.AnswerState.Held => Check(answer, challenge, layout),
+            _ => new ChallengeVerdict(ChallengeOutcome.Unknown, 0, "it is busy"),
         };
     }
 
-    private static ReceiptVerdict Judge(V1.Answer answer, ProgressChallenge challenge, SliceLeaves layout)
+    private static ChallengeVerdict Check(V1.Answer answer, ProgressChallenge challenge, SliceLeafMap layout)
     {
         // A challenge for parts that the slice lacks proves nothing and is not the claimant's fault.
-        if (challenge.LeafOf(layout) is not { } leaf)
-            return new ReceiptVerdict(ReceiptOutcome.Unknown, 0, "the slice has no such parts");
-        var fault = PossessionProof.Fault(layout, [leaf], [.. answer.Proofs.Select(SignedAnswer.FromMessage)]);
+        if (challenge.SelectLeaf(layout) is not { } leaf)
+            return new ChallengeVerdict(ChallengeOutcome.Unknown, 0, "the slice has no such parts");
+        var fault = PossessionProof.FindFault(layout, [leaf], [.. answer.Proofs.Select(SignedAnswer.FromMessage)]);
         return fault is null
-            ? new ReceiptVerdict(ReceiptOutcome.Proven, 0, "") : new ReceiptVerdict(ReceiptOutcome.Failed, 0, fault);
+            ? new ChallengeVerdict(ChallengeOutcome.Proven, 0, "")
+            : new ChallengeVerdict(ChallengeOutcome.Failed, 0, fault);
     }
 
-    private static byte[] SignedBytes(V1.Answer answer, NetworkId network, ProgressChallenge challenge)
+    private static byte[] GetSignedBytes(V1.Answer answer, NetworkId network, ProgressChallenge challenge)
     {
         var parts = challenge.Parts.ToArray();
         var length = new byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(length, (uint)parts.Length);
-        return SignedAnswer.Bytes(Domain, network, challenge.Head, answer.State,
-            [.. length, .. parts, .. SignedAnswer.HashesOf(answer.Proofs)]);
+        return SignedAnswer.GetSignedBytes(Domain, network, challenge.Head, answer.State,
+            [.. length, .. parts, .. SignedAnswer.HashBlocks(answer.Proofs)]);
     }
 }

@@ -8,7 +8,7 @@ using WeightSwarm.Core.Content.Models;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>The fields common to all kinds of challenge.</summary>
-internal readonly record struct ChallengeHead(Nonce Nonce, Hash256 Model, int Slice)
+internal readonly record struct ChallengeHeader(Nonce Nonce, Hash256 Model, int Slice)
 {
     /// <summary>Encodes the common fields; the caller adds those of its kind.</summary>
     public V1.Challenge ToMessage() => new()
@@ -19,10 +19,10 @@ internal readonly record struct ChallengeHead(Nonce Nonce, Hash256 Model, int Sl
     };
 
     /// <summary>Decodes the common fields; null if they are out of limits.</summary>
-    public static ChallengeHead? Read(V1.Challenge message) =>
+    public static ChallengeHeader? Read(V1.Challenge message) =>
         Nonce.TryRead(message.Nonce.Span, out var nonce) && Hash256.TryRead(message.Model.Span, out var model) &&
         message.Slice < SliceLayout.MaxSlices
-            ? new ChallengeHead(nonce, model, (int)message.Slice)
+            ? new ChallengeHeader(nonce, model, (int)message.Slice)
             : null;
 }
 
@@ -33,7 +33,7 @@ internal readonly record struct ChallengeHead(Nonce Nonce, Hash256 Model, int Sl
 internal static class SignedAnswer
 {
     /// <summary>Creates an answer without kind-specific data or a signature.</summary>
-    public static V1.Answer Begin(ISigner signer, ChallengeHead head, V1.AnswerState state) => new()
+    public static V1.Answer CreateUnsigned(ISigner signer, ChallengeHeader head, V1.AnswerState state) => new()
     {
         Nonce = ByteString.CopyFrom(head.Nonce.ToArray()),
         State = state,
@@ -43,16 +43,16 @@ internal static class SignedAnswer
     /// <summary>
     /// Returns null if the holder signed this answer for this challenge; otherwise describes the mismatch.
     /// </summary>
-    public static string? Fault(
-        V1.Answer answer, NodeId holder, ChallengeHead head, ISignatureVerifier verifier, byte[] signed) =>
+    public static string? FindFault(
+        V1.Answer answer, NodeId holder, ChallengeHeader head, ISignatureVerifier verifier, byte[] signed) =>
         !answer.Nonce.Span.SequenceEqual(head.Nonce.ToArray()) ? "it answers a different challenge"
-        : NodeId.Of(answer.Author.Span) != holder ? "it is signed by another node"
+        : NodeId.FromPublicKey(answer.Author.Span) != holder ? "it is signed by another node"
         : !verifier.Verify(answer.Author.Span, signed, answer.Signature.Span) ? "its signature is invalid"
         : null;
 
     /// <summary>Returns the bytes to sign. Integers are little-endian.</summary>
-    public static byte[] Bytes(
-        ReadOnlySpan<byte> domain, NetworkId network, ChallengeHead head, V1.AnswerState state,
+    public static byte[] GetSignedBytes(
+        ReadOnlySpan<byte> domain, NetworkId network, ChallengeHeader head, V1.AnswerState state,
         ReadOnlySpan<byte> added)
     {
         var size = domain.Length + 2 * Hash256.Size + Nonce.Size + 2 * sizeof(uint) + added.Length;
@@ -72,11 +72,11 @@ internal static class SignedAnswer
     }
 
     /// <summary>Returns the concatenated hashes of the blocks, for signing.</summary>
-    public static byte[] HashesOf(IReadOnlyList<V1.LeafProof> proofs)
+    public static byte[] HashBlocks(IReadOnlyList<V1.LeafProof> proofs)
     {
         var hashes = new byte[proofs.Count * Hash256.Size];
         for (var i = 0; i < proofs.Count; i++)
-            Hash256.Of(proofs[i].Block.Span).CopyTo(hashes.AsSpan(i * Hash256.Size));
+            Hash256.Compute(proofs[i].Block.Span).CopyTo(hashes.AsSpan(i * Hash256.Size));
         return hashes;
     }
 
@@ -94,9 +94,9 @@ internal static class SignedAnswer
     public static LeafProof FromMessage(V1.LeafProof proof)
     {
         // If the length is not a multiple of 32, use an uncle count that no file has, so the check fails.
-        var whole = proof.Uncles.Length % Hash256.Size == 0;
-        var uncles = new Hash256[whole ? proof.Uncles.Length / Hash256.Size : 64];
-        for (var i = 0; whole && i < uncles.Length; i++)
+        var aligned = proof.Uncles.Length % Hash256.Size == 0;
+        var uncles = new Hash256[aligned ? proof.Uncles.Length / Hash256.Size : 64];
+        for (var i = 0; aligned && i < uncles.Length; i++)
             uncles[i] = new Hash256(proof.Uncles.Span.Slice(i * Hash256.Size, Hash256.Size));
         return new LeafProof(proof.Block.Memory, ImmutableCollectionsMarshal.AsImmutableArray(uncles));
     }

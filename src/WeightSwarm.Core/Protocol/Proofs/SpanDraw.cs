@@ -13,37 +13,37 @@ namespace WeightSwarm.Core.Protocol.Proofs;
 public static class SpanDraw
 {
     /// <summary>Maximum number of spans per challenge.</summary>
-    public const int Most = 16;
+    public const int MaxSpans = 16;
 
     /// <summary>Number of 16 KiB leaves in a span.</summary>
     public const int LeavesPerSpan = 256;
 
     /// <summary>Minimum slice size, in leaves. A smaller slice downloads almost as fast as it can be read.</summary>
-    public const int LeastLeaves = 2048;
+    public const int MinLeaves = 2048;
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/spans/1\0"u8;
 
     /// <summary>Returns the runs of leaves to hash, in order. Each run is within one file. Spans may overlap.</summary>
-    public static ImmutableArray<LeafRun> Of(SliceLeaves layout, Nonce nonce, Hash256 model, int slice, int count)
+    public static ImmutableArray<LeafRun> Select(SliceLeafMap layout, Nonce nonce, Hash256 model, int slice, int count)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, Most);
-        var runs = layout.RunsOf(slice);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, MaxSpans);
+        var runs = layout.GetRuns(slice);
         var leaves = runs.Sum(run => run.Leaves);
         if (leaves <= (long)count * LeavesPerSpan) return runs;
         var drawn = ImmutableArray.CreateBuilder<LeafRun>();
         for (var span = 0; span < count; span++)
         {
             var places = (ulong)(leaves - LeavesPerSpan + 1);
-            Add(drawn, runs, (long)Math.BigMul(NonceLot.Of(Domain, nonce, model, slice, span), places, out _));
+            Add(drawn, runs, (long)Math.BigMul(NonceDraw.Compute(Domain, nonce, model, slice, span), places, out _));
         }
         return drawn.DrainToImmutable();
     }
 
     /// <summary>Returns the total size of the runs in bytes.</summary>
-    public static long BytesOf(SliceLeaves layout, ImmutableArray<LeafRun> runs) => runs.Sum(
-        run => (run.Leaves - 1) * PieceLength.Leaf
-            + layout.BytesOf(new LeafPlace(run.File, run.FirstLeaf + run.Leaves - 1)));
+    public static long CountBytes(SliceLeafMap layout, ImmutableArray<LeafRun> runs) => runs.Sum(
+        run => (run.Leaves - 1) * PieceLength.LeafBytes
+            + layout.GetLeafBytes(new LeafPosition(run.File, run.FirstLeaf + run.Leaves - 1)));
 
     private static void Add(ImmutableArray<LeafRun>.Builder drawn, ImmutableArray<LeafRun> runs, long from)
     {

@@ -5,12 +5,12 @@ using WeightSwarm.Core.Common.Values;
 namespace WeightSwarm.Core.Protocol.Proofs;
 
 /// <summary>
-/// A validated timed challenge for 1 to <see cref="SpanDraw.Most"/> spans. The nonce selects the spans and is hashed
-/// before them.
+/// A validated timed challenge for 1 to <see cref="SpanDraw.MaxSpans"/> spans. The nonce selects the spans and is
+/// hashed before them.
 /// </summary>
 public sealed record TimedChallenge(Nonce Nonce, Hash256 Model, int Slice, int Spans)
 {
-    internal ChallengeHead Head => new(Nonce, Model, Slice);
+    internal ChallengeHeader Head => new(Nonce, Model, Slice);
 
     /// <summary>Encodes the challenge. Older nodes see a challenge for zero leaves and do not answer.</summary>
     public V1.Challenge ToMessage()
@@ -22,7 +22,8 @@ public sealed record TimedChallenge(Nonce Nonce, Hash256 Model, int Slice, int S
 
     /// <summary>Decodes a challenge; null if it is out of limits or of another kind.</summary>
     public static TimedChallenge? Read(V1.Challenge message) =>
-        ChallengeHead.Read(message) is { } head && message.Leaves == 0 && message.Spans is >= 1 and <= SpanDraw.Most
+        ChallengeHeader.Read(message) is { } head && message.Leaves == 0
+        && message.Spans is >= 1 and <= SpanDraw.MaxSpans
             ? new TimedChallenge(head.Nonce, head.Model, head.Slice, (int)message.Spans)
             : null;
 }
@@ -47,7 +48,7 @@ public static class TimedAnswer
 {
     // Read speed of an ordinary hard disk. Provers are allowed three times as long.
     private const long DiskBytesPerSecond = 150_000_000;
-    private const int Allowance = 3, WayMs = 1000;
+    private const int Allowance = 3, RoundTripMs = 1000;
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/timed/1\0"u8;
 
@@ -55,30 +56,30 @@ public static class TimedAnswer
     /// Returns the time limit in milliseconds for hashing the given size, from sending the challenge to receiving the
     /// answer.
     /// </summary>
-    public static long InTimeMs(long bytes) => WayMs + Allowance * 1000 * bytes / DiskBytesPerSecond;
+    public static long GetTimeLimitMs(long bytes) => RoundTripMs + Allowance * 1000 * bytes / DiskBytesPerSecond;
 
     /// <summary>
     /// Creates a signed answer. The state may be Held only with a hash: the SHA-256 of the nonce and the spans.
     /// </summary>
-    public static V1.Answer Make(
+    public static V1.Answer Create(
         ISigner signer, NetworkId network, TimedChallenge challenge, V1.AnswerState state, Hash256? hash)
     {
-        var answer = SignedAnswer.Begin(signer, challenge.Head, state);
+        var answer = SignedAnswer.CreateUnsigned(signer, challenge.Head, state);
         answer.Hash = hash is { } value ? ByteString.CopyFrom(value.ToArray()) : ByteString.Empty;
-        answer.Signature = ByteString.CopyFrom(signer.Sign(SignedBytes(answer, network, challenge)));
+        answer.Signature = ByteString.CopyFrom(signer.Sign(GetSignedBytes(answer, network, challenge)));
         return answer;
     }
 
     /// <summary>
     /// Checks an answer against the hash of the challenger's own spans. <paramref name="isLate"/> means that it took
-    /// longer than <see cref="InTimeMs"/>. Never throws, even on malformed input.
+    /// longer than <see cref="GetTimeLimitMs"/>. Never throws, even on malformed input.
     /// </summary>
-    public static TimedOutcome Judge(
+    public static TimedOutcome Check(
         V1.Answer answer, NodeId holder, NetworkId network, ISignatureVerifier verifier, TimedChallenge challenge,
         Hash256 expected, bool isLate)
     {
-        var signed = SignedBytes(answer, network, challenge);
-        if (SignedAnswer.Fault(answer, holder, challenge.Head, verifier, signed) is not null)
+        var signed = GetSignedBytes(answer, network, challenge);
+        if (SignedAnswer.FindFault(answer, holder, challenge.Head, verifier, signed) is not null)
             return TimedOutcome.Unknown;
         return answer.State switch
         {
@@ -90,6 +91,6 @@ public static class TimedAnswer
         };
     }
 
-    private static byte[] SignedBytes(V1.Answer answer, NetworkId network, TimedChallenge challenge) =>
-        SignedAnswer.Bytes(Domain, network, challenge.Head, answer.State, answer.Hash.Span);
+    private static byte[] GetSignedBytes(V1.Answer answer, NetworkId network, TimedChallenge challenge) =>
+        SignedAnswer.GetSignedBytes(Domain, network, challenge.Head, answer.State, answer.Hash.Span);
 }

@@ -37,13 +37,13 @@ public readonly record struct Fingerprint
     private Fingerprint(ulong a, uint b) => (_a, _b) = (a, b);
 
     /// <summary>Fingerprints a sum of ids. Safe only among nodes that trust each other.</summary>
-    internal static Fingerprint OfSum(UInt128 sum, long count, FingerprintKey key)
+    internal static Fingerprint FromSum(UInt128 sum, long count, FingerprintKey key)
     {
         var low = SplitMix64.Mix((ulong)sum ^ (ulong)key.Y);
         return new Fingerprint(SplitMix64.Mix(low + (ulong)(sum >> 64)), (uint)SplitMix64.Mix(low ^ (ulong)count));
     }
 
-    internal static Fingerprint Of(UInt128 product, long count)
+    internal static Fingerprint FromProduct(UInt128 product, long count)
     {
         Span<byte> input = stackalloc byte[24];
         BinaryPrimitives.WriteUInt128LittleEndian(input, product);

@@ -37,7 +37,7 @@ public sealed class FingerprintKey
 
     /// <summary>Derives a fast but insecure key, for nodes that trust each other.</summary>
     /// <exception cref="ArgumentException">The salt is not 16 bytes long.</exception>
-    public static FingerprintKey Trusting(ReadOnlySpan<byte> salt)
+    public static FingerprintKey CreateTrusting(ReadOnlySpan<byte> salt)
     {
         CheckSize(salt);
         return new FingerprintKey(System.Buffers.Binary.BinaryPrimitives.ReadUInt128LittleEndian(salt));
@@ -48,7 +48,7 @@ public sealed class FingerprintKey
     public static FingerprintKey From(ReadOnlySpan<byte> salt)
     {
         CheckSize(salt);
-        return new FingerprintKey(Hash256.Of([.. "weightswarm/reconcile/1\0"u8, .. salt]));
+        return new FingerprintKey(Hash256.Compute([.. "weightswarm/reconcile/1\0"u8, .. salt]));
     }
 
     /// <summary>Derives a salt that is unique to the session number and unpredictable without the secret.</summary>

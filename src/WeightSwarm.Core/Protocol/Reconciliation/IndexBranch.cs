@@ -38,16 +38,16 @@ internal sealed class IndexBranch : IndexNode
 
     public override IndexNode? Add(in IndexItem item, out bool added)
     {
-        int at = ChildFor(item);
+        int at = FindChild(item);
         IndexNode? split = _children[at].Add(item, out added);
-        if (added) (_count, _sum) = (_count + 1, _sum + Term(item));
+        if (added) (_count, _sum) = (_count + 1, _sum + GetTerm(item));
         if (split is null) return null;
         if (_width < Capacity)
         {
             Insert(at + 1, split);
             return null;
         }
-        IndexBranch right = PartInHalf();
+        IndexBranch right = SplitInHalf();
         if (at < _width) Insert(at + 1, split);
         else right.Insert(at + 1 - _width, split);
         Recount();
@@ -57,9 +57,9 @@ internal sealed class IndexBranch : IndexNode
 
     public override bool Remove(in IndexItem item)
     {
-        int at = ChildFor(item);
+        int at = FindChild(item);
         if (!_children[at].Remove(item)) return false;
-        (_count, _sum) = (_count - 1, _sum - Term(item));
+        (_count, _sum) = (_count - 1, _sum - GetTerm(item));
         if (_children[at].Count == 0) Drop(at);
         else if (_children[at].IsSparse) Merge(at);
         return true;
@@ -67,17 +67,17 @@ internal sealed class IndexBranch : IndexNode
 
     public override long Rank(in IndexItem key)
     {
-        int at = ChildFor(key);
+        int at = FindChild(key);
         long before = 0;
         for (int i = 0; i < at; i++) before += _children[i].Count;
         return before + _children[at].Rank(key);
     }
 
-    public override IndexItem At(long rank)
+    public override IndexItem GetAt(long rank)
     {
         int at = 0;
         while (rank >= _children[at].Count) rank -= _children[at++].Count;
-        return _children[at].At(rank);
+        return _children[at].GetAt(rank);
     }
 
     public override void Visit<TVisitor>(long from, long to, ref TVisitor visitor)
@@ -91,21 +91,21 @@ internal sealed class IndexBranch : IndexNode
         }
     }
 
-    public override UInt128 SumOf(long from, long to)
+    public override UInt128 SumRange(long from, long to)
     {
         UInt128 sum = 0;
         for (int i = 0; i < _width && to > 0; i++)
         {
             long count = _children[i].Count;
             if (from <= 0 && to >= count) sum += _children[i].Sum;
-            else if (from < count) sum += _children[i].SumOf(Math.Max(from, 0), Math.Min(to, count));
+            else if (from < count) sum += _children[i].SumRange(Math.Max(from, 0), Math.Min(to, count));
             from -= count;
             to -= count;
         }
         return sum;
     }
 
-    public override bool TryTake(IndexNode right)
+    public override bool TryMerge(IndexNode right)
     {
         var other = (IndexBranch)right;
         if (_width + other._width > Capacity * 3 / 4) return false;
@@ -118,7 +118,7 @@ internal sealed class IndexBranch : IndexNode
         return true;
     }
 
-    private int ChildFor(in IndexItem key)
+    private int FindChild(in IndexItem key)
     {
         int at = Array.BinarySearch(_separators, 1, _width - 1, key);
         return at < 0 ? ~at - 1 : at;
@@ -143,11 +143,11 @@ internal sealed class IndexBranch : IndexNode
 
     private void Merge(int at)
     {
-        if (at + 1 < _width && _children[at].TryTake(_children[at + 1])) Drop(at + 1);
-        else if (at > 0 && _children[at - 1].TryTake(_children[at])) Drop(at);
+        if (at + 1 < _width && _children[at].TryMerge(_children[at + 1])) Drop(at + 1);
+        else if (at > 0 && _children[at - 1].TryMerge(_children[at])) Drop(at);
     }
 
-    private IndexBranch PartInHalf()
+    private IndexBranch SplitInHalf()
     {
         const int half = Capacity / 2;
         var right = new IndexBranch { _width = Capacity - half };

@@ -29,7 +29,7 @@ internal sealed class IndexLeaf : IndexNode
         var right = new IndexLeaf { _count = Capacity / 2 };
         Array.Copy(_items, Capacity / 2, right._items, 0, Capacity / 2);
         _count = Capacity / 2;
-        right._sum = right.SumOf(0, right._count);
+        right._sum = right.SumRange(0, right._count);
         _sum -= right._sum;
         if (~at <= _count) Insert(~at, item);
         else right.Insert(~at - _count, item);
@@ -40,7 +40,7 @@ internal sealed class IndexLeaf : IndexNode
     {
         int at = Array.BinarySearch(_items, 0, _count, item);
         if (at < 0) return false;
-        _sum -= Term(_items[at]);
+        _sum -= GetTerm(_items[at]);
         _count--;
         Array.Copy(_items, at + 1, _items, at, _count - at);
         return true;
@@ -52,19 +52,19 @@ internal sealed class IndexLeaf : IndexNode
         return at < 0 ? ~at : at;
     }
 
-    public override IndexItem At(long rank) => _items[rank];
+    public override IndexItem GetAt(long rank) => _items[rank];
 
     public override void Visit<TVisitor>(long from, long to, ref TVisitor visitor) =>
         visitor.Visit(_items.AsSpan((int)from, (int)(to - from)));
 
-    public override UInt128 SumOf(long from, long to)
+    public override UInt128 SumRange(long from, long to)
     {
         UInt128 sum = 0;
-        for (long at = from; at < to; at++) sum += Term(_items[at]);
+        for (long at = from; at < to; at++) sum += GetTerm(_items[at]);
         return sum;
     }
 
-    public override bool TryTake(IndexNode right)
+    public override bool TryMerge(IndexNode right)
     {
         var other = (IndexLeaf)right;
         if (_count + other._count > Capacity * 3 / 4) return false;
@@ -78,7 +78,7 @@ internal sealed class IndexLeaf : IndexNode
     {
         Array.Copy(_items, at, _items, at + 1, _count - at);
         _items[at] = item;
-        _sum += Term(item);
+        _sum += GetTerm(item);
         _count++;
     }
 }

@@ -31,17 +31,17 @@ internal abstract class IndexNode
     /// <summary>The number of items before the key.</summary>
     public abstract long Rank(in IndexItem key);
 
-    public abstract IndexItem At(long rank);
+    public abstract IndexItem GetAt(long rank);
 
     /// <summary>Visits the items with ranks in [from, to).</summary>
     public abstract void Visit<TVisitor>(long from, long to, ref TVisitor visitor) where TVisitor : struct, IRunVisitor;
 
     /// <summary>Sums the ids with ranks in [from, to), modulo 2^128.</summary>
-    public abstract UInt128 SumOf(long from, long to);
+    public abstract UInt128 SumRange(long from, long to);
 
     /// <summary>Returns an item's contribution to a sum.</summary>
-    protected static UInt128 Term(in IndexItem item) => item.Id.High;
+    protected static UInt128 GetTerm(in IndexItem item) => item.Id.High;
 
     /// <summary>Absorbs the right sibling's contents; returns false if they do not fit.</summary>
-    public abstract bool TryTake(IndexNode right);
+    public abstract bool TryMerge(IndexNode right);
 }

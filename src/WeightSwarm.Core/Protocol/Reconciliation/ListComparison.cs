@@ -9,7 +9,7 @@ internal struct ListComparison(Hash256[] theirs, List<Hash256> toPush) : IRunVis
     private long _seen;
 
     /// <summary>Offset of the first local item that did not fit in the push list; -1 if all fit.</summary>
-    public long FirstLeft { get; private set; } = -1;
+    public long FirstOverflow { get; private set; } = -1;
 
     public void Visit(ReadOnlySpan<IndexItem> run)
     {
@@ -18,7 +18,7 @@ internal struct ListComparison(Hash256[] theirs, List<Hash256> toPush) : IRunVis
             int at = theirs.Length == 0 ? -1 : Array.BinarySearch(theirs, item.Id);
             if (at >= 0) _found[at] = true;
             else if (toPush.Count < ReconcileLimits.MaxPushPerStep) toPush.Add(item.Id);
-            else if (FirstLeft < 0) FirstLeft = _seen;
+            else if (FirstOverflow < 0) FirstOverflow = _seen;
             _seen++;
         }
     }

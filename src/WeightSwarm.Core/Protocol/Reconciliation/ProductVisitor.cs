@@ -24,7 +24,7 @@ internal struct ProductVisitor(FingerprintKey key) : IRunVisitor
     }
 
     public readonly Fingerprint ToFingerprint(long count) =>
-        Fingerprint.Of(Mersenne127.Multiply(_even, _odd), count);
+        Fingerprint.FromProduct(Mersenne127.Multiply(_even, _odd), count);
 
     private readonly UInt128 Factor(in Hash256 id)
     {

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Protocol.Reconciliation;
 /// </remarks>
 internal sealed class RangeComparison(RecordIndex index, FingerprintKey key)
 {
-    private const int ExpansionsFirst = 8;
+    private const int PriorityExpansions = 8;
     private readonly RangeWriter _writer = new();
     private int _expansions;
     private bool _full;
@@ -28,7 +28,7 @@ internal sealed class RangeComparison(RecordIndex index, FingerprintKey key)
     /// </summary>
     public void Open(bool asOne)
     {
-        if (asOne) _writer.WriteFingerprint(RangeBound.Start, RangeBound.End, FingerprintOf(0, index.Count));
+        if (asOne) _writer.WriteFingerprint(RangeBound.Start, RangeBound.End, ComputeFingerprint(0, index.Count));
         else Expand(RangeBound.Start, RangeBound.End, 0, index.Count);
     }
 
@@ -50,19 +50,19 @@ internal sealed class RangeComparison(RecordIndex index, FingerprintKey key)
         index.Visit(from, to, ref comparison);
         ItemsRead += to - from;
         comparison.AddMissing(ToWant);
-        if (comparison.FirstLeft < 0 || _full) return;
-        long left = from + comparison.FirstLeft;
-        RangeBound lower = left == from ? range.Lower : RangeBound.Between(index.At(left - 1), index.At(left));
+        if (comparison.FirstOverflow < 0 || _full) return;
+        long left = from + comparison.FirstOverflow;
+        RangeBound lower = left == from ? range.Lower : RangeBound.Between(index.GetAt(left - 1), index.GetAt(left));
         Echo(lower, ranges, i, left, to);
     }
 
     private void CompareFingerprint(List<ReceivedRange> ranges, int i, long from, long to)
     {
         ReceivedRange range = ranges[i];
-        Fingerprint ours = FingerprintOf(from, to);
+        Fingerprint ours = ComputeFingerprint(from, to);
         if (Fingerprint.TryRead(range.Wire.Fingerprint.Span, out Fingerprint theirs) && theirs == ours) return;
         int echoes = ranges[^1].Position - range.Position;
-        if (CanExpand(to - from, echoes) || (_expansions < ExpansionsFirst && CanExpand(to - from, echoes: 0)))
+        if (CanExpand(to - from, echoes) || (_expansions < PriorityExpansions && CanExpand(to - from, echoes: 0)))
         {
             Expand(range.Lower, range.Upper, from, to);
             return;
@@ -74,8 +74,8 @@ internal sealed class RangeComparison(RecordIndex index, FingerprintKey key)
     /// Whether there is space for a skip, the expansion, the given echoes, and a final skip and echo.
     /// </summary>
     private bool CanExpand(long count, int echoes) => count < ReconcileLimits.ListBelow
-        ? _writer.HasRoom(1 + 1 + echoes + 2, (int)count * Hash256.Size)
-        : _writer.HasRoom(1 + ReconcileLimits.SplitInto + echoes + 2);
+        ? _writer.HasSpace(1 + 1 + echoes + 2, (int)count * Hash256.Size)
+        : _writer.HasSpace(1 + ReconcileLimits.SplitInto + echoes + 2);
 
     /// <summary>
     /// Replies with the local fingerprint of a range, extended over all remaining ranges if the reply is full.
@@ -83,13 +83,13 @@ internal sealed class RangeComparison(RecordIndex index, FingerprintKey key)
     private void Echo(RangeBound lower, List<ReceivedRange> ranges, int i, long from, long to)
     {
         RangeBound upper = ranges[i].Upper;
-        if (!_writer.HasRoom(2 + 2))
+        if (!_writer.HasSpace(2 + 2))
         {
             _full = true;
             upper = ranges[^1].Upper;
             to = index.Rank(upper);
         }
-        _writer.WriteFingerprint(lower, upper, FingerprintOf(from, to));
+        _writer.WriteFingerprint(lower, upper, ComputeFingerprint(from, to));
     }
 
     private void Expand(RangeBound lower, RangeBound upper, long from, long to)
@@ -113,15 +113,15 @@ internal sealed class RangeComparison(RecordIndex index, FingerprintKey key)
         for (int part = 1; part <= ReconcileLimits.SplitInto; part++)
         {
             long end = from + (part * (to - from) / ReconcileLimits.SplitInto);
-            RangeBound bound = end == to ? upper : RangeBound.Between(index.At(end - 1), index.At(end));
-            _writer.WriteFingerprint(lower, bound, FingerprintOf(start, end));
+            RangeBound bound = end == to ? upper : RangeBound.Between(index.GetAt(end - 1), index.GetAt(end));
+            _writer.WriteFingerprint(lower, bound, ComputeFingerprint(start, end));
             (lower, start) = (bound, end);
         }
     }
 
-    private Fingerprint FingerprintOf(long from, long to)
+    private Fingerprint ComputeFingerprint(long from, long to)
     {
         ItemsRead += to - from;
-        return index.Fingerprint(from, to, key);
+        return index.ComputeFingerprint(from, to, key);
     }
 }

@@ -13,13 +13,13 @@ internal static class RangeReader
     /// <summary>Returns the ranges that are not skipped, or null and a reason if the message is malformed.</summary>
     public static List<ReceivedRange>? Read(Reconcile message, out string reason)
     {
-        reason = HeaderFault(message) ?? "";
+        reason = ValidateHeader(message) ?? "";
         if (reason.Length > 0) return null;
         var ranges = new List<ReceivedRange>(message.Ranges.Count);
         RangeBound lower = RangeBound.Start;
         foreach (V1.Range range in message.Ranges)
         {
-            string? fault = UpperFault(range, lower, out RangeBound upper) ?? BodyFault(range);
+            string? fault = ValidateUpperBound(range, lower, out RangeBound upper) ?? ValidateBody(range);
             if (fault is not null)
             {
                 reason = $"range {ranges.Count}: {fault}";
@@ -32,7 +32,7 @@ internal static class RangeReader
         return ranges;
     }
 
-    private static string? HeaderFault(Reconcile message)
+    private static string? ValidateHeader(Reconcile message)
     {
         int salt = message.Answer ? 0 : FingerprintKey.SaltSize;
         if (message.Ranges.Count > ReconcileLimits.MaxRanges)
@@ -46,17 +46,17 @@ internal static class RangeReader
             : null;
     }
 
-    private static string? BodyFault(V1.Range range) => range.BodyCase switch
+    private static string? ValidateBody(V1.Range range) => range.BodyCase switch
     {
         Body.Skip => range.Skip ? null : "a skip that is false",
         Body.Fingerprint => range.Fingerprint.Length == Fingerprint.Size
             ? null
             : $"a fingerprint of {range.Fingerprint.Length} bytes, not {Fingerprint.Size}",
-        Body.Ids => IdsFault(range.Ids.Span),
+        Body.Ids => ValidateIds(range.Ids.Span),
         _ => "no body",
     };
 
-    private static string? IdsFault(ReadOnlySpan<byte> ids)
+    private static string? ValidateIds(ReadOnlySpan<byte> ids)
     {
         if (ids.Length % Hash256.Size != 0) return $"ids of {ids.Length} bytes, not a multiple of {Hash256.Size}";
         int count = ids.Length / Hash256.Size;
@@ -70,7 +70,7 @@ internal static class RangeReader
         return null;
     }
 
-    private static string? UpperFault(V1.Range range, RangeBound lower, out RangeBound upper)
+    private static string? ValidateUpperBound(V1.Range range, RangeBound lower, out RangeBound upper)
     {
         upper = RangeBound.End;
         if (lower.IsEnd) return "follows the unbounded range";

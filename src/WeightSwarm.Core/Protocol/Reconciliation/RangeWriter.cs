@@ -20,7 +20,7 @@ internal sealed class RangeWriter
     public bool IsEmpty => _ranges.Count == 0;
 
     /// <summary>Whether the given number of ranges, including skips, and bytes of ids are certain to fit.</summary>
-    public bool HasRoom(int ranges, int idBytes = 0) =>
+    public bool HasSpace(int ranges, int idBytes = 0) =>
         _ranges.Count + ranges <= ReconcileLimits.MaxRanges
         && _bytes + (ranges * RangeBytes) + idBytes <= ReconcileLimits.MaxMessageBytes;
 

@@ -43,7 +43,7 @@ internal sealed record ReconcileStep(
     internal bool IsLast => Outcome == ReconcileOutcome.Done ||
         Reply is { Answer: true } answer && answer.Ranges.All(range => range.Fingerprint.IsEmpty);
 
-    internal static ReconcileStep Nothing(ReconcileOutcome outcome) => new(outcome, null, [], [], 0, null);
+    internal static ReconcileStep Empty(ReconcileOutcome outcome) => new(outcome, null, [], [], 0, null);
 
     internal static ReconcileStep Malformed(string reason) => new(ReconcileOutcome.Malformed, null, [], [], 0, reason);
 }

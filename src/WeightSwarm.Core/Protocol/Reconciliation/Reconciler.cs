@@ -35,13 +35,13 @@ internal sealed class Reconciler(RecordIndex index, bool trusts = false)
     /// <exception cref="ArgumentException">The salt is not 16 bytes long.</exception>
     public Reconcile Start(ulong session, ReadOnlySpan<byte> salt)
     {
-        _key = KeyOf(salt);
+        _key = CreateKey(salt);
         (_session, _salt, _rounds) = (session, ByteString.CopyFrom(salt), 1);
         var comparison = new RangeComparison(index, _key);
         // Neighbours are usually in sync, and then one fingerprint each way is enough.
         comparison.Open(asOne: _wasEqual && index.Count > 0);
         _wasEqual = false;
-        return Message(comparison);
+        return BuildMessage(comparison);
     }
 
     /// <summary>Discards the open session, for example after a timeout.</summary>
@@ -52,29 +52,30 @@ internal sealed class Reconciler(RecordIndex index, bool trusts = false)
     {
         ArgumentNullException.ThrowIfNull(message);
         if (message.Answer && (_key is null || message.Session != _session))
-            return ReconcileStep.Nothing(ReconcileOutcome.Stale);
+            return ReconcileStep.Empty(ReconcileOutcome.Stale);
         List<ReceivedRange>? ranges = RangeReader.Read(message, out string reason);
         if (ranges is null)
         {
             if (message.Answer) Abandon();
             return ReconcileStep.Malformed(reason);
         }
-        var comparison = new RangeComparison(index, message.Answer ? _key! : KeyOf(message.Salt.Span));
+        var comparison = new RangeComparison(index, message.Answer ? _key! : CreateKey(message.Salt.Span));
         comparison.Compare(ranges);
-        return message.Answer ? GoOn(comparison) : Answer(comparison, message.Session);
+        return message.Answer ? ContinueSession(comparison) : Answer(comparison, message.Session);
     }
 
-    private FingerprintKey KeyOf(ReadOnlySpan<byte> salt) =>
-        trusts ? FingerprintKey.Trusting(salt) : FingerprintKey.From(salt);
+    private FingerprintKey CreateKey(ReadOnlySpan<byte> salt) =>
+        trusts ? FingerprintKey.CreateTrusting(salt) : FingerprintKey.From(salt);
 
     private static ReconcileStep Answer(RangeComparison comparison, ulong session)
     {
         var answer = new Reconcile { Session = session, Answer = true };
         comparison.Writer.MoveTo(answer);
-        return Step(comparison.Writer.IsEmpty ? ReconcileOutcome.Done : ReconcileOutcome.Continue, answer, comparison);
+        return CreateStep(
+            comparison.Writer.IsEmpty ? ReconcileOutcome.Done : ReconcileOutcome.Continue, answer, comparison);
     }
 
-    private ReconcileStep GoOn(RangeComparison comparison)
+    private ReconcileStep ContinueSession(RangeComparison comparison)
     {
         ReconcileOutcome outcome = comparison.Writer.IsEmpty ? ReconcileOutcome.Done
             : _rounds >= ReconcileLimits.MaxRounds ? ReconcileOutcome.OutOfRounds
@@ -82,21 +83,21 @@ internal sealed class Reconciler(RecordIndex index, bool trusts = false)
         if (outcome == ReconcileOutcome.Continue)
         {
             _rounds++;
-            return Step(outcome, Message(comparison), comparison);
+            return CreateStep(outcome, BuildMessage(comparison), comparison);
         }
         Abandon();
         _wasEqual = outcome == ReconcileOutcome.Done && _rounds == 1 && comparison.ToPush.Count == 0 &&
             comparison.ToWant.Count == 0;
-        return Step(outcome, null, comparison);
+        return CreateStep(outcome, null, comparison);
     }
 
-    private Reconcile Message(RangeComparison comparison)
+    private Reconcile BuildMessage(RangeComparison comparison)
     {
         var message = new Reconcile { Session = _session, Salt = _salt };
         comparison.Writer.MoveTo(message);
         return message;
     }
 
-    private static ReconcileStep Step(ReconcileOutcome outcome, Reconcile? reply, RangeComparison comparison) =>
+    private static ReconcileStep CreateStep(ReconcileOutcome outcome, Reconcile? reply, RangeComparison comparison) =>
         new(outcome, reply, comparison.ToPush, comparison.ToWant, comparison.ItemsRead, null);
 }

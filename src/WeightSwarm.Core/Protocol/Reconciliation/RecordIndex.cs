@@ -32,7 +32,7 @@ public sealed class RecordIndex
     public bool Contains(IndexItem item)
     {
         long rank = _root.Rank(item);
-        return rank < Count && _root.At(rank) == item;
+        return rank < Count && _root.GetAt(rank) == item;
     }
 
     /// <summary>The number of items before the bound: 0 to <see cref="Count"/>.</summary>
@@ -40,19 +40,19 @@ public sealed class RecordIndex
 
     /// <summary>Returns the item at a zero-based rank.</summary>
     /// <exception cref="ArgumentOutOfRangeException">The rank is not in [0, Count).</exception>
-    public IndexItem At(long rank)
+    public IndexItem GetAt(long rank)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(rank);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(rank, Count);
-        return _root.At(rank);
+        return _root.GetAt(rank);
     }
 
     /// <summary>The fingerprint of the items with ranks in [<paramref name="from"/>, <paramref name="to"/>).</summary>
     /// <exception cref="ArgumentOutOfRangeException">The ranks are not ordered or not in [0, Count].</exception>
-    public Fingerprint Fingerprint(long from, long to, FingerprintKey key)
+    public Fingerprint ComputeFingerprint(long from, long to, FingerprintKey key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        if (key.IsTrusting) return Reconciliation.Fingerprint.OfSum(Sum(from, to), to - from, key);
+        if (key.IsTrusting) return Reconciliation.Fingerprint.FromSum(Sum(from, to), to - from, key);
         var product = new ProductVisitor(key);
         Visit(from, to, ref product);
         return product.ToFingerprint(to - from);
@@ -63,7 +63,7 @@ public sealed class RecordIndex
         ArgumentOutOfRangeException.ThrowIfNegative(from);
         ArgumentOutOfRangeException.ThrowIfLessThan(to, from);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(to, Count);
-        return from == 0 && to == Count ? _root.Sum : _root.SumOf(from, to);
+        return from == 0 && to == Count ? _root.Sum : _root.SumRange(from, to);
     }
 
     /// <summary>Visits the items with ranks in [from, to), in order.</summary>

@@ -23,26 +23,26 @@ public static class AuditReports
     private static ReadOnlySpan<byte> Domain => "weightswarm/audited/1\0"u8;
 
     /// <summary>Returns how long a pass is included in reports, in milliseconds.</summary>
-    public static long WindowMs(Pace pace) => pace.AuditMs * 3 / 2;
+    public static long GetWindowMs(Timings timings) => timings.AuditMs * 3 / 2;
 
     /// <summary>Returns how long a replica counts as recently audited after a pass, in milliseconds.</summary>
-    public static long FreshMs(Pace pace) => 2 * pace.AuditMs;
+    public static long GetFreshMs(Timings timings) => 2 * timings.AuditMs;
 
     /// <summary>Returns the lease of a report, in milliseconds.</summary>
-    public static long TtlMs(Pace pace) => Math.Min(FreshMs(pace), pace.LeaseTtlMs);
+    public static long GetTtlMs(Timings timings) => Math.Min(GetFreshMs(timings), timings.LeaseTtlMs);
 
     /// <summary>Finds a node's live report; null if there is none.</summary>
-    public static Record? Of(RecordSet records, NodeId auditor) =>
-        records.Find(RecordKey.Of(auditor, RecordKind.AuditReport, []));
+    public static Record? Find(RecordSet records, NodeId auditor) =>
+        records.Find(RecordKey.Create(auditor, RecordKind.AuditReport, []));
 
     /// <summary>Returns the eight-byte id of a holder and model, as a big-endian number.</summary>
-    public static ulong NameOf(NodeId holder, Hash256 model)
+    public static ulong ComputeCopyId(NodeId holder, Hash256 model)
     {
         Span<byte> bytes = stackalloc byte[Domain.Length + 2 * Hash256.Size];
         Domain.CopyTo(bytes);
         holder.Hash.CopyTo(bytes[Domain.Length..]);
         model.CopyTo(bytes[(Domain.Length + Hash256.Size)..]);
-        return Hash256.Of(bytes).Prefix;
+        return Hash256.Compute(bytes).Prefix;
     }
 
     /// <summary>
@@ -50,14 +50,14 @@ public static class AuditReports
     /// are left out.
     /// </summary>
     public static V1.AuditReport Write(
-        IReadOnlyDictionary<CopyKey, CopyAudits> copies, long unixMs, Pace pace)
+        IReadOnlyDictionary<CopyKey, CopyAudits> copies, long unixMs, Timings timings)
     {
         var passes = new SortedDictionary<(uint Ago, ulong Name), List<int>>();
         foreach (var (copy, audits) in copies)
         {
             var agoMs = Math.Max(0, unixMs - audits.PassedMs);
-            if (agoMs >= WindowMs(pace) || !audits.HasCredit) continue;
-            var key = ((uint)(agoMs * PartsPerPeriod / pace.AuditMs), NameOf(copy.Holder, copy.Model));
+            if (agoMs >= GetWindowMs(timings) || !audits.HasCredit) continue;
+            var key = ((uint)(agoMs * PartsPerPeriod / timings.AuditMs), ComputeCopyId(copy.Holder, copy.Model));
             if (!passes.TryGetValue(key, out var slices)) passes.Add(key, slices = []);
             slices.Add(copy.Slice);
         }
@@ -65,26 +65,26 @@ public static class AuditReports
         report.Passes.AddRange(passes.Take(MaxPasses).Select(p => new V1.AuditPass
         {
             Copy = p.Key.Name,
-            Slices = ByteString.CopyFrom(SliceSet.Of(p.Value).ToBitmap()),
+            Slices = ByteString.CopyFrom(SliceSet.Create(p.Value).ToBitmap()),
             Ago = p.Key.Ago,
         }));
         return report;
     }
 
     /// <summary>Whether a body is within the limits.</summary>
-    internal static bool IsSound(V1.AuditReport body) => body.Passes.Count <= MaxPasses &&
+    internal static bool IsValid(V1.AuditReport body) => body.Passes.Count <= MaxPasses &&
         body.Passes.All(p => p.Slices.Length is > 0 and <= RecordBodies.MaxSlices / 8 && p.Ago <= 1 << 10);
 
     /// <summary>
     /// Returns when the report's author last passed a replica, in Unix milliseconds by its own clock, rounded down to
     /// an eighth of a period; 0 if the report lists no pass.
     /// </summary>
-    public static long PassedMs(Record report, CopyKey copy, Pace pace)
+    public static long GetPassedMs(Record report, CopyKey copy, Timings timings)
     {
-        var name = NameOf(copy.Holder, copy.Model);
-        foreach (var pass in report.Parsed(V1.AuditReport.Parser).Passes)
+        var name = ComputeCopyId(copy.Holder, copy.Model);
+        foreach (var pass in report.GetBody(V1.AuditReport.Parser).Passes)
             if (pass.Copy == name && HasBit(pass.Slices, copy.Slice))
-                return report.IssuedMs - (pass.Ago + 1) * pace.AuditMs / PartsPerPeriod;
+                return report.IssuedMs - (pass.Ago + 1) * timings.AuditMs / PartsPerPeriod;
         return 0;
     }
 

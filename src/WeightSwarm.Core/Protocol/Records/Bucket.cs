@@ -13,49 +13,50 @@ internal static class Bucket
     public const int MaxBits = 10;
 
     /// <summary>Maximum number of buckets that one node subscribes to.</summary>
-    public const int MaxOfNode = 64;
+    public const int MaxPerNode = 64;
 
     /// <summary>The bucket value for global records, which every node stores.</summary>
     public const int None = -1;
 
-    private const ulong DutySeed = 0x6475_7479_2D2D_7631;
+    private const ulong AssignmentSeed = 0x6475_7479_2D2D_7631;
 
     /// <summary>
     /// Returns a model's bucket: the top <paramref name="bits"/> (1 to 10) bits of the hash of its id.
     /// </summary>
-    public static int Of(Hash256 model, int bits = MaxBits)
+    public static int Compute(Hash256 model, int bits = MaxBits)
     {
         Span<byte> id = stackalloc byte[Hash256.Size];
         model.CopyTo(id);
-        return Of(id, bits);
+        return Compute(id, bits);
     }
 
     /// <summary>Returns the bucket of a record's model, or <see cref="None"/> for a global record.</summary>
-    public static int Of(Record record, int bits)
+    public static int Compute(Record record, int bits)
     {
         ArgumentNullException.ThrowIfNull(record);
         return record.Kind is RecordKind.Holding or RecordKind.Claim or RecordKind.ReleaseIntent &&
-            record.Subject.Length >= Hash256.Size ? Of(record.Subject[..Hash256.Size], bits) : None;
+            record.Subject.Length >= Hash256.Size ? Compute(record.Subject[..Hash256.Size], bits) : None;
     }
 
     /// <summary>
     /// Returns the bucket that a node subscribes to regardless of what it holds: the one with the lowest score, or the
     /// first in a tie. It depends only on the node id, so a bucket keeps subscribers after its holders are gone.
     /// </summary>
-    public static int DutyOf(NodeId node, int bits = MaxBits)
+    public static int GetAssigned(NodeId node, int bits = MaxBits)
     {
-        var digest = SplitMix64.Absorb(DutySeed, node.Hash);
-        var (best, duty) = (ulong.MaxValue, 0);
+        var digest = SplitMix64.Absorb(AssignmentSeed, node.Hash);
+        var (best, assigned) = (ulong.MaxValue, 0);
         for (var bucket = 0; bucket < 1 << bits; bucket++)
-            if (Score(digest, bucket) is var score && score < best) (best, duty) = (score, bucket);
-        return duty;
+            if (Score(digest, bucket) is var score && score < best) (best, assigned) = (score, bucket);
+        return assigned;
     }
 
     /// <summary>A node's score for a bucket; smaller is better.</summary>
-    public static ulong Score(NodeId node, int bucket) => Score(SplitMix64.Absorb(DutySeed, node.Hash), bucket);
+    public static ulong Score(NodeId node, int bucket) => Score(SplitMix64.Absorb(AssignmentSeed, node.Hash), bucket);
 
     private static ulong Score(ulong digest, int bucket) =>
         SplitMix64.Mix(SplitMix64.Mix(digest ^ (ulong)bucket) + digest);
 
-    private static int Of(ReadOnlySpan<byte> model, int bits) => (int)(Hash256.Of(model).Prefix >> (64 - bits));
+    private static int Compute(ReadOnlySpan<byte> model, int bits) =>
+        (int)(Hash256.Compute(model).Prefix >> (64 - bits));
 }

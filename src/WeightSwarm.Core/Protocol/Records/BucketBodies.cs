@@ -3,9 +3,9 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// <summary>Validates the bucket list of a node record.</summary>
 internal static class BucketBodies
 {
-    public static bool IsSound(IReadOnlyList<uint> buckets)
+    public static bool IsValid(IReadOnlyList<uint> buckets)
     {
-        if (buckets.Count > Bucket.MaxOfNode) return false;
+        if (buckets.Count > Bucket.MaxPerNode) return false;
         for (var i = 0; i < buckets.Count; i++)
             if (buckets[i] >= 1 << Bucket.MaxBits || i > 0 && buckets[i] <= buckets[i - 1])
                 return false;

@@ -23,7 +23,7 @@ public static class CatalogueRenewal
         // A 0.1 daemon treats the revision signed last as `main`, so renew a model's later revisions too.
         var models = records.Where(r => r.Kind == RecordKind.Entry)
             .OrderBy(r => EntryBodies.ReadDates(r).AddedMs).ThenBy(r => r.Seq)
-            .GroupBy(r => r.Parsed(V1.Entry.Parser).Model, StringComparer.OrdinalIgnoreCase);
+            .GroupBy(r => r.GetBody(V1.Entry.Parser).Model, StringComparer.OrdinalIgnoreCase);
         foreach (var revisions in models)
         {
             if (due.Count >= BatchSize) break;

@@ -7,9 +7,9 @@ namespace WeightSwarm.Core.Protocol.Records;
 public static class DeclineBodies
 {
     /// <summary>Decodes the rules of a well-formed node record.</summary>
-    public static Declines Declines(V1.Node body) => body.Declines.Count == 0
-        ? Content.Models.Declines.None
-        : new Declines([.. body.Declines.Select(d => new DeclineRule
+    public static DeclineRuleSet Decode(V1.Node body) => body.Declines.Count == 0
+        ? Content.Models.DeclineRuleSet.None
+        : new DeclineRuleSet([.. body.Declines.Select(d => new DeclineRule
         {
             Licence = d.Licence,
             LargerThan = (long)d.LargerThan,
@@ -19,7 +19,7 @@ public static class DeclineBodies
         })]);
 
     /// <summary>Encodes a rule.</summary>
-    public static V1.Decline Decline(DeclineRule rule) => new()
+    public static V1.Decline Encode(DeclineRule rule) => new()
     {
         Licence = rule.Licence,
         LargerThan = (ulong)rule.LargerThan,
@@ -29,14 +29,14 @@ public static class DeclineBodies
     };
 
     /// <summary>Whether the rules are within the count and size limits of a node record.</summary>
-    public static bool Fit(ImmutableArray<DeclineRule> rules) => IsSound([.. rules.Select(Decline)]);
+    public static bool AreWithinLimits(ImmutableArray<DeclineRule> rules) => IsValid([.. rules.Select(Encode)]);
 
-    internal static bool IsSound(IReadOnlyCollection<V1.Decline> bodies) =>
-        bodies.Count <= DeclineRule.Most && bodies.All(IsSound) &&
+    internal static bool IsValid(IReadOnlyCollection<V1.Decline> bodies) =>
+        bodies.Count <= DeclineRule.MaxRules && bodies.All(IsValid) &&
         bodies.Sum(d => d.CalculateSize()) <= DeclineRule.MaxBytes;
 
-    private static bool IsSound(V1.Decline body) =>
-        body.Licence.Length <= DeclineRule.LongestLicence && body.Name.Length <= DeclineRule.LongestName &&
-        body.Hazard.Length <= DeclineRule.LongestHazard && body.Reason.Length <= DeclineRule.LongestReason &&
+    private static bool IsValid(V1.Decline body) =>
+        body.Licence.Length <= DeclineRule.MaxLicenceLength && body.Name.Length <= DeclineRule.MaxNameLength &&
+        body.Hazard.Length <= DeclineRule.MaxHazardLength && body.Reason.Length <= DeclineRule.MaxReasonLength &&
         body.LargerThan <= 1UL << 60;
 }

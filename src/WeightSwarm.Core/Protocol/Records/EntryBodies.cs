@@ -12,7 +12,7 @@ internal static class EntryBodies
     /// Decodes a valid body. Names end up in paths and commands, so an invalid name or revision is replaced by one
     /// derived from the content. A replica that an older version stored under it can then still be restored.
     /// </summary>
-    public static Entry Entry(V1.Entry body) => new()
+    public static Entry Map(V1.Entry body) => new()
     {
         ModelId = new Hash256(body.InfoHashV2.Span),
         Model = IsName(body.Model) ? body.Model : $"invalid-name/{Convert.ToHexStringLower(body.InfoHashV2.Span[..6])}",
@@ -41,10 +41,10 @@ internal static class EntryBodies
         Copies = (int)body.Copies,
         Active = body.State == V1.EntryState.Active,
         SliceLeaves = [.. body.SliceLeaves.Select(leaves => (int)leaves)],
-        Facts = body.Facts is null ? null : FactsBodies.Facts(body.Facts),
+        Facts = body.Facts is null ? null : FactsBodies.Map(body.Facts),
     };
 
-    public static V1.Entry Entry(Entry entry)
+    public static V1.Entry Map(Entry entry)
     {
         var body = new V1.Entry
         {
@@ -73,7 +73,7 @@ internal static class EntryBodies
             ProofHash = entry.ProofHash is { } proof ? ByteString.CopyFrom(proof.ToArray()) : ByteString.Empty,
             Copies = (uint)entry.Copies,
             State = entry.Active ? V1.EntryState.Active : V1.EntryState.Withdrawn,
-            Facts = entry.Facts is null ? null : FactsBodies.Facts(entry.Facts),
+            Facts = entry.Facts is null ? null : FactsBodies.Map(entry.Facts),
         };
         body.SliceLeaves.AddRange(entry.SliceLeaves.Select(leaves => (uint)leaves));
         return body;
@@ -83,7 +83,7 @@ internal static class EntryBodies
     /// The dates of an entry record. Values beyond the envelope's are clamped rather than rejected, because older
     /// daemons accept any value and all nodes must keep the same records.
     /// </summary>
-    public static EntryDates ReadDates(Record record) => record.Parsed(V1.Entry.Parser).Dates is { } dates
+    public static EntryDates ReadDates(Record record) => record.GetBody(V1.Entry.Parser).Dates is { } dates
         ? new EntryDates(
             (long)Math.Min(dates.AddedMs, (ulong)record.IssuedMs), Math.Min(dates.AddedSeq, record.Seq),
             (long)Math.Min(dates.ChangedMs, (ulong)record.IssuedMs))
@@ -105,26 +105,26 @@ internal static class EntryBodies
     };
 
     /// <summary>Whether the body is a valid entry for the subject.</summary>
-    public static bool IsSound(V1.Entry body, ReadOnlySpan<byte> subject) =>
-        body.Model.Length is > 0 and <= RecordBodies.LongestText &&
-        body.Revision.Length is > 0 and <= RecordBodies.LongestText &&
-        body.Licence.Length <= RecordBodies.LongestText && body.Source.Length <= RecordBodies.LongestText &&
-        body.Origin.Length <= Origin.LongestText && body.Origin.All(c => c is > ' ' and <= '~') &&
+    public static bool IsValid(V1.Entry body, ReadOnlySpan<byte> subject) =>
+        body.Model.Length is > 0 and <= RecordBodies.MaxTextLength &&
+        body.Revision.Length is > 0 and <= RecordBodies.MaxTextLength &&
+        body.Licence.Length <= RecordBodies.MaxTextLength && body.Source.Length <= RecordBodies.MaxTextLength &&
+        body.Origin.Length <= Origin.MaxUrlLength && body.Origin.All(c => c is > ' ' and <= '~') &&
         body.InfoHashV1.Length == 20 && body.ManifestHash.Length == 32 && body.MetainfoHash.Length == 32 &&
-        subject.Length == 32 && subject.SequenceEqual(body.InfoHashV2.Span) && IsSoundGeometry(body) &&
-        (body.Facts is null || FactsBodies.IsSound(body.Facts));
+        subject.Length == 32 && subject.SequenceEqual(body.InfoHashV2.Span) && IsValidGeometry(body) &&
+        (body.Facts is null || FactsBodies.IsValid(body.Facts));
 
     /// <summary>
-    /// Whether the name and revision are ones that <c>add</c> accepts. This is not part of <see cref="IsSound"/>,
+    /// Whether the name and revision are ones that <c>add</c> accepts. This is not part of <see cref="IsValid"/>,
     /// because older daemons keep such records, and all nodes must keep the same ones.
     /// </summary>
     public static bool HasValidNames(V1.Entry body) => IsName(body.Model) && IsRevision(body.Revision);
 
     private static bool IsName(string text) => ModelName.Parse(text, out _) is not null;
 
-    private static bool IsRevision(string text) => ModelName.RevisionFault(text) is null;
+    private static bool IsRevision(string text) => ModelName.ValidateRevision(text) is null;
 
-    private static bool IsSoundGeometry(V1.Entry body) =>
+    private static bool IsValidGeometry(V1.Entry body) =>
         body.PieceLength is >= 16 << 10 and <= 256 << 20 && ulong.IsPow2(body.PieceLength) &&
         body.Pieces is >= 1 and <= 1 << 24 && body.PiecesPerSlice is >= 1 and <= 1 << 24 &&
         body.SliceLeaves.Count is >= 1 and <= RecordBodies.MaxSlices &&

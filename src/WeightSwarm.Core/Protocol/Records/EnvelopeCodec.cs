@@ -19,7 +19,7 @@ public static class EnvelopeCodec
     /// <summary>Maximum size of an author's key, in bytes. A P-256 key has 91.</summary>
     public const int MaxAuthorBytes = 128;
 
-    private static readonly MessageParser<V1.Envelope> UnknownDropped =
+    private static readonly MessageParser<V1.Envelope> _strictParser =
         V1.Envelope.Parser.WithDiscardUnknownFields(true);
 
     private static ReadOnlySpan<byte> Domain => "weightswarm/1\0"u8;
@@ -31,15 +31,15 @@ public static class EnvelopeCodec
         V1.Envelope envelope;
         try
         {
-            envelope = UnknownDropped.ParseFrom(bytes.Span);
+            envelope = _strictParser.ParseFrom(bytes.Span);
         }
-        catch (Exception e) when (ProtobufFault.IsMalformed(e))
+        catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {
             return null;
         }
         // Reject data that the signature does not cover, or a forwarding node could pad the record.
         return IsWithinLimits(envelope) && envelope.CalculateSize() == bytes.Length
-            ? Make(bytes.ToArray(), envelope, network) : null;
+            ? CreateRecord(bytes.ToArray(), envelope, network) : null;
     }
 
     /// <summary>Creates and signs a record.</summary>
@@ -63,19 +63,19 @@ public static class EnvelopeCodec
             TtlS = (uint)Math.Max(1, ttlMs / 1000),
             Body = body,
         };
-        envelope.Signature = ByteString.CopyFrom(signer.Sign(SignedBytes(envelope, network)));
+        envelope.Signature = ByteString.CopyFrom(signer.Sign(GetSignedBytes(envelope, network)));
         var bytes = envelope.ToByteArray();
         if (bytes.Length > MaxBytes)
             throw new ArgumentException($"a {kind} record of {bytes.Length} bytes is over the limit of {MaxBytes}");
-        return Make(bytes, envelope, network);
+        return CreateRecord(bytes, envelope, network);
     }
 
     /// <summary>Whether the author signed this record for this network.</summary>
     public static bool IsSigned(Record record, NetworkId network, ISignatureVerifier verifier) => verifier.Verify(
-        record.PublicKey, SignedBytes(record, network), record.Signature);
+        record.PublicKey, GetSignedBytes(record, network), record.Signature);
 
-    private static Record Make(byte[] bytes, V1.Envelope envelope, NetworkId network) =>
-        new(bytes, envelope, Hash256.Of(SignedBytes(envelope, network)));
+    private static Record CreateRecord(byte[] bytes, V1.Envelope envelope, NetworkId network) =>
+        new(bytes, envelope, Hash256.Compute(GetSignedBytes(envelope, network)));
 
     private static bool IsWithinLimits(V1.Envelope envelope) =>
         envelope.Author.Length is > 0 and <= MaxAuthorBytes &&
@@ -84,13 +84,13 @@ public static class EnvelopeCodec
         envelope.Signature.Length is > 0 and <= 128 &&
         envelope.IssuedMs < 1UL << 53 && envelope.TtlS > 0;
 
-    private static byte[] SignedBytes(Record r, NetworkId network) => SignedBytes(
+    private static byte[] GetSignedBytes(Record r, NetworkId network) => GetSignedBytes(
         network, r.PublicKey, (uint)r.Kind, r.Subject, r.Seq, (ulong)r.IssuedMs, r.TtlS, r.Body);
 
-    private static byte[] SignedBytes(V1.Envelope e, NetworkId network) => SignedBytes(
+    private static byte[] GetSignedBytes(V1.Envelope e, NetworkId network) => GetSignedBytes(
         network, e.Author.Span, e.Kind, e.Subject.Span, e.Seq, e.IssuedMs, e.TtlS, e.Body.Span);
 
-    private static byte[] SignedBytes(
+    private static byte[] GetSignedBytes(
         NetworkId network, ReadOnlySpan<byte> author, uint kind, ReadOnlySpan<byte> subject, ulong seq, ulong issuedMs,
         uint ttlS, ReadOnlySpan<byte> body)
     {

@@ -10,16 +10,16 @@ internal readonly record struct EnvelopeParts(
     EnvelopeParts.Part Author, EnvelopeParts.Part Subject, EnvelopeParts.Part Body, EnvelopeParts.Part Signature)
 {
     /// <summary>An offset and length within the envelope.</summary>
-    internal readonly record struct Part(ushort At, ushort Length)
+    internal readonly record struct Part(ushort Offset, ushort Length)
     {
-        public ReadOnlySpan<byte> In(byte[] bytes) => bytes.AsSpan(At, Length);
+        public ReadOnlySpan<byte> Slice(byte[] bytes) => bytes.AsSpan(Offset, Length);
     }
 
     /// <summary>
     /// Locates the fields of <paramref name="envelope"/> in its serialised bytes, which must have each field at most
     /// once and be no longer than <see cref="EnvelopeCodec.MaxBytes"/>.
     /// </summary>
-    public static EnvelopeParts Of(byte[] bytes, V1.Envelope envelope)
+    public static EnvelopeParts Locate(byte[] bytes, V1.Envelope envelope)
     {
         var parts = default(EnvelopeParts);
         using var input = new CodedInputStream(bytes);

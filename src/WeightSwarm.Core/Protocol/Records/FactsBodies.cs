@@ -7,11 +7,11 @@ internal static class FactsBodies
 {
     private const ulong MaxCount = 1UL << 60;
     private const int MaxHazards = 8;
-    private const int LongestHazard = 32;
-    private const int LongestDtype = 16;
+    private const int MaxHazardLength = 32;
+    private const int MaxDtypeLength = 16;
     private const int MaxShards = 1 << 24;
 
-    public static Facts Facts(V1.Facts body) => new()
+    public static WeightFacts Map(V1.Facts body) => new()
     {
         Parameters = (long)body.Parameters,
         Dtypes = [.. body.Dtypes.Select(d => new DtypeCount(d.Dtype, (long)d.Parameters, (long)d.Bytes))],
@@ -19,13 +19,13 @@ internal static class FactsBodies
         ShardsPresent = (int)body.ShardsPresent,
         ShardsExpected = (int)body.ShardsExpected,
         BrokenFiles = (int)body.BrokenFiles,
-        Missing = Content.Formats.Facts.MissingOf(body.Missing),
+        Missing = Content.Formats.WeightFacts.LimitMissing(body.Missing),
         Hazards = [.. body.Hazards],
-        Related = RelatedModels.Of(
-            body.Needed.Select(needed => new NeededModel(needed.Model, [.. needed.Parts])), body.MadeFrom),
+        Related = RelatedModels.Create(
+            body.Needed.Select(needed => new RequiredModel(needed.Model, [.. needed.Parts])), body.MadeFrom),
     };
 
-    public static V1.Facts Facts(Facts facts)
+    public static V1.Facts Map(WeightFacts facts)
     {
         var body = new V1.Facts
         {
@@ -49,18 +49,19 @@ internal static class FactsBodies
         return body;
     }
 
-    public static bool IsSound(V1.Facts body) =>
-        body.Parameters <= MaxCount && body.Architecture.Length <= Content.Formats.Facts.LongestArchitecture &&
+    public static bool IsValid(V1.Facts body) =>
+        body.Parameters <= MaxCount && body.Architecture.Length <= Content.Formats.WeightFacts.MaxArchitectureLength &&
         body.Architecture.All(c => c is > ' ' and < '\x7F') &&
-        body.Dtypes.Count <= Content.Formats.Facts.MaxDtypes && body.Dtypes.All(IsSound) &&
+        body.Dtypes.Count <= Content.Formats.WeightFacts.MaxDtypes && body.Dtypes.All(IsValid) &&
         body.ShardsPresent <= body.ShardsExpected && body.ShardsExpected <= MaxShards &&
         body.BrokenFiles <= MaxShards &&
         body.Hazards.Count <= MaxHazards && body.Hazards.All(IsLabel);
 
-    private static bool IsSound(V1.DtypeCount body) =>
-        body.Dtype.Length is > 0 and <= LongestDtype && body.Dtype.All(c => char.IsAsciiLetterOrDigit(c) || c == '_') &&
+    private static bool IsValid(V1.DtypeCount body) =>
+        body.Dtype.Length is > 0 and <= MaxDtypeLength && body.Dtype.All(c => char.IsAsciiLetterOrDigit(c) || c == '_')
+        &&
         body.Parameters <= MaxCount && body.Bytes <= MaxCount;
 
     private static bool IsLabel(string text) =>
-        text.Length is > 0 and <= LongestHazard && text.All(c => char.IsAsciiLetterLower(c) || c == '-');
+        text.Length is > 0 and <= MaxHazardLength && text.All(c => char.IsAsciiLetterLower(c) || c == '-');
 }

@@ -14,7 +14,7 @@ internal static class OriginReports
         State = (V1.OriginState)finding.State,
         Detail = finding.Detail,
         SinceMs = (ulong)finding.SinceMs,
-        LookedMs = (ulong)finding.LookedMs,
+        LookedMs = (ulong)finding.CheckedMs,
     };
 
     /// <summary>Whether the record's subject is a model id.</summary>
@@ -27,13 +27,13 @@ internal static class OriginReports
     {
         try
         {
-            var body = record.Parsed(V1.OriginReport.Parser);
+            var body = record.GetBody(V1.OriginReport.Parser);
             if (body.State is < V1.OriginState.There or > V1.OriginState.Gone) return null;
-            var looked = Math.Min(body.LookedMs, (ulong)record.IssuedMs);
+            var checkedMs = Math.Min(body.LookedMs, (ulong)record.IssuedMs);
             return new OriginFinding(
-                (OriginState)body.State, body.Detail, (long)Math.Min(body.SinceMs, looked), (long)looked);
+                (OriginState)body.State, body.Detail, (long)Math.Min(body.SinceMs, checkedMs), (long)checkedMs);
         }
-        catch (Exception e) when (ProtobufFault.IsMalformed(e))
+        catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {
             return null;
         }

@@ -14,9 +14,9 @@ public sealed class Record
 
     internal Record(byte[] bytes, V1.Envelope envelope, Hash256 id)
     {
-        (_bytes, _parts) = (bytes, EnvelopeParts.Of(bytes, envelope));
+        (_bytes, _parts) = (bytes, EnvelopeParts.Locate(bytes, envelope));
         (Id, Seq, IssuedMs, TtlS) = (id, envelope.Seq, (long)envelope.IssuedMs, envelope.TtlS);
-        Key = RecordKey.Of(NodeId.Of(PublicKey), (RecordKind)envelope.Kind, Subject);
+        Key = RecordKey.Create(NodeId.FromPublicKey(PublicKey), (RecordKind)envelope.Kind, Subject);
     }
 
     /// <summary>The serialised envelope.</summary>
@@ -38,12 +38,12 @@ public sealed class Record
     /// <summary><see cref="IssuedMs"/> in days since 1970-01-01; the first part of the reconciliation key.</summary>
     public uint IssuedDay => (uint)(IssuedMs / 86_400_000);
     /// <summary>The subject, whose meaning depends on the kind.</summary>
-    public ReadOnlySpan<byte> Subject => _parts.Subject.In(_bytes);
+    public ReadOnlySpan<byte> Subject => _parts.Subject.Slice(_bytes);
     /// <summary>The serialised message for the record's kind.</summary>
-    public ReadOnlySpan<byte> Body => _parts.Body.In(_bytes);
+    public ReadOnlySpan<byte> Body => _parts.Body.Slice(_bytes);
     /// <summary>The author's SubjectPublicKeyInfo (DER).</summary>
-    public ReadOnlySpan<byte> PublicKey => _parts.Author.In(_bytes);
-    internal ReadOnlySpan<byte> Signature => _parts.Signature.In(_bytes);
+    public ReadOnlySpan<byte> PublicKey => _parts.Author.Slice(_bytes);
+    internal ReadOnlySpan<byte> Signature => _parts.Signature.Slice(_bytes);
     internal uint TtlS { get; }
 
     /// <summary>Whether it is a charter or an entry. These outlive their lease, which only 0.1 daemons obey.</summary>
@@ -61,11 +61,11 @@ public sealed class Record
     private object? _derived;
 
     /// <summary>Caches a value computed from this record alone. Each kind may use only one such function.</summary>
-    internal T Derived<T>(Func<Record, T> make) where T : class => _derived as T ?? (T)(_derived = make(this));
+    internal T GetDerived<T>(Func<Record, T> make) where T : class => _derived as T ?? (T)(_derived = make(this));
 
     /// <summary>Parses the body once and caches it. Callers must not modify the result.</summary>
     /// <exception cref="InvalidProtocolBufferException">The body is malformed.</exception>
-    internal T Parsed<T>(MessageParser<T> parser) where T : class, IMessage<T> =>
+    internal T GetBody<T>(MessageParser<T> parser) where T : class, IMessage<T> =>
         _parsed as T ?? (T)(_parsed = parser.ParseFrom(Body));
 }
 
@@ -73,8 +73,8 @@ public sealed class Record
 public readonly record struct RecordKey(NodeId Author, RecordKind Kind, Hash256 Subject) : IComparable<RecordKey>
 {
     /// <summary>Creates a key, hashing the subject.</summary>
-    public static RecordKey Of(NodeId author, RecordKind kind, ReadOnlySpan<byte> subject) =>
-        new(author, kind, Hash256.Of(subject));
+    public static RecordKey Create(NodeId author, RecordKind kind, ReadOnlySpan<byte> subject) =>
+        new(author, kind, Hash256.Compute(subject));
 
     /// <inheritdoc/>
     public int CompareTo(RecordKey other)

@@ -24,13 +24,13 @@ public interface ISequence
 public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence sequence)
 {
     /// <summary>The id of the key.</summary>
-    public NodeId Id { get; } = NodeId.Of(signer.PublicKey);
+    public NodeId Id { get; } = NodeId.FromPublicKey(signer.PublicKey);
 
     /// <summary>
     /// Creates a signed record with the next sequence number. Unless <paramref name="clockTrusted"/>, the number
     /// ignores the clock: one from the year 2038 would be rejected until then, long after the clock was fixed.
     /// </summary>
-    public Record Make(
+    public Record Create(
         RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, long ttlMs, Instant now, bool clockTrusted = true)
     {
         var seq = sequence.Next(clockTrusted ? now.UnixMs : 0);
@@ -39,9 +39,9 @@ public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence se
 
     /// <summary>
     /// Re-signs a record of this key with the next sequence number and the current time, keeping its kind, subject,
-    /// body and lease length. <paramref name="clockTrusted"/> is as for <see cref="Make"/>.
+    /// body and lease length. <paramref name="clockTrusted"/> is as for <see cref="Create"/>.
     /// </summary>
-    public Record Again(Record record, Instant now, bool clockTrusted = true)
+    public Record Reissue(Record record, Instant now, bool clockTrusted = true)
     {
         var seq = sequence.Next(clockTrusted ? now.UnixMs : 0);
         return EnvelopeCodec.Write(
@@ -51,7 +51,7 @@ public sealed class RecordAuthor(ISigner signer, NetworkId network, ISequence se
 
     /// <summary>Signs a charter or entry that replaces <paramref name="current"/> even if the clock is behind
     /// it, dated no earlier than <paramref name="notBeforeMs"/> (Unix milliseconds).</summary>
-    public Record MakePermanent(
+    public Record CreatePermanent(
         RecordKind kind, ReadOnlySpan<byte> subject, IMessage body, Record? current, Instant now,
         long notBeforeMs = 0) =>
         EnvelopeCodec.Write(

@@ -10,12 +10,12 @@ namespace WeightSwarm.Core.Protocol.Records;
 /// <summary>Converts between record bodies and domain values. No other code does this.</summary>
 public static class RecordBodies
 {
-    internal const int LongestText = 256;
+    internal const int MaxTextLength = 256;
     internal const int MaxSlices = 4096;
 
     /// <summary>Maximum number of curators, so that a charter fits in an envelope.</summary>
     public const int MaxCurators = 64;
-    private const int LongestKey = 128;
+    private const int MaxKeyLength = 128;
 
     /// <summary>Whether the subject and body are valid for the record's kind. Always true for unknown kinds.</summary>
     public static bool IsWellFormed(Record record)
@@ -24,45 +24,45 @@ public static class RecordBodies
         {
             return record.Kind switch
             {
-                RecordKind.Charter => record.Subject.IsEmpty && IsSound(record.Parsed(V1.Charter.Parser)),
-                RecordKind.Entry => EntryBodies.IsSound(record.Parsed(V1.Entry.Parser), record.Subject),
-                RecordKind.Node => record.Subject.IsEmpty && IsSound(record.Parsed(V1.Node.Parser)),
-                RecordKind.Holding => record.Subject.Length == 32 && IsSound(record.Parsed(V1.Holding.Parser)),
-                RecordKind.Claim => record.Subject.Length == 36 && record.Parsed(V1.Claim.Parser) is not null,
+                RecordKind.Charter => record.Subject.IsEmpty && IsValid(record.GetBody(V1.Charter.Parser)),
+                RecordKind.Entry => EntryBodies.IsValid(record.GetBody(V1.Entry.Parser), record.Subject),
+                RecordKind.Node => record.Subject.IsEmpty && IsValid(record.GetBody(V1.Node.Parser)),
+                RecordKind.Holding => record.Subject.Length == 32 && IsValid(record.GetBody(V1.Holding.Parser)),
+                RecordKind.Claim => record.Subject.Length == 36 && record.GetBody(V1.Claim.Parser) is not null,
                 RecordKind.ReleaseIntent => record.Subject.Length == 36 &&
-                    IsSound(record.Parsed(V1.ReleaseIntent.Parser)),
+                    IsValid(record.GetBody(V1.ReleaseIntent.Parser)),
                 RecordKind.Observation => record.Subject.Length == 32 &&
-                    record.Parsed(V1.Observation.Parser) is not null,
+                    record.GetBody(V1.Observation.Parser) is not null,
                 // A report with a subject comes from a later version; it is forwarded but not interpreted.
                 RecordKind.AuditReport => !record.Subject.IsEmpty ||
-                    AuditReports.IsSound(record.Parsed(V1.AuditReport.Parser)),
-                RecordKind.Proposal => IsSound(record.Parsed(V1.Proposal.Parser), record.Subject),
+                    AuditReports.IsValid(record.GetBody(V1.AuditReport.Parser)),
+                RecordKind.Proposal => IsValid(record.GetBody(V1.Proposal.Parser), record.Subject),
                 RecordKind.Refusal => record.Subject.Length == 64 &&
-                    IsSound(record.Parsed(V1.Refusal.Parser)),
-                RecordKind.Renewal => Renewals.IsSound(record),
+                    IsValid(record.GetBody(V1.Refusal.Parser)),
+                RecordKind.Renewal => Renewals.IsValid(record),
                 _ => true,
             };
         }
-        catch (Exception e) when (ProtobufFault.IsMalformed(e))
+        catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {
             return false;
         }
     }
 
     /// <summary>Decodes a well-formed charter record.</summary>
-    public static Charter Charter(Record record)
+    public static Charter MapCharter(Record record)
     {
         var body = V1.Charter.Parser.ParseFrom(record.Body);
         var curators = body.Curators.Select(
             c => new Curator([.. c.Key.Span], (long)c.ExpiresMs, c.Scope, (long)c.BudgetBytes));
-        return new Charter(body.Name, [.. curators], Policy(body.Policy));
+        return new Charter(body.Name, [.. curators], ReadPolicy(body.Policy));
     }
 
     /// <summary>Encodes a charter without curators.</summary>
-    public static V1.Charter Charter(string name, Policy policy) => Charter(new Charter(name, [], policy));
+    public static V1.Charter MapCharter(string name, Policy policy) => MapCharter(new Charter(name, [], policy));
 
     /// <summary>Encodes a charter.</summary>
-    public static V1.Charter Charter(Charter charter)
+    public static V1.Charter MapCharter(Charter charter)
     {
         var body = new V1.Charter
         {
@@ -70,7 +70,7 @@ public static class RecordBodies
             Policy = new V1.Policy
             {
                 Copies = (uint)charter.Policy.Copies,
-                Pace = charter.Policy.Pace == Pace.Drill ? V1.PaceName.Drill : V1.PaceName.Real,
+                Pace = charter.Policy.Timings == Timings.Drill ? V1.PaceName.Drill : V1.PaceName.Real,
                 Domains = (V1.DomainRule)charter.Policy.Domains,
                 SliceBytes = (ulong)charter.Policy.SliceBytes,
                 Private = charter.Policy.IsPrivate,
@@ -87,15 +87,15 @@ public static class RecordBodies
     }
 
     /// <summary>Decodes a well-formed entry record.</summary>
-    public static Entry Entry(Record record) => EntryBodies.Entry(V1.Entry.Parser.ParseFrom(record.Body));
+    public static Entry MapEntry(Record record) => EntryBodies.Map(V1.Entry.Parser.ParseFrom(record.Body));
 
     /// <summary>Encodes an entry.</summary>
-    public static V1.Entry Entry(Entry entry) => EntryBodies.Entry(entry);
+    public static V1.Entry MapEntry(Entry entry) => EntryBodies.Map(entry);
 
     /// <summary>Encodes an entry with the dates of an earlier one.</summary>
-    public static V1.Entry Entry(Entry entry, EntryDates dates)
+    public static V1.Entry MapEntry(Entry entry, EntryDates dates)
     {
-        var body = EntryBodies.Entry(entry);
+        var body = EntryBodies.Map(entry);
         body.Dates = EntryBodies.WriteDates(dates);
         return body;
     }
@@ -103,31 +103,32 @@ public static class RecordBodies
     /// <summary>
     /// Encodes a curator's withdrawal that the founder takes over. It keeps only a curator's authority.
     /// </summary>
-    public static V1.Entry InheritedWithdrawal(Entry entry, EntryDates dates)
+    public static V1.Entry CreateInheritedWithdrawal(Entry entry, EntryDates dates)
     {
-        var body = Entry(entry with { Active = false }, dates);
+        var body = MapEntry(entry with { Active = false }, dates);
         body.Inherited = true;
         return body;
     }
 
     /// <summary>Decodes a well-formed entry record, including its author and dates.</summary>
-    public static CuratedEntry CuratedEntry(Record record) => new(record.Author, Entry(record), EntryDates(record))
+    public static CuratedEntry ReadCuratedEntry(Record record) =>
+        new(record.Author, MapEntry(record), ReadEntryDates(record))
     {
-        IsInherited = record.Parsed(V1.Entry.Parser) is { Inherited: true, State: not V1.EntryState.Active },
+        IsInherited = record.GetBody(V1.Entry.Parser) is { Inherited: true, State: not V1.EntryState.Active },
     };
 
     /// <summary>Whether a record catalogues or proposes a model under an invalid name or revision.</summary>
     public static bool IsMisnamed(Record record) => record.Kind switch
     {
-        RecordKind.Entry => record.Parsed(V1.Entry.Parser) is { State: V1.EntryState.Active } entry
+        RecordKind.Entry => record.GetBody(V1.Entry.Parser) is { State: V1.EntryState.Active } entry
             && !EntryBodies.HasValidNames(entry),
         RecordKind.Proposal => !record.IsRetraction
-            && !EntryBodies.HasValidNames(record.Parsed(V1.Proposal.Parser).Entry),
+            && !EntryBodies.HasValidNames(record.GetBody(V1.Proposal.Parser).Entry),
         _ => false,
     };
 
     /// <summary>The dates of a well-formed entry record.</summary>
-    public static EntryDates EntryDates(Record record) => EntryBodies.ReadDates(record);
+    public static EntryDates ReadEntryDates(Record record) => EntryBodies.ReadDates(record);
 
     /// <summary>Parses an entry body that is stored outside a record; null if it is malformed.</summary>
     public static Entry? ParseEntry(ReadOnlySpan<byte> bytes)
@@ -135,59 +136,59 @@ public static class RecordBodies
         try
         {
             var body = V1.Entry.Parser.ParseFrom(bytes);
-            return EntryBodies.IsSound(body, body.InfoHashV2.Span) ? EntryBodies.Entry(body) : null;
+            return EntryBodies.IsValid(body, body.InfoHashV2.Span) ? EntryBodies.Map(body) : null;
         }
-        catch (Exception e) when (ProtobufFault.IsMalformed(e))
+        catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {
             return null;
         }
     }
 
     /// <summary>Decodes a well-formed proposal record, without any refusal.</summary>
-    public static Proposal Proposal(Record record)
+    public static Proposal MapProposal(Record record)
     {
         var body = V1.Proposal.Parser.ParseFrom(record.Body);
         return new Proposal(
-            record.Author, EntryBodies.Entry(body.Entry), body.Note, record.IssuedMs, Refusal: null);
+            record.Author, EntryBodies.Map(body.Entry), body.Note, record.IssuedMs, RejectionReason: null);
     }
 
     /// <summary>Encodes a proposal.</summary>
-    public static V1.Proposal Proposal(Entry entry, string note) => new() { Entry = Entry(entry), Note = note };
+    public static V1.Proposal MapProposal(Entry entry, string note) => new() { Entry = MapEntry(entry), Note = note };
 
     /// <summary>The body of a refusal.</summary>
-    public static V1.Refusal Refusal(Record record) => record.Parsed(V1.Refusal.Parser);
+    public static V1.Refusal ReadRefusal(Record record) => record.GetBody(V1.Refusal.Parser);
 
     /// <summary>The subject of a refusal.</summary>
-    public static byte[] RefusalSubject(Hash256 model, NodeId proposer) =>
+    public static byte[] CreateRefusalSubject(Hash256 model, NodeId proposer) =>
         [.. model.ToArray(), .. proposer.Hash.ToArray()];
 
     /// <summary>Returns the proposer that a refusal refers to.</summary>
-    public static NodeId ProposerOf(Record record) => new(new Hash256(record.Subject[32..]));
+    public static NodeId GetProposer(Record record) => new(new Hash256(record.Subject[32..]));
 
     /// <summary>The body of a node record.</summary>
-    public static V1.Node Node(Record record) => record.Parsed(V1.Node.Parser);
+    public static V1.Node ReadNode(Record record) => record.GetBody(V1.Node.Parser);
 
     /// <summary>The body of a holding.</summary>
-    public static V1.Holding Holding(Record record) => record.Parsed(V1.Holding.Parser);
+    public static V1.Holding ReadHolding(Record record) => record.GetBody(V1.Holding.Parser);
 
     /// <summary>The body of a claim.</summary>
-    public static V1.Claim Claim(Record record) => record.Parsed(V1.Claim.Parser);
+    public static V1.Claim ReadClaim(Record record) => record.GetBody(V1.Claim.Parser);
 
     /// <summary>The body of a release intent.</summary>
-    public static V1.ReleaseIntent ReleaseIntent(Record record) => record.Parsed(V1.ReleaseIntent.Parser);
+    public static V1.ReleaseIntent ReadReleaseIntent(Record record) => record.GetBody(V1.ReleaseIntent.Parser);
 
     /// <summary>The body of an observation.</summary>
-    public static V1.Observation Observation(Record record) => record.Parsed(V1.Observation.Parser);
+    public static V1.Observation ReadObservation(Record record) => record.GetBody(V1.Observation.Parser);
 
     /// <summary>The model that a holding, claim or release intent is about.</summary>
-    public static Hash256 ModelOf(Record record) => new(record.Subject[..32]);
+    public static Hash256 GetModel(Record record) => new(record.Subject[..32]);
 
     /// <summary>The slice that a claim or release intent is about.</summary>
-    public static int SliceOf(Record record) =>
+    public static int GetSlice(Record record) =>
         (int)(BinaryPrimitives.ReadUInt32BigEndian(record.Subject[32..]) & int.MaxValue);
 
     /// <summary>The subject of claims and release intents.</summary>
-    public static byte[] SliceSubject(Hash256 model, int slice)
+    public static byte[] CreateSliceSubject(Hash256 model, int slice)
     {
         var subject = new byte[36];
         model.CopyTo(subject);
@@ -195,42 +196,42 @@ public static class RecordBodies
         return subject;
     }
 
-    private static Policy Policy(V1.Policy body) => new(
-        (int)body.Copies, body.Pace == V1.PaceName.Drill ? Pace.Drill : Pace.Real,
+    private static Policy ReadPolicy(V1.Policy body) => new(
+        (int)body.Copies, body.Pace == V1.PaceName.Drill ? Timings.Drill : Timings.Real,
         body.Domains == V1.DomainRule.Node ? DomainRule.Node : DomainRule.Subnet, (long)body.SliceBytes)
     {
         IsPrivate = body.Private,
     };
 
-    private static bool IsSound(V1.Charter body) =>
-        body.Name.Length is > 0 and <= LongestText && body.Curators.Count <= MaxCurators &&
-        body.Curators.All(c => c.Key.Length is > 0 and <= LongestKey && c.ExpiresMs < 1UL << 53 &&
-            c.Scope.Length <= LongestText && c.BudgetBytes <= 1UL << 60) &&
+    private static bool IsValid(V1.Charter body) =>
+        body.Name.Length is > 0 and <= MaxTextLength && body.Curators.Count <= MaxCurators &&
+        body.Curators.All(c => c.Key.Length is > 0 and <= MaxKeyLength && c.ExpiresMs < 1UL << 53 &&
+            c.Scope.Length <= MaxTextLength && c.BudgetBytes <= 1UL << 60) &&
         body.Policy is { Copies: >= 1 and <= 64, SliceBytes: >= 1 << 20 and <= 1UL << 40 };
 
-    private static bool IsSound(V1.Proposal body, ReadOnlySpan<byte> subject) =>
-        body.Note.Length <= LongestText && body.Entry is { State: V1.EntryState.Active } entry &&
-        EntryBodies.IsSound(entry, subject);
+    private static bool IsValid(V1.Proposal body, ReadOnlySpan<byte> subject) =>
+        body.Note.Length <= MaxTextLength && body.Entry is { State: V1.EntryState.Active } entry &&
+        EntryBodies.IsValid(entry, subject);
 
-    private static bool IsSound(V1.Refusal body) =>
-        body.Model.Length is > 0 and <= LongestText && body.Reason.Length is > 0 and <= LongestText;
+    private static bool IsValid(V1.Refusal body) =>
+        body.Model.Length is > 0 and <= MaxTextLength && body.Reason.Length is > 0 and <= MaxTextLength;
 
-    private static bool IsSound(V1.Node body) =>
-        body.Endpoints.Count <= 4 && body.Endpoints.All(IsSound) && body.Operator.Length <= LongestText &&
-        body.Site.Length <= LongestText && body.Version.Length <= LongestText &&
-        body.DonatedBytes <= 1UL << 60 && body.FreeBytes <= 1UL << 60 && DeclineBodies.IsSound(body.Declines) &&
-        BucketBodies.IsSound(body.Buckets) && (body.Country.Length == 0 || IsCountry(body.Country));
+    private static bool IsValid(V1.Node body) =>
+        body.Endpoints.Count <= 4 && body.Endpoints.All(IsValid) && body.Operator.Length <= MaxTextLength &&
+        body.Site.Length <= MaxTextLength && body.Version.Length <= MaxTextLength &&
+        body.DonatedBytes <= 1UL << 60 && body.FreeBytes <= 1UL << 60 && DeclineBodies.IsValid(body.Declines) &&
+        BucketBodies.IsValid(body.Buckets) && (body.Country.Length == 0 || IsCountry(body.Country));
 
     /// <summary>Whether the text has the form of an ISO 3166-1 alpha-2 code: two upper-case letters.</summary>
     public static bool IsCountry(string text) => text.Length == 2 && text.All(char.IsAsciiLetterUpper);
 
-    private static bool IsSound(V1.Endpoint endpoint) =>
+    private static bool IsValid(V1.Endpoint endpoint) =>
         endpoint.Ip.Length is 4 or 16 && endpoint.GossipPort <= 65535 && endpoint.TorrentPort <= 65535;
 
-    private static bool IsSound(V1.Holding body) =>
+    private static bool IsValid(V1.Holding body) =>
         body.Verified.Length <= MaxSlices / 8 && body.Releasing.Length <= MaxSlices / 8 &&
         body.Trash.Length <= MaxSlices / 8 && body.Away.Length <= MaxSlices / 8 && body.AwaySinceMs < 1UL << 53;
 
-    private static bool IsSound(V1.ReleaseIntent body) =>
-        body.TicketMs < 1UL << 53 && body.Reason.Length <= LongestText;
+    private static bool IsValid(V1.ReleaseIntent body) =>
+        body.TicketMs < 1UL << 53 && body.Reason.Length <= MaxTextLength;
 }

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Protocol.Records;
 internal sealed class RecordIndexes(RecordTable table)
 {
     private ScopedIndexes? _scopes;
-    private bool _isParted;
+    private bool _isSharded;
 
     /// <summary>The index compared with every peer: all records, or the global ones when sharded.</summary>
     public RecordIndex Main { get; private set; } = new();
@@ -19,38 +19,38 @@ internal sealed class RecordIndexes(RecordTable table)
     public LeasedIndex LeasedAll { get; } = new(table, static _ => true);
 
     /// <summary>The global records, as an old daemon keeps them.</summary>
-    public LeasedIndex LeasedGlobal { get; } = new(table, static r => Bucket.Of(r, Bucket.MaxBits) == Bucket.None);
+    public LeasedIndex LeasedGlobal { get; } = new(table, static r => Bucket.Compute(r, Bucket.MaxBits) == Bucket.None);
 
     /// <summary>Enters sharded mode with 2^<paramref name="bits"/> buckets.</summary>
-    public void Part(int bits)
+    public void Shard(int bits)
     {
         BuildScopes(bits);
-        (_isParted, Main) = (true, _scopes!.Global);
+        (_isSharded, Main) = (true, _scopes!.Global);
     }
 
     /// <summary>Leaves sharded mode.</summary>
-    public void Join()
+    public void Unshard()
     {
-        (_isParted, _scopes, Main) = (false, null, new RecordIndex());
+        (_isSharded, _scopes, Main) = (false, null, new RecordIndex());
         foreach (var record in table.All) Main.Add(new IndexItem(record.IssuedDay, record.Id));
     }
 
-    public RecordIndex Global(int bits) => ScopesFor(bits).Global;
+    public RecordIndex GetGlobal(int bits) => GetScopes(bits).Global;
 
-    public RecordIndex OfBucket(int bucket, int bits) => ScopesFor(bits).OfBucket(bucket);
+    public RecordIndex GetBucket(int bucket, int bits) => GetScopes(bits).GetBucket(bucket);
 
     /// <summary>Drops the indexes of unsubscribed buckets.</summary>
-    public void Trim(KeptBuckets kept) => _scopes?.Trim(kept);
+    public void Trim(BucketFilter kept) => _scopes?.Trim(kept);
 
     /// <summary>Drops the scoped indexes of an unsharded node once no peer uses them.</summary>
     public void ForgetScopes()
     {
-        if (!_isParted) _scopes = null;
+        if (!_isSharded) _scopes = null;
     }
 
     public void Add(Record record)
     {
-        if (!_isParted) Main.Add(new IndexItem(record.IssuedDay, record.Id));
+        if (!_isSharded) Main.Add(new IndexItem(record.IssuedDay, record.Id));
         _scopes?.Add(record);
         LeasedAll.Add(record);
         LeasedGlobal.Add(record);
@@ -58,13 +58,13 @@ internal sealed class RecordIndexes(RecordTable table)
 
     public void Remove(Record record)
     {
-        if (!_isParted) Main.Remove(new IndexItem(record.IssuedDay, record.Id));
+        if (!_isSharded) Main.Remove(new IndexItem(record.IssuedDay, record.Id));
         _scopes?.Remove(record);
         LeasedAll.Remove(record);
         LeasedGlobal.Remove(record);
     }
 
-    private ScopedIndexes ScopesFor(int bits)
+    private ScopedIndexes GetScopes(int bits)
     {
         if (_scopes is null) BuildScopes(bits);
         return _scopes!;

@@ -14,19 +14,20 @@ internal sealed class RecordLeases(RecordTable table)
     private int _pages;
 
     /// <summary>The renewals in the set that list a record.</summary>
-    public IEnumerable<Record> RenewalsOf(Record record)
+    public IEnumerable<Record> FindRenewals(Record record)
     {
         for (var page = 0; page < _pages; page++)
-            if (table.Find(Renewals.Key(record.Author, page)) is { } renewal && Renewals.Lists(renewal, record))
+            if (table.Find(Renewals.GetKey(record.Author, page)) is { } renewal && Renewals.Lists(renewal, record))
                 yield return renewal;
     }
 
     /// <summary>Returns the expiry time of a record that is added now.</summary>
-    public long EndMs(Record record, long clockSkewMs, Instant now) =>
-        record.IsPermanent ? long.MaxValue : Math.Max(OwnEndMs(record, clockSkewMs, now), RenewedUntilMs(record));
+    public long ComputeExpiryMs(Record record, long clockSkewMs, Instant now) =>
+        record.IsPermanent
+            ? long.MaxValue : Math.Max(ComputeOwnExpiryMs(record, clockSkewMs, now), GetRenewedUntilMs(record));
 
     /// <summary>Whether a renewal keeps a record alive now.</summary>
-    public bool IsRenewed(Record record, Instant now) => RenewedUntilMs(record) > now.MonotonicMs;
+    public bool IsRenewed(Record record, Instant now) => GetRenewedUntilMs(record) > now.MonotonicMs;
 
     /// <summary>
     /// Updates the expiry times of the records listed by a new renewal or by the one that it replaces.
@@ -34,29 +35,30 @@ internal sealed class RecordLeases(RecordTable table)
     /// </summary>
     public void Update(Record? renewal, Record? old, long clockSkewMs, Instant now)
     {
-        if (renewal is not null) _pages = Math.Max(_pages, 1 + Renewals.PageOf(renewal));
-        var listed = renewal is null ? [] : Renewals.Listed(renewal);
-        foreach (var shortId in listed) MoveEnd(shortId, renewal!.Author, clockSkewMs, now);
+        if (renewal is not null) _pages = Math.Max(_pages, 1 + Renewals.GetPage(renewal));
+        var listed = renewal is null ? [] : Renewals.GetListedIds(renewal);
+        foreach (var shortId in listed) UpdateExpiry(shortId, renewal!.Author, clockSkewMs, now);
         if (old is null) return;
-        foreach (var shortId in Renewals.Listed(old))
+        foreach (var shortId in Renewals.GetListedIds(old))
             if (listed.BinarySearch(shortId) < 0)
-                MoveEnd(shortId, old.Author, clockSkewMs, now);
+                UpdateExpiry(shortId, old.Author, clockSkewMs, now);
     }
 
-    private void MoveEnd(ulong shortId, NodeId author, long clockSkewMs, Instant now) => table.MoveEnds(
+    private void UpdateExpiry(ulong shortId, NodeId author, long clockSkewMs, Instant now) => table.UpdateExpiries(
         shortId, author,
         // A change of the wall clock must not extend a lease.
-        (record, endsMs) => Math.Max(Math.Min(endsMs, OwnEndMs(record, clockSkewMs, now)), RenewedUntilMs(record)));
+        (record, endsMs) =>
+            Math.Max(Math.Min(endsMs, ComputeOwnExpiryMs(record, clockSkewMs, now)), GetRenewedUntilMs(record)));
 
     /// <summary>
     /// Returns the latest expiry of the renewals that list a record; <see cref="long.MinValue"/> for none.
     /// </summary>
-    private long RenewedUntilMs(Record record)
+    private long GetRenewedUntilMs(Record record)
     {
         var untilMs = long.MinValue;
         if (!Renewals.MayRenew(record.Kind)) return untilMs;
         for (var page = 0; page < _pages; page++)
-            if (table.Find(Renewals.Key(record.Author, page), out var endsMs) is { } renewal &&
+            if (table.Find(Renewals.GetKey(record.Author, page), out var endsMs) is { } renewal &&
                 Renewals.Lists(renewal, record.Id.Prefix))
                 untilMs = Math.Max(untilMs, endsMs);
         return untilMs;
@@ -65,6 +67,6 @@ internal sealed class RecordLeases(RecordTable table)
     /// <summary>
     /// Either node's wall clock may be wrong, so the lease is capped at its length on the monotonic clock.
     /// </summary>
-    private static long OwnEndMs(Record record, long clockSkewMs, Instant now) => now.MonotonicMs +
+    private static long ComputeOwnExpiryMs(Record record, long clockSkewMs, Instant now) => now.MonotonicMs +
         Math.Min(record.IssuedMs + record.TtlMs - now.UnixMs, record.TtlMs) + clockSkewMs;
 }

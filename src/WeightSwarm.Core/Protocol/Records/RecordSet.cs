@@ -29,7 +29,7 @@ public sealed class RecordSet
     private readonly RecordIndexes _indexes;
     private readonly SortedSet<NodeId> _equivocators = [];
     private readonly SortedDictionary<NodeId, SortedDictionary<RecordKey, Record>> _proposals = [];
-    private KeptBuckets? _kept;
+    private BucketFilter? _filter;
 
     /// <summary>Creates an empty set.</summary>
     /// <param name="network">The network whose records these are.</param>
@@ -49,9 +49,9 @@ public sealed class RecordSet
     /// <summary>The founder's newest charter, or null if none has arrived.</summary>
     public Charter? Charter { get; private set; }
     /// <summary>The charter's timing profile, or the real profile until there is a charter.</summary>
-    public Pace Pace { get; private set; } = Pace.Real;
+    public Timings Timings { get; private set; } = Timings.Real;
     /// <summary>The allowed clock skew.</summary>
-    public long ClockSkewMs => Pace.ClockSkewMs;
+    public long ClockSkewMs => Timings.ClockSkewMs;
     /// <summary>
     /// Milliseconds by which the local clock is ahead of most peers; 0 while they agree. A lease ends only when both
     /// clocks say so, or a node whose clock jumped forward would drop all other nodes.
@@ -65,13 +65,13 @@ public sealed class RecordSet
     /// <summary>The reconciliation indexes for each scope.</summary>
     internal RecordIndexes Indexes => _indexes;
     /// <summary>Whether the node is in sharded mode.</summary>
-    internal bool IsParted => _kept is not null;
+    internal bool IsSharded => _filter is not null;
     /// <summary>Authors that signed two different records with the same seq.</summary>
     public IReadOnlyCollection<NodeId> Equivocators => _equivocators;
     /// <summary>Number of live records.</summary>
     public int Count => _table.Count;
     /// <summary>Lower bound on the next expiry, on the monotonic clock.</summary>
-    public long NextExpiryMs => _table.NextEndMs;
+    public long NextExpiryMs => _table.NextExpiryMs;
     /// <summary>All live records, ordered by register. Sorts on every call.</summary>
     public IEnumerable<Record> Records => Sorted(_table.All.ToArray());
 
@@ -85,10 +85,10 @@ public sealed class RecordSet
     public Record? Find(RecordKey key) => _table.Find(key);
 
     /// <summary>The renewals in this set that list a record.</summary>
-    public IEnumerable<Record> RenewalsOf(Record record) => _leases.RenewalsOf(record);
+    public IEnumerable<Record> FindRenewals(Record record) => _leases.FindRenewals(record);
 
     /// <summary>Finds any one record by an author; null if there is none.</summary>
-    public Record? OfAuthor(NodeId author)
+    public Record? FindByAuthor(NodeId author)
     {
         foreach (var record in _table.All)
             if (record.Author == author)
@@ -117,7 +117,7 @@ public sealed class RecordSet
     }
 
     /// <summary>Removes and returns an author's future-dated records, except permanent ones.</summary>
-    public IReadOnlyList<Record> TakeOutFuture(NodeId author, Instant now)
+    public IReadOnlyList<Record> RemoveFutureDated(NodeId author, Instant now)
     {
         var horizon = now.UnixMs + ClockSkewMs;
         var future = ListByAuthor(author).Where(r => !r.IsPermanent && r.IsDatedAfter(horizon)).ToList();
@@ -138,8 +138,8 @@ public sealed class RecordSet
 
     private Acceptance Offer(Record record, bool mayBeFuture, Instant now)
     {
-        var isGood = ReferenceEquals(_known?.Find(record.Bytes), record);
-        var verdict = Judge(record, isGood, mayBeFuture, now);
+        var isVerified = ReferenceEquals(_known?.Find(record.Bytes), record);
+        var verdict = Evaluate(record, isVerified, mayBeFuture, now);
         if (verdict is not (Acceptance.Accepted or Acceptance.Equivocation)) return verdict;
         if (verdict == Acceptance.Equivocation)
         {
@@ -147,7 +147,7 @@ public sealed class RecordSet
             // The record with the smaller id is not stored, so it must not be reported as new.
             if (Find(record.Key)!.Id.CompareTo(record.Id) > 0) return Acceptance.Stale;
         }
-        if (!isGood) _known?.Add(record);
+        if (!isVerified) _known?.Add(record);
         Put(record, now);
         return verdict;
     }
@@ -155,10 +155,10 @@ public sealed class RecordSet
     /// <summary>Removes and returns the expired records.</summary>
     public IReadOnlyList<Record> Expire(Instant now)
     {
-        if (now.MonotonicMs < _table.NextEndMs) return [];
-        var gone = _table.Ended(now.MonotonicMs);
-        foreach (var record in gone) Remove(record.Key);
-        return gone;
+        if (now.MonotonicMs < _table.NextExpiryMs) return [];
+        var removed = _table.FindExpired(now.MonotonicMs);
+        foreach (var record in removed) Remove(record.Key);
+        return removed;
     }
 
     /// <summary>
@@ -167,9 +167,9 @@ public sealed class RecordSet
     /// </summary>
     public IReadOnlyList<Record> DropUnauthorised()
     {
-        var gone = Records.Where(record => !MayAuthor(record)).ToList();
-        foreach (var record in gone) Remove(record.Key);
-        return gone;
+        var removed = Records.Where(record => !MayAuthor(record)).ToList();
+        foreach (var record in removed) Remove(record.Key);
+        return removed;
     }
 
     /// <summary>
@@ -179,46 +179,46 @@ public sealed class RecordSet
     public IReadOnlyList<Record> DropOldProposals(Record newest)
     {
         if (newest.Kind != RecordKind.Proposal) return [];
-        var gone = _proposals[newest.Author].Values.OrderByDescending(r => r.Seq).ThenBy(r => r.Id)
-            .Skip(Proposal.MaxOfOne).ToList();
-        foreach (var record in gone) Remove(record.Key);
-        return gone;
+        var removed = _proposals[newest.Author].Values.OrderByDescending(r => r.Seq).ThenBy(r => r.Id)
+            .Skip(Proposal.MaxPerProposer).ToList();
+        foreach (var record in removed) Remove(record.Key);
+        return removed;
     }
 
     /// <summary>Restricts the set to the given buckets.</summary>
     /// <returns>The removed records, ordered by register.</returns>
-    internal IReadOnlyList<Record> Keep(KeptBuckets kept)
+    internal IReadOnlyList<Record> Restrict(BucketFilter filter)
     {
-        List<Record> gone = [];
+        List<Record> removed = [];
         foreach (var record in _table.All)
-            if (!kept.Has(record))
-                gone.Add(record);
-        gone.Sort(static (a, b) => a.Key.CompareTo(b.Key));
-        foreach (var record in gone) Remove(record.Key);
-        if (IsParted) _indexes.Trim(kept);
-        else _indexes.Part(kept.Bits);
-        _kept = kept;
-        return gone;
+            if (!filter.Has(record))
+                removed.Add(record);
+        removed.Sort(static (a, b) => a.Key.CompareTo(b.Key));
+        foreach (var record in removed) Remove(record.Key);
+        if (IsSharded) _indexes.Trim(filter);
+        else _indexes.Shard(filter.Bits);
+        _filter = filter;
+        return removed;
     }
 
     /// <summary>Leaves sharded mode and accepts records of all buckets.</summary>
     internal void KeepAll()
     {
-        _kept = null;
-        _indexes.Join();
+        _filter = null;
+        _indexes.Unshard();
     }
 
     /// <summary>
     /// Returns the time, in Unix milliseconds, at or before which a lease must have ended to be expired.
     /// </summary>
-    internal long GetLeaseCutoffMs(Instant now) => Earlier(now).UnixMs - ClockSkewMs;
+    internal long GetLeaseCutoffMs(Instant now) => AdjustToPeers(now).UnixMs - ClockSkewMs;
 
-    private bool IsOneProposalTooMany(Record record) =>
+    private bool ExceedsProposalLimit(Record record) =>
         record.Kind == RecordKind.Proposal
         && _proposals.TryGetValue(record.Author, out var known)
-        && known.Values.Count(r => r.Key != record.Key && r.Seq > record.Seq) >= Proposal.MaxOfOne;
+        && known.Values.Count(r => r.Key != record.Key && r.Seq > record.Seq) >= Proposal.MaxPerProposer;
 
-    private Acceptance Judge(Record record, bool isGood, bool mayBeFuture, Instant now)
+    private Acceptance Evaluate(Record record, bool isVerified, bool mayBeFuture, Instant now)
     {
         var stored = Find(record.Key);
         var horizon = now.UnixMs + ClockSkewMs;
@@ -228,23 +228,23 @@ public sealed class RecordSet
             var isMisdated = IsClockConfirmed && stored.Seq > (ulong)horizon;
             if (record.Seq < stored.Seq && !isMisdated) return Acceptance.Stale;
         }
-        if (_kept?.Has(record) == false) return Acceptance.NotSubscribed;
+        if (_filter?.Has(record) == false) return Acceptance.NotSubscribed;
         if (!mayBeFuture && record.IsDatedAfter(horizon)) return Acceptance.Future;
-        if (record.TtlMs > LongestTtlMs(record.Kind)) return Acceptance.TooLongLived;
+        if (record.TtlMs > GetMaxTtlMs(record.Kind)) return Acceptance.TooLongLived;
         if (!record.IsPermanent && record.IssuedMs + record.TtlMs <= GetLeaseCutoffMs(now) &&
             !_leases.IsRenewed(record, now))
             return Acceptance.Expired;
-        if (!isGood && !RecordBodies.IsWellFormed(record)) return Acceptance.Malformed;
+        if (!isVerified && !RecordBodies.IsWellFormed(record)) return Acceptance.Malformed;
         if (!MayAuthor(record)) return Acceptance.NotAuthorised;
-        if (IsOneProposalTooMany(record)) return Acceptance.Stale;
-        if (!isGood && !EnvelopeCodec.IsSigned(record, Network, _verifier)) return Acceptance.BadSignature;
+        if (ExceedsProposalLimit(record)) return Acceptance.Stale;
+        if (!isVerified && !EnvelopeCodec.IsSigned(record, Network, _verifier)) return Acceptance.BadSignature;
         return stored is not null && stored.Seq == record.Seq ? Acceptance.Equivocation : Acceptance.Accepted;
     }
 
     /// <summary>Returns the earlier of the local time and the time according to most peers.</summary>
-    private Instant Earlier(Instant now) => now with { UnixMs = now.UnixMs - AheadMs };
+    private Instant AdjustToPeers(Instant now) => now with { UnixMs = now.UnixMs - AheadMs };
 
-    private static long LongestTtlMs(RecordKind kind) => kind switch
+    private static long GetMaxTtlMs(RecordKind kind) => kind switch
     {
         RecordKind.Charter or RecordKind.Entry => CatalogueTtlMs,
         RecordKind.Proposal or RecordKind.Refusal => ProposalTtlMs,
@@ -254,8 +254,8 @@ public sealed class RecordSet
     private bool MayAuthor(Record record) => record.Kind switch
     {
         RecordKind.Charter => record.Author.Hash == Network.Hash,
-        RecordKind.Entry => MayCurate(record, record.Parsed(V1.Entry.Parser).Model),
-        RecordKind.Refusal => MayCurate(record, RecordBodies.Refusal(record).Model),
+        RecordKind.Entry => MayCurate(record, record.GetBody(V1.Entry.Parser).Model),
+        RecordKind.Refusal => MayCurate(record, RecordBodies.ReadRefusal(record).Model),
         _ => true,
     };
 
@@ -264,14 +264,14 @@ public sealed class RecordSet
 
     private void Put(Record record, Instant now)
     {
-        var old = _table.Put(record, _leases.EndMs(record, ClockSkewMs, Earlier(now)));
+        var old = _table.Put(record, _leases.ComputeExpiryMs(record, ClockSkewMs, AdjustToPeers(now)));
         if (old is not null) Forget(old);
         _indexes.Add(record);
-        if (record.Kind == RecordKind.Renewal) _leases.Update(record, old, ClockSkewMs, Earlier(now));
+        if (record.Kind == RecordKind.Renewal) _leases.Update(record, old, ClockSkewMs, AdjustToPeers(now));
         if (record.Kind == RecordKind.Charter)
         {
-            Charter = RecordBodies.Charter(record);
-            Pace = Charter.Policy.Pace;
+            Charter = RecordBodies.MapCharter(record);
+            Timings = Charter.Policy.Timings;
         }
         if (record.Kind != RecordKind.Proposal) return;
         if (!_proposals.TryGetValue(record.Author, out var proposals)) _proposals[record.Author] = proposals = [];

@@ -18,25 +18,25 @@ internal sealed class RecordTable(ulong salt)
     public int Count { get; private set; }
 
     /// <summary>Lower bound on the next expiry, on the monotonic clock.</summary>
-    public long NextEndMs { get; private set; } = long.MaxValue;
+    public long NextExpiryMs { get; private set; } = long.MaxValue;
 
     /// <summary>All records, unordered.</summary>
     public ReadOnlySpan<Record> All => _records.AsSpan(0, Count);
 
-    public Record? Find(in RecordKey key) => SlotOf(key) is >= 0 and var slot ? _records[slot] : null;
+    public Record? Find(in RecordKey key) => FindSlot(key) is >= 0 and var slot ? _records[slot] : null;
 
     /// <summary>Finds the record in a register and its expiry time; null if there is none.</summary>
     public Record? Find(in RecordKey key, out long endsMs)
     {
-        var slot = SlotOf(key);
+        var slot = FindSlot(key);
         endsMs = slot < 0 ? long.MinValue : _endsMs[slot];
         return slot < 0 ? null : _records[slot];
     }
 
     public Record? Find(in Hash256 id)
     {
-        SlotIndex.Place place = default;
-        for (int slot; (slot = _byId.Next(HashOf(id), ref place)) >= 0;)
+        SlotIndex.Cursor place = default;
+        for (int slot; (slot = _byId.FindNext(ComputeHash(id), ref place)) >= 0;)
             if (_records[slot].Id == id)
                 return _records[slot];
         return null;
@@ -45,8 +45,8 @@ internal sealed class RecordTable(ulong salt)
     /// <summary>Finds a record whose id starts with these eight bytes; null if there is none.</summary>
     public Record? FindShort(ulong prefix)
     {
-        SlotIndex.Place place = default;
-        for (int slot; (slot = _byId.Next(HashOf(prefix), ref place)) >= 0;)
+        SlotIndex.Cursor place = default;
+        for (int slot; (slot = _byId.FindNext(ComputeHash(prefix), ref place)) >= 0;)
             if (_records[slot].Id.Prefix == prefix)
                 return _records[slot];
         return null;
@@ -55,27 +55,27 @@ internal sealed class RecordTable(ulong salt)
     /// <summary>
     /// Recomputes the expiry of an author's renewable records whose ids start with these eight bytes.
     /// </summary>
-    public void MoveEnds(ulong prefix, NodeId author, Func<Record, long, long> endOf)
+    public void UpdateExpiries(ulong prefix, NodeId author, Func<Record, long, long> computeExpiry)
     {
-        SlotIndex.Place place = default;
-        for (int slot; (slot = _byId.Next(HashOf(prefix), ref place)) >= 0;)
+        SlotIndex.Cursor place = default;
+        for (int slot; (slot = _byId.FindNext(ComputeHash(prefix), ref place)) >= 0;)
         {
             var record = _records[slot];
             if (record.Id.Prefix != prefix || record.Author != author || !Renewals.MayRenew(record.Kind)) continue;
-            _endsMs[slot] = endOf(record, _endsMs[slot]);
-            NextEndMs = Math.Min(NextEndMs, _endsMs[slot]);
+            _endsMs[slot] = computeExpiry(record, _endsMs[slot]);
+            NextExpiryMs = Math.Min(NextExpiryMs, _endsMs[slot]);
         }
     }
 
     /// <summary>Stores a record and returns the one that it replaces, if any.</summary>
     public Record? Put(Record record, long endsMs)
     {
-        NextEndMs = Math.Min(NextEndMs, endsMs);
-        var slot = SlotOf(record.Key);
+        NextExpiryMs = Math.Min(NextExpiryMs, endsMs);
+        var slot = FindSlot(record.Key);
         var old = slot < 0 ? null : _records[slot];
-        if (old is null) _byKey.Add(HashOf(record.Key), slot = NewSlot());
-        else _byId.Remove(HashOf(old.Id), slot);
-        _byId.Add(HashOf(record.Id), slot);
+        if (old is null) _byKey.Add(ComputeHash(record.Key), slot = AllocateSlot());
+        else _byId.Remove(ComputeHash(old.Id), slot);
+        _byId.Add(ComputeHash(record.Id), slot);
         (_records[slot], _endsMs[slot]) = (record, endsMs);
         return old;
     }
@@ -83,30 +83,30 @@ internal sealed class RecordTable(ulong salt)
     /// <summary>Removes and returns the record in a register, if any.</summary>
     public Record? Remove(in RecordKey key)
     {
-        var slot = SlotOf(key);
+        var slot = FindSlot(key);
         if (slot < 0) return null;
         var old = _records[slot];
-        _byKey.Remove(HashOf(key), slot);
-        _byId.Remove(HashOf(old.Id), slot);
+        _byKey.Remove(ComputeHash(key), slot);
+        _byId.Remove(ComputeHash(old.Id), slot);
         if (slot != --Count) MoveLast(slot);
         _records[Count] = null!;
         return old;
     }
 
     /// <summary>Returns the expired records in order of expiry.</summary>
-    public List<Record> Ended(long nowMs)
+    public List<Record> FindExpired(long nowMs)
     {
         List<(long EndsMs, Record Record)> ended = [];
-        NextEndMs = long.MaxValue;
+        NextExpiryMs = long.MaxValue;
         for (var slot = 0; slot < Count; slot++)
             if (_endsMs[slot] <= nowMs) ended.Add((_endsMs[slot], _records[slot]));
-            else NextEndMs = Math.Min(NextEndMs, _endsMs[slot]);
+            else NextExpiryMs = Math.Min(NextExpiryMs, _endsMs[slot]);
         ended.Sort(static (a, b) => a.EndsMs != b.EndsMs
             ? a.EndsMs.CompareTo(b.EndsMs) : a.Record.Key.CompareTo(b.Record.Key));
         return ended.ConvertAll(static e => e.Record);
     }
 
-    private int NewSlot()
+    private int AllocateSlot()
     {
         if (Count == _records.Length)
         {
@@ -119,25 +119,25 @@ internal sealed class RecordTable(ulong salt)
     private void MoveLast(int to)
     {
         var record = _records[Count];
-        _byKey.Move(HashOf(record.Key), Count, to);
-        _byId.Move(HashOf(record.Id), Count, to);
+        _byKey.Move(ComputeHash(record.Key), Count, to);
+        _byId.Move(ComputeHash(record.Id), Count, to);
         (_records[to], _endsMs[to]) = (record, _endsMs[Count]);
     }
 
-    private int SlotOf(in RecordKey key)
+    private int FindSlot(in RecordKey key)
     {
-        SlotIndex.Place place = default;
-        for (int slot; (slot = _byKey.Next(HashOf(key), ref place)) >= 0;)
+        SlotIndex.Cursor place = default;
+        for (int slot; (slot = _byKey.FindNext(ComputeHash(key), ref place)) >= 0;)
             if (_records[slot].Key == key)
                 return slot;
         return -1;
     }
 
-    private uint HashOf(in Hash256 id) => HashOf(id.Prefix);
+    private uint ComputeHash(in Hash256 id) => ComputeHash(id.Prefix);
 
-    private uint HashOf(ulong prefix) => (uint)(SplitMix64.Mix(salt ^ prefix) >> 32);
+    private uint ComputeHash(ulong prefix) => (uint)(SplitMix64.Mix(salt ^ prefix) >> 32);
 
-    private uint HashOf(in RecordKey key) => (uint)(SplitMix64.Mix(
+    private uint ComputeHash(in RecordKey key) => (uint)(SplitMix64.Mix(
         salt ^ key.Author.Hash.Prefix ^ BitOperations.RotateLeft(key.Subject.Prefix, 32) ^
         (ulong)key.Kind << 16) >> 32);
 }

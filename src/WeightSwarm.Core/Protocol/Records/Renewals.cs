@@ -16,15 +16,15 @@ internal static class Renewals
     /// <summary>Maximum number of renewals per author. Each has a page number, starting at 0.</summary>
     public const int MaxPages = 16;
 
-    private static readonly byte[][] _subjects = [.. Enumerable.Range(0, MaxPages).Select(SubjectOf)];
-    private static readonly Hash256[] _hashes = [.. _subjects.Select(s => Hash256.Of(s))];
+    private static readonly byte[][] _subjects = [.. Enumerable.Range(0, MaxPages).Select(CreateSubject)];
+    private static readonly Hash256[] _hashes = [.. _subjects.Select(s => Hash256.Compute(s))];
 
     /// <summary>Returns the subject of a page: empty for page 0, otherwise the page number.</summary>
-    public static ReadOnlySpan<byte> Subject(int page) => _subjects[page];
+    public static ReadOnlySpan<byte> GetSubject(int page) => _subjects[page];
 
-    public static RecordKey Key(NodeId author, int page) => new(author, RecordKind.Renewal, _hashes[page]);
+    public static RecordKey GetKey(NodeId author, int page) => new(author, RecordKind.Renewal, _hashes[page]);
 
-    internal static int PageOf(Record renewal) =>
+    internal static int GetPage(Record renewal) =>
         renewal.Subject.IsEmpty ? 0 : (int)BinaryPrimitives.ReadUInt32BigEndian(renewal.Subject);
 
     /// <summary>Whether records of a kind can be renewed. Listing any other kind has no effect.</summary>
@@ -33,7 +33,7 @@ internal static class Renewals
     /// <summary>
     /// Whether a record's own lease has ended, so that nodes accept it only with a renewal that lists it.
     /// </summary>
-    public static bool IsNeededBy(Record record, Instant now) =>
+    public static bool IsRequiredFor(Record record, Instant now) =>
         MayRenew(record.Kind) && record.IssuedMs + record.TtlMs <= now.UnixMs;
 
     public static V1.Renewal Write(IEnumerable<ulong> shortIds)
@@ -44,16 +44,16 @@ internal static class Renewals
     }
 
     /// <summary>The short ids that a well-formed renewal lists, ascending.</summary>
-    public static ReadOnlySpan<ulong> Listed(Record renewal) => renewal.Derived(Read);
+    public static ReadOnlySpan<ulong> GetListedIds(Record renewal) => renewal.GetDerived(Read);
 
     /// <summary>Whether a well-formed renewal lists a record.</summary>
     public static bool Lists(Record renewal, Record record) =>
         renewal.Author == record.Author && MayRenew(record.Kind) && Lists(renewal, record.Id.Prefix);
 
-    internal static bool Lists(Record renewal, ulong shortId) => Listed(renewal).BinarySearch(shortId) >= 0;
+    internal static bool Lists(Record renewal, ulong shortId) => GetListedIds(renewal).BinarySearch(shortId) >= 0;
 
     /// <exception cref="Google.Protobuf.InvalidProtocolBufferException">The body is malformed.</exception>
-    internal static bool IsSound(Record record) => IsPage(record.Subject) && Listed(record).Length <= MaxListed;
+    internal static bool IsValid(Record record) => IsPage(record.Subject) && GetListedIds(record).Length <= MaxListed;
 
     private static bool IsPage(ReadOnlySpan<byte> subject) => subject.IsEmpty ||
         subject.Length == 4 && BinaryPrimitives.ReadUInt32BigEndian(subject) is > 0 and < MaxPages;
@@ -65,7 +65,7 @@ internal static class Renewals
         return listed;
     }
 
-    private static byte[] SubjectOf(int page)
+    private static byte[] CreateSubject(int page)
     {
         if (page == 0) return [];
         var subject = new byte[4];

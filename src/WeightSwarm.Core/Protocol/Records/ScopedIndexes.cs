@@ -9,26 +9,27 @@ internal sealed class ScopedIndexes(int bits)
 
     public RecordIndex Global { get; } = new();
 
-    public void Add(Record record) => IndexOf(record).Add(new IndexItem(record.IssuedDay, record.Id));
+    public void Add(Record record) => GetIndex(record).Add(new IndexItem(record.IssuedDay, record.Id));
 
-    public void Remove(Record record) => IndexOf(record).Remove(new IndexItem(record.IssuedDay, record.Id));
+    public void Remove(Record record) => GetIndex(record).Remove(new IndexItem(record.IssuedDay, record.Id));
 
-    public RecordIndex OfBucket(int bucket)
+    public RecordIndex GetBucket(int bucket)
     {
         if (!_buckets.TryGetValue(bucket, out var index)) _buckets.Add(bucket, index = new RecordIndex());
         return index;
     }
 
     /// <summary>Drops the indexes of buckets that are empty and unsubscribed.</summary>
-    public void Trim(KeptBuckets kept)
+    public void Trim(BucketFilter filter)
     {
-        foreach (var bucket in _buckets.Where(b => b.Value.Count == 0 && !kept.Has(b.Key)).Select(b => b.Key).ToList())
+        foreach (var bucket in _buckets.Where(b => b.Value.Count == 0 && !filter.Has(b.Key)).Select(b => b.Key)
+            .ToList())
             _buckets.Remove(bucket);
     }
 
-    private RecordIndex IndexOf(Record record)
+    private RecordIndex GetIndex(Record record)
     {
-        var bucket = Bucket.Of(record, bits);
-        return bucket == Bucket.None ? Global : OfBucket(bucket);
+        var bucket = Bucket.Compute(record, bits);
+        return bucket == Bucket.None ? Global : GetBucket(bucket);
     }
 }

@@ -37,10 +37,10 @@ public enum CopyEvidence
 /// unaudited otherwise. The planner's counts do not depend on this.
 /// </summary>
 /// <param name="view">The node's view.</param>
-/// <param name="book">The node's own verdicts.</param>
-/// <param name="reportOf">Returns another node's audit report, or null.</param>
+/// <param name="tracker">The node's own verdicts.</param>
+/// <param name="findReport">Returns another node's audit report, or null.</param>
 /// <param name="now">The time of the evaluation.</param>
-public sealed class AuditFreshness(SwarmView view, AuditBook book, Func<NodeId, Record?> reportOf, Instant now)
+public sealed class AuditFreshness(SwarmView view, AuditTracker tracker, Func<NodeId, Record?> findReport, Instant now)
 {
     // A pass within the last two periods belongs to this epoch or one of the two before it.
     private const int EpochsBack = 2;
@@ -48,64 +48,65 @@ public sealed class AuditFreshness(SwarmView view, AuditBook book, Func<NodeId, 
     private readonly AuditSchedule _schedule = new(view, now);
 
     /// <summary>Returns the evidence for a replica.</summary>
-    public CopyEvidence EvidenceOf(CopyKey copy)
+    public CopyEvidence GetEvidence(CopyKey copy)
     {
         if (copy.Holder == view.Self) return IsAway(copy) ? CopyEvidence.Away : CopyEvidence.Own;
-        if (!book.Of(copy).HasCredit) return CopyEvidence.Failed;
-        var (passedMs, auditors) = LastPass(copy);
-        return passedMs > now.UnixMs - AuditReports.FreshMs(view.Policy.Pace) ? CopyEvidence.Audited
+        if (!tracker.Get(copy).HasCredit) return CopyEvidence.Failed;
+        var (passedMs, auditors) = FindLastPass(copy);
+        return passedMs > now.UnixMs - AuditReports.GetFreshMs(view.Policy.Timings) ? CopyEvidence.Audited
             : passedMs > 0 ? CopyEvidence.Stale
             : auditors > 0 ? CopyEvidence.None
             : CopyEvidence.NoAuditor;
     }
 
     /// <summary>Whether a replica is verified, as opposed to unaudited.</summary>
-    public bool IsVerified(CopyKey copy) => EvidenceOf(copy) <= CopyEvidence.Audited;
+    public bool IsVerified(CopyKey copy) => GetEvidence(copy) <= CopyEvidence.Audited;
 
     /// <summary>
     /// Returns, by model id, the minimum number of counted and verified replicas over the model's slices.
     /// </summary>
-    public ImmutableSortedDictionary<Hash256, int> Fewest(IEnumerable<ModelView> models)
+    public ImmutableSortedDictionary<Hash256, int> CountMinVerified(IEnumerable<ModelView> models)
     {
         var nodes = new NodeIndex(view, now);
-        return models.ToImmutableSortedDictionary(m => m.Entry.ModelId, m => Fewest(new ModelTally(nodes, m)));
+        return models.ToImmutableSortedDictionary(
+            m => m.Entry.ModelId, m => CountMinVerified(new ModelTally(nodes, m)));
     }
 
-    private int Fewest(ModelTally tally)
+    private int CountMinVerified(ModelTally tally)
     {
-        var fewest = int.MaxValue;
+        var min = int.MaxValue;
         for (var slice = 0; slice < tally.Model.Entry.Slices; slice++)
         {
             tally.Count(slice, withOwnClaim: true);
             var verified = 0;
-            for (var i = 0; i < tally.Fates.Length; i++)
-                if (tally.Fates[i] == CopyFate.Counted &&
+            for (var i = 0; i < tally.Statuses.Length; i++)
+                if (tally.Statuses[i] == CopyCountStatus.Counted &&
                     IsVerified(new CopyKey(tally.Model.Holders[i].Node, tally.Model.Entry.ModelId, slice)))
                     verified++;
-            fewest = Math.Min(fewest, verified);
+            min = Math.Min(min, verified);
         }
-        return fewest == int.MaxValue ? 0 : fewest;
+        return min == int.MaxValue ? 0 : min;
     }
 
     /// <summary>
     /// Returns the time of a replica's last pass in Unix milliseconds (0 for never) and the number of auditors
     /// examined. The search stops once it finds a pass within two periods.
     /// </summary>
-    private (long PassedMs, int Auditors) LastPass(CopyKey copy)
+    private (long PassedMs, int Auditors) FindLastPass(CopyKey copy)
     {
-        var pace = view.Policy.Pace;
-        var (oldest, newest) = (now.UnixMs - AuditReports.FreshMs(pace), now.UnixMs + pace.ClockSkewMs);
-        var own = book.Of(copy).PassedMs;
+        var timings = view.Policy.Timings;
+        var (oldest, newest) = (now.UnixMs - AuditReports.GetFreshMs(timings), now.UnixMs + timings.ClockSkewMs);
+        var own = tracker.Get(copy).PassedMs;
         // The wall clock was set back, so the age of the pass is unknown.
         var passed = own > newest ? 1 : own;
         var auditors = 0;
-        var epoch = AuditSchedule.EpochOf(copy, now.UnixMs, pace);
+        var epoch = AuditSchedule.GetEpoch(copy, now.UnixMs, timings);
         for (var back = 0; back <= EpochsBack && passed <= oldest; back++)
-            foreach (var auditor in _schedule.AuditorsOf(copy, epoch - back))
+            foreach (var auditor in _schedule.GetAuditors(copy, epoch - back))
             {
                 auditors++;
-                if (reportOf(auditor) is { } report)
-                    passed = Math.Max(passed, AuditReports.PassedMs(report, copy, pace));
+                if (findReport(auditor) is { } report)
+                    passed = Math.Max(passed, AuditReports.GetPassedMs(report, copy, timings));
             }
         return (passed, auditors);
     }

@@ -24,59 +24,60 @@ internal sealed class AuditSchedule
     /// <summary>Maximum number of auditors per replica and epoch.</summary>
     public const int PerCopy = 3;
 
-    private const int MaxConsidered = 16, Beginnings = 6;
+    private const int MaxConsidered = 16, EpochOffsets = 6;
     private const ulong EpochSeed = 0x6175_6469_742D_7631;
 
-    private static readonly Hash256 Salt = Hash256.Of("weightswarm/aud/1\0"u8);
+    private static readonly Hash256 _salt = Hash256.Compute("weightswarm/aud/1\0"u8);
 
     private readonly NodeIndex _nodes;
 
     public AuditSchedule(SwarmView view, Instant now) => _nodes = new NodeIndex(view, now);
 
     /// <summary>Returns the number of the replica's epoch that contains a time.</summary>
-    public static long EpochOf(CopyKey copy, long unixMs, Pace pace) =>
-        (unixMs - OffsetMs(LotOf(copy), pace)) / pace.AuditMs;
+    public static long GetEpoch(CopyKey copy, long unixMs, Timings timings) =>
+        (unixMs - GetOffsetMs(HashReplica(copy), timings)) / timings.AuditMs;
 
     /// <summary>Returns the start of a replica's epoch, in Unix milliseconds.</summary>
-    public static long StartMs(CopyKey copy, long epoch, Pace pace) =>
-        epoch * pace.AuditMs + OffsetMs(LotOf(copy), pace);
+    public static long GetStartMs(CopyKey copy, long epoch, Timings timings) =>
+        epoch * timings.AuditMs + GetOffsetMs(HashReplica(copy), timings);
 
     /// <summary>Returns the replica's epoch at a time, and its start in Unix milliseconds.</summary>
-    internal static (long Epoch, long StartMs) EpochAt(CopyKey copy, long unixMs, Pace pace)
+    internal static (long Epoch, long StartMs) GetEpochAndStart(CopyKey copy, long unixMs, Timings timings)
     {
-        var offset = OffsetMs(LotOf(copy), pace);
-        var epoch = (unixMs - offset) / pace.AuditMs;
-        return (epoch, epoch * pace.AuditMs + offset);
+        var offset = GetOffsetMs(HashReplica(copy), timings);
+        var epoch = (unixMs - offset) / timings.AuditMs;
+        return (epoch, epoch * timings.AuditMs + offset);
     }
 
     /// <summary>
     /// Returns the time of an auditor's turn in Unix milliseconds. <paramref name="place"/> is its rank, 0 to 2.
     /// </summary>
-    public static long DueMs(CopyKey copy, long epoch, int place, Pace pace) =>
-        StartMs(copy, epoch, pace) + JitterMs(copy, pace.AuditMs / PerCopy) + place * pace.AuditMs / PerCopy;
+    public static long GetDueMs(CopyKey copy, long epoch, int place, Timings timings) =>
+        GetStartMs(copy, epoch, timings) + GetJitterMs(copy, timings.AuditMs / PerCopy) +
+        place * timings.AuditMs / PerCopy;
 
     /// <summary>Returns a delay in [0, <paramref name="boundMs"/>) that differs between replicas.</summary>
-    public static long JitterMs(CopyKey copy, long boundMs) =>
-        (long)Math.BigMul(SplitMix64.Mix(LotOf(copy)), (ulong)boundMs, out _);
+    public static long GetJitterMs(CopyKey copy, long boundMs) =>
+        (long)Math.BigMul(SplitMix64.Mix(HashReplica(copy)), (ulong)boundMs, out _);
 
     /// <summary>Returns the next time at which any replica's epoch starts, in Unix milliseconds.</summary>
-    public static long NextBeginningMs(long unixMs, Pace pace)
+    public static long GetNextEpochStartMs(long unixMs, Timings timings)
     {
         var next = long.MaxValue;
-        for (var i = 0; i < Beginnings; i++)
+        for (var i = 0; i < EpochOffsets; i++)
         {
-            var offset = i * pace.AuditMs / Beginnings;
-            next = Math.Min(next, ((unixMs - offset) / pace.AuditMs + 1) * pace.AuditMs + offset);
+            var offset = i * timings.AuditMs / EpochOffsets;
+            next = Math.Min(next, ((unixMs - offset) / timings.AuditMs + 1) * timings.AuditMs + offset);
         }
         return next;
     }
 
     /// <summary>Returns the auditors in turn order; fewer than three if there are too few failure domains.</summary>
-    public ImmutableArray<NodeId> AuditorsOf(CopyKey copy, long epoch)
+    public ImmutableArray<NodeId> GetAuditors(CopyKey copy, long epoch)
     {
         var holder = _nodes.Find(copy.Holder);
         if (holder < 0) return [];
-        var order = OrderOf(copy, epoch);
+        var order = GetOrderDigest(copy, epoch);
         Span<int> best = stackalloc int[MaxConsidered];
         var count = 0;
         for (var node = 0; node < _nodes.Count; node++)
@@ -90,11 +91,11 @@ internal sealed class AuditSchedule
     }
 
     /// <summary>Returns a node's zero-based rank among a replica's auditors, or -1 if it is not one of them.</summary>
-    public int PlaceOf(NodeId auditor, CopyKey copy, long epoch)
+    public int GetAuditorRank(NodeId auditor, CopyKey copy, long epoch)
     {
         var (self, holder) = (_nodes.Find(auditor), _nodes.Find(copy.Holder));
         if (self < 0 || holder < 0 || !MayAudit(self, holder)) return -1;
-        var order = OrderOf(copy, epoch);
+        var order = GetOrderDigest(copy, epoch);
         var own = Rendezvous.Draw(order, _nodes.Digests[self]);
         Span<int> ahead = stackalloc int[MaxConsidered];
         var count = 0;
@@ -108,7 +109,7 @@ internal sealed class AuditSchedule
         }
         Span<int> chosen = stackalloc int[PerCopy];
         var auditors = Choose(ahead[..count], chosen);
-        return auditors < PerCopy && IsFree(self, chosen[..auditors]) ? auditors : -1;
+        return auditors < PerCopy && IsIndependent(self, chosen[..auditors]) ? auditors : -1;
     }
 
     private int Insert(int node, ulong order, Span<int> best, int count)
@@ -127,23 +128,23 @@ internal sealed class AuditSchedule
     {
         var count = 0;
         foreach (var node in inOrder)
-            if (count < chosen.Length && IsFree(node, chosen[..count]))
+            if (count < chosen.Length && IsIndependent(node, chosen[..count]))
                 chosen[count++] = node;
         return count;
     }
 
-    private bool IsFree(int node, ReadOnlySpan<int> chosen)
+    private bool IsIndependent(int node, ReadOnlySpan<int> chosen)
     {
         foreach (var other in chosen)
-            if (Share(node, other))
+            if (ShareDomain(node, other))
                 return false;
         return true;
     }
 
     private bool MayAudit(int node, int holder) =>
-        node != holder && (!_nodes.Young[node] || node == _nodes.Self) && !Share(node, holder);
+        node != holder && (!_nodes.Young[node] || node == _nodes.Self) && !ShareDomain(node, holder);
 
-    private bool Share(int one, int other)
+    private bool ShareDomain(int one, int other)
     {
         foreach (var domain in _nodes.Domains[one])
             if (_nodes.Domains[other].AsSpan().Contains(domain))
@@ -151,12 +152,13 @@ internal sealed class AuditSchedule
         return false;
     }
 
-    private static ulong OrderOf(CopyKey copy, long epoch) =>
-        SplitMix64.Mix(LotOf(copy) + SplitMix64.Mix((ulong)epoch ^ EpochSeed));
+    private static ulong GetOrderDigest(CopyKey copy, long epoch) =>
+        SplitMix64.Mix(HashReplica(copy) + SplitMix64.Mix((ulong)epoch ^ EpochSeed));
 
-    private static ulong LotOf(CopyKey copy) => Rendezvous.Draw(
-        SplitMix64.Mix(Rendezvous.OrderDigest(Salt, copy.Model) + (ulong)copy.Slice),
-        Rendezvous.NodeDigest(copy.Holder));
+    private static ulong HashReplica(CopyKey copy) => Rendezvous.Draw(
+        SplitMix64.Mix(Rendezvous.ComputeOrderDigest(_salt, copy.Model) + (ulong)copy.Slice),
+        Rendezvous.ComputeNodeDigest(copy.Holder));
 
-    private static long OffsetMs(ulong lot, Pace pace) => (long)(lot % Beginnings) * pace.AuditMs / Beginnings;
+    private static long GetOffsetMs(ulong hash, Timings timings) =>
+        (long)(hash % EpochOffsets) * timings.AuditMs / EpochOffsets;
 }

@@ -14,97 +14,99 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// </summary>
 internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte> secret, RecordSet records)
 {
-    private const int MaxAtOnce = 16, MaxTries = 3;
-    private const int BurstLeaves = LeafDraw.Most, BurstChallenges = AuditBook.ClearingLeaves / LeafDraw.Most;
+    private const int MaxConcurrent = 16, MaxTries = 3;
+    private const int BurstLeaves = LeafDraw.MaxLeaves,
+        BurstChallenges = AuditTracker.ClearingLeaves / LeafDraw.MaxLeaves;
     private const int ProofBytes = 17_200, BytesPerSecond = 50_000;
 
-    private readonly AuditDuties _duties = new();
-    private readonly SortedDictionary<CopyKey, (Nonce Nonce, AuditDuty Duty)> _asked = [];
-    private readonly SortedSet<NodeId> _askedOf = [];
+    private readonly AuditQueue _queue = new();
+    private readonly SortedDictionary<CopyKey, (Nonce Nonce, ScheduledAudit Duty)> _open = [];
+    private readonly SortedSet<NodeId> _challengedHolders = [];
     private readonly SortedDictionary<NodeId, long> _suspectMs = [];
-    private AuditSurvey? _survey;
+    private AuditScanner? _scanner;
     private long? _unreportedMs;
     private long _reportedMs = long.MinValue;
-    private bool _reportsAgain;
+    private bool _republish;
 
     /// <summary>This node's verdicts.</summary>
-    public AuditBook Book { get; } = new();
+    public AuditTracker Tracker { get; } = new();
 
     /// <summary>Number of challenges and leaves requested since startup.</summary>
-    public (long Challenges, long Leaves) Asked { get; private set; }
+    public (long Challenges, long Leaves) Issued { get; private set; }
 
     /// <summary>Time (monotonic) of the next scan or challenge.</summary>
     public long NextDueMs => Math.Min(
-        _survey?.NextMs ?? long.MaxValue, _asked.Count < MaxAtOnce ? _duties.NextDueMs : long.MaxValue);
+        _scanner?.NextMs ?? long.MaxValue, _open.Count < MaxConcurrent ? _queue.NextDueMs : long.MaxValue);
 
     /// <summary>Restores the verdicts saved by an earlier run.</summary>
-    public void Restore(IEnumerable<KeyValuePair<CopyKey, CopyAudits>> kept)
+    public void Restore(IEnumerable<KeyValuePair<CopyKey, CopyAudits>> saved)
     {
-        foreach (var (copy, audits) in kept) Book.Restore(copy, audits);
+        foreach (var (copy, audits) in saved) Tracker.Restore(copy, audits);
     }
 
     /// <summary>Republishes the report at the next tick, because some nodes may have dropped it.</summary>
-    public void PublishAgain() => _reportsAgain |= Book.Copies.Count > 0 || _reportedMs != long.MinValue;
+    public void Republish() => _republish |= Tracker.Copies.Count > 0 || _reportedMs != long.MinValue;
 
     /// <summary>Returns a report of the passed audits if one is due, otherwise null.</summary>
-    public V1.AuditReport? Report(Pace pace, Instant now)
+    public V1.AuditReport? BuildReportIfDue(Timings timings, Instant now)
     {
-        if (now.MonotonicMs < ReportDueMs(pace)) return null;
-        (_unreportedMs, _reportedMs, _reportsAgain) = (null, now.MonotonicMs, false);
-        CorrectFutureTimes(pace, now);
-        return AuditReports.Write(Book.Copies, now.UnixMs, pace);
+        if (now.MonotonicMs < GetReportDueMs(timings)) return null;
+        (_unreportedMs, _reportedMs, _republish) = (null, now.MonotonicMs, false);
+        CorrectFutureTimes(timings, now);
+        return AuditReports.Write(Tracker.Copies, now.UnixMs, timings);
     }
 
     /// <summary>Scans for replicas to audit if the view has changed or new epochs have started.</summary>
-    public void Survey(SwarmView view, Instant now)
+    public void Scan(SwarmView view, Instant now)
     {
-        _survey ??= new AuditSurvey(self, Book, _duties);
-        if (!_survey.IsDue(view, now)) return;
-        if (_survey.IsTurn(now))
+        _scanner ??= new AuditScanner(self, Tracker, _queue);
+        if (!_scanner.IsDue(view, now)) return;
+        if (_scanner.IsEpochDue(now))
         {
-            CorrectFutureTimes(view.Policy.Pace, now);
+            CorrectFutureTimes(view.Policy.Timings, now);
             Prune(view, now);
         }
-        _survey.Run(view, now);
+        _scanner.Run(view, now);
     }
 
     /// <summary>Issues the challenges that are due.</summary>
     public void Update(SwarmView view, Instant now)
     {
-        while (_asked.Count < MaxAtOnce && _duties.NextDueMs <= now.MonotonicMs) Begin(_duties.Take(), view, now);
+        while (_open.Count < MaxConcurrent && _queue.NextDueMs <= now.MonotonicMs)
+            StartChallenge(_queue.Dequeue(), view, now);
     }
 
     /// <summary>Handles the end of a challenge. Returns whether the set of counted replicas changed.</summary>
-    public bool Ended(CoreInput.AuditEnded ended, SwarmView view, bool storm, Instant now)
+    public bool OnAuditEnded(CoreInput.AuditEnded ended, SwarmView view, bool breakerOpen, Instant now)
     {
-        if (!_asked.TryGetValue(ended.Copy, out var asked) || asked.Nonce != ended.Nonce) return false;
-        _asked.Remove(ended.Copy);
-        _askedOf.Remove(ended.Copy.Holder);
-        var (duty, pace) = (asked.Duty, view.Policy.Pace);
-        var moment = new AuditMoment(
-            now.UnixMs, IsClaimed(view, ended.Copy), StartOf(view, ended.Copy.Holder), storm);
-        var verdict = Book.Enter(ended.Copy, ended.Outcome, duty.Leaves, moment, pace, ended.Fault);
-        outbox.Add(new CoreOutput.AuditsKept(ended.Copy, Book.Of(ended.Copy)));
+        if (!_open.TryGetValue(ended.Copy, out var open) || open.Nonce != ended.Nonce) return false;
+        _open.Remove(ended.Copy);
+        _challengedHolders.Remove(ended.Copy.Holder);
+        var (audit, timings) = (open.Duty, view.Policy.Timings);
+        var context = new AuditContext(
+            now.UnixMs, IsAdvertised(view, ended.Copy), GetStartMs(view, ended.Copy.Holder), breakerOpen);
+        var verdict = Tracker.RecordOutcome(ended.Copy, ended.Outcome, audit.Leaves, context, timings, ended.Fault);
+        outbox.Add(new CoreOutput.SaveAudits(ended.Copy, Tracker.Get(ended.Copy)));
         switch (verdict)
         {
             case AuditVerdict.Passed or AuditVerdict.Cleared:
                 _unreportedMs ??= now.MonotonicMs;
-                if (duty.Challenges > 1)
-                    Add(duty with
+                if (audit.Challenges > 1)
+                    Add(audit with
                     {
-                        Challenges = duty.Challenges - 1,
-                        Leaves = LeafDraw.Most,
-                        DueMs = now.MonotonicMs + GapMs(pace),
+                        Challenges = audit.Challenges - 1,
+                        Leaves = LeafDraw.MaxLeaves,
+                        DueMs = now.MonotonicMs + GetGapMs(timings),
                     });
                 break;
             case AuditVerdict.Denied:
-                Add(new AuditDuty(ended.Copy, AuditCause.Denial, now.MonotonicMs + pace.AuditConfirmMs, 1));
+                Add(new ScheduledAudit(ended.Copy, AuditCause.Denial, now.MonotonicMs + timings.AuditConfirmMs, 1));
                 break;
             case AuditVerdict.Failed:
-                Suspect(view, ended.Copy, now);
+                AuditOtherReplicas(view, ended.Copy, now);
                 break;
-            case AuditVerdict.Open when moment.IsClaimed && duty.Tries + 1 < MaxTries:
-                Add(duty with { Tries = duty.Tries + 1, DueMs = now.MonotonicMs + LaterMs(pace) });
+            case AuditVerdict.Inconclusive when context.IsAdvertised && audit.Tries + 1 < MaxTries:
+                Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
                 break;
         }
         return verdict is AuditVerdict.Failed or AuditVerdict.Cleared;
@@ -114,101 +116,105 @@ internal sealed class AuditState(NodeId self, Outbox outbox, ReadOnlyMemory<byte
     /// Schedules a burst audit after a timed hash mismatch. Leaves are verified against the manifest, so they show
     /// which side has the wrong data.
     /// </summary>
-    public void Confirm(CopyKey copy, Instant now) =>
-        Add(new AuditDuty(copy, AuditCause.Failure, now.MonotonicMs, BurstLeaves, BurstChallenges));
+    public void ConfirmMismatch(CopyKey copy, Instant now) =>
+        Add(new ScheduledAudit(copy, AuditCause.Failure, now.MonotonicMs, BurstLeaves, BurstChallenges));
 
-    private void Add(AuditDuty duty) => _duties.Add(duty);
+    private void Add(ScheduledAudit audit) => _queue.Add(audit);
 
-    private void Begin(AuditDuty duty, SwarmView view, Instant now)
+    private void StartChallenge(ScheduledAudit audit, SwarmView view, Instant now)
     {
-        var (copy, pace) = (duty.Copy, view.Policy.Pace);
-        if (!IsClaimed(view, copy) || IsPassedByOthers(duty, view, now)) return;
-        if (_askedOf.Contains(copy.Holder))
+        var (copy, timings) = (audit.Copy, view.Policy.Timings);
+        if (!IsAdvertised(view, copy) || IsPassedByOthers(audit, view, now)) return;
+        if (_challengedHolders.Contains(copy.Holder))
         {
-            Add(duty with { DueMs = now.MonotonicMs + GapMs(pace) });
+            Add(audit with { DueMs = now.MonotonicMs + GetGapMs(timings) });
             return;
         }
         // An offline holder is not challenged; retry once it may be back.
         if (!view.Nodes.TryGetValue(copy.Holder, out var holder) || holder.AbsentSinceMs is not null)
         {
-            if (duty.Tries + 1 < MaxTries * 4)
-                Add(duty with { Tries = duty.Tries + 1, DueMs = now.MonotonicMs + LaterMs(pace) });
+            if (audit.Tries + 1 < MaxTries * 4)
+                Add(audit with { Tries = audit.Tries + 1, DueMs = now.MonotonicMs + GetRetryDelayMs(timings) });
             return;
         }
         // The sequence number is negative so that it cannot collide with that of a release.
         var nonce = Nonce.Derive(secret.Span, -now.UnixMs, copy.Model, copy.Slice, copy.Holder);
-        _asked.Add(copy, (nonce, duty));
-        _askedOf.Add(copy.Holder);
-        Asked = (Asked.Challenges + 1, Asked.Leaves + duty.Leaves);
-        outbox.Add(new CoreOutput.AskAudit(copy, nonce, duty.Leaves,
-            pace.AuditPatienceMs + duty.Leaves * 1000L * ProofBytes / BytesPerSecond));
+        _open.Add(copy, (nonce, audit));
+        _challengedHolders.Add(copy.Holder);
+        Issued = (Issued.Challenges + 1, Issued.Leaves + audit.Leaves);
+        outbox.Add(new CoreOutput.RequestAudit(copy, nonce, audit.Leaves,
+            timings.AuditTimeoutMs + audit.Leaves * 1000L * ProofBytes / BytesPerSecond));
     }
 
     /// <summary>Whether another auditor has reported a pass of the replica in this epoch.</summary>
-    private bool IsPassedByOthers(AuditDuty duty, SwarmView view, Instant now)
+    private bool IsPassedByOthers(ScheduledAudit audit, SwarmView view, Instant now)
     {
-        if (duty.Cause != AuditCause.Turn) return false;
-        var pace = view.Policy.Pace;
-        var epoch = AuditSchedule.EpochOf(duty.Copy, now.UnixMs, pace);
+        if (audit.Cause != AuditCause.Turn) return false;
+        var timings = view.Policy.Timings;
+        var epoch = AuditSchedule.GetEpoch(audit.Copy, now.UnixMs, timings);
         // Reports round times down, so allow for one rounding unit before the start of the epoch.
-        var start = AuditSchedule.StartMs(duty.Copy, epoch, pace) - pace.AuditMs / AuditReports.PartsPerPeriod;
-        return _survey!.AuditorsOf(duty.Copy, epoch, view, now).Any(auditor => auditor != self &&
-            AuditReports.Of(records, auditor) is { } report && AuditReports.PassedMs(report, duty.Copy, pace) >= start);
+        var start = AuditSchedule.GetStartMs(
+            audit.Copy, epoch, timings) - timings.AuditMs / AuditReports.PartsPerPeriod;
+        return _scanner!.GetAuditors(audit.Copy, epoch, view, now).Any(auditor => auditor != self &&
+            AuditReports.Find(records, auditor) is { } report
+            && AuditReports.GetPassedMs(report, audit.Copy, timings) >= start);
     }
 
     /// <summary>Schedules a burst audit of each of a failed holder's other replicas, at most once per period.</summary>
-    private void Suspect(SwarmView view, CopyKey failed, Instant now)
+    private void AuditOtherReplicas(SwarmView view, CopyKey failed, Instant now)
     {
-        var pace = view.Policy.Pace;
-        if (_suspectMs.TryGetValue(failed.Holder, out var at) && now.MonotonicMs - at < pace.AuditMs) return;
+        var timings = view.Policy.Timings;
+        if (_suspectMs.TryGetValue(failed.Holder, out var at) && now.MonotonicMs - at < timings.AuditMs) return;
         _suspectMs[failed.Holder] = now.MonotonicMs;
         var dueMs = now.MonotonicMs;
         foreach (var model in view.Watched)
             if (model.Holders.FirstOrDefault(h => h.Node == failed.Holder) is { } holder)
                 foreach (var slice in holder.Verified.Slices)
                     if (new CopyKey(holder.Node, model.Entry.ModelId, slice) is var copy && copy != failed)
-                        Add(new AuditDuty(
-                            copy, AuditCause.Failure, dueMs += GapMs(pace), BurstLeaves, BurstChallenges));
+                        Add(new ScheduledAudit(
+                            copy, AuditCause.Failure, dueMs += GetGapMs(timings), BurstLeaves, BurstChallenges));
     }
 
-    private void CorrectFutureTimes(Pace pace, Instant now)
+    private void CorrectFutureTimes(Timings timings, Instant now)
     {
-        foreach (var copy in Book.CorrectFutureTimes(now.UnixMs, pace))
-            outbox.Add(new CoreOutput.AuditsKept(copy, Book.Of(copy)));
+        foreach (var copy in Tracker.CorrectFutureTimes(now.UnixMs, timings))
+            outbox.Add(new CoreOutput.SaveAudits(copy, Tracker.Get(copy)));
     }
 
     /// <summary>Deletes the history of replicas that are no longer advertised and have long been inactive.</summary>
     private void Prune(SwarmView view, Instant now)
     {
-        var pace = view.Policy.Pace;
-        foreach (var (copy, audits) in Book.Copies.ToList())
+        var timings = view.Policy.Timings;
+        foreach (var (copy, audits) in Tracker.Copies.ToList())
         {
             var last = Math.Max(audits.PassedMs, Math.Max(audits.FailedMs, audits.RestartMs));
-            if (now.UnixMs - last <= Math.Max(pace.LostMs, 4 * pace.AuditMs) || IsClaimed(view, copy)) continue;
-            Book.Forget(copy);
-            outbox.Add(new CoreOutput.AuditsKept(copy, null));
+            if (now.UnixMs - last <= Math.Max(timings.LostMs, 4 * timings.AuditMs) || IsAdvertised(view, copy))
+                continue;
+            Tracker.Forget(copy);
+            outbox.Add(new CoreOutput.SaveAudits(copy, null));
         }
         foreach (var (holder, at) in _suspectMs.ToList())
-            if (now.MonotonicMs - at >= pace.AuditMs)
+            if (now.MonotonicMs - at >= timings.AuditMs)
                 _suspectMs.Remove(holder);
     }
 
-    private static bool IsClaimed(SwarmView view, CopyKey copy) =>
+    private static bool IsAdvertised(SwarmView view, CopyKey copy) =>
         view.Models.BinarySearch(copy.Model) is { } model && model.Holders.BinarySearch(copy.Holder) is { } holder &&
         holder.Verified.Contains(copy.Slice) && !holder.Away.Contains(copy.Slice);
 
-    private static long StartOf(SwarmView view, NodeId holder) =>
+    private static long GetStartMs(SwarmView view, NodeId holder) =>
         view.Nodes.TryGetValue(holder, out var node) ? node.StartedMs : 0;
 
-    private static long GapMs(Pace pace) => Math.Max(1, pace.PlanMs / 24);
+    private static long GetGapMs(Timings timings) => Math.Max(1, timings.PlanMs / 24);
 
-    private static long LaterMs(Pace pace) => pace.AuditMs / 12;
+    private static long GetRetryDelayMs(Timings timings) => timings.AuditMs / 12;
 
     /// <summary>
     /// Returns the time (monotonic) at which the next report is due: soon after the first unpublished pass, but at most
     /// four times per period.
     /// </summary>
-    public long ReportDueMs(Pace pace) => _reportsAgain ? long.MinValue
+    public long GetReportDueMs(Timings timings) => _republish ? long.MinValue
         : _unreportedMs is not { } since ? long.MaxValue
-        : Math.Max(since + pace.AuditMs / 60, _reportedMs == long.MinValue ? since : _reportedMs + pace.AuditMs / 4);
+        : Math.Max(
+            since + timings.AuditMs / 60, _reportedMs == long.MinValue ? since : _reportedMs + timings.AuditMs / 4);
 }

@@ -18,110 +18,112 @@ namespace WeightSwarm.Core.Replication.Audits;
 /// </summary>
 internal sealed class ProgressState(Outbox outbox, SwarmViewBuilder views, ReadOnlyMemory<byte> secret)
 {
-    private const int MaxAtOnce = 16, MaxOfOne = 4, MaxDoublings = 10, ProofBytes = 17_400, BytesPerSecond = 50_000;
+    private const int MaxConcurrent = 16, MaxPerClaimant = 4, MaxDoublings = 10, ProofBytes = 17_400,
+        BytesPerSecond = 50_000;
 
-    private readonly SortedDictionary<CopyKey, Asked> _asked = [];
+    private readonly SortedDictionary<CopyKey, OpenChallenge> _open = [];
     private readonly SortedDictionary<NodeId, Claimant> _claimants = [];
-    private readonly SortedDictionary<CopyKey, Next> _next = [];
-    private ImmutableArray<ClaimDoubt> _doubts = [];
+    private readonly SortedDictionary<CopyKey, RetryState> _next = [];
+    private ImmutableArray<ClaimCheck> _checks = [];
 
     /// <param name="AskedMs">Time of the last challenge.</param>
     /// <param name="Open">Number of unanswered challenges.</param>
-    /// <param name="Shows">Whether the last challenge was answered with the correct leaf.</param>
-    private readonly record struct Claimant(long AskedMs, int Open, bool Shows);
+    /// <param name="Responsive">Whether the last challenge was answered with the correct leaf.</param>
+    private readonly record struct Claimant(long AskedMs, int Open, bool Responsive);
 
-    private sealed record Asked(Nonce Nonce, PartMap Parts, long SaidAtMs, long AgainMs);
+    private sealed record OpenChallenge(Nonce Nonce, SliceProgressMap Parts, long ReportedAtMs, long NotBeforeMs);
 
-    /// <param name="AgainMs">Earliest time of the next challenge.</param>
+    /// <param name="NotBeforeMs">Earliest time of the next challenge.</param>
     /// <param name="Tries">Number of unsuccessful challenges.</param>
     /// <param name="Denials">Number of times the claimant denied having data that its claim reports.</param>
-    private readonly record struct Next(long AgainMs, int Tries, int Denials);
+    private readonly record struct RetryState(long NotBeforeMs, int Tries, int Denials);
 
     /// <summary>Number of challenges since startup, and how many were answered with the correct leaf.</summary>
     public (long Challenges, long Shown) Count { get; private set; }
 
     /// <summary>Replaces the set of claims that must prove their progress.</summary>
-    public void Doubt(ImmutableArray<ClaimDoubt> doubts, Instant now)
+    public void SetClaimsToCheck(ImmutableArray<ClaimCheck> checks, Instant now)
     {
-        _doubts = doubts;
-        if (doubts.IsEmpty && _next.Count == 0) return;
-        foreach (var doubt in doubts) views.Doubt(doubt.Claim, doubt.TtlMs, now);
-        foreach (var claim in _next.Keys.Except(doubts.Select(d => d.Claim)).ToList()) _next.Remove(claim);
+        _checks = checks;
+        if (checks.IsEmpty && _next.Count == 0) return;
+        foreach (var check in checks) views.RequireProof(check.Claim, check.TtlMs, now);
+        foreach (var claim in _next.Keys.Except(checks.Select(d => d.Claim)).ToList()) _next.Remove(claim);
         foreach (var (claimant, _) in _claimants.Where(c => c.Value.Open == 0)
-            .ExceptBy(doubts.Select(d => d.Claim.Holder), c => c.Key).ToList())
+            .ExceptBy(checks.Select(d => d.Claim.Holder), c => c.Key).ToList())
             _claimants.Remove(claimant);
     }
 
     /// <summary>Time (monotonic) of the next challenge.</summary>
-    public long NextDueMs => _asked.Count >= MaxAtOnce ? long.MaxValue
-        : _doubts.Select(DueMs).DefaultIfEmpty(long.MaxValue).Min();
+    public long NextDueMs => _open.Count >= MaxConcurrent ? long.MaxValue
+        : _checks.Select(GetDueMs).DefaultIfEmpty(long.MaxValue).Min();
 
     /// <summary>Issues the challenges that are due, least recently challenged claimants first.</summary>
-    public void Update(Pace pace, Instant now)
+    public void Update(Timings timings, Instant now)
     {
-        if (_doubts.IsEmpty || NextDueMs > now.MonotonicMs) return;
-        foreach (var doubt in _doubts.OrderBy(d => _claimants.GetValueOrDefault(d.Claim.Holder).AskedMs)
-            .ThenBy(DueMs).ToList())
-            if (_asked.Count < MaxAtOnce && DueMs(doubt) <= now.MonotonicMs)
-                Ask(doubt, pace, now);
+        if (_checks.IsEmpty || NextDueMs > now.MonotonicMs) return;
+        foreach (var check in _checks.OrderBy(d => _claimants.GetValueOrDefault(d.Claim.Holder).AskedMs)
+            .ThenBy(GetDueMs).ToList())
+            if (_open.Count < MaxConcurrent && GetDueMs(check) <= now.MonotonicMs)
+                Challenge(check, timings, now);
     }
 
     /// <summary>Handles the end of a challenge.</summary>
-    public void Ended(CoreInput.ProgressEnded ended, Pace pace, Instant now)
+    public void OnChallengeEnded(CoreInput.ProgressEnded ended, Timings timings, Instant now)
     {
-        if (!_asked.TryGetValue(ended.Claim, out var asked) || asked.Nonce != ended.Nonce) return;
-        _asked.Remove(ended.Claim);
+        if (!_open.TryGetValue(ended.Claim, out var open) || open.Nonce != ended.Nonce) return;
+        _open.Remove(ended.Claim);
         var claimant = _claimants[ended.Claim.Holder];
         _claimants[ended.Claim.Holder] = claimant with
         {
             Open = claimant.Open - 1,
-            Shows = ended.Outcome == ReceiptOutcome.Proven,
+            Responsive = ended.Outcome == ChallengeOutcome.Proven,
         };
-        if (ended.Outcome == ReceiptOutcome.Proven)
+        if (ended.Outcome == ChallengeOutcome.Proven)
         {
             Count = (Count.Challenges, Count.Shown + 1);
-            _next[ended.Claim] = new Next(asked.AgainMs, 0, 0);
-            views.Shown(ended.Claim, asked.Parts, asked.SaidAtMs, now);
+            _next[ended.Claim] = new RetryState(open.NotBeforeMs, 0, 0);
+            views.OnProven(ended.Claim, open.Parts, open.ReportedAtMs, now);
         }
-        else if (views.TryOf(ended.Claim) is { Open: true }) NotShown(ended, pace, now);
+        else if (views.FindAttempt(ended.Claim) is { Open: true }) OnUnproven(ended, timings, now);
     }
 
     /// <summary>
     /// Schedules a retry with exponential backoff, starting at one minute. A single denial is tolerated, because the
     /// claimant may have withdrawn its claim during the challenge.
     /// </summary>
-    private void NotShown(CoreInput.ProgressEnded ended, Pace pace, Instant now)
+    private void OnUnproven(CoreInput.ProgressEnded ended, Timings timings, Instant now)
     {
         var (_, tries, denials) = _next.GetValueOrDefault(ended.Claim);
-        if (ended.Outcome == ReceiptOutcome.NotHeld) denials++;
-        var gapMs = pace.PlanMs << Math.Min(tries, MaxDoublings);
-        _next[ended.Claim] = new Next(now.MonotonicMs + gapMs, tries + 1, denials);
-        if (ended.Outcome == ReceiptOutcome.Failed || denials > 1) views.Disproved(ended.Claim);
-        else views.NotShown(ended.Claim);
+        if (ended.Outcome == ChallengeOutcome.NotHeld) denials++;
+        var gapMs = timings.PlanMs << Math.Min(tries, MaxDoublings);
+        _next[ended.Claim] = new RetryState(now.MonotonicMs + gapMs, tries + 1, denials);
+        if (ended.Outcome == ChallengeOutcome.Failed || denials > 1) views.OnDisproved(ended.Claim);
+        else views.OnUnproven(ended.Claim);
     }
 
     /// <summary>A responsive claimant may have several open challenges; an unresponsive one only one.</summary>
-    private static bool IsBusy(Claimant claimant) => claimant.Open >= (claimant.Shows ? MaxOfOne : 1);
+    private static bool IsBusy(Claimant claimant) => claimant.Open >= (claimant.Responsive ? MaxPerClaimant : 1);
 
-    private long DueMs(ClaimDoubt doubt)
+    private long GetDueMs(ClaimCheck check)
     {
-        var claim = doubt.Claim;
-        if (_asked.ContainsKey(claim) || IsBusy(_claimants.GetValueOrDefault(claim.Holder)) ||
-            views.TryOf(claim) is not { IsToShow: true } once) return long.MaxValue;
-        return Math.Max(once.BelievedAtMs + doubt.TtlMs / 2, _next.GetValueOrDefault(claim).AgainMs);
+        var claim = check.Claim;
+        if (_open.ContainsKey(claim) || IsBusy(_claimants.GetValueOrDefault(claim.Holder)) ||
+            views.FindAttempt(claim) is not { NeedsProof: true } attempt) return long.MaxValue;
+        return Math.Max(attempt.AcceptedAtMs + check.TtlMs / 2, _next.GetValueOrDefault(claim).NotBeforeMs);
     }
 
-    private void Ask(ClaimDoubt doubt, Pace pace, Instant now)
+    private void Challenge(ClaimCheck check, Timings timings, Instant now)
     {
-        var claim = doubt.Claim;
-        var once = views.TryOf(claim)!.Value;
+        var claim = check.Claim;
+        var attempt = views.FindAttempt(claim)!.Value;
         // The sequence number cannot collide with that of an audit, a release or a timed challenge.
         var nonce = Nonce.Derive(secret.Span, long.MaxValue - now.UnixMs, claim.Model, claim.Slice, claim.Holder);
-        _asked.Add(claim, new Asked(nonce, once.Unshown, once.BestAtMs, now.MonotonicMs + doubt.TtlMs / 4));
+        _open.Add(
+            claim, new OpenChallenge(nonce, attempt.Unproven, attempt.BestAtMs, now.MonotonicMs + check.TtlMs / 4));
         var claimant = _claimants.GetValueOrDefault(claim.Holder);
         _claimants[claim.Holder] = claimant with { AskedMs = now.MonotonicMs, Open = claimant.Open + 1 };
         Count = (Count.Challenges + 1, Count.Shown);
-        outbox.Add(new CoreOutput.AskProgress(
-            claim, nonce, once.Unshown, pace.AuditPatienceMs + 1000L * ProofBytes / BytesPerSecond));
+        outbox.Add(new CoreOutput.RequestProgressProof(
+            claim, nonce, attempt.Unproven, timings.AuditTimeoutMs + 1000L * ProofBytes / BytesPerSecond));
     }
 }

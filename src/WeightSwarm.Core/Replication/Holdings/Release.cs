@@ -41,12 +41,12 @@ internal sealed record Release
     /// </summary>
     public ImmutableSortedSet<NodeId> Excluded { get; init; } = [];
     /// <summary>Challenge outcomes of this attempt. Holders that were not challenged have no entry.</summary>
-    public ImmutableSortedDictionary<NodeId, ReceiptOutcome> Receipts { get; init; } =
-        ImmutableSortedDictionary<NodeId, ReceiptOutcome>.Empty;
+    public ImmutableSortedDictionary<NodeId, ChallengeOutcome> Proofs { get; init; } =
+        ImmutableSortedDictionary<NodeId, ChallengeOutcome>.Empty;
     /// <summary>Holders that were challenged and have not answered.</summary>
-    public ImmutableSortedSet<NodeId> Asked { get; init; } = [];
+    public ImmutableSortedSet<NodeId> Challenged { get; init; } = [];
     /// <summary>Describes what the release is waiting for, or why it was last withdrawn.</summary>
-    public string Words { get; init; } = "";
+    public string StatusText { get; init; } = "";
 
     /// <summary>Whether an intent is currently published for this release.</summary>
     public bool IsPending => Phase is ReleasePhase.Announced or ReleasePhase.Collecting;

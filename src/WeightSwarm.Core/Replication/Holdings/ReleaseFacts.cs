@@ -25,17 +25,17 @@ internal sealed record ReleaseFacts
     /// <summary>Whether the release is still wanted.</summary>
     public bool Wanted { get; init; } = true;
     /// <summary>Whether the owner's deadline has passed, so that the slice is released without proofs.</summary>
-    public bool OwnerWins { get; init; }
+    public bool DeadlinePassed { get; init; }
     /// <summary>The reason why this node may not release anything now, or null if it may.</summary>
-    public string? Forbidden { get; init; }
+    public string? BlockedReason { get; init; }
     /// <summary>Whether fewer than half of this node's monitors are reachable.</summary>
-    public bool MonitorsCut { get; init; }
+    public bool MonitorsUnreachable { get; init; }
     /// <summary>Current number of neighbours.</summary>
     public int Neighbours { get; init; }
     /// <summary>Whether this node may publish another intent.</summary>
     public bool MayAnnounce { get; init; } = true;
 
     /// <summary>Returns the number of replicas required elsewhere: N + h for a trim, otherwise N.</summary>
-    public int Needed(ReleaseReason reason) =>
+    public int GetRequiredReplicas(ReleaseReason reason) =>
         Target + (reason == ReleaseReason.Trim ? ReleaseRule.TrimMargin : 0);
 }

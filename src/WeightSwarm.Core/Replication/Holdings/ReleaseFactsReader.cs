@@ -12,25 +12,25 @@ namespace WeightSwarm.Core.Replication.Holdings;
 internal sealed class ReleaseFactsReader(SwarmView view, NodeId self, Instant now)
 {
     private readonly SortedDictionary<NodeId, ImmutableArray<string>> _domains = [];
-    private readonly ImmutableSortedSet<NodeId> _discredited = Discredit.Of(view.FailedAudits);
+    private readonly ImmutableSortedSet<NodeId> _discredited = DiscreditedNodes.Find(view.FailedAudits);
 
     /// <summary>Returns the facts for a slice, or null if the model is not in the view.</summary>
-    public ReleaseFacts? Of(Hash256 model, int slice)
+    public ReleaseFacts? Read(Hash256 model, int slice)
     {
-        if (ModelOf(model) is not { IsWatched: true } seen) return null;
+        if (FindModel(model) is not { IsWatched: true } seen) return null;
         return new ReleaseFacts
         {
             // Use the catalogued target: other nodes' reports about the origin must not stop an owner from freeing
             // space.
-            Target = seen.CataloguedTarget(view.Policy),
+            Target = seen.GetCataloguedTarget(view.Policy),
             Holders = [.. seen.Holders.Where(h => h.Node != self && h.Verified.Contains(slice))
-                .Select(h => HolderOf(h, model, slice))],
+                .Select(h => ToReleaseHolder(h, model, slice))],
             Intents = [.. seen.Intents.Where(i => i.Slice == slice && i.Ticket.Node != self)],
         };
     }
 
     /// <summary>Finds a model by binary search on its id.</summary>
-    public ModelView? ModelOf(Hash256 model)
+    public ModelView? FindModel(Hash256 model)
     {
         int low = 0, high = view.Models.Length - 1;
         while (low <= high)
@@ -44,21 +44,22 @@ internal sealed class ReleaseFactsReader(SwarmView view, NodeId self, Instant no
         return null;
     }
 
-    private ReleaseHolder HolderOf(Holder holder, Hash256 model, int slice)
+    private ReleaseHolder ToReleaseHolder(Holder holder, Hash256 model, int slice)
     {
         var known = view.Nodes.TryGetValue(holder.Node, out var node);
         var counts = known && node!.AbsentSinceMs is null && !node.Draining && !holder.Releasing.Contains(slice)
             && !holder.Away.Contains(slice)
             && !view.FailedAudits.ContainsKey(new CopyKey(holder.Node, model, slice));
-        var onProbation = known && (node!.IsYoung(now) || _discredited.Contains(holder.Node));
-        return new ReleaseHolder(holder.Node, known ? DomainsOf(node!) : [], counts, onProbation);
+        var onProbation = known && (node!.IsOnProbation(now) || _discredited.Contains(holder.Node));
+        return new ReleaseHolder(holder.Node, known ? GetDomains(node!) : [], counts, onProbation);
     }
 
     /// <summary>Returns a node's failure domains under the network's rule.</summary>
-    public ImmutableArray<string> DomainsOf(NodeView node)
+    public ImmutableArray<string> GetDomains(NodeView node)
     {
         if (view.Policy.Domains != DomainRule.Subnet) return [];
-        if (!_domains.TryGetValue(node.Id, out var domains)) _domains[node.Id] = domains = FailureDomains.Of(node);
+        if (!_domains.TryGetValue(node.Id, out var domains))
+            _domains[node.Id] = domains = FailureDomains.FromNode(node);
         return domains;
     }
 }

@@ -8,56 +8,56 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Holdings;
 
 /// <summary>The action that a release step requires.</summary>
-internal enum ReleaseAct
+internal enum ReleaseAction
 {
     None,
     /// <summary>Publish the intent with the release's ticket.</summary>
     Announce,
-    /// <summary>Challenge the holders in <see cref="Release.Asked"/>.</summary>
-    Ask,
+    /// <summary>Challenge the holders in <see cref="Release.Challenged"/>.</summary>
+    Challenge,
     /// <summary>Publish that the intent is withdrawn.</summary>
     Withdraw,
     /// <summary>
     /// Enough other replicas are proven: publish the holding without the slice, then move it to the trash.
     /// </summary>
-    GiveUp,
+    Complete,
     /// <summary>Release the slice without proofs, because the owner's deadline has passed.</summary>
-    GiveUpUnproven,
+    CompleteUnproven,
     /// <summary>The release is no longer wanted and has no published intent.</summary>
     Drop,
 }
 
 /// <summary>A release's new state after one step, and the action to perform.</summary>
-internal sealed record ReleaseStep(Release Release, ReleaseAct Act);
+internal sealed record ReleaseStep(Release Release, ReleaseAction Action);
 
 /// <summary>
 /// The release rule: announce a ticketed intent, wait, then collect fresh proofs of possession. It is the only way in
 /// which this node gives up a verified slice. Deterministic for the same release, facts, time and random numbers. See
 /// docs/internals/releases.md for the safety proof.
 /// </summary>
-internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
+internal sealed class ReleaseRule(NodeId self, Timings timings, SplitMix64 random)
 {
     /// <summary>Replicas that a trim leaves above the target (h), so that the next absence does not undo it.</summary>
     public const int TrimMargin = 2;
 
     /// <summary>Maximum number of holders challenged per attempt.</summary>
-    public const int MaxAsked = 64;
+    public const int MaxChallenged = 64;
 
     /// <summary>Advances a release by one step.</summary>
-    public ReleaseStep Next(Release release, ReleaseFacts facts, Instant now)
+    public ReleaseStep Advance(Release release, ReleaseFacts facts, Instant now)
     {
         if (!facts.Wanted)
             return release.IsPending
                 ? Withdraw(release, now, "no longer wanted")
-                : new ReleaseStep(release, ReleaseAct.Drop);
-        if (facts.OwnerWins) return new ReleaseStep(release, ReleaseAct.GiveUpUnproven);
+                : new ReleaseStep(release, ReleaseAction.Drop);
+        if (facts.DeadlinePassed) return new ReleaseStep(release, ReleaseAction.CompleteUnproven);
         return release.Phase switch
         {
             ReleasePhase.Waiting => Wait(release, facts, now),
             ReleasePhase.BackingOff => now.MonotonicMs < release.DueMs
-                ? new ReleaseStep(release, ReleaseAct.None)
+                ? new ReleaseStep(release, ReleaseAction.None)
                 : Wait(release with { Phase = ReleasePhase.Waiting }, facts, now),
-            _ => Pursue(Exclude(release, facts), facts, now),
+            _ => AdvancePending(Exclude(release, facts), facts, now),
         };
     }
 
@@ -65,15 +65,15 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
     /// Records the outcome of a challenge. <paramref name="ticketMs"/> is the holder's own pending ticket from its
     /// answer, or 0. A smaller ticket excludes the holder even if its intent has not arrived by gossip.
     /// </summary>
-    public static Release Receive(Release release, NodeId holder, ReceiptOutcome outcome, long ticketMs)
+    public static Release RecordProof(Release release, NodeId holder, ChallengeOutcome outcome, long ticketMs)
     {
-        if (release.Phase != ReleasePhase.Collecting || !release.Asked.Contains(holder)) return release;
-        var before = ticketMs > 0 && new ReleaseTicket(ticketMs, holder).CompareTo(release.Ticket) < 0;
+        if (release.Phase != ReleasePhase.Collecting || !release.Challenged.Contains(holder)) return release;
+        var isEarlier = ticketMs > 0 && new ReleaseTicket(ticketMs, holder).CompareTo(release.Ticket) < 0;
         return release with
         {
-            Asked = release.Asked.Remove(holder),
-            Receipts = release.Receipts.SetItem(holder, outcome),
-            Excluded = before ? release.Excluded.Add(holder) : release.Excluded,
+            Challenged = release.Challenged.Remove(holder),
+            Proofs = release.Proofs.SetItem(holder, outcome),
+            Excluded = isEarlier ? release.Excluded.Add(holder) : release.Excluded,
         };
     }
 
@@ -82,7 +82,7 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
     /// Holders on probation come last and at most floor(N/3) count, because one operator may control them all. The
     /// planner exceeds that limit when too few other nodes exist, but a release never does.
     /// </summary>
-    public static int CountApart(IEnumerable<ReleaseHolder> holders, int target)
+    public static int CountIndependent(IEnumerable<ReleaseHolder> holders, int target)
     {
         SortedSet<string>? taken = null;
         int count = 0, onProbation = 0;
@@ -102,54 +102,57 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
     }
 
     /// <summary>Counts the independent replicas on other nodes according to the view.</summary>
-    public static int Seen(ReleaseFacts facts) => CountApart(facts.Holders.Where(h => h.Counts), facts.Target);
+    public static int CountSeen(ReleaseFacts facts) =>
+        CountIndependent(facts.Holders.Where(h => h.Counts), facts.Target);
 
     /// <summary>
     /// Counts the independent replicas on other nodes that have no release intent and could provide a proof.
     /// </summary>
-    public static int Visible(ReleaseFacts facts) =>
-        CountApart(facts.Holders.Where(h => h.Counts && !HasIntent(facts, h.Node)), facts.Target);
+    public static int CountAvailable(ReleaseFacts facts) =>
+        CountIndependent(facts.Holders.Where(h => h.Counts && !HasIntent(facts, h.Node)), facts.Target);
 
     /// <summary>Counts the independent replicas proven in this attempt (C in the rule).</summary>
-    public static int Proven(Release release, ReleaseFacts facts) => CountApart(facts.Holders.Where(holder =>
+    public static int CountProven(Release release, ReleaseFacts facts) => CountIndependent(facts.Holders.Where(holder =>
         holder.Counts && !release.Excluded.Contains(holder.Node) &&
-        release.Receipts.TryGetValue(holder.Node, out var outcome) && outcome == ReceiptOutcome.Proven), facts.Target);
+        release.Proofs.TryGetValue(holder.Node, out var outcome) && outcome == ChallengeOutcome.Proven), facts.Target);
 
     private ReleaseStep Wait(Release release, ReleaseFacts facts, Instant now)
     {
-        var (visible, needed) = (Visible(facts), facts.Needed(release.Reason));
+        var (visible, needed) = (CountAvailable(facts), facts.GetRequiredReplicas(release.Reason));
         if (visible < needed)
-            return Stay(release, $"waiting for copies elsewhere: {visible} of {needed} seen");
-        if (facts.Forbidden is { } why) return Stay(release, why);
-        if (facts.MonitorsCut) return Stay(release, "fewer than half of this node's monitors are reachable");
-        if (now.MonotonicMs < release.DueMs) return Stay(release, "waiting for its turn");
-        if (!facts.MayAnnounce) return Stay(release, "waiting for this node's other releases to finish");
+            return KeepWaiting(release, $"waiting for copies elsewhere: {visible} of {needed} seen");
+        if (facts.BlockedReason is { } why) return KeepWaiting(release, why);
+        if (facts.MonitorsUnreachable)
+            return KeepWaiting(release, "fewer than half of this node's monitors are reachable");
+        if (now.MonotonicMs < release.DueMs) return KeepWaiting(release, "waiting for its turn");
+        if (!facts.MayAnnounce) return KeepWaiting(release, "waiting for this node's other releases to finish");
         var announced = release with
         {
             Phase = ReleasePhase.Announced,
-            DueMs = now.MonotonicMs + pace.ReleaseWaitMs,
+            DueMs = now.MonotonicMs + timings.ReleaseWaitMs,
             Ticket = new ReleaseTicket(now.UnixMs, self),
             NeighboursAtStart = facts.Neighbours,
             Excluded = [],
-            Asked = [],
-            Receipts = ImmutableSortedDictionary<NodeId, ReceiptOutcome>.Empty,
-            Words = "announced; waiting for the announcement to reach all nodes",
+            Challenged = [],
+            Proofs = ImmutableSortedDictionary<NodeId, ChallengeOutcome>.Empty,
+            StatusText = "announced; waiting for the announcement to reach all nodes",
         };
-        return new ReleaseStep(Exclude(announced, facts), ReleaseAct.Announce);
+        return new ReleaseStep(Exclude(announced, facts), ReleaseAction.Announce);
     }
 
-    private ReleaseStep Pursue(Release release, ReleaseFacts facts, Instant now)
+    private ReleaseStep AdvancePending(Release release, ReleaseFacts facts, Instant now)
     {
-        if (facts.Forbidden is { } why) return Withdraw(release, now, why);
-        if (facts.MonitorsCut) return Withdraw(release, now, "fewer than half of this node's monitors are reachable");
+        if (facts.BlockedReason is { } why) return Withdraw(release, now, why);
+        if (facts.MonitorsUnreachable)
+            return Withdraw(release, now, "fewer than half of this node's monitors are reachable");
         if (2 * facts.Neighbours < release.NeighboursAtStart)
             return Withdraw(
                 release, now, $"only {facts.Neighbours} of {release.NeighboursAtStart} neighbours are left");
-        if (WhyOutOfTime(release, now) is { } slept) return Withdraw(release, now, slept);
+        if (CheckClockJump(release, now) is { } clockJump) return Withdraw(release, now, clockJump);
         if (release.Phase == ReleasePhase.Announced)
             return now.MonotonicMs < release.DueMs
-                ? new ReleaseStep(release, ReleaseAct.None)
-                : Ask(release, facts, now);
+                ? new ReleaseStep(release, ReleaseAction.None)
+                : StartChallenges(release, facts, now);
         return Decide(release, facts, now);
     }
 
@@ -157,39 +160,41 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
     /// Returns a reason to withdraw if the machine slept or its clock was changed, otherwise null. The intent may then
     /// have expired on the other nodes.
     /// </summary>
-    private string? WhyOutOfTime(Release release, Instant now)
+    private string? CheckClockJump(Release release, Instant now)
     {
         var ageMs = now.UnixMs - release.Ticket.IssuedMs;
-        return ageMs < -pace.ClockSkewMs || ageMs > pace.ReleaseWaitMs + pace.ReceiptMs + pace.ClockSkewMs
+        return ageMs < -timings.ClockSkewMs
+            || ageMs > timings.ReleaseWaitMs + timings.ProofValidityMs + timings.ClockSkewMs
             ? $"the system clock jumped during the wait (it shows a wait of " +
                 $"{DurationText.FormatCompact(Math.Abs(ageMs))})"
             : null;
     }
 
-    private ReleaseStep Ask(Release release, ReleaseFacts facts, Instant now)
+    private ReleaseStep StartChallenges(Release release, ReleaseFacts facts, Instant now)
     {
-        var asked = facts.Holders.Where(h => h.Counts && !release.Excluded.Contains(h.Node)).Take(MaxAsked);
-        var asking = release with
+        var asked = facts.Holders.Where(h => h.Counts && !release.Excluded.Contains(h.Node)).Take(MaxChallenged);
+        var collecting = release with
         {
             Phase = ReleasePhase.Collecting,
-            DueMs = now.MonotonicMs + pace.ReceiptMs,
-            Asked = [.. asked.Select(h => h.Node)],
-            Words = "asking the other holders for proof",
+            DueMs = now.MonotonicMs + timings.ProofValidityMs,
+            Challenged = [.. asked.Select(h => h.Node)],
+            StatusText = "asking the other holders for proof",
         };
-        return asking.Asked.IsEmpty ? Decide(asking, facts, now) : new ReleaseStep(asking, ReleaseAct.Ask);
+        return collecting.Challenged.IsEmpty
+            ? Decide(collecting, facts, now) : new ReleaseStep(collecting, ReleaseAction.Challenge);
     }
 
     private ReleaseStep Decide(Release release, ReleaseFacts facts, Instant now)
     {
-        var (proven, needed) = (Proven(release, facts), facts.Needed(release.Reason));
+        var (proven, needed) = (CountProven(release, facts), facts.GetRequiredReplicas(release.Reason));
         // If processing was delayed past the deadline, the proofs are too old to use.
         var late = now.MonotonicMs > release.DueMs;
         if (proven >= needed && !late)
             return new ReleaseStep(
-                release with { Words = $"copies proven elsewhere: {proven} ({needed} needed)" },
-                ReleaseAct.GiveUp);
-        if (!release.Asked.IsEmpty && now.MonotonicMs < release.DueMs)
-            return new ReleaseStep(release, ReleaseAct.None);
+                release with { StatusText = $"copies proven elsewhere: {proven} ({needed} needed)" },
+                ReleaseAction.Complete);
+        if (!release.Challenged.IsEmpty && now.MonotonicMs < release.DueMs)
+            return new ReleaseStep(release, ReleaseAction.None);
         return Withdraw(release, now, $"only {proven} of {needed} copies elsewhere could be proven");
     }
 
@@ -206,14 +211,14 @@ internal sealed class ReleaseRule(NodeId self, Pace pace, SplitMix64 random)
         release with
         {
             Phase = ReleasePhase.BackingOff,
-            DueMs = now.MonotonicMs + pace.ReleaseBackoffMs + random.Below(pace.ReleaseBackoffMs),
-            Asked = [],
-            Words = why,
+            DueMs = now.MonotonicMs + timings.ReleaseBackoffMs + random.NextBelow(timings.ReleaseBackoffMs),
+            Challenged = [],
+            StatusText = why,
         },
-        ReleaseAct.Withdraw);
+        ReleaseAction.Withdraw);
 
-    private static ReleaseStep Stay(Release release, string why) =>
-        new(release.Words == why ? release : release with { Words = why }, ReleaseAct.None);
+    private static ReleaseStep KeepWaiting(Release release, string why) =>
+        new(release.StatusText == why ? release : release with { StatusText = why }, ReleaseAction.None);
 
     // Until this node has a ticket, every known intent precedes it.
     private static bool HasIntent(ReleaseFacts facts, NodeId node)

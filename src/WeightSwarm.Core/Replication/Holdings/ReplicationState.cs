@@ -21,13 +21,13 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
 {
     private readonly SortedDictionary<Hash256, Held> _held = [];
     private readonly SortedDictionary<(Hash256 Model, int Slice), Fetch> _fetching = [];
-    private readonly SortedSet<(Hash256 Model, int Slice)> _recalled = [];
+    private readonly SortedSet<(Hash256 Model, int Slice)> _staleClaims = [];
     private readonly Planner _planner = new();
-    private CoreInput.RoomChanged _room = new(0, 0, 0);
+    private CoreInput.CapacityChanged _space = new(0, 0, 0);
     private long _nextPassMs = long.MinValue;
     private long? _oldestPublishedMs;
     // No record is due before this time. Reset by any change to the held or fetching slices.
-    private long _stillUntilMs = long.MinValue;
+    private long _idleUntilMs = long.MinValue;
 
     private sealed class Held
     {
@@ -41,7 +41,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         /// <summary>
         /// Whether an earlier run held part of the model and this run has not yet reported what remains.
         /// </summary>
-        public bool IsRecalled { get; set; }
+        public bool IsAwaitingRecovery { get; set; }
         public bool Dirty { get; set; }
         public long PublishedMs { get; set; } = long.MinValue;
 
@@ -51,12 +51,12 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
 
     private sealed record Fetch(PlanStep Step, long ClaimedUnixMs, int Percent, int PublishedPercent, long PublishedMs)
     {
-        public PartMap Parts { get; init; } = PartMap.Empty;
+        public SliceProgressMap Parts { get; init; } = SliceProgressMap.Empty;
     }
 
     public Plan Plan { get; private set; } = Plan.Empty;
 
-    public bool StormBreakerOpen { get; set; }
+    public bool CircuitBreakerOpen { get; set; }
 
     /// <summary>Whether another node is running with this node's key.</summary>
     public bool IsCloned { get; set; }
@@ -65,7 +65,7 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
 
     public bool Draining { get; set; }
 
-    public Declines Declines { get; set; } = Declines.None;
+    public DeclineRuleSet Declines { get; set; } = DeclineRuleSet.None;
 
     /// <summary>Models that can currently be fetched from their origin.</summary>
     public ImmutableSortedSet<Hash256> Origins { get; set; } = [];
@@ -74,31 +74,31 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         _held.Where(h => !h.Value.Slices.IsEmpty).ToImmutableSortedDictionary(h => h.Key, h => h.Value.Slices);
 
     public ImmutableSortedDictionary<Hash256, SliceSet> FetchingSlices => _fetching.Keys
-        .GroupBy(f => f.Model).ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Of(g.Select(f => f.Slice)));
+        .GroupBy(f => f.Model).ToImmutableSortedDictionary(g => g.Key, g => SliceSet.Create(g.Select(f => f.Slice)));
 
     /// <summary>Models that are held, in the trash, being fetched, or possibly held by an earlier run.</summary>
-    public IEnumerable<Hash256> Concerns => _held
-        .Where(h => !h.Value.Slices.IsEmpty || !h.Value.Trash.IsEmpty || h.Value.IsRecalled).Select(h => h.Key)
-        .Concat(_fetching.Keys.Concat(_recalled).Select(f => f.Model));
+    public IEnumerable<Hash256> RelevantModels => _held
+        .Where(h => !h.Value.Slices.IsEmpty || !h.Value.Trash.IsEmpty || h.Value.IsAwaitingRecovery).Select(h => h.Key)
+        .Concat(_fetching.Keys.Concat(_staleClaims).Select(f => f.Model));
 
-    public void RoomChanged(CoreInput.RoomChanged room) => _room = room;
+    public void OnFreeSpaceChanged(CoreInput.CapacityChanged space) => _space = space;
 
-    public void SlicesHeld(Hash256 model, SliceSet slices, bool inPlace)
+    public void AddHeldSlices(Hash256 model, SliceSet slices, bool inPlace)
     {
-        var held = HeldOf(model);
+        var held = GetOrAddHeld(model);
         held.InPlace |= inPlace;
-        held.IsRecalled = false;
-        held.Slices = SliceSet.Of(held.Slices.Slices.Union(slices.Slices));
+        held.IsAwaitingRecovery = false;
+        held.Slices = SliceSet.Create(held.Slices.Slices.Union(slices.Slices));
         // End the fetch whatever the source: the owner may have added a slice that was being fetched.
         foreach (var slice in slices.Slices) _fetching.Remove((model, slice));
-        held.Trash = SliceSet.Of(held.Trash.Slices.Except(slices.Slices));
+        held.Trash = SliceSet.Create(held.Trash.Slices.Except(slices.Slices));
         held.Dirty = true;
     }
 
     /// <summary>Returns the slices of a model that are stored in a donation. Only these can be released.</summary>
-    public SliceSet Releasable(Hash256 model) =>
+    public SliceSet GetReleasable(Hash256 model) =>
         _held.TryGetValue(model, out var held) && !held.InPlace
-            ? SliceSet.Of(held.Slices.Slices.Except(held.Away.Slices))
+            ? SliceSet.Create(held.Slices.Slices.Except(held.Away.Slices))
             : SliceSet.Empty;
 
     /// <summary>Slices in this node's trash, by model id.</summary>
@@ -106,18 +106,18 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
         _held.Where(h => !h.Value.Trash.IsEmpty).ToImmutableSortedDictionary(h => h.Key, h => h.Value.Trash);
 
     /// <summary>Sets the slices of a model that are in the trash.</summary>
-    public void TrashHeld(Hash256 model, SliceSet slices)
+    public void SetTrash(Hash256 model, SliceSet slices)
     {
         if (slices.IsEmpty && !_held.ContainsKey(model)) return;
-        var held = HeldOf(model);
+        var held = GetOrAddHeld(model);
         held.Dirty |= !held.Trash.Equals(slices);
-        held.Trash = SliceSet.Of(slices.Slices.Except(held.Slices.Slices));
+        held.Trash = SliceSet.Create(slices.Slices.Except(held.Slices.Slices));
     }
 
     /// <summary>
     /// Sets the slices whose space the owner wants back. They are published so that other nodes replace them.
     /// </summary>
-    public void OwnerWants(IReadOnlyDictionary<Hash256, SliceSet> slices)
+    public void SetReleasing(IReadOnlyDictionary<Hash256, SliceSet> slices)
     {
         foreach (var (model, held) in _held)
         {
@@ -125,75 +125,75 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
             if (held.Releasing.Equals(wanted)) continue;
             held.Releasing = wanted;
             held.Dirty = true;
-            _stillUntilMs = long.MinValue;
+            _idleUntilMs = long.MinValue;
         }
     }
 
     /// <summary>
     /// Publishes the holding without a slice, before its data moves to the trash. Only releases call this.
     /// </summary>
-    public void GiveUp(Hash256 model, int slice, Pace pace, Instant now)
+    public void ReleaseSlice(Hash256 model, int slice, Timings timings, Instant now)
     {
-        var held = HeldOf(model);
+        var held = GetOrAddHeld(model);
         held.Slices = held.Slices.Without(slice);
         held.Releasing = held.Releasing.Without(slice);
         held.Trash = held.Trash.With(slice);
-        PublishHolding(model, held, pace, now);
+        PublishHolding(model, held, timings, now);
     }
 
     /// <summary>
     /// Sets the slices whose volume is unavailable and publishes the change immediately. They remain held, like the
     /// replicas of an offline node.
     /// </summary>
-    public void SlicesAway(Hash256 model, SliceSet slices, Pace pace, Instant now)
+    public void SetUnavailableSlices(Hash256 model, SliceSet slices, Timings timings, Instant now)
     {
         if (slices.IsEmpty && !_held.ContainsKey(model)) return;
-        var held = HeldOf(model);
-        var away = SliceSet.Of(slices.Slices.Intersect(held.Slices.Slices));
+        var held = GetOrAddHeld(model);
+        var away = SliceSet.Create(slices.Slices.Intersect(held.Slices.Slices));
         if (held.Away.Equals(away)) return;
         held.Away = away;
         held.AwaySinceMs = away.IsEmpty ? 0 : held.AwaySinceMs > 0 ? held.AwaySinceMs : now.UnixMs;
-        PublishHolding(model, held, pace, now);
+        PublishHolding(model, held, timings, now);
     }
 
-    public void SliceVerified(Hash256 model, int slice) =>
-        SlicesHeld(model, SliceSet.Of([slice]), inPlace: false);
+    public void OnSliceVerified(Hash256 model, int slice) =>
+        AddHeldSlices(model, SliceSet.Create([slice]), inPlace: false);
 
     /// <summary>Immediately publishes the holding without a lost slice.</summary>
-    public void SliceLost(Hash256 model, int slice, Pace pace, Instant now)
+    public void OnSliceLost(Hash256 model, int slice, Timings timings, Instant now)
     {
         // Even an empty holding would reveal the id of a model that this node never offered.
         if (!_held.ContainsKey(model)) return;
-        var held = HeldOf(model);
+        var held = GetOrAddHeld(model);
         held.Slices = held.Slices.Without(slice);
         held.Away = held.Away.Without(slice);
-        PublishHolding(model, held, pace, now);
+        PublishHolding(model, held, timings, now);
     }
 
     /// <summary>Retracts the holding of a model with one record; does nothing if it was never reported.</summary>
-    public void DropModel(Hash256 model, Pace pace, Instant now)
+    public void DropModel(Hash256 model, Timings timings, Instant now)
     {
         if (!_held.TryGetValue(model, out var held)
             || held is { Slices.IsEmpty: true, Trash.IsEmpty: true, Dirty: false, InPlace: false }) return;
         _held.Remove(model);
-        PublishHolding(model, HeldOf(model), pace, now);
+        PublishHolding(model, GetOrAddHeld(model), timings, now);
     }
 
-    public void Progress(CoreInput.SliceProgress now)
+    public void OnProgress(CoreInput.SliceProgress progress)
     {
-        _stillUntilMs = long.MinValue;
-        if (_fetching.TryGetValue((now.Model, now.Slice), out var fetch))
-            _fetching[(now.Model, now.Slice)] =
-                fetch with { Percent = Math.Max(now.Percent, fetch.Percent), Parts = now.Parts };
+        _idleUntilMs = long.MinValue;
+        if (_fetching.TryGetValue((progress.Model, progress.Slice), out var fetch))
+            _fetching[(progress.Model, progress.Slice)] =
+                fetch with { Percent = Math.Max(progress.Percent, fetch.Percent), Parts = progress.Parts };
     }
 
-    public void FetchFailed(Hash256 model, int slice, Pace pace, Instant now)
+    public void OnFetchFailed(Hash256 model, int slice, Timings timings, Instant now)
     {
-        if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, pace, now);
+        if (_fetching.Remove((model, slice), out var fetch)) PublishClaim(fetch, cancelled: true, timings, now);
     }
 
     /// <summary>Marks a claim left over from an earlier run for withdrawal.</summary>
-    public void RecallClaim(Hash256 model, int slice) => _recalled.Add((model, slice));
+    public void WithdrawStaleClaim(Hash256 model, int slice) => _staleClaims.Add((model, slice));
 
     /// <summary>Whether a planner pass is due.</summary>
     public bool IsPlanDue(Instant now) => now.MonotonicMs >= _nextPassMs;
@@ -205,32 +205,32 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     /// Returns the time (monotonic) at which the next record is due. During startup recovery, ignores records that wait
     /// for the recovery to finish.
     /// </summary>
-    public long NextDueMs(Pace pace, bool takesUp, Instant now)
+    public long GetNextDueMs(Timings timings, bool isRecovering, Instant now)
     {
-        if (_recalled.Count > 0) return now.MonotonicMs;
-        if (now.MonotonicMs < _stillUntilMs) return _stillUntilMs;
+        if (_staleClaims.Count > 0) return now.MonotonicMs;
+        if (now.MonotonicMs < _idleUntilMs) return _idleUntilMs;
         var (due, waits) = (long.MaxValue, false);
         foreach (var held in _held.Values)
-            if (takesUp && held.IsRecalled) waits = true;
+            if (isRecovering && held.IsAwaitingRecovery) waits = true;
             else if (held.Dirty && held.PublishedMs == long.MinValue) return now.MonotonicMs;
-            else if (held.Dirty) due = Math.Min(due, held.PublishedMs + pace.HoldingGapMs);
+            else if (held.Dirty) due = Math.Min(due, held.PublishedMs + timings.HoldingGapMs);
         foreach (var fetch in _fetching.Values)
             if (fetch.Percent > fetch.PublishedPercent)
                 due = Math.Min(due, fetch.PublishedMs + (fetch.Percent - fetch.PublishedPercent >= 10
-                    ? pace.HoldingGapMs : pace.U0.ClaimTtlMs / 2));
-        if (!waits) _stillUntilMs = due;
+                    ? timings.HoldingGapMs : timings.U0.ClaimTtlMs / 2));
+        if (!waits) _idleUntilMs = due;
         return due;
     }
 
     /// <summary>Runs a planner pass, then starts and cancels fetches according to the plan.</summary>
-    public void DoPlan(SwarmView view, bool quiet, Instant now)
+    public void RunPlanner(SwarmView view, bool quiet, Instant now)
     {
-        Plan = _planner.Plan(view, Situation(quiet), now);
-        _nextPassMs = PlanStanding.NextPassMs(view, Plan, now);
+        Plan = _planner.Plan(view, GetSituation(quiet), now);
+        _nextPassMs = PlanValidity.GetNextPassMs(view, Plan, now);
         foreach (var step in Plan.Steps)
         {
-            if (step.Action == PlanAction.Take) Start(step, view.Policy.Pace, now);
-            else if (step.Action == PlanAction.Cancel) Cancel(step, view.Policy.Pace, now);
+            if (step.Action == PlanAction.Take) Start(step, view.Policy.Timings, now);
+            else if (step.Action == PlanAction.Cancel) Cancel(step, view.Policy.Timings, now);
         }
     }
 
@@ -238,41 +238,41 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     /// Publishes changed holdings and the claims of fetches that have progressed. Holdings from earlier runs are not
     /// retracted during startup recovery.
     /// </summary>
-    public void Update(Pace pace, bool takesUp, Instant now)
+    public void Update(Timings timings, bool isRecovering, Instant now)
     {
-        foreach (var (model, slice) in _recalled)
+        foreach (var (model, slice) in _staleClaims)
             if (!_fetching.ContainsKey((model, slice)))
-                TakeBackClaim(model, slice, pace);
-        _recalled.Clear();
-        if (now.MonotonicMs < _stillUntilMs) return;
+                WithdrawClaim(model, slice, timings);
+        _staleClaims.Clear();
+        if (now.MonotonicMs < _idleUntilMs) return;
         foreach (var (model, held) in _held)
-            if (!(takesUp && held.IsRecalled) && IsDue(held, pace, now))
-                PublishHolding(model, held, pace, now);
+            if (!(isRecovering && held.IsAwaitingRecovery) && IsDue(held, timings, now))
+                PublishHolding(model, held, timings, now);
         foreach (var (key, fetch) in _fetching.ToList())
-            if (IsWorthPublishing(fetch, pace, now))
-                _fetching[key] = PublishClaim(fetch, cancelled: false, pace, now);
+            if (IsWorthPublishing(fetch, timings, now))
+                _fetching[key] = PublishClaim(fetch, cancelled: false, timings, now);
     }
 
     /// <summary>
     /// Registers a holding from an earlier run, so that a new one is published even if nothing is held. Slices that are
     /// still unavailable keep their original <paramref name="awaySinceMs"/>.
     /// </summary>
-    public void RecallHolding(Hash256 model, long awaySinceMs)
+    public void RestoreHolding(Hash256 model, long awaySinceMs)
     {
         var isKnown = _held.ContainsKey(model);
-        var held = HeldOf(model);
+        var held = GetOrAddHeld(model);
         held.AwaySinceMs = awaySinceMs;
         // If recovery finds nothing, publish an empty holding then instead of waiting for the lease to expire.
-        if (!isKnown) held.IsRecalled = held.Dirty = true;
+        if (!isKnown) held.IsAwaitingRecovery = held.Dirty = true;
     }
 
     /// <summary>
     /// Republishes all holdings at the next tick, because the network has newer records from this node.
     /// </summary>
-    public void PublishAgain()
+    public void Republish()
     {
         foreach (var held in _held.Values) held.Dirty = true;
-        _stillUntilMs = long.MinValue;
+        _idleUntilMs = long.MinValue;
     }
 
     /// <summary>Time (monotonic) at which the oldest holding of this run was published.</summary>
@@ -283,75 +283,75 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
     /// Returns up to <paramref name="max"/> current holdings published by this run and, during startup recovery, by
     /// earlier runs. The rest are marked for republishing, since a record from a clone cannot be trusted.
     /// </summary>
-    public IReadOnlyList<Record> Standing(int max, bool takesUp)
+    public IReadOnlyList<Record> GetCurrentHoldings(int max, bool isRecovering)
     {
-        List<Record> standing = [];
+        List<Record> current = [];
         foreach (var (model, held) in _held)
         {
-            var isSaid = held.PublishedMs != long.MinValue;
-            if (!isSaid && !(takesUp && held.IsRecalled)) continue;
-            if (standing.Count < max && publisher.Find(RecordKind.Holding, model.ToArray()) is { } record &&
-                (!isSaid || record.Id == held.PublishedId))
-                standing.Add(record);
-            else (held.Dirty, _stillUntilMs) = (true, long.MinValue);
+            var isPublished = held.PublishedMs != long.MinValue;
+            if (!isPublished && !(isRecovering && held.IsAwaitingRecovery)) continue;
+            if (current.Count < max && publisher.Find(RecordKind.Holding, model.ToArray()) is { } record &&
+                (!isPublished || record.Id == held.PublishedId))
+                current.Add(record);
+            else (held.Dirty, _idleUntilMs) = (true, long.MinValue);
         }
-        return standing;
+        return current;
     }
 
-    private static bool IsDue(Held held, Pace pace, Instant now) =>
-        held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= pace.HoldingGapMs);
+    private static bool IsDue(Held held, Timings timings, Instant now) =>
+        held.Dirty && (held.PublishedMs == long.MinValue || now.MonotonicMs - held.PublishedMs >= timings.HoldingGapMs);
 
     /// <summary>Publishes every 10 %, and any progress before the shortest claim lifetime would expire.</summary>
-    private static bool IsWorthPublishing(Fetch fetch, Pace pace, Instant now)
+    private static bool IsWorthPublishing(Fetch fetch, Timings timings, Instant now)
     {
         var (grown, age) = (fetch.Percent - fetch.PublishedPercent, now.MonotonicMs - fetch.PublishedMs);
-        return grown >= 10 && age >= pace.HoldingGapMs || grown > 0 && age >= pace.U0.ClaimTtlMs / 2;
+        return grown >= 10 && age >= timings.HoldingGapMs || grown > 0 && age >= timings.U0.ClaimTtlMs / 2;
     }
 
     /// <summary>
     /// Returns the size of the fetches for which the driver has not reserved space yet. Without it, successive passes
     /// would allocate the same space again, and other nodes would wait for claims that cannot complete.
     /// </summary>
-    private long UnreservedBytes() => _room.Reserved is not { } reserved ? 0 : _fetching
+    private long GetUnreservedBytes() => _space.Reserved is not { } reserved ? 0 : _fetching
         .Where(f => !reserved.GetValueOrDefault(f.Key.Model, SliceSet.Empty).Contains(f.Key.Slice))
         .Sum(f => f.Value.Step.Bytes);
 
-    private OwnSituation Situation(bool quiet) => Situation(quiet, UnreservedBytes());
+    private LocalSituation GetSituation(bool quiet) => GetSituation(quiet, GetUnreservedBytes());
 
-    private OwnSituation Situation(bool quiet, long unreserved) => new()
+    private LocalSituation GetSituation(bool quiet, long unreserved) => new()
     {
-        RoomBytes = Math.Max(0, _room.RoomBytes - unreserved),
-        ModelRooms = unreserved == 0 ? _room.ModelRooms : _room.ModelRooms
+        FreeBytes = Math.Max(0, _space.AvailableBytes - unreserved),
+        FreeBytesByModel = unreserved == 0 ? _space.AvailableByModel : _space.AvailableByModel
             .ToImmutableSortedDictionary(m => m.Key, m => Math.Max(0, m.Value - unreserved)),
-        DonatedBytes = _room.DonatedBytes,
+        DonatedBytes = _space.DonatedBytes,
         Fetching = FetchingSlices,
         Held = HeldSlices,
         Health = Health,
         InStartupQuiet = quiet,
-        StormBreakerOpen = StormBreakerOpen,
+        CircuitBreakerOpen = CircuitBreakerOpen,
         IsCloned = IsCloned,
         Draining = Draining,
-        IsPaused = _room.IsPaused,
+        IsPaused = _space.IsPaused,
         Declines = Declines,
         Origins = Origins,
     };
 
-    private void Start(PlanStep step, Pace pace, Instant now)
+    private void Start(PlanStep step, Timings timings, Instant now)
     {
         if (_fetching.ContainsKey((step.Model, step.Slice))) return;
         var fetch = new Fetch(step, now.UnixMs, 0, 0, now.MonotonicMs);
-        _fetching[(step.Model, step.Slice)] = PublishClaim(fetch, cancelled: false, pace, now);
+        _fetching[(step.Model, step.Slice)] = PublishClaim(fetch, cancelled: false, timings, now);
         outbox.Add(new CoreOutput.StartFetch(step.Model, step.Slice));
     }
 
-    private void Cancel(PlanStep step, Pace pace, Instant now)
+    private void Cancel(PlanStep step, Timings timings, Instant now)
     {
         if (!_fetching.Remove((step.Model, step.Slice), out var fetch)) return;
-        PublishClaim(fetch, cancelled: true, pace, now);
+        PublishClaim(fetch, cancelled: true, timings, now);
         outbox.Add(new CoreOutput.StopFetch(step.Model, step.Slice));
     }
 
-    private Fetch PublishClaim(Fetch fetch, bool cancelled, Pace pace, Instant now)
+    private Fetch PublishClaim(Fetch fetch, bool cancelled, Timings timings, Instant now)
     {
         var body = new V1.Claim
         {
@@ -360,21 +360,21 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
             ProgressPercent = (uint)fetch.Percent,
             Cancelled = cancelled,
             ClaimedMs = (ulong)fetch.ClaimedUnixMs,
-            Parts = Google.Protobuf.ByteString.CopyFrom((cancelled ? PartMap.Empty : fetch.Parts).ToArray()),
+            Parts = Google.Protobuf.ByteString.CopyFrom((cancelled ? SliceProgressMap.Empty : fetch.Parts).ToArray()),
         };
-        var ttl = Math.Max(pace.Take(fetch.Step.Urgency).ClaimTtlMs, 1000);
-        publisher.Publish(RecordKind.Claim, RecordBodies.SliceSubject(fetch.Step.Model, fetch.Step.Slice), body,
-            Math.Min(ttl, pace.LeaseTtlMs));
+        var ttl = Math.Max(timings.GetAcquireDelays(fetch.Step.Urgency).ClaimTtlMs, 1000);
+        publisher.Publish(RecordKind.Claim, RecordBodies.CreateSliceSubject(fetch.Step.Model, fetch.Step.Slice), body,
+            Math.Min(ttl, timings.LeaseTtlMs));
         return fetch with { PublishedPercent = fetch.Percent, PublishedMs = now.MonotonicMs };
     }
 
-    private void TakeBackClaim(Hash256 model, int slice, Pace pace) => publisher.Publish(
-        RecordKind.Claim, RecordBodies.SliceSubject(model, slice), new V1.Claim { Cancelled = true },
-        Math.Min(pace.U2.ClaimTtlMs, pace.LeaseTtlMs));
+    private void WithdrawClaim(Hash256 model, int slice, Timings timings) => publisher.Publish(
+        RecordKind.Claim, RecordBodies.CreateSliceSubject(model, slice), new V1.Claim { Cancelled = true },
+        Math.Min(timings.U2.ClaimTtlMs, timings.LeaseTtlMs));
 
-    private void PublishHolding(Hash256 model, Held held, Pace pace, Instant now)
+    private void PublishHolding(Hash256 model, Held held, Timings timings, Instant now)
     {
-        held.Dirty = held.IsRecalled = false;
+        held.Dirty = held.IsAwaitingRecovery = false;
         held.PublishedMs = now.MonotonicMs;
         _oldestPublishedMs = null;
         var body = new V1.Holding
@@ -386,15 +386,15 @@ internal sealed class ReplicationState(NodeId self, Outbox outbox, Publisher pub
             Away = Google.Protobuf.ByteString.CopyFrom(held.Away.ToBitmap()),
             AwaySinceMs = held.Away.IsEmpty ? 0 : (ulong)held.AwaySinceMs,
         };
-        held.PublishedId = publisher.Publish(RecordKind.Holding, model.ToArray(), body, pace.LeaseTtlMs).Id;
+        held.PublishedId = publisher.Publish(RecordKind.Holding, model.ToArray(), body, timings.LeaseTtlMs).Id;
     }
 
-    private Held HeldOf(Hash256 model)
+    private Held GetOrAddHeld(Hash256 model)
     {
-        _stillUntilMs = long.MinValue;
+        _idleUntilMs = long.MinValue;
         if (!_held.TryGetValue(model, out var held)) _held[model] = held = new Held();
         return held;
     }
 
-    public override string ToString() => $"{self.Brief} holds parts of {_held.Count} models";
+    public override string ToString() => $"{self.ShortId} holds parts of {_held.Count} models";
 }

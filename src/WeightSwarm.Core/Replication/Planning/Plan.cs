@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Replication.Planning;
 public sealed record Plan(long ViewVersion, ulong Epoch, ImmutableArray<PlanStep> Steps)
 {
     /// <summary>Other nodes' claims that must prove their progress.</summary>
-    public ImmutableArray<ClaimDoubt> Doubts { get; init; } = [];
+    public ImmutableArray<ClaimCheck> ClaimChecks { get; init; } = [];
 
     /// <summary>A plan without decisions.</summary>
     public static Plan Empty { get; } = new(0, 0, []);

@@ -34,12 +34,12 @@ public static class PlanText
             if (ranges.Count > 0 && Continues(ranges[^1].Range, step))
                 ranges[^1] = (Extend(ranges[^1].Range, step), Math.Min(ranges[^1].Place, place));
             else
-                ranges.Add((Single(step), place));
+                ranges.Add((ToRange(step), place));
         }
         return [.. ranges.OrderBy(r => r.Place).Select(r => r.Range)];
     }
 
-    private static PlanRange Single(PlanStep step) => new(
+    private static PlanRange ToRange(PlanStep step) => new(
         step.Action, step.Model, step.Slice, step.Slice, step.Urgency, step.Bytes, step.DueInMs, step.Reason);
 
     private static bool Continues(PlanRange range, PlanStep step) =>

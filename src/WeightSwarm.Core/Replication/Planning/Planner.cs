@@ -12,7 +12,7 @@ namespace WeightSwarm.Core.Replication.Planning;
 /// is when each deficit was first seen, which turns a rank into a due time. A pass counts every slice once
 /// (<see cref="SliceCounter"/>), ranks this node for those that need replicas (<see cref="Rendezvous"/>), and gives an
 /// action and a reason for each. The same view, situation, time and state produce the same plan. </para> <para> After a
-/// Take, the caller publishes the claim and lists the slice in <see cref="OwnSituation.Fetching"/>. Not thread-safe.
+/// Take, the caller publishes the claim and lists the slice in <see cref="LocalSituation.Fetching"/>. Not thread-safe.
 /// </para>
 /// </summary>
 internal sealed class Planner
@@ -23,5 +23,6 @@ internal sealed class Planner
     public int Waiting => _firstSeen.Count;
 
     /// <summary>Runs one pass. <paramref name="now"/> must be on the same clock as the view's absence times.</summary>
-    public Plan Plan(SwarmView view, OwnSituation own, Instant now) => new PlanPass(view, own, now).Run(ref _firstSeen);
+    public Plan Plan(SwarmView view, LocalSituation own, Instant now) =>
+        new PlanPass(view, own, now).Run(ref _firstSeen);
 }

@@ -14,20 +14,20 @@ public static class Departure
         if (core.View is not { } view) return [];
         var held = core.Held;
         return [.. view.Models
-            .Where(model => held.TryGetValue(model.Entry.ModelId, out var here)
-                && here.Slices.Any(slice => !IsElsewhere(view, model, slice)))
+            .Where(model => held.TryGetValue(model.Entry.ModelId, out var slices)
+                && slices.Slices.Any(slice => !IsHeldElsewhere(view, model, slice)))
             .Select(model => model.Entry)];
     }
 
     /// <summary>Drafts the records that retract this node's holdings, claims, proposals and addresses.</summary>
     public static IEnumerable<RecordDraft> DraftRetractions(SwarmCore core)
     {
-        if (core.Charter?.Policy.Pace.LeaseTtlMs is not { } leaseMs) return [];
+        if (core.Charter?.Policy.Timings.LeaseTtlMs is not { } leaseMs) return [];
         // Peers rate-limit proposals, so none is spent on a model that is already decided.
-        var open = core.Proposals.Where(p => p.Proposer == core.Self && p.Refusal is null)
+        var open = core.Proposals.Where(p => p.Proposer == core.Self && p.RejectionReason is null)
             .Select(p => p.Entry.ModelId).ToList();
         return core.Records.Where(record => record.Author == core.Self)
-            .Where(record => record.Kind != RecordKind.Proposal || open.Contains(RecordBodies.ModelOf(record)))
+            .Where(record => record.Kind != RecordKind.Proposal || open.Contains(RecordBodies.GetModel(record)))
             .Select(record => DraftRetraction(record, leaseMs)).OfType<RecordDraft>();
     }
 
@@ -49,13 +49,13 @@ public static class Departure
 
     private static V1.Node DescribeLeaving(Record record)
     {
-        var node = RecordBodies.Node(record).Clone();
+        var node = RecordBodies.ReadNode(record).Clone();
         (node.Draining, node.DonatedBytes, node.FreeBytes) = (true, 0, 0);
         node.Endpoints.Clear();
         return node;
     }
 
-    private static bool IsElsewhere(SwarmView view, ModelView model, int slice) => model.Holders.Any(holder =>
+    private static bool IsHeldElsewhere(SwarmView view, ModelView model, int slice) => model.Holders.Any(holder =>
         holder.Node != view.Self && holder.Verified.Contains(slice) && !holder.Away.Contains(slice)
         && view.Nodes.TryGetValue(holder.Node, out var node) && node.AbsentSinceMs is null
         && !view.FailedAudits.ContainsKey(new CopyKey(holder.Node, model.Entry.ModelId, slice)));

@@ -33,9 +33,9 @@ public sealed class OfferPlan
         SwarmCore core, IEnumerable<Offer> offers, IReadOnlySet<Hash256> shared, bool isFounder)
     {
         var plan = new OfferPlan();
-        if (core.WhyClockSuspect is not null && !core.IsClockConfirmed) return plan;
+        if (core.ClockSuspectReason is not null && !core.IsClockConfirmed) return plan;
         var records = core.Records.Where(r => r.Kind is RecordKind.Proposal or RecordKind.Refusal).ToList();
-        var refusals = records.Where(r => IsRefusalForSelf(core, r)).ToLookup(RecordBodies.ModelOf);
+        var refusals = records.Where(r => IsRefusalForSelf(core, r)).ToLookup(RecordBodies.GetModel);
         var live = records.Where(r => r.Kind == RecordKind.Proposal && r.Author == core.Self)
             .OrderBy(r => r.Seq).ToList();
         var budget = GetFreeBudget(core);
@@ -43,17 +43,17 @@ public sealed class OfferPlan
         foreach (var offer in offers)
         {
             var (entry, model) = (offer.Entry, offer.Entry.ModelId);
-            var proposal = live.Find(r => RecordBodies.ModelOf(r) == model);
+            var proposal = live.Find(r => RecordBodies.GetModel(r) == model);
             if (IsDecided(core, offer)) plan._finished.Add(model);
             else if (!shared.Contains(model))
             {
                 plan._finished.Add(model);
-                if (proposal is not null && offer.Refusal is null) plan._retract.Add(entry);
+                if (proposal is not null && offer.RejectionReason is null) plan._retract.Add(entry);
             }
-            else if (offer.Refusal is not null) continue;
+            else if (offer.RejectionReason is not null) continue;
             else if (refusals[model].MaxBy(r => r.IssuedMs) is { } refusal && refusal.IssuedMs > offer.OverridesMs)
             {
-                plan._refused.Add(offer with { Refusal = RecordBodies.Refusal(refusal).Reason });
+                plan._refused.Add(offer with { RejectionReason = RecordBodies.ReadRefusal(refusal).Reason });
                 // A renewal that crossed with the rejection makes the proposal look open to curators.
                 if (proposal?.IssuedMs >= refusal.IssuedMs) plan._retract.Add(entry);
             }
@@ -77,7 +77,7 @@ public sealed class OfferPlan
     public static IReadOnlyList<Offer> CreateOverriding(SwarmCore core, IEnumerable<Entry> entries, long nowMs)
     {
         var refusedMs = core.Records.Where(r => IsRefusalForSelf(core, r))
-            .ToLookup(RecordBodies.ModelOf, r => r.IssuedMs);
+            .ToLookup(RecordBodies.GetModel, r => r.IssuedMs);
         return [.. entries.Select(entry =>
             new Offer(entry, nowMs, refusedMs[entry.ModelId].Append(GetWithdrawnMs(core, entry.ModelId)).Max()))];
     }
@@ -86,14 +86,14 @@ public sealed class OfferPlan
     // any older open proposals are signed again first.
     private void ChooseProposals(List<Offer> open, List<Record> live, long nowMs)
     {
-        var liveModels = new SortedSet<Hash256>(live.Select(RecordBodies.ModelOf));
+        var liveModels = new SortedSet<Hash256>(live.Select(RecordBodies.GetModel));
         var announced = open.Where(offer => liveModels.Contains(offer.Entry.ModelId)).ToList();
         var added = open.Where(offer => !liveModels.Contains(offer.Entry.ModelId))
-            .Take(Proposal.MaxOfOne - announced.Count).ToList();
-        var toDisplace = live.Count + added.Count - Proposal.MaxOfOne;
+            .Take(Proposal.MaxPerProposer - announced.Count).ToList();
+        var toDisplace = live.Count + added.Count - Proposal.MaxPerProposer;
         foreach (var record in live)
         {
-            var model = RecordBodies.ModelOf(record);
+            var model = RecordBodies.GetModel(record);
             if (announced.Find(offer => offer.Entry.ModelId == model) is { } offer)
             {
                 if (toDisplace > 0 || IsOutdated(record, offer, nowMs)) _propose.Add(offer.Entry);
@@ -106,18 +106,19 @@ public sealed class OfferPlan
     private static bool IsOutdated(Record proposal, Offer offer, long nowMs) =>
         proposal.IssuedMs + proposal.TtlMs - nowMs < RecordSet.ProposalTtlMs / 2
         || proposal.IssuedMs < offer.OverridesMs && offer.OverridesMs <= nowMs
-        || !RecordBodies.Entry(RecordBodies.Proposal(proposal).Entry).Equals(RecordBodies.Entry(offer.Entry));
+        || !RecordBodies.MapEntry(RecordBodies.MapProposal(proposal).Entry).Equals(RecordBodies.MapEntry(offer.Entry));
 
     private static bool MayCurate(SwarmCore core, Entry entry) =>
         core.Charter!.IsCurator(core.Self, entry.Model, core.Now.UnixMs)
         && core.FindWithdrawal(entry.ModelId) is not { ByFounder: true };
 
     private static bool IsRefusalForSelf(SwarmCore core, Record record) =>
-        record.Kind == RecordKind.Refusal && RecordBodies.ProposerOf(record) == core.Self;
+        record.Kind == RecordKind.Refusal && RecordBodies.GetProposer(record) == core.Self;
 
     private static long GetWithdrawnMs(SwarmCore core, Hash256 model) =>
         core.GetEntries(model).Where(e => !e.Entry.Active).Select(e => e.Dates.ChangedMs).DefaultIfEmpty().Max();
 
-    private static long GetFreeBudget(SwarmCore core) => core.Charter!.Of(core.Self) is { BudgetBytes: > 0 } curator
+    private static long GetFreeBudget(SwarmCore core) =>
+        core.Charter!.FindCurator(core.Self) is { BudgetBytes: > 0 } curator
         ? curator.BudgetBytes - (core.Curation.Accounts.GetValueOrDefault(core.Self)?.Bytes ?? 0) : long.MaxValue;
 }

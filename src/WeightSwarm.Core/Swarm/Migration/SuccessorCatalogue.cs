@@ -14,11 +14,11 @@ public static class SuccessorCatalogue
     public static IReadOnlyList<RecordDraft> Draft(SwarmCore core)
     {
         List<RecordDraft> drafts = [];
-        var models = core.Records.Where(record => record.Kind == RecordKind.Entry).Select(RecordBodies.ModelOf);
+        var models = core.Records.Where(record => record.Kind == RecordKind.Entry).Select(RecordBodies.GetModel);
         foreach (var model in models.Distinct())
             if (core.FindEntryRecord(model) is { } record)
                 drafts.Add(new RecordDraft(
-                    RecordKind.Entry, model.ToArray(), DraftBody(core, model, RecordBodies.EntryDates(record)),
+                    RecordKind.Entry, model.ToArray(), DraftBody(core, model, RecordBodies.ReadEntryDates(record)),
                     RecordSet.CatalogueTtlMs));
         return drafts;
     }
@@ -26,8 +26,9 @@ public static class SuccessorCatalogue
     private static V1.Entry DraftBody(SwarmCore core, Hash256 model, EntryDates dates)
     {
         if (core.View!.Find(model) is { } listed)
-            return RecordBodies.Entry(listed.Entry, new EntryDates(listed.AddedMs, dates.AddedSeq, listed.ChangedMs));
+            return RecordBodies.MapEntry(
+                listed.Entry, new EntryDates(listed.AddedMs, dates.AddedSeq, listed.ChangedMs));
         var (entry, byFounder) = core.FindWithdrawal(model)!;
-        return byFounder ? RecordBodies.Entry(entry, dates) : RecordBodies.InheritedWithdrawal(entry, dates);
+        return byFounder ? RecordBodies.MapEntry(entry, dates) : RecordBodies.CreateInheritedWithdrawal(entry, dates);
     }
 }

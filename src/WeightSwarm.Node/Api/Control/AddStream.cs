@@ -16,19 +16,19 @@ internal static class AddStream
 
     /// <summary>Runs the work and returns once the result has been sent.</summary>
     public static async Task RunAsync(
-        IServerStreamWriter<AddEvent> client, SwarmInbox inbox, HubJobs jobs, Clock clock, Work work,
+        IServerStreamWriter<AddEvent> client, SwarmInbox inbox, DownloadJobs jobs, Clock clock, Work work,
         CancellationToken cancellation)
     {
         var phase = "scanning";
         var stream = new ProgressStream<AddEvent>(client, clock.Time);
-        var progress = new Relay(p => stream.Offer(new AddEvent { Progress = ProgressOf(phase, p) }));
+        var progress = new InlineProgress(p => stream.Offer(new AddEvent { Progress = MapProgress(phase, p) }));
         var outcome = await work(progress, next => phase = next);
-        var result = await inbox.AskNetworkAsync(
-            core => AddReplies.Of(core, outcome, jobs.Fetching, clock.Now), cancellation);
+        var result = await inbox.QueryNetworkAsync(
+            core => AddMapper.Map(core, outcome, jobs.Fetching, clock.Now), cancellation);
         await stream.FinishAsync(new AddEvent { Result = result });
     }
 
-    private static AddProgress ProgressOf(string phase, WeightProgress p) => new()
+    private static AddProgress MapProgress(string phase, WeightProgress p) => new()
     {
         Phase = phase,
         File = p.File,
@@ -36,7 +36,7 @@ internal static class AddStream
         BytesTotal = (ulong)p.TotalBytes,
     };
 
-    private sealed class Relay(Action<WeightProgress> report) : IProgress<WeightProgress>
+    private sealed class InlineProgress(Action<WeightProgress> report) : IProgress<WeightProgress>
     {
         public void Report(WeightProgress value) => report(value);
     }

@@ -10,23 +10,23 @@ using WeightSwarm.Node.State.Swarm;
 namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Builds a model's magnet link and trackerless peer hints for standard BitTorrent clients.</summary>
-internal sealed class ClientLinks(DaemonOptions options, SwarmInbox inbox, OriginBook origins)
+internal sealed class ClientLinks(DaemonOptions options, SwarmInbox inbox, OriginTracker origins)
 {
     // One reachable peer is enough, and a link must stay short enough to share.
     private const int MaxPeers = 4, MaxDhtNodes = 16;
 
     /// <summary>Returns hints based on the current holders.</summary>
-    public async Task<TorrentHints> HintsAsync(ModelContent content, CancellationToken cancellation)
+    public async Task<TorrentHints> GetHintsAsync(ModelContent content, CancellationToken cancellation)
     {
-        var holders = await inbox.AskAsync(
-            core => SourcePeers.OfHolders(core, content.Entry.ModelId), cancellation);
+        var holders = await inbox.QueryAsync(
+            core => SourcePeers.GetHolderAddresses(core, content.Entry.ModelId), cancellation);
         // A loopback-only node joins no DHT, and a private network keeps its models off it.
-        var isInDht = !options.StaysOnLoopback && !await inbox.IsPrivateAsync(cancellation);
+        var isInDht = !options.IsLoopbackOnly && !await inbox.IsPrivateAsync(cancellation);
         return new TorrentHints
         {
             Peers = [.. holders.Take(MaxPeers)],
             DhtNodes = isInDht ? [.. holders.Take(MaxDhtNodes)] : [],
-            WebSeed = WebSeedOf(content),
+            WebSeed = GetWebSeed(content),
         };
     }
 
@@ -34,10 +34,10 @@ internal sealed class ClientLinks(DaemonOptions options, SwarmInbox inbox, Origi
     /// Builds a BEP 9 magnet link with both hashes of the hybrid torrent (BEP 52: multihash 1220… for v2), or with only
     /// the hash of the v1 torrent.
     /// </summary>
-    public static string Magnet(ModelContent content, TorrentHints hints, bool version1)
+    public static string BuildMagnetLink(ModelContent content, TorrentHints hints, bool version1)
     {
         var link = new StringBuilder("magnet:?xt=urn:btih:").Append(version1
-            ? HashOfVersion1(content.Metainfo)
+            ? ComputeV1Hash(content.Metainfo)
             : $"{Convert.ToHexStringLower(content.Entry.InfoHashV1.AsSpan())}&xt=urn:btmh:1220{content.Entry.ModelId}");
         // Clients may use this as a folder name.
         var name = content.Entry.Model.Replace("/", "--", StringComparison.Ordinal);
@@ -48,17 +48,17 @@ internal sealed class ClientLinks(DaemonOptions options, SwarmInbox inbox, Origi
         return link.ToString();
     }
 
-    private static string HashOfVersion1(Metainfo metainfo)
+    private static string ComputeV1Hash(Metainfo metainfo)
     {
         // The info dictionary is between "d4:info" and the last "e".
         var torrent = metainfo.ToVersion1Bytes();
-        return Convert.ToHexStringLower(Sha1.Of(torrent.AsSpan(7..^1)).AsSpan());
+        return Convert.ToHexStringLower(Sha1.Compute(torrent.AsSpan(7..^1)).AsSpan());
     }
 
     /// <summary>
     /// Returns the origin as a web seed; null if there is none or this daemon would not use it itself.
     /// </summary>
-    private Uri? WebSeedOf(ModelContent content) =>
+    private Uri? GetWebSeed(ModelContent content) =>
         origins.IsUsable(content.Entry) && Origin.Parse(content.Entry.Origin, out _) is { } origin
-            && origins.Refusal(origin) is null ? origin.Above(content.Metainfo.Name) : null;
+            && origins.GetRejectionReason(origin) is null ? origin.GetWebSeedUrl(content.Metainfo.Name) : null;
 }

@@ -14,24 +14,24 @@ namespace WeightSwarm.Node.Api.Control;
 /// again. A donation removed from the configuration stays: only a command takes space back.
 /// </summary>
 internal sealed partial class ConfiguredDonations(
-    LiveSettings settings, DonationVerbs donations, DonationLedger ledger, NodeStore store, HostFailure failure,
-    ILogger<ConfiguredDonations> log) : BackgroundLoop(failure), ITroubleSource
+    LiveSettings settings, DonationHandler donations, DonationLedger ledger, NodeStore store, HostFailure failure,
+    ILogger<ConfiguredDonations> log) : BackgroundLoop(failure), IDiagnosticSource
 {
     // A disk may be plugged in, or a folder made accessible to the service, later on.
-    private static readonly TimeSpan _again = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan _retryInterval = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentDictionary<string, string> _problems = new();
 
     /// <summary>
     /// Returns why a path's configured donation could not be applied; empty if it was or soon will be.
     /// </summary>
-    public string Problem(string path) =>
+    public string GetProblem(string path) =>
         _problems.TryGetValue(path, out var problem) && IsPending(path) ? problem : "";
 
     /// <summary>
     /// Returns the quota at a path if a command set it (0 if a command took it back), otherwise null.
     /// </summary>
-    public long? CommandedBytes(string path)
+    public long? GetCommandOverride(string path)
     {
         var (known, made) = (ledger.Find(path), store.ConfiguredDonations.Get(path));
         if (known is null) return made is null ? null : 0;
@@ -40,13 +40,13 @@ internal sealed partial class ConfiguredDonations(
     }
 
     /// <summary>Returns a section's folder; empty for the default folder.</summary>
-    public static string PathOf(IEnumerable<SettingValue> section) =>
+    public static string GetPath(IEnumerable<SettingValue> section) =>
         section.FirstOrDefault(value => value.Setting == SettingTable.DonationPath)?.Values[0] as string ?? "";
 
     /// <inheritdoc/>
-    public Task<IEnumerable<Trouble>> LookAsync(CancellationToken cancellation) =>
-        Task.FromResult(_problems.Where(problem => IsPending(problem.Key)).Select(problem => new Trouble(
-            TroubleKinds.DonationNotMade, problem.Key,
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult(_problems.Where(problem => IsPending(problem.Key)).Select(problem => new Diagnostic(
+            DiagnosticKinds.DonationNotMade, problem.Key,
             $"The configured donation of {(problem.Key.Length == 0 ? "the default folder" : problem.Key)} cannot be " +
             $"applied yet: {problem.Value}",
             "It is retried every five minutes and on `weightswarm config reload`")));
@@ -55,34 +55,35 @@ internal sealed partial class ConfiguredDonations(
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         using var changed = new SemaphoreSlim(0);
-        void Change() => changed.Release();
-        settings.Changed += Change;
+        void OnChanged() => changed.Release();
+        settings.Changed += OnChanged;
         try
         {
             while (true)
             {
-                var sections = settings.Latest.Items(SettingTable.DonationSize.Section).ToList();
-                foreach (var gone in _problems.Keys.Except(sections.Select(PathOf))) _problems.TryRemove(gone, out _);
+                var sections = settings.Latest.GetItems(SettingTable.DonationSize.Section).ToList();
+                foreach (var removed in _problems.Keys.Except(sections.Select(GetPath)))
+                    _problems.TryRemove(removed, out _);
                 foreach (var section in sections) await ApplyAsync(section, stopping);
-                await changed.WaitAsync(_problems.IsEmpty ? Timeout.InfiniteTimeSpan : _again, stopping);
+                await changed.WaitAsync(_problems.IsEmpty ? Timeout.InfiniteTimeSpan : _retryInterval, stopping);
             }
         }
         finally
         {
-            settings.Changed -= Change;
+            settings.Changed -= OnChanged;
         }
     }
 
     // A command such as `donate --take-over` can settle a problem before the next retry.
-    private bool IsPending(string path) => CommandedBytes(path) is null;
+    private bool IsPending(string path) => GetCommandOverride(path) is null;
 
     private async Task ApplyAsync(IReadOnlyList<SettingValue> section, CancellationToken stopping)
     {
-        var path = PathOf(section);
+        var path = GetPath(section);
         var bytes = (long)section.First(value => value.Setting == SettingTable.DonationSize).Values[0];
         try
         {
-            if (CommandedBytes(path) is { } commanded && commanded != bytes)
+            if (GetCommandOverride(path) is { } commanded && commanded != bytes)
             {
                 _problems.TryRemove(path, out _);
                 return;
@@ -103,7 +104,7 @@ internal sealed partial class ConfiguredDonations(
         }
         catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
         {
-            if (Problem(path) != e.Message) LogProblem(path, e.Message);
+            if (GetProblem(path) != e.Message) LogProblem(path, e.Message);
             _problems[path] = e.Message;
         }
     }

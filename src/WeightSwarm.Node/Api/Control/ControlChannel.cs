@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Api.Control;
 public static class ControlChannel
 {
     // Large enough for the .torrent of a multi-terabyte model. The daemon is trusted, so a generous limit is safe.
-    private const int MaxAnswerBytes = 256 * 1024 * 1024;
+    private const int MaxReplyBytes = 256 * 1024 * 1024;
 
     /// <summary>Opens a gRPC channel to the socket. The caller disposes it.</summary>
     /// <param name="socketPath">The socket's path, at most 107 bytes.</param>
@@ -18,15 +18,15 @@ public static class ControlChannel
         // The host name is sent to the daemon, which ignores it.
         return GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions
         {
-            HttpHandler = HandlerOf(endPoint),
+            HttpHandler = CreateHandler(endPoint),
             DisposeHttpClient = true,
-            MaxReceiveMessageSize = MaxAnswerBytes,
+            MaxReceiveMessageSize = MaxReplyBytes,
             CompressionProviders = [],
         });
     }
 
     /// <summary>Disables the HTTP features that a local socket does not need, so that commands start faster.</summary>
-    private static SocketsHttpHandler HandlerOf(UnixDomainSocketEndPoint endPoint) => new()
+    private static SocketsHttpHandler CreateHandler(UnixDomainSocketEndPoint endPoint) => new()
     {
         UseProxy = false,
         UseCookies = false,

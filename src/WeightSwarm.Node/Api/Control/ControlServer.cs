@@ -26,7 +26,7 @@ internal sealed class ControlServer(StateFolder state, ControlService service) :
     protected override void AddServices(IServiceCollection services)
     {
         services.AddPlainGrpc(MaxRequestBytes);
-        services.Configure<GrpcServiceOptions>(options => options.Interceptors.Add<ControlErrors>());
+        services.Configure<GrpcServiceOptions>(options => options.Interceptors.Add<ControlErrorInterceptor>());
     }
 
     /// <inheritdoc/>
@@ -34,5 +34,5 @@ internal sealed class ControlServer(StateFolder state, ControlService service) :
         app.MapGrpcService(V1.Control.BindService(service));
 
     /// <inheritdoc/>
-    protected override void Started() => File.SetUnixFileMode(state.ControlSocketPath, Mode0660);
+    protected override void OnStarted() => File.SetUnixFileMode(state.ControlSocketPath, Mode0660);
 }

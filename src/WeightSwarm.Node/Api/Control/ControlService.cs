@@ -6,11 +6,12 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>The gRPC service on the control socket. Forwards each call to the handler for its command group.</summary>
 internal sealed class ControlService(
-    StatusVerbs status, NetworkVerbs network, DonationVerbs donations, ModelVerbs models, HubVerbs hubs,
-    RestoreVerbs restoring, VerifyVerbs verifying, HealthReader health, PlanVerbs planning, WhatIfVerbs whatIf,
-    CurationVerbs curation, ConsentVerbs consent, UnshareVerbs unsharing, LimitVerbs limits, SettingVerbs settings,
-    LabelVerbs labels, AdoptVerbs adopting, PauseVerbs pausing, NotifyVerbs notifying, WebVerbs web,
-    FindVerbs finding, LocateVerb locating, LeaveHandler leaving, OfferHandler offers)
+    StatusHandler status, NetworkHandler network, DonationHandler donations, ModelHandler models, DownloadHandler hubs,
+    RestoreHandler restoring, VerifyHandler verifying, HealthReader health, PlanHandler planning, WhatIfHandler whatIf,
+    CurationHandler curation, ConsentHandler consent, UnshareHandler unsharing, LimitHandler limits,
+    SettingHandler settings,
+    LabelHandler labels, AdoptHandler adopting, PauseHandler pausing, NotifyHandler notifying, OpenWebHandler web,
+    FindHandler finding, LocateHandler locating, LeaveHandler leaving, OfferHandler offers)
     : V1.Control.ControlBase
 {
     public override Task<StatusReply> Status(StatusRequest request, ServerCallContext context) =>
@@ -50,7 +51,7 @@ internal sealed class ControlService(
         donations.DonateAsync(request, context.CancellationToken);
 
     public override Task<DonationsReply> Donations(DonationsRequest request, ServerCallContext context) =>
-        donations.DonationsAsync(request, context.CancellationToken);
+        donations.GetDonationsAsync(request, context.CancellationToken);
 
     public override Task<DrainReply> Drain(DrainRequest request, ServerCallContext context) =>
         donations.DrainAsync(request, context.CancellationToken);
@@ -61,12 +62,12 @@ internal sealed class ControlService(
     public override Task Add(
         AddRequest request, IServerStreamWriter<AddEvent> responseStream, ServerCallContext context) =>
         request is { FromHub: null, FromTorrent: null }
-            ? models.AddAsync(request, CallerOf(context), responseStream, context.CancellationToken)
+            ? models.AddAsync(request, GetCaller(context), responseStream, context.CancellationToken)
             : hubs.AddAsync(request, responseStream, context.CancellationToken);
 
     public override Task<PreviewReply> Preview(AddRequest request, ServerCallContext context) =>
         request is { FromHub: null, FromTorrent: null }
-            ? models.PreviewAsync(request, CallerOf(context), context.CancellationToken)
+            ? models.PreviewAsync(request, GetCaller(context), context.CancellationToken)
             : hubs.PreviewAsync(request, context.CancellationToken);
 
     public override Task<SurveyReply> Survey(SurveyRequest request, ServerCallContext context) =>
@@ -74,7 +75,7 @@ internal sealed class ControlService(
 
     public override Task Adopt(
         AdoptRequest request, IServerStreamWriter<AddEvent> responseStream, ServerCallContext context) =>
-        adopting.AdoptAsync(request, CallerOf(context), responseStream, context.CancellationToken);
+        adopting.AdoptAsync(request, GetCaller(context), responseStream, context.CancellationToken);
 
     public override Task<JobsReply> Jobs(JobsRequest request, ServerCallContext context) => hubs.ListAsync();
 
@@ -123,7 +124,7 @@ internal sealed class ControlService(
         curation.RemoveCuratorAsync(request, context.CancellationToken);
 
     public override Task<ProposalsReply> Proposals(ProposalsRequest request, ServerCallContext context) =>
-        curation.ProposalsAsync(request, context.CancellationToken);
+        curation.ListProposalsAsync(request, context.CancellationToken);
 
     public override Task<ProposalsReply> AcceptProposal(AcceptProposalRequest request, ServerCallContext context) =>
         curation.AcceptProposalAsync(request, context.CancellationToken);
@@ -138,7 +139,7 @@ internal sealed class ControlService(
         consent.DeclineAsync(request, context.CancellationToken);
 
     public override Task<DeclinedReply> Declined(DeclinedRequest request, ServerCallContext context) =>
-        consent.DeclinedAsync(request, context.CancellationToken);
+        consent.ListDeclinedAsync(request, context.CancellationToken);
 
     public override Task<DeclinedReply> Accept(AcceptRequest request, ServerCallContext context) =>
         consent.AcceptAsync(request, context.CancellationToken);
@@ -168,7 +169,7 @@ internal sealed class ControlService(
         Task.FromResult(notifying.Show());
 
     public override Task<ReceiversReply> AddReceiver(AddReceiverRequest request, ServerCallContext context) =>
-        Task.FromResult(notifying.Add(request, PeerUser.Of(context)?.Id));
+        Task.FromResult(notifying.Add(request, PeerUser.FromContext(context)?.Id));
 
     public override Task<ReceiversReply> RemoveReceiver(RemoveReceiverRequest request, ServerCallContext context) =>
         Task.FromResult(notifying.Remove(request));
@@ -184,5 +185,5 @@ internal sealed class ControlService(
     public override Task<LabelsReply> SetLabels(SetLabelsRequest request, ServerCallContext context) =>
         labels.SetLabelsAsync(request, context.CancellationToken);
 
-    private static LocalUser CallerOf(ServerCallContext context) => PeerUser.Of(context) ?? LocalUser.Nobody;
+    private static LocalUser GetCaller(ServerCallContext context) => PeerUser.FromContext(context) ?? LocalUser.Nobody;
 }

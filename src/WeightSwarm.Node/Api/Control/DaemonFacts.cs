@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// <summary>The daemon's identity, start time and listening addresses.</summary>
 internal sealed class DaemonFacts(
     DaemonOptions options, StateFolder state, NodeKey key, Clock clock, GossipServer gossip, EngineHost engine,
-    LocalWebPort web, Reach reach)
+    LocalWebPort web, ReachabilityTracker reach)
 {
     /// <summary>Start time in Unix milliseconds.</summary>
     public long StartedMs { get; } = clock.Now.UnixMs;
@@ -29,16 +29,16 @@ internal sealed class DaemonFacts(
             Torrent = (uint)engine.Engine.ListenPort,
             Http = (uint)web.Number,
         },
-        Reach = options.StaysOnLoopback ? null : ReachOf(reach.Now),
+        Reach = options.IsLoopbackOnly ? null : MapReach(reach.Current),
     };
 
-    private static ReachInfo ReachOf(ReachState state) => new()
+    private static ReachInfo MapReach(ReachabilityState state) => new()
     {
         DhtNodes = (ulong)(state.DhtNodes ?? 0),
         DhtFound = (uint)state.Found,
-        OutsidePort = (uint)(state.OutsidePort ?? 0),
-        OutsideTorrentPort = (uint)(state.OutsideTorrentPort ?? 0),
+        OutsidePort = (uint)(state.ExternalPort ?? 0),
+        OutsideTorrentPort = (uint)(state.ExternalTorrentPort ?? 0),
         Announced = (uint)state.Announced,
-        AnnounceS = (uint)(state.AnnounceEveryMs / 1000),
+        AnnounceS = (uint)(state.AnnounceIntervalMs / 1000),
     };
 }

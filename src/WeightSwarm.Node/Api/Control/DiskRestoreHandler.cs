@@ -22,11 +22,11 @@ public static class DiskRestoreHandler
             throw ControlException.Usage("bad-path", $"'{request.Folder}' is not an absolute path to restore to");
         var globs = request.Files.Select(ParseGlob).ToImmutableArray();
         var restorer = DiskRestorer.Open(request.Model, disks, report, warn, cancellation);
-        var result = new RestoreResult { Model = ModelReplies.Of(null, restorer.Entry), Folder = request.Folder };
+        var result = new RestoreResult { Model = ModelMapper.Map(null, restorer.Entry), Folder = request.Folder };
         if (request.Verify)
         {
             var (verdicts, proof) = await restorer.VerifyAsync(request.Folder, globs, cancellation);
-            result.Proof = proof is null ? null : ProofReplies.Of(proof);
+            result.Proof = proof is null ? null : ProofMapper.Map(proof);
             result.Verdicts.AddRange(verdicts.Select(Describe));
             return (result, []);
         }
@@ -36,8 +36,8 @@ public static class DiskRestoreHandler
             if (outcome is null) return (result, missing);
             (result.Files, result.Bytes) = ((uint)outcome.Files, (ulong)outcome.Bytes);
             result.FilesKept = (uint)outcome.Kept;
-            result.Made.AddRange(outcome.Made);
-            result.Proof = outcome.Proof is null ? null : ProofReplies.Of(outcome.Proof);
+            result.Made.AddRange(outcome.Created);
+            result.Proof = outcome.Proof is null ? null : ProofMapper.Map(outcome.Proof);
             return (result, []);
         }
         catch (IOException e) when (DiskFaults.IsNoSpace(e))
@@ -48,16 +48,16 @@ public static class DiskRestoreHandler
         }
     }
 
-    private static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.LongestPath
+    private static FileGlob ParseGlob(string pattern) => pattern.Length is > 0 and <= ModelPath.MaxPathBytes
         ? new FileGlob(pattern)
         : throw ControlException.Usage(
-            "bad-glob", $"a glob must have 1 to {ModelPath.LongestPath} characters, but one has {pattern.Length}");
+            "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {pattern.Length}");
 
     private static RestoredFile Describe(FileVerdict verdict) => new()
     {
         Path = verdict.File.Path,
         Bytes = (ulong)verdict.File.Bytes,
-        State = RestoreVerbs.Word(verdict.Outcome),
+        State = RestoreHandler.FormatOutcome(verdict.Outcome),
         Detail = verdict.Detail,
     };
 }

@@ -21,7 +21,7 @@ namespace WeightSwarm.Node.Api.Control;
 /// Handles <c>health</c>: each model's replica count, its probability of loss within a year, and the basis for both.
 /// </summary>
 internal sealed class HealthReader(
-    SwarmInbox inbox, Clock clock, DaemonFacts daemon, NodeStore store, DrillStore drills, HubJobs jobs)
+    SwarmInbox inbox, Clock clock, DaemonFacts daemon, NodeStore store, DrillStore drills, DownloadJobs jobs)
 {
     private const string Basis =
         "counted: the holder has hashed every piece and signed that it holds them, and no audit by this node " +
@@ -32,9 +32,9 @@ internal sealed class HealthReader(
 
     public Task<HealthReply> ReadAsync(HealthRequest request, CancellationToken cancellation)
     {
-        var lastDrills = drills.Latest().ToDictionary(d => d.Model);
-        var lifetime = LifetimeEstimate.Of(store.Lifetimes.Load(daemon.StartedMs, clock.Now.UnixMs));
-        return inbox.AskNetworkAsync(core =>
+        var lastDrills = drills.GetLatest().ToDictionary(d => d.Model);
+        var lifetime = LifetimeEstimate.FromRecord(store.Lifetimes.Load(daemon.StartedMs, clock.Now.UnixMs));
+        return inbox.QueryNetworkAsync(core =>
         {
             var only = request.Model.Length > 0 ? FindCatalogued(core, request.Model) : (Hash256?)null;
             var reply = core.View is { } view ? Read(core, view, only, lifetime, lastDrills)
@@ -50,8 +50,8 @@ internal sealed class HealthReader(
         var state = Listing.Find(core, entry.ModelId).State;
         return state == ListingState.Catalogued ? entry.ModelId : throw new ControlException(
             ControlExit.NotFound, "no-such-model",
-            $"{entry.Model} is not in the catalogue ({ModelReplies.FormatState(state)}), so its copies are neither "
-                + $"tracked nor repaired; `weightswarm show {ShellText.Word(name)}` shows what this node has of it");
+            $"{entry.Model} is not in the catalogue ({ModelMapper.FormatState(state)}), so its copies are neither "
+                + $"tracked nor repaired; `weightswarm show {ShellText.Quote(name)}` shows what this node has of it");
     }
 
     private HealthReply Read(
@@ -59,44 +59,44 @@ internal sealed class HealthReader(
         Dictionary<Hash256, RestoreDrillRecord> lastDrills)
     {
         var now = clock.Now;
-        var isEstimated = view.Policy.Pace == Pace.Real;
+        var isEstimated = view.Policy.Timings == Timings.Real;
         var reply = new HealthReply
         {
             Basis = Basis,
-            Lifetime = isEstimated ? Of(lifetime) : new LifetimeInfo { Words = NoEstimate },
-            WatchedByOthers = view.WatchesAll ? 0 : (uint)view.Models.Count(m => !m.IsWatched && IsAsked(m)),
+            Lifetime = isEstimated ? Map(lifetime) : new LifetimeInfo { Words = NoEstimate },
+            WatchedByOthers = view.WatchesAll ? 0 : (uint)view.Models.Count(m => !m.IsWatched && IsRequested(m)),
             CutOff = !core.Peers.Any() && view.Nodes.Keys.Any(node => node != view.Self),
         };
         var models = view.Models.ToDictionary(m => m.Entry.ModelId);
-        var verified = core.AuditFreshness?.Fewest(view.Watched.Where(IsAsked));
-        var unwanted = new Unwanted(view, now);
-        var needed = new NeededReplies(
-            core, jobs.Fetching, now, view.Watched.Where(IsAsked).Select(model => model.Entry.Facts?.Related));
-        var next = new NextCopies(view, now);
+        var verified = core.AuditFreshness?.CountMinVerified(view.Watched.Where(IsRequested));
+        var unwanted = new UnplaceableSlices(view, now);
+        var needed = new DependencyMapper(
+            core, jobs.Fetching, now, view.Watched.Where(IsRequested).Select(model => model.Entry.Facts?.Related));
+        var next = new NextCopyEstimator(view, now);
         var loss = isEstimated ? new LossEstimate(view, now, lifetime.Days) : null;
-        foreach (var health in HealthReport.Of(view, now).Models)
+        foreach (var health in HealthReport.FromView(view, now).Models)
         {
             var model = models[health.Entry.ModelId];
-            if (!IsAsked(model)) continue;
-            var info = Of(health);
+            if (!IsRequested(model)) continue;
+            var info = Map(health);
             info.Verified = (uint)(verified?.GetValueOrDefault(health.Entry.ModelId) ?? 0);
-            info.Origin = OriginReplies.Of(model, view.Policy);
-            info.WantedByNobody = unwanted.WhyNobody(model) ?? "";
-            info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasTaker(model, health.WorstSlice);
-            if (health.Risk != Risk.Safe && info.WantedByNobody.Length == 0 && next.Of(model) is { } copy)
-                info.NextCopy = Of(copy, now);
-            info.Needed.AddRange(needed.Of(model.Entry.Facts?.Related));
-            if (loss is not null) info.LossWithinAYear = loss.Of(model);
+            info.Origin = OriginMapper.Map(model, view.Policy);
+            info.WantedByNobody = unwanted.Explain(model) ?? "";
+            info.HasSpareNode = health.Entry.Slices > 0 && unwanted.HasCandidate(model, health.WorstSlice);
+            if (health.Risk != Risk.Safe && info.WantedByNobody.Length == 0 && next.Estimate(model) is { } copy)
+                info.NextCopy = Map(copy, now);
+            info.Needed.AddRange(needed.Map(model.Entry.Facts?.Related));
+            if (loss is not null) info.LossWithinAYear = loss.Compute(model);
             info.LastDrill =
-                lastDrills.TryGetValue(health.Entry.ModelId, out var drill) ? DrillReplies.Of(drill) : null;
+                lastDrills.TryGetValue(health.Entry.ModelId, out var drill) ? RestoreDrillMapper.Map(drill) : null;
             reply.Models.Add(info);
         }
         return reply;
 
-        bool IsAsked(ModelView model) => only is null || model.Entry.ModelId == only;
+        bool IsRequested(ModelView model) => only is null || model.Entry.ModelId == only;
     }
 
-    private static V1.ModelHealth Of(ModelHealth health) => new()
+    private static V1.ModelHealth Map(ModelHealth health) => new()
     {
         Name = health.Entry.Model,
         Revision = health.Entry.Revision,
@@ -107,28 +107,28 @@ internal sealed class HealthReader(
         Counted = (uint)health.Counted,
         Fetching = (uint)health.Fetching,
         Online = (uint)health.Online,
-        Risk = HealthReport.Word(health.Risk),
+        Risk = HealthReport.FormatRisk(health.Risk),
         SlicesBelowTarget = (uint)health.SlicesBelowTarget,
-        Missing = FactsReplies.MissingOf(health.Entry),
-        Extent = ModelReplies.FormatExtent(health.Entry),
+        Missing = FactsMapper.MapMissingFiles(health.Entry),
+        Extent = ModelMapper.FormatExtent(health.Entry),
     };
 
-    private static NextCopyInfo Of(NextCopy copy, Instant now) => new()
+    private static NextCopyInfo Map(NextCopyEstimate copy, Instant now) => new()
     {
         Bytes = (ulong)copy.Bytes,
         BytesDone = (ulong)copy.BytesDone,
-        BeginsMs = copy.BeginsInMs > 0 ? (ulong)(now.UnixMs + copy.BeginsInMs) : 0,
+        BeginsMs = copy.StartsInMs > 0 ? (ulong)(now.UnixMs + copy.StartsInMs) : 0,
         ExpectedMs = copy.EndsInMs is { } ends ? (ulong)(now.UnixMs + ends) : 0,
-        WaitsFor = copy.WaitsFor,
+        WaitsFor = copy.WaitReason,
     };
 
-    private static LifetimeInfo Of(LifetimeEstimate lifetime) => new()
+    private static LifetimeInfo Map(LifetimeEstimate lifetime) => new()
     {
         Days = lifetime.Days,
         Measured = lifetime.IsMeasured,
         Nodes = (uint)lifetime.Record.Nodes,
         Departed = (uint)lifetime.Record.Departed,
         ObservedDays = lifetime.Record.Days,
-        Words = lifetime.Words(),
+        Words = lifetime.Describe(),
     };
 }

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network leave</c>, and the preview that precedes every way of leaving a network.</summary>
 internal sealed class LeaveHandler(
-    NetworkService network, NetworkSwitch membership, SwarmInbox inbox, NodeStore store, HubJobs jobs)
+    NetworkService network, NetworkSwitch membership, SwarmInbox inbox, NodeStore store, DownloadJobs jobs)
 {
     public async Task<NetworkReply> LeaveAsync(CancellationToken cancellation)
     {
@@ -25,17 +25,18 @@ internal sealed class LeaveHandler(
     public async Task<LeavePreview> PreviewAsync(CancellationToken cancellation)
     {
         var isFounder = network.IsFounder;
-        var preview = await inbox.AskNetworkAsync(core => new LeavePreview
+        var preview = await inbox.QueryNetworkAsync(core => new LeavePreview
         {
             NetworkId = core.Network.ToString(),
             Name = core.Charter?.Name ?? "",
-            LastCopies = { Departure.FindLastCopies(core).Select(ModelSearch.Brief).Order(StringComparer.Ordinal) },
+            LastCopies = { Departure.FindLastCopies(core).Select(ModelSearch.FormatShortName)
+                .Order(StringComparer.Ordinal) },
             Warnings = { GetNetworkWarnings(core) },
             Curators = { core.Charter?.Curators.Select(curator => curator.Key.ToString()) ?? [] },
             CaughtUp = core.HasReconciled || isFounder && !KnowsOthers(core),
             Private = core.Charter?.Policy.IsPrivate ?? false,
         }, cancellation);
-        preview.Invite = (await network.InviteAsync(cancellation)).ToString();
+        preview.Invite = (await network.CreateInviteAsync(cancellation)).ToString();
         preview.Warnings.AddRange(GetLocalWarnings());
         return preview;
     }
@@ -50,10 +51,10 @@ internal sealed class LeaveHandler(
             .Where(entry => held.GetValueOrDefault(entry.ModelId)?.Count != entry.Slices)
             .Select(entry => entry.Model).ToList();
         if (incomplete.Count > 0)
-            yield return $"Without the other members, this node cannot restore {Sentence.Some(incomplete)}.";
+            yield return $"Without the other members, this node cannot restore {Sentence.JoinFirst(incomplete)}.";
         if (KnowsOthers(core) && !core.Peers.Any())
             yield return "No member is connected, so the network will keep counting this node's copies for up to "
-                + $"{DurationText.Format(view.Policy.Pace.LeaseTtlMs)}.";
+                + $"{DurationText.Format(view.Policy.Timings.LeaseTtlMs)}.";
     }
 
     private IEnumerable<string> GetLocalWarnings()
@@ -61,10 +62,10 @@ internal sealed class LeaveHandler(
         if (network.IsFounder)
             yield return "The founder's key stays on this node. Nobody can change that network's rules or curators "
                 + "unless this node joins it again.";
-        var offered = store.Offers.List().Where(o => o.Refusal is null).Select(o => o.Entry.Model).ToList();
-        if (offered.Count > 0) yield return $"This node stops proposing {Sentence.Some(offered)}.";
+        var offered = store.Offers.List().Where(o => o.RejectionReason is null).Select(o => o.Entry.Model).ToList();
+        if (offered.Count > 0) yield return $"This node stops proposing {Sentence.JoinFirst(offered)}.";
         if (jobs.Fetching.ToList() is { Count: > 0 } fetching)
-            yield return $"This node stops downloading {Sentence.Some(fetching)}; the same 'add' resumes it.";
+            yield return $"This node stops downloading {Sentence.JoinFirst(fetching)}; the same 'add' resumes it.";
         if (store.Drain.Get() is not null) yield return "The drain ends, and the remaining data stays on this node.";
     }
 }

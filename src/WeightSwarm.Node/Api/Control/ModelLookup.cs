@@ -15,13 +15,13 @@ namespace WeightSwarm.Node.Api.Control;
 internal static class ModelLookup
 {
     /// <summary>Returns the known catalogued models; empty until the charter is known.</summary>
-    public static ImmutableArray<ModelView> Models(SwarmCore core) => core.View?.Models ?? [];
+    public static ImmutableArray<ModelView> GetModels(SwarmCore core) => core.View?.Models ?? [];
 
     /// <summary>Finds the single catalogued model that matches a name; see <see cref="ModelSearch"/>.</summary>
     public static ModelView Find(SwarmCore? core, string name)
     {
-        var entries = Known(core).Select(m => m.Entry).ToList();
-        var found = ModelSearch.PreferWholeCommits(ModelSearch.Find(name, entries));
+        var entries = RequireModels(core).Select(m => m.Entry).ToList();
+        var found = ModelSearch.PreferCompleteCommits(ModelSearch.Find(name, entries));
         return core!.View!.Find(GetSingle(name, found, entries).ModelId)!;
     }
 
@@ -36,20 +36,20 @@ internal static class ModelLookup
         List<Entry> entries = [.. (core?.View?.Models ?? []).Select(m => m.Entry), .. ListUnlisted(core, store)];
         var found = ModelSearch.Find(name, entries);
         // A missing network or charter explains more than "no such model".
-        if (found.IsEmpty && (core is not null || entries.Count == 0)) _ = Known(core);
+        if (found.IsEmpty && (core is not null || entries.Count == 0)) _ = RequireModels(core);
         var catalogued = found.RemoveAll(entry => core?.View?.Find(entry.ModelId) is null);
         return GetSingle(
-            name, prefersCatalogue && !catalogued.IsEmpty ? ModelSearch.PreferWholeCommits(catalogued) : found,
+            name, prefersCatalogue && !catalogued.IsEmpty ? ModelSearch.PreferCompleteCommits(catalogued) : found,
             entries);
     }
 
     /// <summary>Finds a catalogued model, or else one that only a curator withdrew and that is still seeded.</summary>
     public static Entry FindWithdrawable(SwarmCore? core, string name)
     {
-        var entries = Known(core).Select(m => m.Entry).ToList();
+        var entries = RequireModels(core).Select(m => m.Entry).ToList();
         if (ModelSearch.Find(name, entries).IsEmpty)
             entries.AddRange(core!.Records.Where(record => record.Kind == RecordKind.Entry)
-                .Select(RecordBodies.ModelOf).Distinct().Select(model => Listing.Find(core, model))
+                .Select(RecordBodies.GetModel).Distinct().Select(model => Listing.Find(core, model))
                 .Where(listing => listing.State == ListingState.WithdrawnByCurator).Select(listing => listing.Entry!));
         return GetSingle(name, ModelSearch.Find(name, entries), entries);
     }
@@ -66,17 +66,18 @@ internal static class ModelLookup
             throw new ControlException(
                 ControlExit.NotFound, "no-such-model",
                 $"no model '{name}' in the catalogue; " +
-                $"{Nearness.Question(ModelSearch.Near(name, entries))}`weightswarm ls` lists the models");
-        var candidates = string.Join(", ", ModelSearch.Apart(found));
+                $"{NameSuggestions.FormatQuestion(ModelSearch.Suggest(name, entries))}`weightswarm ls` lists the " +
+                $"models");
+        var candidates = string.Join(", ", ModelSearch.FormatDistinctNames(found));
         throw new ControlException(
             ControlExit.Usage, "ambiguous", $"'{name}' may mean {candidates}; specify one of these");
     }
 
     /// <summary>Returns all catalogued models; throws if the node has no network or no charter yet.</summary>
-    public static ImmutableArray<ModelView> Known(SwarmCore? core)
+    public static ImmutableArray<ModelView> RequireModels(SwarmCore? core)
     {
         if (core is null) throw SwarmInbox.NoNetwork();
-        if (core.Charter is not null) return Models(core);
+        if (core.Charter is not null) return GetModels(core);
         throw new ControlException(
             ControlExit.Incomplete, "no-charter",
             "this node has not received the network rules yet, so it knows no models: check `weightswarm peers`, and " +

@@ -17,8 +17,8 @@ namespace WeightSwarm.Node.Api.Control;
 
 /// <summary>Handles <c>network offer</c>.</summary>
 internal sealed class OfferHandler(
-    NetworkService network, OfferQueue queue, FetchQueue custody, SwarmInbox inbox, NodeStore store,
-    CustodyTable table, Clock clock)
+    NetworkService network, OfferQueue queue, FetchQueue replica, SwarmInbox inbox, NodeStore store,
+    ReplicaTable table, Clock clock)
 {
     /// <summary>Queues the selected models, and lists them together with those that could still be offered.</summary>
     /// <exception cref="ControlException">A named model cannot be offered; nothing was queued.</exception>
@@ -31,17 +31,17 @@ internal sealed class OfferHandler(
         // A refused model is offered again only if it is named explicitly.
         var others = LocalInventory.SelectAll(models, selection)
             .Where(entry => !offers.ContainsKey(entry.ModelId)).Except(named).ToList();
-        var added = await inbox.AskNetworkAsync(core => CreateOffers(core, named, others), cancellation);
+        var added = await inbox.QueryNetworkAsync(core => CreateOffers(core, named, others), cancellation);
         if (added.Count > 0)
         {
             await queue.AddAsync(added, cancellation);
-            await custody.ReconcileAsync();
+            await replica.ReconcileAsync();
             offers = LoadOffers();
         }
         var (selected, isFounder) = (added.Select(offer => offer.Entry.ModelId).ToHashSet(), network.IsFounder);
         // HasReconciled depends on the core's time, which does not advance while the core is idle.
         inbox.Post(new CoreInput.Tick());
-        return await inbox.AskNetworkAsync(core => new OffersReply
+        return await inbox.QueryNetworkAsync(core => new OffersReply
         {
             CaughtUp = core.Charter is not null && (core.HasReconciled || isFounder),
             Models =
@@ -80,7 +80,7 @@ internal sealed class OfferHandler(
         Slices = (uint)model.Entry.Slices,
         SlicesHeld = (uint)model.Slices,
         State = core.View?.Find(model.Entry.ModelId) is not null ? "catalogued"
-            : offer is null ? "not-offered" : offer.Refusal is null ? "offered" : "refused",
+            : offer is null ? "not-offered" : offer.RejectionReason is null ? "offered" : "refused",
         Restriction = model.Restriction switch
         {
             OfferRestriction.Private => "private",

@@ -13,7 +13,7 @@ internal static class PeerUser
     private const int MaxGroups = 65536;
 
     /// <summary>Returns the calling process's user and groups; null if the kernel does not report them.</summary>
-    public static LocalUser? Of(ServerCallContext context)
+    public static LocalUser? FromContext(ServerCallContext context)
     {
         var socket = context.GetHttpContext().Features.Get<IConnectionSocketFeature>()?.Socket;
         return socket is not null && Read(socket, PeerCredentials, 3) is [_, var user, var group]

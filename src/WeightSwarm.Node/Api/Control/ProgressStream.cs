@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Api.Control;
 internal sealed class ProgressStream<T>(IServerStreamWriter<T> writer, TimeProvider time)
     where T : class
 {
-    private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(150);
+    private static readonly TimeSpan _minInterval = TimeSpan.FromMilliseconds(150);
 
     private readonly Lock _lock = new();
     private Task _writing = Task.CompletedTask;
@@ -19,7 +19,7 @@ internal sealed class ProgressStream<T>(IServerStreamWriter<T> writer, TimeProvi
     {
         lock (_lock)
         {
-            if (!_writing.IsCompletedSuccessfully || _last != 0 && time.GetElapsedTime(_last) < Gap) return;
+            if (!_writing.IsCompletedSuccessfully || _last != 0 && time.GetElapsedTime(_last) < _minInterval) return;
             _last = time.GetTimestamp();
             _writing = writer.WriteAsync(progress);
         }

@@ -11,40 +11,42 @@ namespace WeightSwarm.Node.Api.Dashboard;
 
 /// <summary>Serves the overview page at /.</summary>
 internal sealed class OverviewPage(
-    StatusVerbs status, HealthReader health, Traffic traffic, TrialRestore trial, OwnerPass pass, Clock clock)
+    StatusHandler status, HealthReader health, TrafficMeter traffic, TestRestoreRunner trial, OwnerAuthenticator pass,
+    Clock clock)
     : IWebPart
 {
     /// <inheritdoc/>
     public void Map(WebApplication app) => app.MapGet("/", context => PageResponse.SendAsync(
-        context, async cancellation => Of(await ReadAsync(cancellation), new Change(pass.IsOwner(context.Request)))));
+        context, async cancellation =>
+            Render(await ReadAsync(cancellation), new ActionControls(pass.IsOwner(context.Request)))));
 
-    private async Task<OverviewFacts> ReadAsync(CancellationToken cancellation)
+    private async Task<OverviewData> ReadAsync(CancellationToken cancellation)
     {
         var node = await status.StatusAsync(new StatusRequest(), cancellation);
         // A node that has just joined has no charter yet, and therefore no models.
         var models = node.Network?.CharterKnown != true ? new HealthReply()
             : await health.ReadAsync(new HealthRequest(), cancellation);
-        return new OverviewFacts(node, models, clock.Time.GetLocalNow())
+        return new OverviewData(node, models, clock.Time.GetLocalNow())
         {
-            Given = await traffic.GivenAsync(cancellation),
-            IsTrying = trial.IsRunning,
+            Given = await traffic.GetTotalUploadAsync(cancellation),
+            IsTestRestoreRunning = trial.IsRunning,
         };
     }
 
     /// <summary>Renders the page.</summary>
-    internal static Page Of(OverviewFacts facts, Change change)
+    internal static Page Render(OverviewData data, ActionControls change)
     {
-        var (node, models, now) = (facts.Node, facts.Models, facts.Now);
-        return new Page(AnswerSection.Title(node), Html.Of($"""
-            {AnswerSection.Of(node, models, change, now)}
-            {(node.Network is null ? BeginSection.Of(node.Donations, change) : Html.Of($"""
-                {ModelsSection.Of(models, node.Reads, now)}
+        var (node, models, now) = (data.Node, data.Models, data.Now);
+        return new Page(HeadlineSection.GetTitle(node), Html.Of($"""
+            {HeadlineSection.Render(node, models, change, now)}
+            {(node.Network is null ? GettingStartedSection.Render(node.Donations, change) : Html.Of($"""
+                {ModelsSection.Render(models, node.Reads, now)}
                 <div class="cards">
-                {DiskSection.Of(node.Donations, change)}
-                {NowSection.Of(node, change, now)}
-                {GivenSection.Of(node, facts.Given, now)}
-                {NetworkSection.Of(node, change)}
-                {ChecksSection.Of(models, node.Reads, facts.IsTrying, change, now)}
+                {DiskSection.Render(node.Donations, change)}
+                {ActivitySection.Render(node, change, now)}
+                {ContributionSection.Render(node, data.Given, now)}
+                {NetworkSection.Render(node, change)}
+                {ChecksSection.Render(models, node.Reads, data.IsTestRestoreRunning, change, now)}
                 </div>
                 """))}{UnlistedSection.Render(node.Unlisted)}
             """))

@@ -12,7 +12,7 @@ internal sealed record Page(string Title, Html Main)
     public bool IsOwner { get; init; }
 
     /// <summary>Renders the complete document.</summary>
-    public Html Whole() => Html.Of($"""
+    public Html Render() => Html.Of($"""
         <!doctype html>
         <html lang="en">
         <head>
@@ -20,17 +20,17 @@ internal sealed record Page(string Title, Html Main)
         <meta name="viewport" content="width=device-width, initial-scale=1">
         <meta name="color-scheme" content="light dark">
         <title>{Title} · WeightSwarm</title>
-        <link rel="icon" href="{PageAssets.AddressOf("icon.svg")}" type="image/svg+xml">
-        <link rel="stylesheet" href="{PageAssets.AddressOf("page.css")}">
-        <script src="{PageAssets.AddressOf("page.js")}" defer></script>
+        <link rel="icon" href="{PageAssets.GetUrl("icon.svg")}" type="image/svg+xml">
+        <link rel="stylesheet" href="{PageAssets.GetUrl("page.css")}">
+        <script src="{PageAssets.GetUrl("page.js")}" defer></script>
         </head>
         <body>
         <a class="skip" href="#main">Skip to content</a>
         <header class="top">
-        <a class="brand" href="/"><img src="{PageAssets.AddressOf("icon.svg")}" alt="" width="30" height="30"
+        <a class="brand" href="/"><img src="{PageAssets.GetUrl("icon.svg")}" alt="" width="30" height="30"
             >WeightSwarm</a>
         <p class="reader">{(IsOwner ? Html.Of($"Signed in. You can make changes")
-            : Html.Of($"Read-only. Run {Commands.In("`weightswarm open`")} to make changes"))}</p>
+            : Html.Of($"Read-only. Run {CommandMarkup.Inline("`weightswarm open`")} to make changes"))}</p>
         </header>
         <p class="silence" role="status" hidden>The node is not responding. This page may be out of date.</p>
         <main id="main" tabindex="-1">

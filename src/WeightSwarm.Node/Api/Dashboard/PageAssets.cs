@@ -18,7 +18,7 @@ internal sealed class PageAssets : IWebPart
     private sealed record Asset(byte[] Bytes, string Type, string Version);
 
     /// <summary>Returns an asset's URL, which changes with its content so that browsers can cache it.</summary>
-    public static string AddressOf(string name) => $"/assets/{name}?{_assets[name].Version}";
+    public static string GetUrl(string name) => $"/assets/{name}?{_assets[name].Version}";
 
     /// <inheritdoc/>
     public void Map(WebApplication app) => app.MapGet("/assets/{name}", context =>
@@ -28,9 +28,9 @@ internal sealed class PageAssets : IWebPart
             context.Response.StatusCode = StatusCodes.Status404NotFound;
             return Task.CompletedTask;
         }
-        var isThisOne = context.Request.QueryString.Value == "?" + asset.Version;
-        PageResponse.Guard(context.Response);
-        context.Response.Headers.CacheControl = isThisOne ? "public, max-age=31536000, immutable" : "no-cache";
+        var isCurrentVersion = context.Request.QueryString.Value == "?" + asset.Version;
+        PageResponse.SetSecurityHeaders(context.Response);
+        context.Response.Headers.CacheControl = isCurrentVersion ? "public, max-age=31536000, immutable" : "no-cache";
         context.Response.ContentType = asset.Type;
         context.Response.ContentLength = asset.Bytes.Length;
         return context.Response.Body.WriteAsync(asset.Bytes, context.RequestAborted).AsTask();

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Api.Dashboard;
 internal static class PageResponse
 {
     // No inline content, no other hosts, no framing.
-    private const string Rules =
+    private const string ContentSecurityPolicy =
         "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; "
         + "form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
@@ -23,7 +23,7 @@ internal static class PageResponse
         }
         catch (ControlException e)
         {
-            await RefuseAsync(context, e);
+            await SendErrorAsync(context, e);
         }
     }
 
@@ -33,37 +33,37 @@ internal static class PageResponse
         try
         {
             await work(context.RequestAborted);
-            Guard(context.Response);
+            SetSecurityHeaders(context.Response);
             context.Response.StatusCode = StatusCodes.Status303SeeOther;
             context.Response.Headers.Location = $"{context.Request.PathBase}/";
         }
         catch (ControlException e)
         {
-            await RefuseAsync(context, e);
+            await SendErrorAsync(context, e);
         }
     }
 
     /// <summary>Sends a rendered page.</summary>
     public static Task SendAsync(HttpContext context, int status, Page page)
     {
-        Guard(context.Response);
+        SetSecurityHeaders(context.Response);
         context.Response.StatusCode = status;
         context.Response.Headers.CacheControl = "no-store";
         context.Response.ContentType = "text/html; charset=utf-8";
         return context.Response.WriteAsync(
-            KeepBelow(context.Request.PathBase, page.Whole().ToString()), context.RequestAborted);
+            PrefixLinks(context.Request.PathBase, page.Render().ToString()), context.RequestAborted);
     }
 
     // Keep links under the path that the owner's cookie is scoped to. Untrusted text cannot match, because its quotes
     // are escaped.
-    private static string KeepBelow(PathString scope, string html) => !scope.HasValue ? html : html
+    private static string PrefixLinks(PathString scope, string html) => !scope.HasValue ? html : html
         .Replace(" href=\"/", $" href=\"{scope}/", StringComparison.Ordinal)
         .Replace(" action=\"/", $" action=\"{scope}/", StringComparison.Ordinal);
 
     /// <summary>Sets the security headers for every response to a browser.</summary>
-    public static void Guard(HttpResponse response)
+    public static void SetSecurityHeaders(HttpResponse response)
     {
-        response.Headers.ContentSecurityPolicy = Rules;
+        response.Headers.ContentSecurityPolicy = ContentSecurityPolicy;
         response.Headers.XContentTypeOptions = "nosniff";
         response.Headers.XFrameOptions = "DENY";
         // With "no-referrer", browsers would also hide the origin of the dashboard's own form posts.
@@ -72,7 +72,7 @@ internal static class PageResponse
         response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
     }
 
-    private static Task RefuseAsync(HttpContext context, ControlException reason) => SendAsync(
+    private static Task SendErrorAsync(HttpContext context, ControlException reason) => SendAsync(
         context,
         reason.Exit switch
         {
@@ -83,11 +83,11 @@ internal static class PageResponse
         },
         new Page("Error", Html.Of($"""
             <section class="answer care"><h1>That did not work.</h1>
-            <p class="lead">{Commands.In(Sentence(reason.Message))}</p>
+            <p class="lead">{CommandMarkup.Inline(ToSentence(reason.Message))}</p>
             <p><a href="/">Back to the overview</a></p></section>
             """)));
 
     /// <summary>Turns a command's error message, which normally follows the program name, into a sentence.</summary>
-    private static string Sentence(string message) =>
+    private static string ToSentence(string message) =>
         message.Length == 0 ? "" : $"{char.ToUpperInvariant(message[0])}{message[1..].TrimEnd('.')}.";
 }

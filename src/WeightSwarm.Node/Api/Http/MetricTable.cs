@@ -8,9 +8,9 @@ internal static class MetricTable
     /// <summary>Node metrics.</summary>
     public static readonly Metric
         BuildInfo = new("weightswarm_build_info", "always 1", "the running version") { Label = "version" },
-        NeedOwner = new("weightswarm_things_need_owner", "count",
+        NeedAttention = new("weightswarm_things_need_owner", "count",
             "problems that need attention; absent in the first minute"),
-        Troubles = new("weightswarm_troubles", "count",
+        Diagnostics = new("weightswarm_troubles", "count",
             "current problems; absent if there are none")
         { Label = "name, gravity" },
         Paused = new("weightswarm_paused", "0 or 1", "whether transfers and verification are paused");
@@ -18,14 +18,14 @@ internal static class MetricTable
     /// <summary>Model and network metrics.</summary>
     public static readonly Metric
         Models = new("weightswarm_models", "count", "models in the network, by risk level") { Label = "risk" },
-        FewestCopies = new("weightswarm_fewest_copies", "copies",
+        MinCopies = new("weightswarm_fewest_copies", "copies",
             "lowest copy count of any part of any model"),
         Nodes = new("weightswarm_nodes", "count", "other nodes in the network, online or absent") { Label = "state" },
         Peers = new("weightswarm_peers", "count", "nodes connected to this one");
 
     /// <summary>Disk metrics.</summary>
     public static readonly Metric
-        Given = new("weightswarm_disk_pledged_bytes", "bytes", "donated disk space"),
+        Donated = new("weightswarm_disk_pledged_bytes", "bytes", "donated disk space"),
         Used = new("weightswarm_disk_used_bytes", "bytes", "donated space in use"),
         Free = new("weightswarm_disk_free_bytes", "bytes",
             "donated space still available, excluding your reserve"),
@@ -47,9 +47,9 @@ internal static class MetricTable
     /// <summary>All metrics, in output order.</summary>
     public static ImmutableArray<Metric> All { get; } =
     [
-        BuildInfo, NeedOwner, Troubles, Paused,
-        Models, FewestCopies, Nodes, Peers,
-        Given, Used, Free, Held, Fetching, LastCheck, OldestCheck,
+        BuildInfo, NeedAttention, Diagnostics, Paused,
+        Models, MinCopies, Nodes, Peers,
+        Donated, Used, Free, Held, Fetching, LastCheck, OldestCheck,
         Received, Sent, ProofRead,
     ];
 }

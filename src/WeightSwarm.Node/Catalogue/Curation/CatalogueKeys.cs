@@ -28,13 +28,13 @@ internal sealed class CatalogueKeys(
     NetworkService network, NodeKey own, StateFolder state, NodeStore store, SwarmInbox inbox, Clock clock)
 {
     /// <summary>Returns the key for a model name, or null if this node may not catalogue it.</summary>
-    public async Task<CatalogueKey?> ForAsync(string model, CancellationToken cancellation)
+    public async Task<CatalogueKey?> FindForModelAsync(string model, CancellationToken cancellation)
     {
         if (network.Network is not { } id) return null;
-        if (network.IsFounder) return Founder();
-        var charter = await inbox.AskAsync(core => core?.Charter, cancellation);
+        if (network.IsFounder) return LoadFounder();
+        var charter = await inbox.QueryAsync(core => core?.Charter, cancellation);
         return charter is not null && charter.IsCurator(own.Id, model, clock.Now.UnixMs)
-            ? AsCurator(id, charter.Of(own.Id)!) : null;
+            ? AsCurator(id, charter.FindCurator(own.Id)!) : null;
     }
 
     /// <summary>Returns this node's own key as a curator of a network.</summary>
@@ -43,14 +43,14 @@ internal sealed class CatalogueKeys(
 
     /// <summary>Loads the founder's key.</summary>
     /// <exception cref="ControlException">This node does not have it.</exception>
-    public CatalogueKey Founder()
+    public CatalogueKey LoadFounder()
     {
         if (network.Network is not { } id) throw SwarmInbox.NoNetwork();
         if (!network.IsFounder) throw new ControlException(
             ControlExit.Refused, "no-founder",
             "only the network's founder can change its rules and curators, and this node does not hold the founder's " +
             "key. If that key is lost, create a successor network: `weightswarm network create NAME --from-current`");
-        var founder = NodeKey.Load(state.FounderKeyPath(id));
+        var founder = NodeKey.Load(state.GetFounderKeyPath(id));
         return new CatalogueKey(new RecordAuthor(founder, id, store.Sequence), Curator: null) { Founder = founder };
     }
 }

@@ -19,7 +19,7 @@ internal sealed partial class CatalogueMaintenance(
 {
     private sealed record Snapshot(NetworkId Network, NodeId Self, Charter Charter, long UnixMs, bool IsCaughtUp)
     {
-        public Pace Pace => Charter.Policy.Pace;
+        public Timings Timings => Charter.Policy.Timings;
     }
 
     /// <inheritdoc/>
@@ -27,7 +27,7 @@ internal sealed partial class CatalogueMaintenance(
     {
         while (true)
         {
-            var now = await inbox.AskAsync(
+            var now = await inbox.QueryAsync(
                 core => core?.Charter is { } charter
                     ? new Snapshot(core.Network, core.Self, charter, core.Now.UnixMs, core.IsCaughtUp) : null,
                 stopping);
@@ -40,7 +40,7 @@ internal sealed partial class CatalogueMaintenance(
                 // The node has left its network, or the founder's key file cannot be read.
                 LogFailed(e.Message);
             }
-            await Task.Delay(TimeSpan.FromMilliseconds((now?.Pace ?? Pace.Drill).PlanMs), clock.Time, stopping);
+            await Task.Delay(TimeSpan.FromMilliseconds((now?.Timings ?? Timings.Drill).PlanMs), clock.Time, stopping);
         }
     }
 
@@ -48,14 +48,14 @@ internal sealed partial class CatalogueMaintenance(
     {
         using var membership = await network.LockAsync(stopping);
         if (network.Network != now.Network) return;
-        if (now.Charter.Of(now.Self) is { } own && !own.HasEndedBy(now.UnixMs))
+        if (now.Charter.FindCurator(now.Self) is { } own && !own.IsExpiredAt(now.UnixMs))
             await RenewAsync(now.Self, () => keys.AsCurator(now.Network, own), now, stopping);
         if (!network.IsFounder) return;
-        await RenewAsync(new NodeId(now.Network.Hash), keys.Founder, now, stopping);
+        await RenewAsync(new NodeId(now.Network.Hash), keys.LoadFounder, now, stopping);
         // A key that stays in the charter could backdate entries into its term forever.
-        foreach (var curator in now.Charter.Curators.Where(c => c.HasEndedBy(now.UnixMs - now.Pace.ClockSkewMs)))
+        foreach (var curator in now.Charter.Curators.Where(c => c.IsExpiredAt(now.UnixMs - now.Timings.ClockSkewMs)))
         {
-            using var founder = keys.Founder();
+            using var founder = keys.LoadFounder();
             var result = await curators.RemoveAsync(founder, curator, sinceMs: 0, stopping);
             LogTermEnded(curator.Key, result.TakenOver);
         }
@@ -63,8 +63,8 @@ internal sealed partial class CatalogueMaintenance(
 
     private async Task RenewAsync(NodeId author, Func<CatalogueKey> loadKey, Snapshot now, CancellationToken stopping)
     {
-        var due = await inbox.AskNetworkAsync(
-            core => CatalogueRenewal.SelectDue(core.ListRecords(author), core.Now.UnixMs, now.Pace.ClockSkewMs),
+        var due = await inbox.QueryNetworkAsync(
+            core => CatalogueRenewal.SelectDue(core.ListRecords(author), core.Now.UnixMs, now.Timings.ClockSkewMs),
             stopping);
         if (due.Count == 0) return;
         using var key = loadKey();

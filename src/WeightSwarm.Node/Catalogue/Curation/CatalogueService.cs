@@ -27,7 +27,7 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     public Task WriteAsync(CatalogueKey key, Entry entry, CancellationToken cancellation) => WriteAsync(
         key, entry.ModelId,
         core => GetDatesToKeep(core, key.Author.Id, entry.ModelId) is { } dates
-            ? RecordBodies.Entry(entry, dates) : RecordBodies.Entry(entry),
+            ? RecordBodies.MapEntry(entry, dates) : RecordBodies.MapEntry(entry),
         cancellation);
 
     /// <summary>Writes the entry that <paramref name="compose"/> returns on the core's thread, unless that is
@@ -43,7 +43,7 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     public Task ChangeCharterAsync(
         CatalogueKey founder, Func<Charter, Charter> change, CancellationToken cancellation) => ReplaceAsync(
         founder, RecordKind.Charter, [],
-        core => RecordBodies.Charter(change(core.Charter ?? throw SwarmInbox.NoNetwork())), cancellation);
+        core => RecordBodies.MapCharter(change(core.Charter ?? throw SwarmInbox.NoNetwork())), cancellation);
 
     /// <summary>
     /// Renews the lease of a charter or entry, unless it has been replaced or the clock has become suspect.
@@ -51,12 +51,12 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     internal Task RenewAsync(CatalogueKey key, Record record, CancellationToken cancellation) => PublishAsync(
         async () =>
         {
-            var (isDue, nowMs, pace) = await inbox.AskNetworkAsync(
+            var (isDue, nowMs, timings) = await inbox.QueryNetworkAsync(
                 core => (core.IsCaughtUp && core.FindRecord(record.Key)?.Id == record.Id, core.Now.UnixMs,
-                    core.Charter?.Policy.Pace ?? Pace.Real), cancellation);
+                    core.Charter?.Policy.Timings ?? Timings.Real), cancellation);
             // Distinct times keep revisions in order when only the envelope's time is available.
-            _renewedMs = Math.Clamp(_renewedMs + 1, nowMs, nowMs + pace.ClockSkewMs / 2);
-            return isDue ? key.Author.Renew(record, _renewedMs, pace.ClockSkewMs) : null;
+            _renewedMs = Math.Clamp(_renewedMs + 1, nowMs, nowMs + timings.ClockSkewMs / 2);
+            return isDue ? key.Author.Renew(record, _renewedMs, timings.ClockSkewMs) : null;
         },
         cancellation);
 
@@ -65,11 +65,11 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
         CancellationToken cancellation) => PublishAsync(
         async () =>
         {
-            var (body, current, view) = await inbox.AskNetworkAsync(
-                core => (compose(core), core.FindRecord(RecordKey.Of(key.Author.Id, kind, subject)), core.View),
+            var (body, current, view) = await inbox.QueryNetworkAsync(
+                core => (compose(core), core.FindRecord(RecordKey.Create(key.Author.Id, kind, subject)), core.View),
                 cancellation);
             return body is null ? null
-                : key.Author.MakePermanent(kind, subject, body, current, clock.Now, GetEarliestDateMs(body, view));
+                : key.Author.CreatePermanent(kind, subject, body, current, clock.Now, GetEarliestDateMs(body, view));
         },
         cancellation);
 
@@ -105,8 +105,9 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     /// <exception cref="ControlException">The entry belongs to another curator.</exception>
     public async Task<(Entry Entry, int Others)> WithdrawAsync(Entry entry, CancellationToken cancellation)
     {
-        using var key = await keys.ForAsync(entry.Model, cancellation) ?? throw NoCurator(entry.Model);
-        var authors = await AuthorsAsync(entry, cancellation);
+        using var key = await keys.FindForModelAsync(entry.Model, cancellation)
+            ?? throw CreateNoCuratorError(entry.Model);
+        var authors = await GetAuthorsAsync(entry, cancellation);
         var isFounder = key.Curator is null;
         if (!isFounder && !authors.Contains(key.Author.Id))
             throw new ControlException(
@@ -117,16 +118,16 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     }
 
     /// <summary>Returns the authors of a model's active entries.</summary>
-    public Task<IReadOnlyList<NodeId>> AuthorsAsync(Entry entry, CancellationToken cancellation) =>
-        inbox.AskNetworkAsync<IReadOnlyList<NodeId>>(
+    public Task<IReadOnlyList<NodeId>> GetAuthorsAsync(Entry entry, CancellationToken cancellation) =>
+        inbox.QueryNetworkAsync<IReadOnlyList<NodeId>>(
             core => [.. core.GetEntries(entry.ModelId).Where(e => e.Entry.Active).Select(e => e.Author)], cancellation);
 
     /// <summary>Checks that an entry fits in the curator's remaining budget.</summary>
     /// <exception cref="ControlException">The entry would exceed the budget.</exception>
-    public async Task RefuseOverBudgetAsync(CatalogueKey key, Entry entry, CancellationToken cancellation)
+    public async Task CheckBudgetAsync(CatalogueKey key, Entry entry, CancellationToken cancellation)
     {
         if (key.Curator is not { BudgetBytes: > 0 } curator) return;
-        var used = await inbox.AskAsync(
+        var used = await inbox.QueryAsync(
             core => core!.Curation.Accounts.GetValueOrDefault(curator.Key)?.Bytes ?? 0, cancellation);
         if (entry.Bytes <= curator.BudgetBytes - used) return;
         throw new ControlException(
@@ -137,7 +138,7 @@ internal sealed class CatalogueService(CatalogueKeys keys, SwarmInbox inbox, Clo
     }
 
     /// <summary>Creates the error for a node that has no key that may catalogue a model.</summary>
-    public static ControlException NoCurator(string model) => new(
+    public static ControlException CreateNoCuratorError(string model) => new(
         ControlExit.Refused, "no-curator",
         $"this node has no key that may catalogue {model}; `weightswarm network curator list` shows who can");
 }

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Catalogue.Curation;
 /// <summary>The outcome for the entries of a removed curator.</summary>
 /// <param name="TakenOver">Number of entries that the founder took over.</param>
 /// <param name="Dropped">Number of entries that were dropped. Their existing replicas stay where they are.</param>
-internal readonly record struct Succession(int TakenOver, int Dropped);
+internal readonly record struct HandoverResult(int TakenOver, int Dropped);
 
 /// <summary>Lets the founder add and remove curators. Every change publishes a new charter.</summary>
 internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalogue, SwarmInbox inbox, Clock clock)
@@ -26,9 +26,9 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
     public async Task AddAsync(
         string node, string scope, long budgetBytes, long termMs, CancellationToken cancellation)
     {
-        using var founder = keys.Founder();
-        var key = await inbox.AskNetworkAsync(
-            core => core.KeyOf(NodeLookup.Find(node, core.Nodes.Keys, "node", "peers")), cancellation);
+        using var founder = keys.LoadFounder();
+        var key = await inbox.QueryNetworkAsync(
+            core => core.GetPublicKey(NodeLookup.Find(node, core.Nodes.Keys, "node", "peers")), cancellation);
         var curator = new Curator(key, termMs == 0 ? 0 : clock.Now.UnixMs + termMs, scope, budgetBytes);
         await catalogue.ChangeCharterAsync(founder, charter => AddTo(charter, curator), cancellation);
     }
@@ -53,24 +53,24 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
     /// <param name="sinceMs">Unix milliseconds; 0 takes over all entries.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="ControlException">This node lacks the founder's key, or the node is not a curator.</exception>
-    public async Task<Succession> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
+    public async Task<HandoverResult> RemoveAsync(string node, long sinceMs, CancellationToken cancellation)
     {
-        using var founder = keys.Founder();
-        var curator = await inbox.AskAsync(core => CuratorOf(CharterOf(core), node), cancellation);
+        using var founder = keys.LoadFounder();
+        var curator = await inbox.QueryAsync(core => FindCurator(GetCharter(core), node), cancellation);
         return await RemoveAsync(founder, curator, sinceMs, cancellation);
     }
 
     /// <summary>Takes over a curator's entries and removes its key, unless its term changes meanwhile.</summary>
-    internal async Task<Succession> RemoveAsync(
+    internal async Task<HandoverResult> RemoveAsync(
         CatalogueKey founder, Curator curator, long sinceMs, CancellationToken cancellation)
     {
-        var (records, curation) = await inbox.AskNetworkAsync(
+        var (records, curation) = await inbox.QueryNetworkAsync(
             core => (core.ListRecords(curator.Key), core.Curation), cancellation);
         var (takenOver, dropped) = (0, 0);
         foreach (var old in records.Where(r => r.Kind == RecordKind.Entry && !RecordBodies.IsMisnamed(r))
-            .Select(RecordBodies.CuratedEntry).OrderBy(entry => entry.Dates.AddedMs))
+            .Select(RecordBodies.ReadCuratedEntry).OrderBy(entry => entry.Dates.AddedMs))
         {
-            if (CuratorHandover.Decide(old, curation.Counts(old), sinceMs) is not { } kept)
+            if (CuratorHandover.Decide(old, curation.IsWithinBudget(old), sinceMs) is not { } kept)
             {
                 dropped++;
                 continue;
@@ -84,7 +84,7 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
         {
             Curators = charter.Curators.RemoveAll(c => c.Key == curator.Key && c.ExpiresMs == curator.ExpiresMs),
         }, cancellation);
-        return new Succession(takenOver, dropped);
+        return new HandoverResult(takenOver, dropped);
     }
 
     /// <summary>
@@ -97,13 +97,14 @@ internal sealed class CuratorService(CatalogueKeys keys, CatalogueService catalo
         // The founder's entry overrides those of the remaining curators, so it must not change what they catalogued.
         var shared = entries.Any(e => e.Author != kept.Author && e.Entry.Active)
             ? core.View?.Find(kept.Entry.ModelId) : null;
-        if (!kept.Entry.Active) return shared is null ? RecordBodies.InheritedWithdrawal(kept.Entry, kept.Dates) : null;
-        return RecordBodies.Entry(shared?.Entry ?? kept.Entry, kept.Dates);
+        if (!kept.Entry.Active)
+            return shared is null ? RecordBodies.CreateInheritedWithdrawal(kept.Entry, kept.Dates) : null;
+        return RecordBodies.MapEntry(shared?.Entry ?? kept.Entry, kept.Dates);
     }
 
-    private static Charter CharterOf(SwarmCore? core) => core?.Charter ?? throw SwarmInbox.NoNetwork();
+    private static Charter GetCharter(SwarmCore? core) => core?.Charter ?? throw SwarmInbox.NoNetwork();
 
-    private static Curator CuratorOf(Charter charter, string text)
+    private static Curator FindCurator(Charter charter, string text)
     {
         var key = NodeLookup.Find(text, charter.Curators.Select(c => c.Key), "curator", "network curator list");
         return charter.Curators.First(c => c.Key == key);

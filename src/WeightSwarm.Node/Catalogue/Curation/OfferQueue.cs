@@ -46,13 +46,13 @@ internal sealed partial class OfferQueue(
     private async Task UpdateAsync(CancellationToken stopping)
     {
         using var membership = await network.LockAsync(stopping);
-        ScheduleIn(Pace.Real.PlanMs);
+        ScheduleIn(Timings.Real.PlanMs);
         if (store.Offers.IsEmpty) return;
-        var (pace, isCaughtUp) = await inbox.AskAsync(
-            core => (core?.Charter?.Policy.Pace ?? Pace.Real, core?.HasReconciled ?? false), stopping);
+        var (timings, isCaughtUp) = await inbox.QueryAsync(
+            core => (core?.Charter?.Policy.Timings ?? Timings.Real, core?.HasReconciled ?? false), stopping);
         // Until it has caught up, a node does not know what was accepted, rejected or withdrawn.
         var isReady = isCaughtUp || network.IsFounder;
-        ScheduleIn(isReady ? pace.PlanMs : 5 * pace.TickMs);
+        ScheduleIn(isReady ? timings.PlanMs : 5 * timings.TickMs);
         try
         {
             if (isReady) await RunRoundAsync(stopping);
@@ -69,12 +69,12 @@ internal sealed partial class OfferQueue(
     {
         var (offers, isFounder) = (store.Offers.List(), network.IsFounder);
         var shared = store.Offers.ListHeld().Except(store.Unshared.List()).ToHashSet();
-        var plan = await inbox.AskAsync(
+        var plan = await inbox.QueryAsync(
             core => core?.Charter is null ? null : OfferPlan.Compute(core, offers, shared, isFounder), cancellation);
         if (plan is null) return;
         foreach (var entry in plan.Catalogue.Take(MaxEntriesPerRound))
         {
-            using var key = await keys.ForAsync(entry.Model, cancellation);
+            using var key = await keys.FindForModelAsync(entry.Model, cancellation);
             if (key is not null) await catalogue.WriteAsync(key, entry, cancellation);
         }
         foreach (var entry in plan.Propose) await ProposeAsync(entry, RecordSet.ProposalTtlMs, cancellation);
@@ -84,8 +84,8 @@ internal sealed partial class OfferQueue(
     }
 
     private Task ProposeAsync(Entry entry, long ttlMs, CancellationToken cancellation) => inbox.PublishAsync(
-        new RecordAuthor(own, network.Network!.Value, store.Sequence).Make(
-            RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.Proposal(entry, ""), ttlMs, clock.Now),
+        new RecordAuthor(own, network.Network!.Value, store.Sequence).Create(
+            RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, ""), ttlMs, clock.Now),
         cancellation);
 
     [LoggerMessage(2470, LogLevel.Warning, "Offered models could not be published and will be retried: {Problem}")]

@@ -25,16 +25,16 @@ internal sealed class ProposalImport(NodeStore store, NodeKey key) : IHostedServ
         var queued = store.Offers.List().Select(offer => offer.Entry.ModelId).ToHashSet();
         var proposals = Load(RecordKind.Proposal, network)
             .Where(record => record.Author == key.Id && !record.IsRetraction)
-            .Select(RecordBodies.Proposal).Where(proposal => !queued.Contains(proposal.Entry.ModelId)).ToList();
+            .Select(RecordBodies.MapProposal).Where(proposal => !queued.Contains(proposal.Entry.ModelId)).ToList();
         if (proposals.Count == 0) return;
         var refusals = Load(RecordKind.Refusal, network)
-            .Where(record => RecordBodies.ProposerOf(record) == key.Id).ToLookup(RecordBodies.ModelOf);
+            .Where(record => RecordBodies.GetProposer(record) == key.Id).ToLookup(RecordBodies.GetModel);
         var held = store.Models.List().Select(local => local.Key.Model).ToHashSet();
         foreach (var (_, entry, _, proposedMs, _) in proposals.Where(p => held.Contains(p.Entry.ModelId)))
         {
             if (store.Entries.Get(entry.ModelId) is null) store.Entries.Save(entry);
             var reason = refusals[entry.ModelId].Where(record => record.IssuedMs > proposedMs)
-                .Select(record => RecordBodies.Refusal(record).Reason).LastOrDefault();
+                .Select(record => RecordBodies.ReadRefusal(record).Reason).LastOrDefault();
             store.Offers.Save([new Offer(entry, proposedMs, OverridesMs: proposedMs, reason)]);
         }
     }

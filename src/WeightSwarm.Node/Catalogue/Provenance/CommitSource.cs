@@ -14,22 +14,22 @@ internal sealed record GitRemote(Uri Repository, string Token, IReadOnlyList<IPA
 internal sealed class CommitSource(Clock clock)
 {
     // A commit without blobs is small, but a server that cannot filter them also sends the small files.
-    private const long MaxFetched = 256 << 20;
+    private const long MaxFetchedBytes = 256 << 20;
 
     // The overall timeout, as a multiple of the stall timeout.
-    private const int Silences = 5;
+    private const int TimeoutFactor = 5;
 
     /// <summary>Fetches one commit without its history, and without blobs if the server supports filtering.</summary>
     /// <param name="remote">The server.</param>
     /// <param name="commit">40 hexadecimal digits.</param>
     /// <param name="paths">The model's files.</param>
     /// <param name="folder">A scratch folder for git on a disk with some free space. It is deleted afterwards.</param>
-    /// <param name="silence">The fetch fails if the server sends nothing for this long.</param>
+    /// <param name="stallTimeout">The fetch fails if the server sends nothing for this long.</param>
     /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="GitException">The commit cannot be fetched.</exception>
     /// <exception cref="IOException">A disk operation failed.</exception>
     public async Task<CommitProof> FetchAsync(
-        GitRemote remote, string commit, IReadOnlyList<string> paths, string folder, TimeSpan silence,
+        GitRemote remote, string commit, IReadOnlyList<string> paths, string folder, TimeSpan stallTimeout,
         CancellationToken cancellation)
     {
         using var repository = new GitRepository(folder, clock.Time);
@@ -38,7 +38,7 @@ internal sealed class CommitSource(Clock clock)
                 "fetch", "--quiet", "--depth=1", "--filter=blob:none", "--no-tags", "--no-write-fetch-head",
                 "--no-auto-maintenance", "--no-recurse-submodules", remote.Repository.AbsoluteUri, commit,
             ],
-            SettingsOf(remote, silence), silence * Silences, MaxFetched, cancellation);
+            GetSettings(remote, stallTimeout), stallTimeout * TimeoutFactor, MaxFetchedBytes, cancellation);
         // Hugging Face serves a symbolic link as the blob that git stores for it.
         return await Task.Run(() => Gather(repository, commit, paths, followsLinks: false), cancellation);
     }
@@ -68,7 +68,7 @@ internal sealed class CommitSource(Clock clock)
             bytes, paths, id => objects.Read("tree", id), id => followsLinks ? objects.Read("blob", id) : null);
     }
 
-    private static IEnumerable<(string Name, string Value)> SettingsOf(GitRemote remote, TimeSpan silence)
+    private static IEnumerable<(string Name, string Value)> GetSettings(GitRemote remote, TimeSpan stallTimeout)
     {
         var url = remote.Repository;
         yield return ("protocol.version", "2");
@@ -76,7 +76,7 @@ internal sealed class CommitSource(Clock clock)
         // A redirect would leak the token to another host.
         yield return ("http.followRedirects", "false");
         yield return ("http.lowSpeedLimit", "1");
-        yield return ("http.lowSpeedTime", FormattableString.Invariant($"{Math.Ceiling(silence.TotalSeconds):0}"));
+        yield return ("http.lowSpeedTime", FormattableString.Invariant($"{Math.Ceiling(stallTimeout.TotalSeconds):0}"));
         if (Uri.CheckHostName(url.IdnHost) == UriHostNameType.Dns)
             yield return (
                 "http.curloptResolve",

@@ -10,7 +10,7 @@ internal sealed class GitObjects : IDisposable
     private readonly Process _git;
 
     // Limits the total size read, because a few bytes in a pack can expand enormously.
-    private long _left = 2 * CommitProof.MaxBytes;
+    private long _remainingBytes = 2 * CommitProof.MaxBytes;
 
     /// <exception cref="GitException">Git cannot be started.</exception>
     public GitObjects(GitRepository repository)
@@ -34,7 +34,7 @@ internal sealed class GitObjects : IDisposable
             var output = _git.StandardOutput.BaseStream;
             if (ReadLine(output).Split(' ') is not [_, var found, var length]) return null;
             var bytes = long.Parse(length, NumberStyles.None, CultureInfo.InvariantCulture);
-            if ((_left -= bytes) < 0)
+            if ((_remainingBytes -= bytes) < 0)
                 throw new GitException("the commit's folder listings are too large for a proof") { IsFinal = true };
             var content = new byte[bytes];
             output.ReadExactly(content);

@@ -17,7 +17,7 @@ internal sealed class GitException(string message, Exception? inner = null) : Ex
 /// </summary>
 internal sealed class GitRepository : IDisposable
 {
-    private static readonly TimeSpan _lookAgain = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly string _folder;
     private readonly TimeProvider _time;
@@ -54,7 +54,7 @@ internal sealed class GitRepository : IDisposable
         };
         var path = start.Environment.TryGetValue("PATH", out var known) ? known : null;
         start.Environment.Clear();
-        foreach (var (name, value) in Environment(path ?? "/usr/bin:/bin", [.. settings]))
+        foreach (var (name, value) in BuildEnvironment(path ?? "/usr/bin:/bin", [.. settings]))
             start.Environment[name] = value;
         try
         {
@@ -69,12 +69,12 @@ internal sealed class GitRepository : IDisposable
     /// <summary>Runs git to completion.</summary>
     /// <param name="arguments">See <see cref="Start"/>.</param>
     /// <param name="settings">See <see cref="Start"/>.</param>
-    /// <param name="patience">Git is killed after this time.</param>
+    /// <param name="timeout">Git is killed after this time.</param>
     /// <param name="maxBytes">Maximum size of the repository.</param>
     /// <param name="cancellation">Kills git when cancelled.</param>
     /// <exception cref="GitException">Git failed, timed out or exceeded the size limit.</exception>
     public async Task RunAsync(
-        IEnumerable<string> arguments, IEnumerable<(string Name, string Value)> settings, TimeSpan patience,
+        IEnumerable<string> arguments, IEnumerable<(string Name, string Value)> settings, TimeSpan timeout,
         long maxBytes, CancellationToken cancellation)
     {
         using var git = Start(arguments, settings);
@@ -83,22 +83,22 @@ internal sealed class GitRepository : IDisposable
             git.StandardInput.Close();
             var (output, errors) = (git.StandardOutput.ReadToEndAsync(cancellation), git.StandardError.ReadToEndAsync(
                 cancellation));
-            var ended = git.WaitForExitAsync(cancellation);
-            var began = _time.GetTimestamp();
-            while (await Task.WhenAny(ended, Task.Delay(_lookAgain, _time, cancellation)) != ended)
+            var exited = git.WaitForExitAsync(cancellation);
+            var started = _time.GetTimestamp();
+            while (await Task.WhenAny(exited, Task.Delay(_pollInterval, _time, cancellation)) != exited)
             {
                 cancellation.ThrowIfCancellationRequested();
-                if (_time.GetElapsedTime(began) > patience)
-                    throw new GitException($"git timed out after {patience.TotalSeconds:0} s");
-                if (Size() > maxBytes)
+                if (_time.GetElapsedTime(started) > timeout)
+                    throw new GitException($"git timed out after {timeout.TotalSeconds:0} s");
+                if (GetSize() > maxBytes)
                     throw new GitException($"git received more than {maxBytes >> 20} MiB for one commit")
                     {
                         IsFinal = true,
                     };
             }
-            await ended;
+            await exited;
             await output;
-            if (git.ExitCode != 0) throw new GitException($"git failed: {Reason(await errors)}");
+            if (git.ExitCode != 0) throw new GitException($"git failed: {ExtractReason(await errors)}");
         }
         finally
         {
@@ -123,7 +123,7 @@ internal sealed class GitRepository : IDisposable
         }
     }
 
-    private Dictionary<string, string> Environment(string path, (string Name, string Value)[] settings)
+    private Dictionary<string, string> BuildEnvironment(string path, (string Name, string Value)[] settings)
     {
         (string Name, string Value)[] all =
         [
@@ -147,7 +147,7 @@ internal sealed class GitRepository : IDisposable
             ["GIT_ASKPASS"] = "false",
             ["GIT_CONFIG_COUNT"] = FormattableString.Invariant($"{all.Length}"),
         };
-        if (Objects.Length > 0) variables["GIT_ALTERNATE_OBJECT_DIRECTORIES"] = Quoted(Objects);
+        if (Objects.Length > 0) variables["GIT_ALTERNATE_OBJECT_DIRECTORIES"] = Quote(Objects);
         foreach (var (index, (name, value)) in all.Index())
         {
             variables[FormattableString.Invariant($"GIT_CONFIG_KEY_{index}")] = name;
@@ -157,10 +157,10 @@ internal sealed class GitRepository : IDisposable
     }
 
     // The variable is a colon-separated list, so quote the path in case it contains a colon.
-    private static string Quoted(string path) => "\"" + path.Replace("\\", "\\\\", StringComparison.Ordinal)
+    private static string Quote(string path) => "\"" + path.Replace("\\", "\\\\", StringComparison.Ordinal)
         .Replace("\"", "\\\"", StringComparison.Ordinal) + "\"";
 
-    private long Size()
+    private long GetSize()
     {
         try
         {
@@ -173,13 +173,13 @@ internal sealed class GitRepository : IDisposable
         }
     }
 
-    private static string Reason(string errors)
+    private static string ExtractReason(string errors)
     {
         const string Fatal = "fatal: ";
-        const int Longest = 200;
+        const int MaxLength = 200;
         var lines = errors.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         var line = Array.Find(lines, line => line.StartsWith(Fatal, StringComparison.Ordinal))?[Fatal.Length..]
             ?? lines.LastOrDefault("no reason given");
-        return line.Length > Longest ? line[..Longest] + "…" : line;
+        return line.Length > MaxLength ? line[..MaxLength] + "…" : line;
     }
 }

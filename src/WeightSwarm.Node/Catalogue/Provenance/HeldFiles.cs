@@ -10,15 +10,15 @@ internal static class HeldFiles
     /// <summary>
     /// Returns a function that gives a file's local path, or null if the file is missing or incomplete.
     /// </summary>
-    public static Func<ManifestFile, string?> Of(IHeldModels held, Hash256 model)
+    public static Func<ManifestFile, string?> CreatePathResolver(IHeldModels held, Hash256 model)
     {
         var paths = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var here in held.Held().Where(one => one.Key.Model == model))
+        foreach (var local in held.List().Where(one => one.Key.Model == model))
         {
-            bool IsHeld(int piece) => here.Held.Contains(here.Content.Entry.SliceOf(piece));
-            foreach (var file in here.Files.All)
+            bool IsHeld(int piece) => local.Held.Contains(local.Content.Entry.GetSliceIndex(piece));
+            foreach (var file in local.Files.All)
                 if (Enumerable.Range(file.FirstPiece, file.Pieces).All(IsHeld))
-                    paths[file.Path] = Path.Combine(here.Root, file.Path);
+                    paths[file.Path] = Path.Combine(local.Root, file.Path);
         }
         return file => paths.GetValueOrDefault(file.Path);
     }

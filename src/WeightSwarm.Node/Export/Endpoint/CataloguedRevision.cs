@@ -12,25 +12,25 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// <param name="Entries">More than one if different files of the commit were added separately.</param>
 internal sealed record CataloguedRevision(string Model, string Commit, long AddedMs, ImmutableArray<Entry> Entries)
 {
-    private const int CommitLetters = 40, MinPrefix = 7, BranchLetters = 8;
+    private const int CommitLength = 40, MinPrefix = 7, BranchLength = 8;
 
     /// <summary>The branch name under which an older revision is listed.</summary>
-    public string Branch => $"ws/{Commit[..BranchLetters]}";
+    public string Branch => $"ws/{Commit[..BranchLength]}";
 
     /// <summary>
     /// Returns all revisions of the named model, newest first; empty if no single model matches. The name may differ in
     /// case, or omit the organisation if that is unambiguous.
     /// </summary>
-    public static IReadOnlyList<CataloguedRevision> Of(string name, ImmutableArray<ModelView> catalogue)
+    public static IReadOnlyList<CataloguedRevision> FindAll(string name, ImmutableArray<ModelView> catalogue)
     {
         var named = catalogue.Where(model => model.Entry.Model == name).ToList();
-        if (named.Count == 0) named = [.. catalogue.Where(model => IsSame(model.Entry.Model, name))];
+        if (named.Count == 0) named = [.. catalogue.Where(model => EqualsIgnoreCase(model.Entry.Model, name))];
         if (named.Count == 0 && !name.Contains('/', StringComparison.Ordinal))
-            named = [.. catalogue.Where(model => IsSame(model.Entry.Model.Split('/')[^1], name))];
+            named = [.. catalogue.Where(model => EqualsIgnoreCase(model.Entry.Model.Split('/')[^1], name))];
         if (named.Select(model => model.Entry.Model).Distinct().Count() != 1) return [];
         return
         [
-            .. named.GroupBy(model => CommitOf(model.Entry)).Select(same => new CataloguedRevision(
+            .. named.GroupBy(model => GetCommit(model.Entry)).Select(same => new CataloguedRevision(
                     same.First().Entry.Model, same.Key, same.Max(model => model.AddedMs),
                     [.. same.Select(model => model.Entry)]))
                 .OrderByDescending(revision => revision.AddedMs)
@@ -47,13 +47,15 @@ internal sealed record CataloguedRevision(string Model, string Commit, long Adde
         var exact = revisions.FirstOrDefault(revision => revision.Commit == name || revision.Branch == name
             || revision.Entries.Any(entry => entry.Revision == name));
         if (exact is not null || name.Length < MinPrefix) return exact;
-        var begun = revisions.Where(r => r.Commit.StartsWith(name, StringComparison.OrdinalIgnoreCase)).ToList();
-        return begun.Count == 1 ? begun[0] : null;
+        var prefixMatches = revisions.Where(r => r.Commit.StartsWith(name, StringComparison.OrdinalIgnoreCase))
+            .ToList();
+        return prefixMatches.Count == 1 ? prefixMatches[0] : null;
     }
 
     /// <summary>Returns the commit under which clients see an entry.</summary>
-    public static string CommitOf(Entry entry) =>
-        CommitCheck.CommitOf(entry.Revision) ?? entry.ModelId.ToString()[..CommitLetters];
+    public static string GetCommit(Entry entry) =>
+        CommitProofVerifier.GetCommitId(entry.Revision) ?? entry.ModelId.ToString()[..CommitLength];
 
-    private static bool IsSame(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
+    private static bool EqualsIgnoreCase(string left, string right) =>
+        left.Equals(right, StringComparison.OrdinalIgnoreCase);
 }

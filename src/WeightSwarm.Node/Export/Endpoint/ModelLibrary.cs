@@ -16,52 +16,54 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// lists of the most recently requested ones. Thread-safe.
 /// </summary>
 internal sealed class ModelLibrary(
-    SwarmInbox inbox, CustodyTable custody, ModelContents contents, CommitProofs proofs)
+    SwarmInbox inbox, ReplicaTable table, ModelContentProvider contents, CommitProofs proofs)
 {
-    private const int MaxKept = 16;
+    private const int MaxCached = 16;
 
     // The commit proof only gives small files their Hugging Face ids, which is not worth a long wait.
-    private static readonly TimeSpan ProofWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _proofTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
-    private readonly LinkedList<ServedRevision> _kept = new();
+    private readonly LinkedList<ServedRevision> _cache = new();
 
     /// <summary>Returns every catalogued model.</summary>
-    internal Task<ImmutableArray<ModelView>> CatalogueAsync(CancellationToken cancellation) =>
-        inbox.AskAsync(core => core?.View?.Models ?? [], cancellation);
+    internal Task<ImmutableArray<ModelView>> GetCatalogueAsync(CancellationToken cancellation) =>
+        inbox.QueryAsync(core => core?.View?.Models ?? [], cancellation);
 
     /// <summary>Returns a model's revisions, newest first; never empty.</summary>
-    /// <exception cref="LoadRefusal">There is no such model.</exception>
-    internal async Task<IReadOnlyList<CataloguedRevision>> RevisionsAsync(string model, CancellationToken cancellation)
+    /// <exception cref="EndpointException">There is no such model.</exception>
+    internal async Task<IReadOnlyList<CataloguedRevision>> GetRevisionsAsync(
+        string model, CancellationToken cancellation)
     {
-        var revisions = CataloguedRevision.Of(model, await CatalogueAsync(cancellation));
-        return revisions.Count > 0 ? revisions : throw LoadRefusal.NoModel(model);
+        var revisions = CataloguedRevision.FindAll(model, await GetCatalogueAsync(cancellation));
+        return revisions.Count > 0 ? revisions : throw EndpointException.ModelNotFound(model);
     }
 
     /// <summary>Opens a revision and lists its files.</summary>
-    /// <exception cref="LoadRefusal">The revision does not exist, or no reachable node has its file list.</exception>
+    /// <exception cref="EndpointException">The revision does not exist, or no reachable node has its file
+    /// list.</exception>
     internal async Task<ServedRevision> OpenAsync(string model, string revision, CancellationToken cancellation)
     {
-        var named = CataloguedRevision.Find(await RevisionsAsync(model, cancellation), revision)
-            ?? throw LoadRefusal.NoRevision(model, revision);
-        if (Kept(named) is { } kept) return kept;
+        var named = CataloguedRevision.Find(await GetRevisionsAsync(model, cancellation), revision)
+            ?? throw EndpointException.RevisionNotFound(model, revision);
+        if (FindCached(named) is { } cached) return cached;
         var files = new SortedDictionary<string, ServedFile>(StringComparer.Ordinal);
-        var (isWhole, why) = (true, "");
+        var (isComplete, reason) = (true, "");
         // Local entries come first, so they win when several entries have the same file.
-        foreach (var entry in named.Entries.OrderByDescending(entry => custody.ContentOf(entry.ModelId) is not null))
+        foreach (var entry in named.Entries.OrderByDescending(entry => table.GetContent(entry.ModelId) is not null))
         {
-            var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), cancellation);
-            var (content, problem) = custody.FindShared(entry)?.Content is { } here
-                ? (here, "") : await contents.GetAsync(entry, holders, cancellation);
-            if (content is null) (isWhole, why) = (false, problem);
-            else foreach (var file in await FilesOfAsync(content, holders, cancellation))
+            var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), cancellation);
+            var (content, problem) = table.FindShared(entry)?.Content is { } local
+                ? (local, "") : await contents.GetAsync(entry, holders, cancellation);
+            if (content is null) (isComplete, reason) = (false, problem);
+            else foreach (var file in await GetFilesAsync(content, holders, cancellation))
                 files.TryAdd(file.File.Path, file);
         }
         if (files.Count == 0)
-            throw LoadRefusal.NotNow(
-                $"{named.Model}: {why}; see `weightswarm why {ShellText.Word(named.Model)}` for who holds it");
-        var served = new ServedRevision(named, files, isWhole);
-        if (isWhole) Keep(served);
+            throw EndpointException.Unavailable(
+                $"{named.Model}: {reason}; see `weightswarm why {ShellText.Quote(named.Model)}` for who holds it");
+        var served = new ServedRevision(named, files, isComplete);
+        if (isComplete) AddToCache(served);
         return served;
     }
 
@@ -69,23 +71,23 @@ internal sealed class ModelLibrary(
     /// Returns a catalogued model's files in manifest order, asking <paramref name="holders"/> for its commit proof if
     /// necessary.
     /// </summary>
-    internal async Task<IEnumerable<ServedFile>> FilesOfAsync(
+    internal async Task<IEnumerable<ServedFile>> GetFilesAsync(
         ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
-        var proof = await ProofOfAsync(content, holders, cancellation);
+        var proof = await TryGetProofAsync(content, holders, cancellation);
         return proof is null
-            ? Enumerable.Range(0, content.Manifest.Files.Length).Select(i => ServedFile.Unproven(content, i))
+            ? Enumerable.Range(0, content.Manifest.Files.Length).Select(i => ServedFile.CreateWithoutProof(content, i))
             : proof.Chain.Files.Select((file, i) => new ServedFile(content, i, file.Id, file.IsPointer));
     }
 
-    private async Task<CheckedProof?> ProofOfAsync(
+    private async Task<VerifiedCommitProof?> TryGetProofAsync(
         ModelContent content, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(ProofWait);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(_proofTimeout);
         try
         {
-            return await proofs.GetAsync(content, holders, patience.Token);
+            return await proofs.GetAsync(content, holders, timeout.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -93,31 +95,31 @@ internal sealed class ModelLibrary(
         }
     }
 
-    private ServedRevision? Kept(CataloguedRevision named)
+    private ServedRevision? FindCached(CataloguedRevision named)
     {
         lock (_lock)
         {
-            var found = _kept.FirstOrDefault(kept => IsSame(kept.Named.Entries, named.Entries));
+            var found = _cache.FirstOrDefault(cached => IsSame(cached.Revision.Entries, named.Entries));
             if (found is null) return null;
-            _kept.Remove(found);
-            _kept.AddFirst(found);
+            _cache.Remove(found);
+            _cache.AddFirst(found);
             return found;
         }
     }
 
-    private void Keep(ServedRevision served)
+    private void AddToCache(ServedRevision served)
     {
         lock (_lock)
         {
-            _kept.AddFirst(served);
-            if (_kept.Count > MaxKept) _kept.RemoveLast();
+            _cache.AddFirst(served);
+            if (_cache.Count > MaxCached) _cache.RemoveLast();
         }
     }
 
     private static bool IsSame(ImmutableArray<Entry> left, ImmutableArray<Entry> right) =>
-        left.Select(Mark).SequenceEqual(right.Select(Mark));
+        left.Select(GetCacheKey).SequenceEqual(right.Select(GetCacheKey));
 
     // A commit proof may be added later, and another network may slice the model differently.
-    private static (Hash256 Model, Hash256? Proof, int PiecesPerSlice) Mark(Entry entry) =>
+    private static (Hash256 Model, Hash256? Proof, int PiecesPerSlice) GetCacheKey(Entry entry) =>
         (entry.ModelId, entry.ProofHash, entry.PiecesPerSlice);
 }

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// any of it is sent; a corrupt one is repaired from peers, or the response fails.
 /// </summary>
 internal sealed partial class PieceStream(
-    CustodyTable custody, MissingPieces missing, IHeldModels held, Func<IScrubReader> readers, Clock clock,
+    ReplicaTable table, OnDemandFetcher missing, IHeldModels held, Func<IScrubReader> readers, Clock clock,
     ILogger<PieceStream> log)
 {
     private const int BlockBytes = 1 << 20, MaxMismatches = 2;
@@ -21,61 +21,62 @@ internal sealed partial class PieceStream(
     // Clients time out after 10 s without data, so the last available bytes are held back and trickled out one at a
     // time while waiting for more.
     private const int ReserveBytes = 64 << 10;
-    private const long PatienceMs = 15 * 60_000, FirstByteMs = 25_000;
-    private static readonly TimeSpan DripEvery = TimeSpan.FromSeconds(3);
+    private const long StallTimeoutMs = 15 * 60_000, FirstByteTimeoutMs = 25_000;
+    private static readonly TimeSpan _trickleInterval = TimeSpan.FromSeconds(3);
 
     /// <summary>Sends a range of a file. Completes when the last byte has been written.</summary>
-    /// <exception cref="LoadRefusal">Data is missing or corrupt, and cannot be fetched now.</exception>
+    /// <exception cref="EndpointException">Data is missing or corrupt, and cannot be fetched now.</exception>
     internal async Task SendAsync(ServedFile file, ByteRange range, HttpContext context)
     {
         var cancellation = context.RequestAborted;
-        using var wanted = await missing.AskAsync(file, range, context);
-        using var source = new VerifiedPieces(file, file.PieceAt(range.Last));
+        using var wanted = await missing.RequestAsync(file, range, context);
+        using var source = new VerifiedPieceReader(file, file.GetPieceAt(range.Last));
         var (offset, end) = (range.First, range.Last + 1);
-        var (lastCame, damaged, mismatches) = (clock.Now, -1, 0);
+        var (lastProgress, damaged, mismatches) = (clock.Now, -1, 0);
         while (offset < end)
         {
-            var ready = ReadyUntil(file, offset, end);
-            var most = ready == end ? end : ready - ReserveBytes;
+            var ready = FindReadyEnd(file, offset, end);
+            var sendLimit = ready == end ? end : ready - ReserveBytes;
             var before = offset;
-            if (offset < most) offset = await CopyAsync(file, source, offset, most, context);
-            if (offset > before) lastCame = clock.Now;
+            if (offset < sendLimit) offset = await CopyAsync(file, source, offset, sendLimit, context);
+            if (offset > before) lastProgress = clock.Now;
             if (offset > before || offset == end) continue;
             // The engine may not have written all received pieces to the file yet.
-            var awaited = file.PieceAt(offset < most ? offset : Math.Min(ready, end - 1));
-            if (offset < most && custody.FindShared(file.Content.Entry) is { } here
-                && here[here.Entry.SliceOf(awaited)] == SliceState.Held)
+            var awaited = file.GetPieceAt(offset < sendLimit ? offset : Math.Min(ready, end - 1));
+            if (offset < sendLimit && table.FindShared(file.Content.Entry) is { } replica
+                && replica[replica.Entry.GetSliceIndex(awaited)] == SliceState.Held)
             {
                 (damaged, mismatches) = (awaited, awaited == damaged ? mismatches + 1 : 1);
-                if (mismatches > MaxMismatches) throw GiveUp(file, offset, "repeatedly fails verification");
-                await ReportDamageAsync(here, awaited, cancellation);
+                if (mismatches > MaxMismatches) throw CreateFailure(file, offset, "repeatedly fails verification");
+                await ReportDamageAsync(replica, awaited, cancellation);
                 continue;
             }
-            if (missing.NeverComes(file, awaited)) throw GiveUp(file, offset, "is damaged, changed or not shared");
-            if (clock.Now.Since(lastCame) > PatienceMs) throw GiveUp(file, offset, "has stalled");
+            if (missing.IsUnobtainable(file, awaited))
+                throw CreateFailure(file, offset, "is damaged, changed or not shared");
+            if (clock.Now.Since(lastProgress) > StallTimeoutMs) throw CreateFailure(file, offset, "has stalled");
             // A holder may return while the client waits, but a repair without a source is not worth waiting for.
             await missing.CheckAsync(file, awaited, !context.Response.HasStarted || awaited == damaged, cancellation);
-            if (!context.Response.HasStarted && clock.Now.Since(lastCame) > FirstByteMs)
-                throw LoadRefusal.NotNow($"{file.File.Path} is being fetched, but no data has arrived yet");
-            var isHere = await missing.ArriveAsync(file, awaited, DripEvery, cancellation);
-            if (!isHere && offset < ready) offset = await CopyAsync(file, source, offset, offset + 1, context);
+            if (!context.Response.HasStarted && clock.Now.Since(lastProgress) > FirstByteTimeoutMs)
+                throw EndpointException.Unavailable($"{file.File.Path} is being fetched, but no data has arrived yet");
+            var hasArrived = await missing.WaitForPieceAsync(file, awaited, _trickleInterval, cancellation);
+            if (!hasArrived && offset < ready) offset = await CopyAsync(file, source, offset, offset + 1, context);
         }
     }
 
     /// <summary>
     /// Returns the offset of the first unavailable byte from <paramref name="offset"/> on, or the end.
     /// </summary>
-    private long ReadyUntil(ServedFile file, long offset, long end)
+    private long FindReadyEnd(ServedFile file, long offset, long end)
     {
-        if (custody.FindShared(file.Content.Entry) is not { } here) return offset;
+        if (table.FindShared(file.Content.Entry) is not { } replica) return offset;
         var entry = file.Content.Entry;
         while (offset < end)
         {
-            var piece = file.PieceAt(offset);
-            var slice = entry.SliceOf(piece);
-            var (first, count) = entry.PiecesOf(slice);
-            if (here[slice] == SliceState.Held) offset = file.StartOf(first + count);
-            else if (here.Pieces.Has(piece)) offset = file.StartOf(piece + 1);
+            var piece = file.GetPieceAt(offset);
+            var slice = entry.GetSliceIndex(piece);
+            var (first, count) = entry.GetPieceRange(slice);
+            if (replica[slice] == SliceState.Held) offset = file.GetPieceOffset(first + count);
+            else if (replica.Pieces.Has(piece)) offset = file.GetPieceOffset(piece + 1);
             else return offset;
         }
         return end;
@@ -83,15 +84,15 @@ internal sealed partial class PieceStream(
 
     /// <summary>Sends up to <paramref name="end"/> or the first piece that fails; returns the offset reached.</summary>
     private async Task<long> CopyAsync(
-        ServedFile file, VerifiedPieces source, long offset, long end, HttpContext context)
+        ServedFile file, VerifiedPieceReader source, long offset, long end, HttpContext context)
     {
         var output = context.Response.BodyWriter;
-        while (offset < end && custody.FindShared(file.Content.Entry) is { } here)
+        while (offset < end && table.FindShared(file.Content.Entry) is { } replica)
         {
-            var piece = file.PieceAt(offset);
-            var verified = await source.GetAsync(here, piece);
+            var piece = file.GetPieceAt(offset);
+            var verified = await source.GetAsync(replica, piece);
             if (verified.IsEmpty) break;
-            var rest = verified[(int)(offset - file.StartOf(piece))..];
+            var rest = verified[(int)(offset - file.GetPieceOffset(piece))..];
             var sent = (int)Math.Min(end - offset, Math.Min(rest.Length, BlockBytes));
             rest.Span[..sent].CopyTo(output.GetSpan(sent));
             output.Advance(sent);
@@ -102,11 +103,11 @@ internal sealed partial class PieceStream(
     }
 
     /// <summary>Re-reads a piece as the scrub does. If it is bad, its slice is withdrawn and repaired.</summary>
-    private async Task ReportDamageAsync(ModelCustody here, int piece, CancellationToken cancellation)
+    private async Task ReportDamageAsync(LocalReplica replica, int piece, CancellationToken cancellation)
     {
-        var model = here.OnDisk();
-        var reading = new SliceReading(model, here.Entry.SliceOf(piece), piece, readers(), clock.Now.UnixMs);
-        if ((await Task.Run(reading.Next, cancellation)).Bad is not null)
+        var model = replica.ToHeldModel();
+        var reading = new SliceVerifier(model, replica.Entry.GetSliceIndex(piece), piece, readers(), clock.Now.UnixMs);
+        if ((await Task.Run(reading.VerifyNextPiece, cancellation)).Bad is not null)
         {
             await RepairAsync(model, reading.Finding).WaitAsync(cancellation);
             return;
@@ -122,19 +123,20 @@ internal sealed partial class PieceStream(
     /// </summary>
     private async Task RepairAsync(HeldModel model, SliceFinding damage)
     {
-        await held.FoundAsync(damage with { IsWhole = false });
-        var slice = SliceReading.From(model, damage.Slice, cursor: null, readers(), clock.Now.UnixMs);
-        while (!slice.IsDone) await Task.Run(slice.Next);
-        await held.FoundAsync(slice.Finding);
+        await held.ReportFindingAsync(damage with { IsComplete = false });
+        var slice = SliceVerifier.Resume(model, damage.Slice, cursor: null, readers(), clock.Now.UnixMs);
+        while (!slice.IsDone) await Task.Run(slice.VerifyNextPiece);
+        await held.ReportFindingAsync(slice.Finding);
     }
 
-    private LoadRefusal GiveUp(ServedFile file, long offset, string problem)
+    private EndpointException CreateFailure(ServedFile file, long offset, string problem)
     {
         var model = file.Content.Entry.Model;
-        LogGivenUp(model, file.File.Path, offset);
-        return LoadRefusal.NotNow($"{file.File.Path} of {model} {problem} on this node; see `weightswarm status`");
+        LogSendFailed(model, file.File.Path, offset);
+        return EndpointException.Unavailable(
+            $"{file.File.Path} of {model} {problem} on this node; see `weightswarm status`");
     }
 
     [LoggerMessage(2901, LogLevel.Warning, "{Model}: cannot send {File} beyond byte {Bytes}")]
-    private partial void LogGivenUp(string model, string file, long bytes);
+    private partial void LogSendFailed(string model, string file, long bytes);
 }

@@ -14,7 +14,7 @@ namespace WeightSwarm.Node.Export.Endpoint;
 internal sealed record ServedFile(ModelContent Content, int Index, string GitId, bool IsPointer)
 {
     // Up to this size, a raw request returns the file itself rather than its pointer.
-    private const long MaxText = 1 << 20;
+    private const long MaxRawBytes = 1 << 20;
 
     public ManifestFile File => Content.Manifest.Files[Index];
 
@@ -25,22 +25,22 @@ internal sealed record ServedFile(ModelContent Content, int Index, string GitId,
     public string Tag => IsPointer ? File.Sha256.ToString() : GitId;
 
     /// <summary>The LFS pointer that stands in for it in the repository.</summary>
-    public byte[] Pointer => GitObject.PointerTo(File.Sha256, File.Bytes);
+    public byte[] Pointer => GitObject.CreateLfsPointer(File.Sha256, File.Bytes);
 
     /// <summary>Whether <c>raw</c> returns the pointer.</summary>
-    public bool IsRawPointer => IsPointer && File.Bytes > MaxText;
+    public bool IsRawPointer => IsPointer && File.Bytes > MaxRawBytes;
 
     /// <summary>Creates a file for which no commit proof shows how the repository stores it.</summary>
-    public static ServedFile Unproven(ModelContent content, int index)
+    public static ServedFile CreateWithoutProof(ModelContent content, int index)
     {
         var file = content.Manifest.Files[index];
-        var pointer = GitObject.PointerTo(file.Sha256, file.Bytes);
-        return new ServedFile(content, index, GitObject.IdOf("blob", pointer), IsPointer: true);
+        var pointer = GitObject.CreateLfsPointer(file.Sha256, file.Bytes);
+        return new ServedFile(content, index, GitObject.ComputeId("blob", pointer), IsPointer: true);
     }
 
     /// <summary>Returns the piece that contains a byte offset.</summary>
-    public int PieceAt(long offset) => Layout.FirstPiece + (int)(offset / Content.Metainfo.PieceLength);
+    public int GetPieceAt(long offset) => Layout.FirstPiece + (int)(offset / Content.Metainfo.PieceLength);
 
     /// <summary>Returns a piece's offset in the file.</summary>
-    public long StartOf(int piece) => (piece - Layout.FirstPiece) * Content.Metainfo.PieceLength;
+    public long GetPieceOffset(int piece) => (piece - Layout.FirstPiece) * Content.Metainfo.PieceLength;
 }

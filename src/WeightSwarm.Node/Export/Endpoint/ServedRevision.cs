@@ -5,10 +5,10 @@ namespace WeightSwarm.Node.Export.Endpoint;
 /// entries were available.
 /// </summary>
 internal sealed record ServedRevision(
-    CataloguedRevision Named, IReadOnlyDictionary<string, ServedFile> Files, bool IsWhole)
+    CataloguedRevision Revision, IReadOnlyDictionary<string, ServedFile> Files, bool IsComplete)
 {
     /// <summary>Returns the file at a path.</summary>
-    /// <exception cref="LoadRefusal">There is no such file.</exception>
-    public ServedFile At(string path) =>
-        Files.GetValueOrDefault(path) ?? throw LoadRefusal.NoFile(path, Named.Commit);
+    /// <exception cref="EndpointException">There is no such file.</exception>
+    public ServedFile GetFile(string path) =>
+        Files.GetValueOrDefault(path) ?? throw EndpointException.FileNotFound(path, Revision.Commit);
 }

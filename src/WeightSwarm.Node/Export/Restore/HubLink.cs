@@ -12,10 +12,10 @@ internal static class HubLink
     /// Returns where to write the file at an absolute path: the missing blob that a snapshot link points to, otherwise
     /// the path itself. Other dangling links are not followed, because a restore must not write to their targets.
     /// </summary>
-    public static string PlaceOf(string path)
+    public static string ResolveDestination(string path)
     {
         if (LinuxFiles.Stat(path, followLinks: false, out _) is not { Kind: FileKind.Link }) return path;
-        if (FileStamp.Of(path) is not null || new FileInfo(path).LinkTarget is not { } link) return path;
+        if (FileStamp.Read(path) is not null || new FileInfo(path).LinkTarget is not { } link) return path;
         var folder = Path.GetDirectoryName(path)!;
         var target = Path.GetFullPath(Path.Combine(folder, link));
         var blobs = Path.GetDirectoryName(target);

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Export.Restore;
 /// </summary>
 internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
 {
-    private const int MaxNamed = 5;
+    private const int MaxListed = 5;
 
     /// <summary>Copies the selected files into the staging folder.</summary>
     /// <exception cref="ControlException">Some files are incomplete on this node. A staging folder that was empty is
@@ -26,8 +26,8 @@ internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
         var sources = FindSources(selection.Content).ToList();
         var (buffer, done, total) = (new byte[metainfo.PieceLength], 0L, selection.Bytes);
         // A staging folder from an earlier fetch may have pieces that this node lacks.
-        var (root, wasEmpty) = (Path.Combine(staging.Files, metainfo.Name), staging.BlockBytes() == 0);
-        var staged = new PieceFolder(root, DiskFiles.Whole(metainfo));
+        var (root, wasEmpty) = (Path.Combine(staging.Files, metainfo.Name), staging.GetAllocatedBytes() == 0);
+        var staged = new PieceFolder(root, DiskFiles.CreateUncut(metainfo));
         var incomplete = selection.Indexes.Select(i => metainfo.Files[i]).Where(file => !TryCopy(file)).ToList();
         if (incomplete.Count == 0) return;
         if (wasEmpty) staging.Delete();
@@ -41,7 +41,7 @@ internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
             foreach (var piece in Enumerable.Range(file.FirstPiece, file.Pieces))
             {
                 cancellation.ThrowIfCancellationRequested();
-                var bytes = buffer.AsMemory(0, (int)metainfo.PieceBytes(piece));
+                var bytes = buffer.AsMemory(0, (int)metainfo.GetPieceBytes(piece));
                 if (wasEmpty || !staged.TryRead(metainfo, piece, bytes.Span))
                 {
                     if (!sources.Exists(source => source.TryRead(metainfo, piece, bytes.Span))) return false;
@@ -56,19 +56,21 @@ internal sealed class LocalCopier(NodeStore store, DonationLedger ledger)
     private IEnumerable<PieceFolder> FindSources(ModelContent content)
     {
         foreach (var local in store.Models.ListFolders(content.Entry.ModelId).Where(local => local.InPlace))
-            yield return new PieceFolder(local.Key.Folder, DiskFiles.Whole(content.Metainfo));
-        foreach (var donation in ledger.Look().Where(d => d.State != DonationState.Away).Select(d => d.Donation))
-            if (DonationFolder.OfModel(donation.Path, content.Entry.ModelId) is var folder && Directory.Exists(folder))
+            yield return new PieceFolder(local.Key.Folder, DiskFiles.CreateUncut(content.Metainfo));
+        foreach (var donation in ledger.GetStatus().Where(d => d.State != DonationState.Away).Select(d => d.Donation))
+            if (DonationFolder.GetModelFolder(donation.Path, content.Entry.ModelId) is var folder
+                && Directory.Exists(folder))
                 yield return new PieceFolder(
                     Path.Combine(folder, content.Metainfo.Name),
-                    DiskFiles.Open(content, ledger.CutsFiles(donation.Id), folder));
+                    DiskFiles.Open(content, ledger.UsesSliceFiles(donation.Id), folder));
     }
 
     private ControlException CreateError(Entry entry, List<MetainfoFile> files)
     {
-        var names = string.Join(", ", files.Take(MaxNamed).Select(file => file.Path))
-            + (files.Count > MaxNamed ? $" and {files.Count - MaxNamed} more" : "");
-        var away = store.Models.ListFolders(entry.ModelId).Select(m => m.Donation).OfType<Guid>().Select(ledger.Look)
+        var names = string.Join(", ", files.Take(MaxListed).Select(file => file.Path))
+            + (files.Count > MaxListed ? $" and {files.Count - MaxListed} more" : "");
+        var away = store.Models.ListFolders(entry.ModelId).Select(m => m.Donation).OfType<Guid>()
+            .Select(ledger.GetStatus)
             .FirstOrDefault(status => status?.State == DonationState.Away);
         return new ControlException(
             ControlExit.Incomplete, "incomplete",

@@ -32,7 +32,7 @@ public sealed record RestoreProgress(
 /// A request to restore a model into an absolute folder. Empty <c>Files</c> selects all files. <c>SwarmOnly</c> forbids
 /// using the model's origin, even if the model has too few holders.
 /// </summary>
-internal sealed record RestoreOrder(
+internal sealed record RestoreJob(
     Entry Entry, string Folder, ImmutableArray<FileGlob> Files, bool SwarmOnly = false);
 
 /// <summary>The result of a restore.</summary>
@@ -40,11 +40,12 @@ internal sealed record RestoreOrder(
 /// <param name="Bytes">Their total size.</param>
 /// <param name="FetchedBytes">Payload received in this run, including discarded data.</param>
 /// <param name="Kept">The number of files that were already present and intact.</param>
-/// <param name="Made">Relative paths of the files that this run created.</param>
-internal sealed record RestoreOutcome(int Files, long Bytes, long FetchedBytes, int Kept, ImmutableArray<string> Made)
+/// <param name="Created">Relative paths of the files that this run created.</param>
+internal sealed record RestoreOutcome(
+    int Files, long Bytes, long FetchedBytes, int Kept, ImmutableArray<string> Created)
 {
     /// <summary>Whether the files match the model's commit; null if no commit proof was kept.</summary>
-    public ProofFinding? Proof { get; init; }
+    public CommitProofResult? Proof { get; init; }
 }
 
 /// <summary>
@@ -54,79 +55,82 @@ internal sealed record RestoreOutcome(int Files, long Bytes, long FetchedBytes, 
 /// files already in the target are kept.
 /// </summary>
 internal sealed class ModelRestorer(
-    SwarmInbox inbox, ModelContents contents, EngineHost engine, IEngineFactory engines, Bandwidth bandwidth,
-    ModelWants wants, OriginBook origins, WebSeedShim shim, HiddenHolders hidden, IVolumes volumes, Clock clock,
-    DaemonOptions options, CommitProofs proofs, NodeStore store, DonationLedger ledger,
+    SwarmInbox inbox, ModelContentProvider contents, EngineHost engine, IEngineFactory engines,
+    BandwidthLimiter bandwidth,
+    ModelInterestTracker wants, OriginTracker origins, WebSeedShim shim, NatHolderCaller natHolders, IVolumes volumes,
+    Clock clock, DaemonOptions options, CommitProofs proofs, NodeStore store, DonationLedger ledger,
     IHostApplicationLifetime lifetime)
 {
-    private static readonly TimeSpan Again = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _retryInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Restores a model, and completes when every file is in place and verified.</summary>
     /// <exception cref="ControlException">A file is in the way, data is missing or corrupt, or there is no
     /// space.</exception>
     public async Task<RestoreOutcome> RestoreAsync(
-        RestoreOrder order, Action<RestoreProgress> report, CancellationToken cancellation)
+        RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lifetime.ApplicationStopping);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lifetime.ApplicationStopping);
         try
         {
-            return await RunAsync(order, report, either.Token);
+            return await RunAsync(request, report, linked.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             throw new ControlException(
                 ControlExit.Incomplete, "stopping",
                 $"the daemon is stopping; once it is running again, run the same command to resume " +
-                $"{order.Entry.Model}");
+                $"{request.Entry.Model}");
         }
     }
 
     /// <summary>Compares the folder with the model, without modifying anything.</summary>
     /// <exception cref="ControlException">The model's manifest is unavailable, or no file matches.</exception>
-    public async Task<(ImmutableArray<FileVerdict> Files, ProofFinding? Proof)> VerifyAsync(
-        RestoreOrder order, Action<RestoreProgress> report, CancellationToken cancellation)
+    public async Task<(ImmutableArray<FileVerdict> Files, CommitProofResult? Proof)> VerifyAsync(
+        RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        using var wanted = wants.Want(order.Entry.ModelId);
-        var content = await LocateAsync(order.Entry, report, cancellation);
-        var selection = RestoreSelection.Of(content, order.Files);
+        using var wanted = wants.AddInterest(request.Entry.ModelId);
+        var content = await LocateAsync(request.Entry, report, cancellation);
+        var selection = RestoreSelection.Create(content, request.Files);
         var verdicts = await FileVerifier.VerifyAsync(
-            order.Folder, selection.Files, Verifying(report), cancellation);
+            request.Folder, selection.Files, CreateVerifyProgress(report), cancellation);
         var intact = verdicts.Where(file => file.Outcome == VerifyOutcome.Intact).Select(file => file.File).ToList();
-        return (verdicts, intact.Count == 0 ? null : await ProveAsync(content, intact, order.Folder, cancellation));
+        return (verdicts, intact.Count == 0
+            ? null : await CheckCommitProofAsync(content, intact, request.Folder, cancellation));
     }
 
     private async Task<RestoreOutcome> RunAsync(
-        RestoreOrder order, Action<RestoreProgress> report, CancellationToken cancellation)
+        RestoreJob request, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        using var wanted = wants.Want(order.Entry.ModelId);
-        var content = await LocateAsync(order.Entry, report, cancellation);
-        var whole = RestoreSelection.Of(content, order.Files);
-        var intact = await RestoreTarget.IntactAsync(whole, order.Folder, report, cancellation);
-        var missing = whole.Except(intact);
+        using var wanted = wants.AddInterest(request.Entry.ModelId);
+        var content = await LocateAsync(request.Entry, report, cancellation);
+        var selection = RestoreSelection.Create(content, request.Files);
+        var intact = await RestoreTarget.FindIntactAsync(selection, request.Folder, report, cancellation);
+        var missing = selection.Except(intact);
         var fetched = 0L;
-        if (missing.Indexes.Length > 0 || Directory.Exists(RestoreStaging.FolderOf(order.Entry, order.Folder)))
+        if (missing.Indexes.Length > 0 || Directory.Exists(RestoreStaging.GetFolder(request.Entry, request.Folder)))
         {
-            using var staging = RestoreStaging.Open(order.Entry, order.Folder);
-            CheckSpace(missing, staging, order.Folder);
-            fetched = await FetchAndVerifyAsync(missing, order.SwarmOnly, staging, report, cancellation);
+            using var staging = RestoreStaging.Open(request.Entry, request.Folder);
+            CheckSpace(missing, staging, request.Folder);
+            fetched = await FetchAndVerifyAsync(missing, request.SwarmOnly, staging, report, cancellation);
             report(new RestoreProgress("publishing", missing.Bytes, missing.Bytes, 0, 0, ""));
-            await Task.Run(() => Publish(missing, staging, order.Folder), CancellationToken.None);
+            await Task.Run(() => Publish(missing, staging, request.Folder), CancellationToken.None);
         }
         return new RestoreOutcome(
-            whole.Indexes.Length, whole.Bytes, fetched, intact.Count, [.. missing.Files.Select(file => file.Path)])
+            selection.Indexes.Length, selection.Bytes, fetched, intact.Count,
+            [.. missing.Files.Select(file => file.Path)])
         {
-            Proof = await ProveAsync(content, whole.Files, order.Folder, cancellation),
+            Proof = await CheckCommitProofAsync(content, selection.Files, request.Folder, cancellation),
         };
     }
 
     /// <summary>Checks already hashed files against the commit proof; returns null if none was kept.</summary>
-    private async Task<ProofFinding?> ProveAsync(
+    private async Task<CommitProofResult?> CheckCommitProofAsync(
         ModelContent content, IEnumerable<ManifestFile> files, string folder, CancellationToken cancellation)
     {
         if (content.Entry.ProofHash is null) return null;
-        var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, content.Entry.ModelId), cancellation);
+        var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, content.Entry.ModelId), cancellation);
         var paths = files.Select(file => file.Path).ToHashSet();
-        return await proofs.LookAsync(
+        return await proofs.VerifyAsync(
             content, holders, file => paths.Contains(file.Path) ? Path.Combine(folder, file.Path) : null,
             isHashed: true, cancellation);
     }
@@ -138,28 +142,29 @@ internal sealed class ModelRestorer(
         Entry entry, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         report(new RestoreProgress("locating", 0, entry.Bytes, 0, 0, ""));
-        var until = clock.Now.MonotonicMs + (await PatienceAsync(cancellation)).TotalMilliseconds;
-        using var timer = new PeriodicTimer(Again, clock.Time);
+        var until = clock.Now.MonotonicMs + (await GetTimeoutAsync(cancellation)).TotalMilliseconds;
+        using var timer = new PeriodicTimer(_retryInterval, clock.Time);
         while (true)
         {
-            var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), cancellation);
+            var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), cancellation);
             var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
             if (content is not null) return content;
             if (clock.Now.MonotonicMs >= until)
                 throw new ControlException(
                     ControlExit.Incomplete, "no-metainfo",
-                    $"{entry.Model}: {problem}; see `weightswarm why {ShellText.Word(entry.Model)}` for who holds it");
+                    $"{entry.Model}: {problem}; see `weightswarm why {ShellText.Quote(entry.Model)}` for who holds it");
             await timer.WaitForNextTickAsync(cancellation);
         }
     }
 
-    private Task<TimeSpan> PatienceAsync(CancellationToken cancellation) => inbox.AskAsync(
-        core => TimeSpan.FromMilliseconds((core?.Charter?.Policy.Pace ?? Pace.Real).RestorePatienceMs), cancellation);
+    private Task<TimeSpan> GetTimeoutAsync(CancellationToken cancellation) => inbox.QueryAsync(
+        core => TimeSpan.FromMilliseconds((core?.Charter?.Policy.Timings ?? Timings.Real).RestoreTimeoutMs),
+        cancellation);
 
     private void CheckSpace(RestoreSelection selection, RestoreStaging staging, string folder)
     {
-        var free = volumes.Of(staging.Folder)?.FreeBytes ?? long.MaxValue;
-        if (free >= selection.Bytes - staging.BlockBytes()) return;
+        var free = volumes.GetVolume(staging.Folder)?.FreeBytes ?? long.MaxValue;
+        if (free >= selection.Bytes - staging.GetAllocatedBytes()) return;
         throw new ControlException(
             ControlExit.NoSpace, "no-space",
             $"{selection.Content.Entry.Model} needs {Core.Common.Values.ByteSize.Format(selection.Bytes)}, but " +
@@ -176,10 +181,10 @@ internal sealed class ModelRestorer(
         CancellationToken cancellation)
     {
         var fetched = await FetchAsync(selection, swarmOnly, staging, report, cancellation);
-        if (await FirstFaultAsync(selection, staging, report, cancellation) is null) return fetched;
+        if (await FindFirstFaultAsync(selection, staging, report, cancellation) is null) return fetched;
         staging.ForgetVerified();
         fetched += await FetchAsync(selection, swarmOnly, staging, report, cancellation);
-        if (await FirstFaultAsync(selection, staging, report, cancellation) is not { } bad) return fetched;
+        if (await FindFirstFaultAsync(selection, staging, report, cancellation) is not { } bad) return fetched;
         throw new ControlException(
             ControlExit.VerificationFailed, "verification-failed",
             $"{selection.Content.Entry.Model}: {bad.Detail}, although every piece matches its hash in the .torrent; " +
@@ -191,13 +196,13 @@ internal sealed class ModelRestorer(
         CancellationToken cancellation)
     {
         if (selection.Bytes == 0) return 0;
-        if (await inbox.AskAsync(core => core?.View?.Find(selection.Content.Entry.ModelId) is null, cancellation))
+        if (await inbox.QueryAsync(core => core?.View?.Find(selection.Content.Entry.ModelId) is null, cancellation))
         {
             var copier = new LocalCopier(store, ledger);
             await Task.Run(() => copier.Copy(selection, staging, report, cancellation), cancellation);
             return 0;
         }
-        var patience = await PatienceAsync(cancellation);
+        var timeout = await GetTimeoutAsync(cancellation);
         await using var own = await Task.Run(CreateEngine, cancellation);
         using var membership = await bandwidth.JoinAsync(own, cancellation);
         using var origin = new OriginLink(origins, shim, own);
@@ -207,68 +212,72 @@ internal sealed class ModelRestorer(
             IsPrivate = await inbox.IsPrivateAsync(cancellation),
         };
         var entry = selection.Content.Entry;
-        if (await fetch.RunAsync(token => SourcesAsync(selection, own, token), patience, cancellation))
+        if (await fetch.RunAsync(token => GetSourcesAsync(selection, own, token), timeout, cancellation))
             return fetch.FetchedBytes;
-        throw await StalledAsync(entry, staging.Folder, patience, fetch, cancellation);
+        throw await CreateStallErrorAsync(entry, staging.Folder, timeout, fetch, cancellation);
     }
 
     private ITorrentEngine CreateEngine() =>
-        engines.Create(EngineHost.OptionsFor(options, port: 0));
+        engines.Create(EngineHost.CreateOptions(options, port: 0));
 
     /// <summary>
     /// Lists the sources, including this daemon's own engine, which serves locally held data over loopback.
     /// </summary>
-    private async Task<RestoreSources> SourcesAsync(
+    private async Task<RestoreSources> GetSourcesAsync(
         RestoreSelection selection, ITorrentEngine fetcher, CancellationToken cancellation)
     {
         var model = selection.Content.Entry.ModelId;
-        await hidden.CallAsync(model, fetcher, cancellation);
-        var (peers, thin, held) = await inbox.AskAsync(core => (
-            SourcePeers.Of(core, model), SourcePeers.ThinSlices(core, model),
+        await natHolders.CallAsync(model, fetcher, cancellation);
+        var (peers, underReplicated, held) = await inbox.QueryAsync(core => (
+            SourcePeers.GetSourceAddresses(core, model), SourcePeers.GetScarceSlices(core, model),
             core?.Held.GetValueOrDefault(model) ?? SliceSet.Empty), cancellation);
-        var own = options.IsEverywhere ? IPAddress.Loopback : options.Listen;
+        var own = options.ListensOnAllAddresses ? IPAddress.Loopback : options.Listen;
         return new RestoreSources(
             [new IPEndPoint(own, engine.Engine.ListenPort), .. peers],
-            selection.Slices().Any(slice => thin.Contains(slice) && !held.Contains(slice)));
+            selection.GetSlices().Any(slice => underReplicated.Contains(slice) && !held.Contains(slice)));
     }
 
-    private async Task<ControlException> StalledAsync(
-        Entry entry, string staging, TimeSpan patience, RestoreFetch fetch, CancellationToken cancellation)
+    private async Task<ControlException> CreateStallErrorAsync(
+        Entry entry, string staging, TimeSpan timeout, RestoreFetch fetch, CancellationToken cancellation)
     {
-        var missing = await inbox.AskAsync(core => SourcePeers.SlicesWithoutSource(core, entry.ModelId), cancellation);
-        var why = missing.IsEmpty
-            ? $"every part has an online holder, but {WhyNot(fetch)}"
+        var missing = await inbox.QueryAsync(
+            core => SourcePeers.GetSlicesWithoutSource(core, entry.ModelId), cancellation);
+        var reason = missing.IsEmpty
+            ? $"every part has an online holder, but {DescribeStall(fetch)}"
             : $"no node that has part {string.Join(", ", missing.Slices.Take(20))} is online " +
-                $"(see `weightswarm why {ShellText.Word(entry.Model)}`)";
-        if (origins.Describe(entry) is { Length: > 0 } origin) why += $"; the origin {entry.Origin} is {origin}";
+                $"(see `weightswarm why {ShellText.Quote(entry.Model)}`)";
+        if (origins.Describe(entry) is { Length: > 0 } origin) reason += $"; the origin {entry.Origin} is {origin}";
         return new ControlException(
             ControlExit.Incomplete, "incomplete",
-            $"{entry.Model} cannot be completed now: no data arrived for {patience.TotalSeconds:0} s, and {why}. The " +
+            $"{entry.Model} cannot be completed now: no data arrived for {timeout.TotalSeconds:0} s, and {reason}. " +
+            $"The " +
             $"partial download is kept in {staging}; run the same command again to resume");
     }
 
-    private static string WhyNot(RestoreFetch fetch) => fetch switch
+    private static string DescribeStall(RestoreFetch fetch) => fetch switch
     {
-        { GotWrongPiece: true } => "a copy is damaged: its owner can find and repair it with `weightswarm verify`",
+        { ReceivedCorruptPiece: true } =>
+            "a copy is damaged: its owner can find and repair it with `weightswarm verify`",
         { Peers: 0 } => "none responds on its BitTorrent port: check that the port is open there",
         _ => $"none is sending data ({fetch.Peers} connected); see the holders' logs",
     };
 
-    private static async Task<FileVerdict?> FirstFaultAsync(
+    private static async Task<FileVerdict?> FindFirstFaultAsync(
         RestoreSelection selection, RestoreStaging staging, Action<RestoreProgress> report,
         CancellationToken cancellation)
     {
         var root = Path.Combine(staging.Files, selection.Content.Metainfo.Name);
-        MakeEmptyFiles(selection.Files, root);
-        var verdicts = await FileVerifier.VerifyAsync(root, selection.Files, Verifying(report), cancellation);
+        CreateEmptyFiles(selection.Files, root);
+        var verdicts = await FileVerifier.VerifyAsync(
+            root, selection.Files, CreateVerifyProgress(report), cancellation);
         return verdicts.FirstOrDefault(v => v.Outcome != VerifyOutcome.Intact);
     }
 
-    private static Relay Verifying(Action<RestoreProgress> report) =>
+    private static SynchronousProgress CreateVerifyProgress(Action<RestoreProgress> report) =>
         new(p => report(new RestoreProgress("verifying", p.Bytes, p.TotalBytes, 0, 0, p.File)));
 
     /// <summary>Creates the empty files, which have no pieces and so are never sent by a peer.</summary>
-    private static void MakeEmptyFiles(ImmutableArray<ManifestFile> files, string root)
+    private static void CreateEmptyFiles(ImmutableArray<ManifestFile> files, string root)
     {
         foreach (var file in files.Where(f => f.Bytes == 0))
         {
@@ -299,7 +308,7 @@ internal sealed class ModelRestorer(
     }
 
     /// <summary>Reports on the caller's thread, in order.</summary>
-    private sealed class Relay(Action<WeightProgress> report) : IProgress<WeightProgress>
+    private sealed class SynchronousProgress(Action<WeightProgress> report) : IProgress<WeightProgress>
     {
         public void Report(WeightProgress value) => report(value);
     }

@@ -15,19 +15,19 @@ internal sealed class RestoreDrill(
     ModelRestorer restorer, StateFolder state, DrillStore drills, IVolumes volumes, Clock clock)
     : IHostedService, IDisposable
 {
-    private readonly SemaphoreSlim _one = new(1, 1);
+    private readonly SemaphoreSlim _running = new(1, 1);
 
     /// <summary>
     /// Picks a model uniformly at random from those that fit. <paramref name="into"/> is as for <see cref="RunAsync"/>.
     /// </summary>
     /// <exception cref="ControlException">There are no models, or none fits.</exception>
-    public Entry Draw(IReadOnlyList<Entry> entries, string into)
+    public Entry PickRandom(IReadOnlyList<Entry> entries, string into)
     {
         if (entries.Count == 0)
             throw new ControlException(
                 ControlExit.NotFound, "no-such-model", "no models are catalogued yet, so there is nothing to test");
         var folder = into.Length > 0 ? into : state.FolderPath;
-        var free = volumes.Of(folder)?.FreeBytes ?? long.MaxValue;
+        var free = volumes.GetVolume(folder)?.FreeBytes ?? long.MaxValue;
         var fitting = entries.Where(e => e.Bytes <= free).ToArray();
         if (fitting.Length == 0)
             throw new ControlException(
@@ -45,16 +45,16 @@ internal sealed class RestoreDrill(
     public async Task<RestoreDrillRecord> RunAsync(
         Entry entry, string into, Action<RestoreProgress> report, CancellationToken cancellation)
     {
-        if (!_one.Wait(0, CancellationToken.None))
+        if (!_running.Wait(0, CancellationToken.None))
             throw new ControlException(ControlExit.Refused, "busy", "another drill is running; wait for it to finish");
         try
         {
             RemoveLeftovers();
-            return await RecordedAsync(entry, FolderIn(into), report, cancellation);
+            return await RestoreAndRecordAsync(entry, GetTempFolder(into), report, cancellation);
         }
         finally
         {
-            _one.Release();
+            _running.Release();
         }
     }
 
@@ -76,7 +76,7 @@ internal sealed class RestoreDrill(
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc/>
-    public void Dispose() => _one.Dispose();
+    public void Dispose() => _running.Dispose();
 
     private string OwnFolder => Path.Combine(state.FolderPath, "drill");
 
@@ -85,18 +85,18 @@ internal sealed class RestoreDrill(
         if (Directory.Exists(OwnFolder)) Directory.Delete(OwnFolder, recursive: true);
     }
 
-    private string FolderIn(string into) =>
+    private string GetTempFolder(string into) =>
         into.Length == 0 ? OwnFolder : Path.Combine(into, $".weightswarm-drill-{Guid.NewGuid():N}");
 
-    private async Task<RestoreDrillRecord> RecordedAsync(
+    private async Task<RestoreDrillRecord> RestoreAndRecordAsync(
         Entry entry, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         var started = clock.Now;
         try
         {
             // The drill tests what would survive the loss of the origin.
-            var order = new RestoreOrder(entry, folder, [], SwarmOnly: true);
-            var outcome = await restorer.RestoreAsync(order, report, cancellation);
+            var request = new RestoreJob(entry, folder, [], SwarmOnly: true);
+            var outcome = await restorer.RestoreAsync(request, report, cancellation);
             return Record(entry, started, outcome.Bytes, ok: true, "ok");
         }
         catch (ControlException e) when (e.Code != "stopping")

@@ -8,8 +8,8 @@ namespace WeightSwarm.Node.Export.Restore;
 
 /// <summary>The current sources for a selection's pieces.</summary>
 /// <param name="Peers">BitTorrent addresses.</param>
-/// <param name="TooFew">Whether some slices have so few online holders that the origin should be used too.</param>
-internal sealed record RestoreSources(IReadOnlyList<IPEndPoint> Peers, bool TooFew);
+/// <param name="NeedsOrigin">Whether some slices have so few online holders that the origin should be used too.</param>
+internal sealed record RestoreSources(IReadOnlyList<IPEndPoint> Peers, bool NeedsOrigin);
 
 /// <summary>
 /// Fetches a selection's pieces into a staging folder with a separate engine, until it completes, the disk fails or it
@@ -19,12 +19,12 @@ internal sealed class RestoreFetch(
     ITorrentEngine engine, RestoreSelection selection, RestoreStaging staging, Clock clock,
     Action<RestoreProgress> report)
 {
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200), SaveWait = TimeSpan.FromSeconds(3),
-        EventWait = TimeSpan.FromSeconds(3);
-    private const long ConnectEveryMs = 1_000, FirstSaveMs = 1_000, SaveEveryMs = 20_000;
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(200),
+        _saveTimeout = TimeSpan.FromSeconds(3), _eventTimeout = TimeSpan.FromSeconds(3);
+    private const long ConnectIntervalMs = 1_000, FirstSaveMs = 1_000, MaxSaveIntervalMs = 20_000;
 
     private readonly TaskCompletionSource<TorrentFileError> _fileError = new();
-    private readonly BanWatch _bans = new();
+    private readonly BanMonitor _bans = new();
     private string _key = "";
     private bool _isChecked;
     private long _connectAtMs, _saveAtMs, _saveGapMs = FirstSaveMs;
@@ -44,22 +44,22 @@ internal sealed class RestoreFetch(
     public int Peers { get; private set; }
 
     /// <summary>Whether a source recently sent a piece that failed its hash check.</summary>
-    public bool GotWrongPiece => _bans.MayHaveBans;
+    public bool ReceivedCorruptPiece => _bans.MayHaveBans;
 
     /// <summary>
-    /// Returns true when every wanted piece is written, or false if no data arrives within <paramref name="patience"/>.
+    /// Returns true when every wanted piece is written, or false if no data arrives within <paramref name="timeout"/>.
     /// Verified pieces are saved on cancellation.
     /// </summary>
     /// <exception cref="ControlException">The disk is full or faulty.</exception>
     public async Task<bool> RunAsync(
-        Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan patience,
+        Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan timeout,
         CancellationToken cancellation)
     {
         var watching = WatchAsync();
         RoundEnd end;
         do
         {
-            end = await RoundAsync(sources, patience, cancellation);
+            end = await RunRoundAsync(sources, timeout, cancellation);
             if (watching.IsFaulted) await watching;
         }
         while (end == RoundEnd.LiftBans);
@@ -67,21 +67,21 @@ internal sealed class RestoreFetch(
     }
 
     /// <summary>Runs one round, from adding the torrent to the engine until removing it.</summary>
-    private async Task<RoundEnd> RoundAsync(
-        Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan patience, CancellationToken cancellation)
+    private async Task<RoundEnd> RunRoundAsync(
+        Func<CancellationToken, Task<RestoreSources>> sources, TimeSpan timeout, CancellationToken cancellation)
     {
         _isChecked = false;
         _key = await engine.AddAsync(new TorrentSpec
         {
             Metainfo = selection.Content.Metainfo.ToEngineBytes(),
             SaveFolder = staging.Files,
-            PiecePriorities = selection.Priorities(),
+            PiecePriorities = selection.GetPriorities(),
             VerifiedPieces = staging.LoadVerified(selection.Content.Metainfo) ?? [],
             Private = IsPrivate,
         }, cancellation);
         try
         {
-            return await UntilDoneAsync(sources, new Stall(clock, patience), cancellation);
+            return await PollUntilDoneAsync(sources, new StallDetector(clock, timeout), cancellation);
         }
         finally
         {
@@ -91,12 +91,12 @@ internal sealed class RestoreFetch(
         }
     }
 
-    private async Task<RoundEnd> UntilDoneAsync(
-        Func<CancellationToken, Task<RestoreSources>> sources, Stall stall, CancellationToken cancellation)
+    private async Task<RoundEnd> PollUntilDoneAsync(
+        Func<CancellationToken, Task<RestoreSources>> sources, StallDetector stall, CancellationToken cancellation)
     {
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
         var earlier = FetchedBytes;
-        using var timer = new PeriodicTimer(Poll, clock.Time);
+        using var timer = new PeriodicTimer(_pollInterval, clock.Time);
         do
         {
             var status = await engine.GetStatusAsync(_key, cancellation)
@@ -107,14 +107,14 @@ internal sealed class RestoreFetch(
                 _isChecked ? "fetching" : "checking", status.TotalWantedDoneBytes, status.TotalWantedBytes,
                 status.Peers, status.DownloadBytesPerSecond, ""));
             if (_fileError.Task.IsCompleted || status.State == TorrentState.Error)
-                throw await FaultAsync(status.Error);
+                throw await CreateErrorAsync(status.Error);
             if (status.State is TorrentState.Finished or TorrentState.Seeding) return RoundEnd.Done;
             if (_bans.ShouldLift(status.TotalDownloadedBytes, status.TotalWantedDoneBytes, clock.Now.MonotonicMs))
                 return RoundEnd.LiftBans;
             // No data arrives while the folder is being hashed, however long that takes.
-            if (_isChecked && stall.After(status.TotalDownloadedBytes)) return RoundEnd.Stalled;
+            if (_isChecked && stall.IsStalled(status.TotalDownloadedBytes)) return RoundEnd.Stalled;
             await ConnectAsync(sources, cancellation);
-            await SaveInTimeAsync(cancellation);
+            await SaveIfDueAsync(cancellation);
         }
         while (await timer.WaitForNextTickAsync(cancellation));
         return RoundEnd.Stalled;
@@ -124,17 +124,17 @@ internal sealed class RestoreFetch(
         Func<CancellationToken, Task<RestoreSources>> sources, CancellationToken cancellation)
     {
         if (clock.Now.MonotonicMs < _connectAtMs) return;
-        _connectAtMs = clock.Now.MonotonicMs + ConnectEveryMs;
+        _connectAtMs = clock.Now.MonotonicMs + ConnectIntervalMs;
         var now = await sources(cancellation);
         foreach (var peer in now.Peers) await engine.ConnectPeerAsync(_key, peer, cancellation);
         if (Origin is not null)
-            await Origin.TendAsync(_key, selection.Content, _isChecked && now.TooFew, cancellation);
+            await Origin.UpdateAsync(_key, selection.Content, _isChecked && now.NeedsOrigin, cancellation);
     }
 
     /// <summary>
     /// Saves progress at intervals that grow to 20 seconds, which bounds what is fetched again after a kill.
     /// </summary>
-    private async Task SaveInTimeAsync(CancellationToken cancellation)
+    private async Task SaveIfDueAsync(CancellationToken cancellation)
     {
         if (!_isChecked || clock.Now.MonotonicMs < _saveAtMs) return;
         try
@@ -146,7 +146,7 @@ internal sealed class RestoreFetch(
             // A file error occurred. The last saved progress is still valid, and the engine's status reports the error.
             return;
         }
-        _saveGapMs = Math.Min(SaveEveryMs, _saveGapMs * 2);
+        _saveGapMs = Math.Min(MaxSaveIntervalMs, _saveGapMs * 2);
         _saveAtMs = clock.Now.MonotonicMs + _saveGapMs;
     }
 
@@ -161,10 +161,10 @@ internal sealed class RestoreFetch(
     private async Task SaveAtEndAsync()
     {
         if (!_isChecked) return;
-        using var late = new CancellationTokenSource(SaveWait, clock.Time);
+        using var timeout = new CancellationTokenSource(_saveTimeout, clock.Time);
         try
         {
-            await SaveAsync(late.Token);
+            await SaveAsync(timeout.Token);
         }
         catch (Exception e) when (e is IOException or TorrentEngineException or OperationCanceledException)
         {
@@ -175,51 +175,51 @@ internal sealed class RestoreFetch(
 
     private async Task WatchAsync()
     {
-        await foreach (var happened in engine.ReadEventsAsync(CancellationToken.None))
-            if (happened is TorrentFileError error) _fileError.TrySetResult(error);
-            else if (happened is PieceFailed) _bans.PieceFailed();
+        await foreach (var engineEvent in engine.ReadEventsAsync(CancellationToken.None))
+            if (engineEvent is TorrentFileError error) _fileError.TrySetResult(error);
+            else if (engineEvent is PieceFailed) _bans.OnPieceFailed();
     }
 
-    private async Task<ControlException> FaultAsync(string stopped)
+    private async Task<ControlException> CreateErrorAsync(string stopped)
     {
         try
         {
             // The error state may be visible before the event that names the file and says whether the disk is full.
-            var error = await _fileError.Task.WaitAsync(EventWait, clock.Time);
-            return Fault(error.File, error.Message, error.NoSpace);
+            var error = await _fileError.Task.WaitAsync(_eventTimeout, clock.Time);
+            return CreateError(error.File, error.Message, error.NoSpace);
         }
         catch (TimeoutException)
         {
-            return Fault("", stopped, noSpace: false);
+            return CreateError("", stopped, noSpace: false);
         }
     }
 
-    private ControlException Fault(string file, string message, bool noSpace)
+    private ControlException CreateError(string file, string message, bool noSpace)
     {
         var (model, path) = (selection.Content.Entry.Model, file.Length > 0 ? file : "a file");
-        var what = $"{model}: cannot write {path}: {message}";
+        var description = $"{model}: cannot write {path}: {message}";
         return noSpace
             ? new ControlException(
                 ControlExit.NoSpace, "no-space",
-                $"{what}; free some space and run the same command again: the partial download is kept in " +
+                $"{description}; free some space and run the same command again: the partial download is kept in " +
                 $"{staging.Folder}")
             : new ControlException(
                 ControlExit.Failure, "disk",
-                $"{what}; check the volume and run the same command again: the partial download is kept in " +
+                $"{description}; check the volume and run the same command again: the partial download is kept in " +
                 $"{staging.Folder}");
     }
 
     /// <summary>Detects that no data has arrived for too long.</summary>
-    private sealed class Stall(Clock clock, TimeSpan patience)
+    private sealed class StallDetector(Clock clock, TimeSpan timeout)
     {
         private long _bytes = -1;
         private long _sinceMs;
 
-        public bool After(long bytes)
+        public bool IsStalled(long bytes)
         {
             var now = clock.Now.MonotonicMs;
             if (bytes != _bytes) (_bytes, _sinceMs) = (bytes, now);
-            return now - _sinceMs > patience.TotalMilliseconds;
+            return now - _sinceMs > timeout.TotalMilliseconds;
         }
     }
 }

@@ -57,16 +57,16 @@ internal sealed class RestorePublisher
 
     private PublishResult Run()
     {
-        if (StagingFault() is { } notStaged) return new PublishResult(PublishOutcome.NotStaged, notStaged);
-        if (Collision() is { } collision) return new PublishResult(PublishOutcome.Collision, collision);
+        if (FindStagingFault() is { } notStaged) return new PublishResult(PublishOutcome.NotStaged, notStaged);
+        if (FindCollision() is { } collision) return new PublishResult(PublishOutcome.Collision, collision);
         try
         {
-            foreach (var file in _files) Stage(file);
-            Create(_target);
-            foreach (var folder in _folders) Create(Path.Combine(_target, folder));
+            foreach (var file in _files) PrepareFile(file);
+            CreateFolder(_target);
+            foreach (var folder in _folders) CreateFolder(Path.Combine(_target, folder));
             foreach (var file in _files)
                 if (Move(file) is { } fault)
-                    return TakeBack(fault);
+                    return RollBack(fault);
             foreach (var folder in _moved.Select(move => Path.GetDirectoryName(move.To)!).Append(_target).Distinct())
                 Durable.FlushFolder(folder);
             foreach (var folder in _created) Durable.FlushFolder(Path.GetDirectoryName(folder) ?? "/");
@@ -74,13 +74,13 @@ internal sealed class RestorePublisher
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return TakeBack(new PublishResult(
+            return RollBack(new PublishResult(
                 DiskFaults.IsNoSpace(e) ? PublishOutcome.NoSpace : PublishOutcome.Failed,
                 $"cannot write to '{_target}': {e.Message}"));
         }
     }
 
-    private string? StagingFault()
+    private string? FindStagingFault()
     {
         foreach (var file in _files)
         {
@@ -96,32 +96,33 @@ internal sealed class RestorePublisher
         return null;
     }
 
-    private string? Collision()
+    private string? FindCollision()
     {
-        if (FileStamp.Of(_target) is { Kind: not FileKind.Folder })
+        if (FileStamp.Read(_target) is { Kind: not FileKind.Folder })
             return $"'{_target}' is not a folder; choose another path";
         foreach (var file in _files)
         {
             for (var slash = file.Path.IndexOf('/'); slash >= 0; slash = file.Path.IndexOf('/', slash + 1))
                 _folders.Add(file.Path[..slash]);
-            if (Kind(file.Path) is not null && PlaceOf(file) == Path.Combine(_target, file.Path))
+            if (GetKind(file.Path) is not null && ResolveDestination(file) == Path.Combine(_target, file.Path))
                 return $"'{Path.Combine(_target, file.Path)}' already exists and will not be replaced; move it away " +
                     $"or restore into an empty folder";
         }
         foreach (var folder in _folders)
-            if (Kind(folder) is not (null or FileKind.Folder))
+            if (GetKind(folder) is not (null or FileKind.Folder))
                 return $"'{Path.Combine(_target, folder)}' is not a folder, but the model has a folder of that name; " +
                     $"move it away";
         return null;
     }
 
-    private FileKind? Kind(string path) =>
+    private FileKind? GetKind(string path) =>
         LinuxFiles.Stat(Path.Combine(_target, path), followLinks: false, out _)?.Kind;
 
-    private string PlaceOf(ManifestFile file) => HubLink.PlaceOf(Path.Combine(_target, file.Path));
+    private string ResolveDestination(ManifestFile file) =>
+        HubLink.ResolveDestination(Path.Combine(_target, file.Path));
 
     // Flush the data before renaming, so that a name that survives a power failure has its contents.
-    private void Stage(ManifestFile file)
+    private void PrepareFile(ManifestFile file)
     {
         var path = Path.Combine(_staging, file.Path);
         if (file.Bytes == 0 && !File.Exists(path))
@@ -133,10 +134,10 @@ internal sealed class RestorePublisher
         Durable.FlushFile(path);
     }
 
-    private void Create(string folder)
+    private void CreateFolder(string folder)
     {
         if (Directory.Exists(folder)) return;
-        if (Path.GetDirectoryName(folder) is { } parent) Create(parent);
+        if (Path.GetDirectoryName(folder) is { } parent) CreateFolder(parent);
         Directory.CreateDirectory(folder);
         FileOwner.ShareWithGroup(folder);
         _created.Add(folder);
@@ -144,7 +145,7 @@ internal sealed class RestorePublisher
 
     private PublishResult? Move(ManifestFile file)
     {
-        var (from, to) = (Path.Combine(_staging, file.Path), PlaceOf(file));
+        var (from, to) = (Path.Combine(_staging, file.Path), ResolveDestination(file));
         var error = LinuxFiles.RenameNoReplace(from, to);
         switch (error)
         {
@@ -163,12 +164,12 @@ internal sealed class RestorePublisher
         }
     }
 
-    private PublishResult TakeBack(PublishResult result)
+    private PublishResult RollBack(PublishResult result)
     {
         foreach (var (from, to) in Enumerable.Reverse(_moved))
         {
             var error = LinuxFiles.RenameNoReplace(to, from);
-            if (error != 0) return Stays(result, to, LinuxFiles.Describe(error));
+            if (error != 0) return CreateRollbackFailure(result, to, LinuxFiles.Describe(error));
         }
         foreach (var folder in Enumerable.Reverse(_created))
         {
@@ -178,12 +179,12 @@ internal sealed class RestorePublisher
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                return Stays(result, folder, e.Message);
+                return CreateRollbackFailure(result, folder, e.Message);
             }
         }
         return result;
     }
 
-    private static PublishResult Stays(PublishResult result, string path, string why) =>
-        new(PublishOutcome.Failed, $"{result.Reason}; '{path}' could not be rolled back: {why}");
+    private static PublishResult CreateRollbackFailure(PublishResult result, string path, string reason) =>
+        new(PublishOutcome.Failed, $"{result.Reason}; '{path}' could not be rolled back: {reason}");
 }

@@ -22,7 +22,7 @@ internal sealed record RestoreSelection(ModelContent Content, ImmutableArray<int
 
     /// <summary>Selects the files that match any pattern, or all files if there are no patterns.</summary>
     /// <exception cref="ControlException">No file matches.</exception>
-    public static RestoreSelection Of(ModelContent content, ImmutableArray<FileGlob> globs)
+    public static RestoreSelection Create(ModelContent content, ImmutableArray<FileGlob> globs)
     {
         var files = content.Manifest.Files;
         var chosen = Enumerable.Range(0, files.Length)
@@ -32,7 +32,7 @@ internal sealed record RestoreSelection(ModelContent Content, ImmutableArray<int
         throw new ControlException(
             ControlExit.NotFound, "no-such-file",
             $"no file of {content.Entry.Model} matches {string.Join(" or ", globs.Select(g => $"'{g.Pattern}'"))}; " +
-            $"`weightswarm show {ShellText.Word(content.Entry.Model)}` lists them");
+            $"`weightswarm show {ShellText.Quote(content.Entry.Model)}` lists them");
     }
 
     /// <summary>Returns the selection without the given files.</summary>
@@ -40,12 +40,12 @@ internal sealed record RestoreSelection(ModelContent Content, ImmutableArray<int
         new(Content, Indexes.RemoveAll(indexes.Contains));
 
     /// <summary>Returns the slices that overlap the selected files, ascending.</summary>
-    public IEnumerable<int> Slices() => Indexes.Select(i => Content.Metainfo.Files[i])
+    public IEnumerable<int> GetSlices() => Indexes.Select(i => Content.Metainfo.Files[i])
         .SelectMany(file => Enumerable.Range(file.FirstPiece, file.Pieces))
-        .Select(Content.Entry.SliceOf).Distinct();
+        .Select(Content.Entry.GetSliceIndex).Distinct();
 
     /// <summary>Returns the engine's priority for each piece: 1 for the selected files, otherwise 0.</summary>
-    public byte[] Priorities()
+    public byte[] GetPriorities()
     {
         var priorities = new byte[Content.Metainfo.Pieces];
         foreach (var index in Indexes)

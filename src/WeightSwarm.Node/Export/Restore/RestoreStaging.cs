@@ -18,14 +18,14 @@ internal sealed class RestoreStaging : IDisposable
 
     private readonly Entry _entry;
     private readonly string _target;
-    private readonly bool _targetIsOurs;
+    private readonly bool _createdTarget;
     private readonly FileStream _lock;
 
-    private RestoreStaging(Entry entry, string target, bool targetIsOurs, FileStream held) =>
-        (_entry, _target, _targetIsOurs, _lock) = (entry, target, targetIsOurs, held);
+    private RestoreStaging(Entry entry, string target, bool createdTarget, FileStream lockFile) =>
+        (_entry, _target, _createdTarget, _lock) = (entry, target, createdTarget, lockFile);
 
     /// <summary>The path of the staging folder.</summary>
-    public string Folder => FolderOf(_entry, _target);
+    public string Folder => GetFolder(_entry, _target);
 
     /// <summary>The engine's save folder.</summary>
     public string Files => Path.Combine(Folder, "files");
@@ -33,7 +33,7 @@ internal sealed class RestoreStaging : IDisposable
     private string PiecesPath => Path.Combine(Folder, "pieces");
 
     /// <summary>Returns the path of a model's staging folder in a target.</summary>
-    public static string FolderOf(Entry entry, string target) =>
+    public static string GetFolder(Entry entry, string target) =>
         Path.Combine(target, $".weightswarm-{entry.ModelId.ToString()[..16]}");
 
     /// <summary>Creates the folder and takes its lock, which the kernel releases when the process exits.</summary>
@@ -43,17 +43,17 @@ internal sealed class RestoreStaging : IDisposable
     {
         try
         {
-            var targetIsOurs = !Directory.Exists(target);
-            MakeTarget(target);
+            var createdTarget = !Directory.Exists(target);
+            CreateTarget(target);
             while (true)
             {
-                Directory.CreateDirectory(Path.Combine(FolderOf(entry, target), "files"));
-                var path = Path.Combine(FolderOf(entry, target), "lock");
-                var held = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+                Directory.CreateDirectory(Path.Combine(GetFolder(entry, target), "files"));
+                var path = Path.Combine(GetFolder(entry, target), "lock");
+                var lockFile = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
                 // The previous holder may have deleted the folder, and a lock on an unlinked file excludes nobody.
-                if (FileStamp.Of(path)?.Inode == FileStamp.Of(held.SafeFileHandle).Inode)
-                    return new RestoreStaging(entry, target, targetIsOurs, held);
-                held.Dispose();
+                if (FileStamp.Read(path)?.Inode == FileStamp.Read(lockFile.SafeFileHandle).Inode)
+                    return new RestoreStaging(entry, target, createdTarget, lockFile);
+                lockFile.Dispose();
             }
         }
         catch (IOException e) when (DiskFaults.IsLocked(e))
@@ -70,17 +70,17 @@ internal sealed class RestoreStaging : IDisposable
         }
     }
 
-    private static void MakeTarget(string folder)
+    private static void CreateTarget(string folder)
     {
         if (Directory.Exists(folder)) return;
-        if (Path.GetDirectoryName(folder) is { } above) MakeTarget(above);
+        if (Path.GetDirectoryName(folder) is { } parent) CreateTarget(parent);
         Directory.CreateDirectory(folder);
         FileOwner.ShareWithGroup(folder);
     }
 
     /// <summary>Returns the disk space allocated to the staged files.</summary>
-    public long BlockBytes() => Directory.EnumerateFiles(Files, "*", SearchOption.AllDirectories)
-        .Sum(f => FileFacts.Of(f)?.BlockBytes ?? 0);
+    public long GetAllocatedBytes() => Directory.EnumerateFiles(Files, "*", SearchOption.AllDirectories)
+        .Sum(f => FileMetadata.Read(f)?.AllocatedBytes ?? 0);
 
     /// <summary>
     /// Returns the pieces that an earlier run verified and whose files are still long enough. Returns null if there is
@@ -93,12 +93,12 @@ internal sealed class RestoreStaging : IDisposable
         var (model, sum) = (_entry.ModelId.ToArray(), Hash256.Size);
         if (bytes.Length != sum + (metainfo.Pieces + 7) / 8 + sum) return null;
         if (!bytes.AsSpan(0, sum).SequenceEqual(model)) return null;
-        if (Hash256.Of(bytes.AsSpan(..^sum)) != new Hash256(bytes.AsSpan(bytes.Length - sum))) return null;
+        if (Hash256.Compute(bytes.AsSpan(..^sum)) != new Hash256(bytes.AsSpan(bytes.Length - sum))) return null;
         var bits = new BitArray(bytes[sum..^sum]);
         var verified = new bool[metainfo.Pieces];
         foreach (var file in metainfo.Files)
         {
-            var length = FileStamp.Of(Path.Combine(Files, metainfo.Name, file.Path))?.Bytes ?? 0;
+            var length = FileStamp.Read(Path.Combine(Files, metainfo.Name, file.Path))?.Bytes ?? 0;
             for (var n = 0; n < file.Pieces; n++)
             {
                 var end = Math.Min(file.Bytes, (n + 1) * metainfo.PieceLength);
@@ -115,7 +115,7 @@ internal sealed class RestoreStaging : IDisposable
         var bits = new byte[(verified.Length + 7) / 8];
         new BitArray(verified).CopyTo(bits, 0);
         byte[] body = [.. _entry.ModelId.ToArray(), .. bits];
-        AtomicFile.Write(PiecesPath, [.. body, .. Hash256.Of(body).ToArray()], Mode0640, replace: true);
+        AtomicFile.Write(PiecesPath, [.. body, .. Hash256.Compute(body).ToArray()], Mode0640, replace: true);
     }
 
     /// <summary>Deletes the record of verified pieces, which forces the files to be rehashed.</summary>
@@ -131,8 +131,8 @@ internal sealed class RestoreStaging : IDisposable
     {
         try
         {
-            if (Directory.Exists(Folder) && !File.Exists(PiecesPath) && BlockBytes() == 0) Delete();
-            if (_targetIsOurs && !Directory.EnumerateFileSystemEntries(_target).Any()) Directory.Delete(_target);
+            if (Directory.Exists(Folder) && !File.Exists(PiecesPath) && GetAllocatedBytes() == 0) Delete();
+            if (_createdTarget && !Directory.EnumerateFileSystemEntries(_target).Any()) Directory.Delete(_target);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

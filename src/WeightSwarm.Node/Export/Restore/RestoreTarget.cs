@@ -13,36 +13,38 @@ internal static class RestoreTarget
 {
     /// <summary>Returns the indexes of the files that are already present and intact.</summary>
     /// <exception cref="ControlException">A file's name is taken by something else.</exception>
-    public static async Task<IReadOnlySet<int>> IntactAsync(
+    public static async Task<IReadOnlySet<int>> FindIntactAsync(
         RestoreSelection selection, string folder, Action<RestoreProgress> report, CancellationToken cancellation)
     {
         if (File.Exists(folder))
             throw new ControlException(
                 ControlExit.Usage, "not-a-folder", $"{folder} is a file; specify a folder to restore into");
         var files = selection.Content.Manifest.Files;
-        var present = selection.Indexes.Where(i => IsThere(folder, files[i])).ToArray();
+        var present = selection.Indexes.Where(i => IsPresent(folder, files[i])).ToArray();
         if (present.Length == 0) return new HashSet<int>();
-        var progress = new Relay(p => report(new RestoreProgress("comparing", p.Bytes, p.TotalBytes, 0, 0, p.File)));
+        var progress = new SynchronousProgress(
+            p => report(new RestoreProgress("comparing", p.Bytes, p.TotalBytes, 0, 0, p.File)));
         var verdicts = await FileVerifier
             .VerifyAsync(folder, [.. present.Select(i => files[i])], progress, cancellation);
         if (verdicts.FirstOrDefault(v => v.Outcome != VerifyOutcome.Intact) is { } other)
-            throw Exists(Path.Combine(folder, other.File.Path), "with contents that differ from the model's");
+            throw CreateExistsError(
+                Path.Combine(folder, other.File.Path), "with contents that differ from the model's");
         return present.ToHashSet();
     }
 
     /// <summary>
     /// Whether the path is a regular file of the right size, or a link to one, as in a Hugging Face cache snapshot.
     /// </summary>
-    private static bool IsThere(string folder, ManifestFile file)
+    private static bool IsPresent(string folder, ManifestFile file)
     {
         var path = Path.Combine(folder, file.Path);
         if (LinuxFiles.Stat(path, followLinks: false, out var error) is { } stamp)
         {
-            if (HubLink.PlaceOf(path) != path) return false;
+            if (HubLink.ResolveDestination(path) != path) return false;
             if (stamp.Kind == FileKind.Link)
-                stamp = FileStamp.Of(path) ?? throw Exists(path, "as a dangling symbolic link");
+                stamp = FileStamp.Read(path) ?? throw CreateExistsError(path, "as a dangling symbolic link");
             if (stamp.Kind == FileKind.File && stamp.Bytes == file.Bytes) return true;
-            throw Exists(
+            throw CreateExistsError(
                 path, stamp.Kind != FileKind.File ? "but is not a regular file"
                     : $"with {stamp.Bytes} bytes, not {file.Bytes}");
         }
@@ -52,11 +54,11 @@ internal static class RestoreTarget
             $"cannot create {path}: {LinuxFiles.Describe(error)}; restore into another folder");
     }
 
-    private static ControlException Exists(string path, string how) => new(
+    private static ControlException CreateExistsError(string path, string how) => new(
         ControlExit.Refused, "exists",
         $"{path} exists {how}, and will not be overwritten; move it away, or restore into another folder");
 
-    private sealed class Relay(Action<WeightProgress> report) : IProgress<WeightProgress>
+    private sealed class SynchronousProgress(Action<WeightProgress> report) : IProgress<WeightProgress>
     {
         public void Report(WeightProgress value) => report(value);
     }

@@ -20,7 +20,7 @@ internal sealed class CoreTimer : IAsyncDisposable
     public CoreTimer(Clock clock, SwarmInbox inbox, CoreInput due)
     {
         (_clock, _inbox, _due) = (clock, inbox, due);
-        _timer = clock.Time.CreateTimer(_ => Ring(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = clock.Time.CreateTimer(_ => OnFired(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Sets the monotonic time of the next input, or <see cref="long.MaxValue"/> for never.</summary>
@@ -31,17 +31,17 @@ internal sealed class CoreTimer : IAsyncDisposable
         if (dueMs == _setMs && (_setMs == long.MaxValue || nowMs < _setMs)) return;
         _setMs = dueMs;
         _timer.Change(
-            dueMs == long.MaxValue ? Timeout.InfiniteTimeSpan : Until(dueMs, nowMs), Timeout.InfiniteTimeSpan);
+            dueMs == long.MaxValue ? Timeout.InfiniteTimeSpan : GetDelay(dueMs, nowMs), Timeout.InfiniteTimeSpan);
     }
 
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
 
     // A timer's maximum delay is 49 days. Firing early is harmless.
-    private static TimeSpan Until(long dueMs, long nowMs) =>
+    private static TimeSpan GetDelay(long dueMs, long nowMs) =>
         TimeSpan.FromMilliseconds(Math.Clamp(dueMs, nowMs + 1, nowMs + int.MaxValue) - nowMs);
 
     /// <summary>Posts the input unless one is already queued.</summary>
-    private void Ring()
+    private void OnFired()
     {
         if (Interlocked.Exchange(ref _isQueued, 1) == 0) _inbox.Post(_due, () => Volatile.Write(ref _isQueued, 0));
     }

@@ -13,8 +13,8 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// calls from nodes that hold slices which this node is fetching.
 /// </summary>
 internal sealed class FrameRouter(
-    SessionTable sessions, ContentServer content, ChallengeExchange exchange, ReceiptServer receipts,
-    TimedServer timed, ProgressServer progress, FetchQueue fetches)
+    SessionTable sessions, ContentServer content, ChallengeExchange exchange, PossessionProofServer possessionProofs,
+    TimedChallengeServer timed, ProgressServer progress, FetchQueue fetches)
 {
     /// <summary>Routes one frame. An unsolicited answer counts as a protocol violation.</summary>
     public void Route(SessionId session, Frame frame)
@@ -22,13 +22,13 @@ internal sealed class FrameRouter(
         var stream = sessions.Find(session);
         var isExpected = frame.KindCase switch
         {
-            Frame.KindOneofCase.ContentPart => content.Received(frame.ContentPart),
-            Frame.KindOneofCase.Answer => exchange.Received(frame.Answer),
+            Frame.KindOneofCase.ContentPart => content.TryDeliver(frame.ContentPart),
+            Frame.KindOneofCase.Answer => exchange.TryDeliver(frame.Answer),
             _ => true,
         };
         if (stream is null) return;
         if (isExpected) Serve(stream, frame);
-        else sessions.Report(stream, Offence.Unasked, $"unsolicited {frame.KindCase}");
+        else sessions.ReportViolation(stream, Violation.Unasked, $"unsolicited {frame.KindCase}");
     }
 
     private void Serve(GossipStream stream, Frame frame)
@@ -36,21 +36,21 @@ internal sealed class FrameRouter(
         switch (frame.KindCase)
         {
             case Frame.KindOneofCase.ContentGet: content.Serve(frame.ContentGet, stream.Send); break;
-            case Frame.KindOneofCase.Call: Called(stream, frame.Call); break;
-            case Frame.KindOneofCase.Challenge: Prove(stream, frame.Challenge); break;
+            case Frame.KindOneofCase.Call: OnCall(stream, frame.Call); break;
+            case Frame.KindOneofCase.Challenge: RouteChallenge(stream, frame.Challenge); break;
         }
     }
 
-    private void Called(GossipStream stream, Call call)
+    private void OnCall(GossipStream stream, Call call)
     {
         if (call.Port is > 0 and <= IPEndPoint.MaxPort && Hash256.TryRead(call.Model.Span, out var model))
-            fetches.Post(new FetchQueue.Called(model, new IPEndPoint(stream.Remote.Address, (int)call.Port)));
+            fetches.Post(new FetchQueue.PeerCalled(model, new IPEndPoint(stream.Remote.Address, (int)call.Port)));
     }
 
-    private void Prove(GossipStream stream, Challenge challenge)
+    private void RouteChallenge(GossipStream stream, Challenge challenge)
     {
         if (challenge.Spans > 0) timed.Serve(challenge, stream.Peer, stream.Send);
         else if (!challenge.Parts.IsEmpty) progress.Serve(challenge, stream.Peer, stream.Send);
-        else receipts.Serve(challenge, stream.Peer, stream.Send);
+        else possessionProofs.Serve(challenge, stream.Peer, stream.Send);
     }
 }

@@ -17,61 +17,61 @@ namespace WeightSwarm.Node.Hosting.Driver;
 /// </summary>
 internal sealed class SwarmLoop(
     Clock clock, SwarmInbox inbox, NodeStore store, SessionTable sessions, FrameRouter router, FetchQueue fetches,
-    ReceiptAsker receipts, AuditAsker audits, TimedAsker timed, ProgressAsker progress, GossipGate gate,
-    HostFailure failure)
+    ReleaseProofRequester releaseProofs, AuditSender audits, TimedChallengeSender timed,
+    ProgressChallengeSender progress, GossipGate gate, HostFailure failure)
     : BackgroundLoop(failure)
 {
-    private const int MaxInputsPerTurn = 256;
-    private const long ScoresEveryMs = 60_000;
+    private const int MaxInputsPerBatch = 256;
+    private const long ScoreSaveIntervalMs = 60_000;
 
     // Maximum age of the core's state, in ticks, before a query forces a new tick.
-    private const int MaxAge = 10;
+    private const int MaxAgeTicks = 10;
 
-    private long _scoresKeptMs, _tickedMs;
-    private bool _hasTakenUp, _holdsMore;
-    private CoreInput.RoomChanged? _room;
+    private long _scoresSavedMs, _tickedMs;
+    private bool _hasRecovered, _hasUnpublishedHoldings;
+    private CoreInput.CapacityChanged? _space;
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
         await using var tick = new CoreTimer(clock, inbox, new CoreInput.Tick());
         await using var broadcast = new CoreTimer(clock, inbox, new CoreInput.BroadcastDue());
-        var lateness = new LatenessWatch(clock, inbox).RunAsync(stopping);
-        await await Task.WhenAny(lateness, TurnAsync(tick, broadcast, stopping));
+        var lagMonitor = new LagMonitor(clock, inbox).RunAsync(stopping);
+        await await Task.WhenAny(lagMonitor, RunLoopAsync(tick, broadcast, stopping));
     }
 
-    private async Task TurnAsync(CoreTimer tick, CoreTimer broadcast, CancellationToken stopping)
+    private async Task RunLoopAsync(CoreTimer tick, CoreTimer broadcast, CancellationToken stopping)
     {
         SwarmCore? core = null;
         while (await inbox.Reader.WaitToReadAsync(stopping))
         {
-            core = Turn(core);
+            core = ProcessBatch(core);
             if (core is null) continue;
             broadcast.Set(core.NextBroadcastMs);
-            tick.Set(Math.Max(core.NextWakeMs, _tickedMs + TickMs(core)));
+            tick.Set(Math.Max(core.NextWakeMs, _tickedMs + GetTickMs(core)));
         }
     }
 
     /// <summary>
     /// Returns the minimum interval between ticks. Until the charter is known, assumes the fastest profile.
     /// </summary>
-    private static long TickMs(SwarmCore core) => (core.Charter?.Policy.Pace ?? Pace.Drill).TickMs;
+    private static long GetTickMs(SwarmCore core) => (core.Charter?.Policy.Timings ?? Timings.Drill).TickMs;
 
-    private SwarmCore? Turn(SwarmCore? core)
+    private SwarmCore? ProcessBatch(SwarmCore? core)
     {
         List<CoreOutput> outputs = [];
         List<Action> after = [];
-        for (var i = 0; i < MaxInputsPerTurn && inbox.Reader.TryRead(out var work); i++)
-            core = Do(work, core, outputs, after);
-        Keep(outputs);
+        for (var i = 0; i < MaxInputsPerBatch && inbox.Reader.TryRead(out var work); i++)
+            core = Process(work, core, outputs, after);
+        Persist(outputs);
         if (outputs.Any(ChangesCatalogue)) inbox.CatalogueVersion++;
-        foreach (var output in outputs) CarryOut(output);
+        foreach (var output in outputs) Execute(output);
         foreach (var done in after) done();
-        KeepScores(core);
+        SaveScores(core);
         return core;
     }
 
-    private SwarmCore? Do(SwarmInbox.Work work, SwarmCore? core, List<CoreOutput> outputs, List<Action> after)
+    private SwarmCore? Process(SwarmInbox.Work work, SwarmCore? core, List<CoreOutput> outputs, List<Action> after)
     {
         switch (work)
         {
@@ -79,29 +79,31 @@ internal sealed class SwarmLoop(
                 sessions.Close(opened.Session, "this node belongs to no network");
                 break;
             case SwarmInbox.Input input:
-                if (core is not null && IsNews(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
-                if (input.Value is CoreInput.Tick) (_tickedMs, _holdsMore) = (clock.Now.MonotonicMs, false);
+                if (core is not null && IsChanged(input.Value)) outputs.AddRange(core.Handle(input.Value, clock.Now));
+                if (input.Value is CoreInput.Tick)
+                    (_tickedMs, _hasUnpublishedHoldings) = (clock.Now.MonotonicMs, false);
                 // After recovery, a single tick publishes all models found at startup, whose stored holdings may have
                 // expired.
-                _hasTakenUp |= input.Value is CoreInput.TakenUp;
-                _holdsMore |= _hasTakenUp && input.Value is CoreInput.SlicesHeld or CoreInput.TakenUp;
+                _hasRecovered |= input.Value is CoreInput.StartupLoadCompleted;
+                _hasUnpublishedHoldings |= _hasRecovered
+                    && input.Value is CoreInput.SlicesHeld or CoreInput.StartupLoadCompleted;
                 input.Handled?.Invoke();
                 break;
             case SwarmInbox.Marker marker:
                 marker.Reached();
                 break;
-            case SwarmInbox.Question question:
+            case SwarmInbox.Query question:
                 if (core is not null) outputs.AddRange(CatchUp(core));
                 var seen = core;
-                after.Add(() => question.Ask(seen));
+                after.Add(() => question.Run(seen));
                 break;
-            case SwarmInbox.Begin begin:
-                _room = null;
+            case SwarmInbox.StartCore begin:
+                _space = null;
                 inbox.CatalogueVersion++;
                 foreach (var input in begin.First) outputs.AddRange(begin.Core.Handle(input, clock.Now));
                 after.Add(begin.Done.SetResult);
                 return begin.Core;
-            case SwarmInbox.End end:
+            case SwarmInbox.StopCore end:
                 foreach (var record in core is null ? [] : end.LastRecords(core))
                     outputs.AddRange(core!.Handle(new CoreInput.Publish(record), clock.Now));
                 after.Add(end.Done.SetResult);
@@ -116,13 +118,13 @@ internal sealed class SwarmLoop(
     /// <summary>
     /// Filters out unchanged free-space reports, which arrive every second, so that the core can sleep.
     /// </summary>
-    private bool IsNews(CoreInput input)
+    private bool IsChanged(CoreInput input)
     {
-        if (input is not CoreInput.RoomChanged room) return true;
-        var isOld = _room is { } last && room.ModelRooms.SequenceEqual(last.ModelRooms)
-            && room.Reserved is { } reserved && last.Reserved is { } before && reserved.SequenceEqual(before)
-            && room with { ModelRooms = last.ModelRooms, Reserved = before } == last;
-        _room = room;
+        if (input is not CoreInput.CapacityChanged space) return true;
+        var isOld = _space is { } last && space.AvailableByModel.SequenceEqual(last.AvailableByModel)
+            && space.Reserved is { } reserved && last.Reserved is { } before && reserved.SequenceEqual(before)
+            && space with { AvailableByModel = last.AvailableByModel, Reserved = before } == last;
+        _space = space;
         return !isOld;
     }
 
@@ -133,75 +135,77 @@ internal sealed class SwarmLoop(
     private IReadOnlyList<CoreOutput> CatchUp(SwarmCore core)
     {
         var now = clock.Now;
-        if (!_holdsMore && now.MonotonicMs - core.Now.MonotonicMs < MaxAge * TickMs(core)) return [];
-        (_tickedMs, _holdsMore) = (now.MonotonicMs, false);
+        if (!_hasUnpublishedHoldings && now.MonotonicMs - core.Now.MonotonicMs < MaxAgeTicks * GetTickMs(core))
+            return [];
+        (_tickedMs, _hasUnpublishedHoldings) = (now.MonotonicMs, false);
         return core.Handle(new CoreInput.Tick(), now);
     }
 
     /// <summary>Saves negative peer scores once a minute. Their half-life is eleven minutes.</summary>
-    private void KeepScores(SwarmCore? core)
+    private void SaveScores(SwarmCore? core)
     {
         var now = clock.Now;
-        if (core is null || now.MonotonicMs - _scoresKeptMs < ScoresEveryMs) return;
-        _scoresKeptMs = now.MonotonicMs;
-        store.Reputation.KeepScores([.. core.BadScores], now.UnixMs);
+        if (core is null || now.MonotonicMs - _scoresSavedMs < ScoreSaveIntervalMs) return;
+        _scoresSavedMs = now.MonotonicMs;
+        store.Reputation.SaveScores([.. core.BadScores], now.UnixMs);
     }
 
     /// <summary>
     /// Persists records before any output is performed, so that nothing is sent that a crash could lose.
     /// </summary>
-    private void Keep(List<CoreOutput> outputs)
+    private void Persist(List<CoreOutput> outputs)
     {
         // Claims are short-lived and are made again after a restart, so they are not stored.
-        var kept = outputs.OfType<CoreOutput.Persist>().Select(p => p.Record).Where(r => r.Kind != RecordKind.Claim)
+        var accepted = outputs.OfType<CoreOutput.Persist>().Select(p => p.Record).Where(r => r.Kind != RecordKind.Claim)
             .ToList();
-        var gone = outputs.OfType<CoreOutput.Forget>().Select(f => f.Record).Where(r => r.Kind != RecordKind.Claim)
+        var forgotten = outputs.OfType<CoreOutput.Forget>().Select(f => f.Record).Where(r => r.Kind != RecordKind.Claim)
             .ToList();
-        if (gone.Count > 0) store.Records.Delete(gone.Select(RegisterOf));
-        if (kept.Count > 0) store.Records.Upsert(kept.Select(r => new StoredRecord(
-            RegisterOf(r), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes)));
-        if (kept.FindLast(r => r.Kind == RecordKind.Charter) is { } charter)
+        if (forgotten.Count > 0) store.Records.Delete(forgotten.Select(GetRegister));
+        if (accepted.Count > 0) store.Records.Upsert(accepted.Select(r => new StoredRecord(
+            GetRegister(r), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes)));
+        if (accepted.FindLast(r => r.Kind == RecordKind.Charter) is { } charter)
             store.Membership.SaveCharter(charter.Bytes);
-        var peers = kept.Where(r => r.Kind == RecordKind.Node).SelectMany(KnownAt).ToList();
+        var peers = accepted.Where(r => r.Kind == RecordKind.Node).SelectMany(ToKnownPeers).ToList();
         if (peers.Count > 0) store.Peers.Upsert(peers);
         // A node with an unchanged record only renews it, which counts as a heartbeat too.
-        var renewed = kept.Where(r => r.Kind == RecordKind.Renewal).Select(r => r.Author).ToList();
-        if (renewed.Count > 0) store.Peers.Seen(renewed, clock.Now.UnixMs);
-        store.Reputation.Met(
-            kept.Where(r => r.Kind == RecordKind.Node).Select(r => r.Author).Concat(renewed), clock.Now.UnixMs);
-        store.Reputation.Reached(outputs.OfType<CoreOutput.PeerReached>().Select(r => r.Peer), clock.Now.UnixMs);
+        var renewed = accepted.Where(r => r.Kind == RecordKind.Renewal).Select(r => r.Author).ToList();
+        if (renewed.Count > 0) store.Peers.MarkSeen(renewed, clock.Now.UnixMs);
+        store.Reputation.RecordContact(
+            accepted.Where(r => r.Kind == RecordKind.Node).Select(r => r.Author).Concat(renewed), clock.Now.UnixMs);
+        store.Reputation.RecordReached(outputs.OfType<CoreOutput.PeerReached>().Select(r => r.Peer), clock.Now.UnixMs);
         if (outputs.OfType<CoreOutput.AnchorsChanged>().LastOrDefault() is { } anchors)
             store.Peers.SaveAnchors(anchors.Anchors);
-        store.Audits.Save(outputs.OfType<CoreOutput.AuditsKept>());
-        foreach (var ban in outputs.OfType<CoreOutput.Ban>()) store.Reputation.Banned(ban.Details, clock.Now);
+        store.Audits.Save(outputs.OfType<CoreOutput.SaveAudits>());
+        foreach (var ban in outputs.OfType<CoreOutput.Ban>()) store.Reputation.SaveBan(ban.Details, clock.Now);
     }
 
     /// <summary>
     /// Extracts a peer's address, which is kept beyond the lease so that this node can rejoin after a long absence.
     /// </summary>
-    private IEnumerable<KnownPeer> KnownAt(Record node) =>
-        NodeAddresses.ForAll(RecordBodies.Node(node)).Concat(NodeAddresses.ForIPv6(RecordBodies.Node(node))).Take(1)
+    private IEnumerable<KnownPeer> ToKnownPeers(Record node) =>
+        NodeAddresses.GetGossip(RecordBodies.ReadNode(node))
+            .Concat(NodeAddresses.GetIPv6Gossip(RecordBodies.ReadNode(node))).Take(1)
             .Select(address => new KnownPeer(node.Author, address, clock.Now.UnixMs));
 
-    private static RecordRegister RegisterOf(Record record) =>
+    private static RecordRegister GetRegister(Record record) =>
         new(record.Author, (uint)record.Kind, record.Subject.ToArray());
 
-    private void CarryOut(CoreOutput output)
+    private void Execute(CoreOutput output)
     {
         switch (output)
         {
             case CoreOutput.Send send: sessions.Send(send.Session, send.Frame); break;
             case CoreOutput.Dial dial: sessions.Dial(dial.Address, dial.Peer); break;
-            case CoreOutput.Knock knock: sessions.Knock(knock); break;
+            case CoreOutput.DialBack knock: sessions.DialBack(knock); break;
             case CoreOutput.Close close: sessions.Close(close.Session, close.Reason); break;
-            case CoreOutput.Ban ban: gate.Put(ban.Details); break;
+            case CoreOutput.Ban ban: gate.AddBan(ban.Details); break;
             case CoreOutput.Content content: router.Route(content.Session, content.Frame); break;
             case CoreOutput.StartFetch start: fetches.Start(start.Model, start.Slice); break;
             case CoreOutput.StopFetch stop: fetches.Stop(stop.Model, stop.Slice); break;
-            case CoreOutput.AskReceipt ask: receipts.Ask(ask); break;
-            case CoreOutput.AskAudit ask: audits.Ask(ask); break;
-            case CoreOutput.AskTimed ask: timed.Ask(ask); break;
-            case CoreOutput.AskProgress ask: progress.Ask(ask); break;
+            case CoreOutput.RequestProof request: releaseProofs.Enqueue(request); break;
+            case CoreOutput.RequestAudit request: audits.Enqueue(request); break;
+            case CoreOutput.RequestTimedHash request: timed.Enqueue(request); break;
+            case CoreOutput.RequestProgressProof request: progress.Enqueue(request); break;
             case CoreOutput.MoveToTrash release: fetches.MoveToTrash(release); break;
         }
     }

@@ -20,139 +20,143 @@ internal sealed record AddPlan(
     public required string Path { get; init; }
 
     /// <summary>The include and exclude patterns.</summary>
-    public required FileChoice Choice { get; init; }
+    public required ModelFileFilter Choice { get; init; }
 
     /// <summary>How much of its commit the folder has, if the folder supplied the revision.</summary>
     public Extent Extent { get; init; }
 
     /// <summary>The name implied by the location, even if it lacks an organisation; may be empty.</summary>
-    public string PartOfName { get; init; } = "";
+    public string PartialName { get; init; } = "";
 
     /// <summary>Why the model card's licence was not used; empty if it was used or the card has none.</summary>
     public string CardProblem { get; init; } = "";
 
     /// <summary>Validates the request without touching the disk.</summary>
     /// <exception cref="ControlException">The name, licence, revision or a pattern is invalid.</exception>
-    public static void Check(AddOrder order)
+    public static void Validate(AddModelRequest request)
     {
-        if (order.Name.Length > 0) _ = NameOf(order.Name);
-        _ = GivenLicence(order.Licence);
-        if (order.Revision.Length > 0 &&
-            ModelName.RevisionFault(order.Revision) is { } bad) throw Usage("bad-revision", bad);
-        _ = ChoiceOf(order);
+        if (request.Name.Length > 0) _ = ParseName(request.Name);
+        _ = ParseLicence(request.Licence);
+        if (request.Revision.Length > 0 &&
+            ModelName.ValidateRevision(request.Revision) is { } bad) throw CreateUsageError("bad-revision", bad);
+        _ = CreateFileChoice(request);
     }
 
     /// <summary>Builds the plan by scanning the path; reads no weights.</summary>
     /// <exception cref="ControlException">The request is invalid, or the path is not a model.</exception>
-    public static AddPlan Of(AddOrder order, CancellationToken cancellation)
+    public static AddPlan Create(AddModelRequest request, CancellationToken cancellation)
     {
-        var given = GivenLicence(order.Licence);
-        var sources = ModelSource.At(order.Path, order.Revision);
-        if (sources.Length > 1) throw Several(order.Path, sources);
+        var given = ParseLicence(request.Licence);
+        var sources = ModelSource.FindAll(request.Path, request.Revision);
+        if (sources.Length > 1) throw CreateSeveralModelsError(request.Path, sources);
         var source = sources[0];
-        var choice = ChoiceOf(order);
+        var choice = CreateFileChoice(request);
         var scan = FolderScan.Run(source.Path, choice, cancellation);
-        if (scan.Outcome != ScanOutcome.Complete) throw OfScan(scan);
-        var name = order.Name.Length > 0 ? NameOf(order.Name) : ModelName.Parse(source.Name, out _);
-        List<string> notes = [.. PatternCheck.Run(order, scan)];
+        if (scan.Outcome != ScanOutcome.Complete) throw CreateScanError(scan);
+        var name = request.Name.Length > 0 ? ParseName(request.Name) : ModelName.Parse(source.Name, out _);
+        List<string> notes = [.. PatternCheck.Run(request, scan)];
         // The daemon's own downloads are in a donation, and were verified when they finished.
-        if (order.Donation is null) notes.AddRange(DonatedFilesCheck.Run(scan, order.Force));
-        var card = CardLicence(scan.Root);
-        if (given.Length > 0 && card?.Licence is { } other && !IsSame(given, other))
+        if (request.Donation is null) notes.AddRange(DonatedFilesCheck.Run(scan, request.Force));
+        var card = ReadCardLicence(scan.Root);
+        if (given.Length > 0 && card?.Licence is { } other && !IsSameLicence(given, other))
             notes.Add(
                 $"warning: the model card says {other}, but --licence says {given}; the catalogue uses --licence");
         var licence = given.Length > 0 ? given
-            : (card is null ? FileLicence.Of(scan, cancellation) : card.Licence) ?? "";
-        var (revision, extent) = RevisionOf(order, source, scan);
+            : (card is null ? LicenceDetector.Detect(scan, cancellation) : card.Licence) ?? "";
+        var (revision, extent) = ChooseRevision(request, source, scan);
         return new AddPlan(name, revision, licence, scan, notes)
         {
             Extent = extent,
             Path = source.Path,
             Choice = choice,
             CardProblem = card?.Reason ?? "",
-            PartOfName = source.Name,
+            PartialName = source.Name,
         };
     }
 
     /// <summary>Rescans the same path with the same patterns.</summary>
-    public FolderScanResult ScanAgain(CancellationToken cancellation) => FolderScan.Run(Path, Choice, cancellation);
+    public FolderScanResult Rescan(CancellationToken cancellation) => FolderScan.Run(Path, Choice, cancellation);
 
     /// <summary>Creates the error for a model without a name.</summary>
-    public ControlException Nameless() => Usage(
+    public ControlException CreateNoNameError() => CreateUsageError(
         "no-name",
-        PartOfName.Length == 0
+        PartialName.Length == 0
             ? $"cannot tell which model '{Path}' is: give its name with --name ORG/MODEL"
-            : $"'{Path}' gives only the name '{PartOfName}', without an organisation: give the full name with --name " +
-                $"ORG/{PartOfName}");
+            : $"'{Path}' gives only the name '{PartialName}', without an organisation: give the full name with " +
+                $"--name " +
+                $"ORG/{PartialName}");
 
     /// <summary>Splits a request into one request per model at its path.</summary>
     /// <exception cref="ControlException">The revision is ambiguous.</exception>
-    public static IReadOnlyList<AddOrder> Orders(AddOrder order)
+    public static IReadOnlyList<AddModelRequest> SplitByModel(AddModelRequest request)
     {
-        var sources = ModelSource.At(order.Path, order.Revision);
-        if (sources.Length == 1) return [order];
-        return order.Name.Length == 0
-            ? [.. sources.Select(source => order with { Path = source.Path })]
-            : throw Several(order.Path, sources);
+        var sources = ModelSource.FindAll(request.Path, request.Revision);
+        if (sources.Length == 1) return [request];
+        return request.Name.Length == 0
+            ? [.. sources.Select(source => request with { Path = source.Path })]
+            : throw CreateSeveralModelsError(request.Path, sources);
     }
 
     /// <summary>
     /// Chooses the revision. An explicit one takes precedence. One derived from the location applies only with the
     /// location's own name and unchanged files.
     /// </summary>
-    private static (string Revision, Extent Extent) RevisionOf(
-        AddOrder order, ModelSource source, FolderScanResult scan)
+    private static (string Revision, Extent Extent) ChooseRevision(
+        AddModelRequest request, ModelSource source, FolderScanResult scan)
     {
-        if (order.Revision.Length > 0 && !source.IsChosen) return (order.Revision, Extent.Unknown);
-        if (order.Name.Length > 0) return (order.Revision.Length > 0 ? source.Commit : "", Extent.Unknown);
-        var commit = source.Commit.Length > 0 ? source.Commit : HubDownload.CommitOf(scan) ?? GitClone.CommitOf(scan);
+        if (request.Revision.Length > 0 && !source.IsChosen) return (request.Revision, Extent.Unknown);
+        if (request.Name.Length > 0) return (request.Revision.Length > 0 ? source.Commit : "", Extent.Unknown);
+        var commit = source.Commit.Length > 0
+            ? source.Commit : HubDownloadMetadata.FindCommit(scan) ?? GitClone.FindCommit(scan);
         if (commit is null) return ("", Extent.Unknown);
-        if (HubTree.Of(source.Path, commit)?.RevisionOf(scan) is { } revision)
+        if (HubTree.Load(source.Path, commit)?.GetRevision(scan) is { } revision)
             return (revision, revision == commit ? Extent.Commit : Extent.Selection);
         return (commit, GitClone.ListFiles(scan.Root) is not { } paths ? Extent.Unconfirmed
             : scan.HasAll(paths) ? Extent.Commit : Extent.Selection);
     }
 
-    internal static string GivenLicence(string text)
+    internal static string ParseLicence(string text)
     {
         if (text.Length == 0) return "";
-        var read = LicenceSpellings.Read(text);
-        return read.Licence ?? throw Usage("unknown-licence", read.Reason);
+        var read = LicenceNameParser.Parse(text);
+        return read.Licence ?? throw CreateUsageError("unknown-licence", read.Reason);
     }
 
-    private static LicenceResult? CardLicence(string folder) =>
+    private static LicenceResult? ReadCardLicence(string folder) =>
         CardFile.Read(folder) is { Licences.IsEmpty: false } card
-            ? LicenceSpellings.OfCard(card.Licences, card.LicenceName)
+            ? LicenceNameParser.ParseCard(card.Licences, card.LicenceName)
             : null;
 
     /// <summary>Whether two licences are equivalent: GPL-3.0 is the older spelling of GPL-3.0-only.</summary>
-    public static bool IsSame(string left, string right) =>
+    public static bool IsSameLicence(string left, string right) =>
         left.Replace("-only", "", StringComparison.Ordinal) == right.Replace("-only", "", StringComparison.Ordinal);
 
-    private static FileChoice ChoiceOf(AddOrder order)
+    private static ModelFileFilter CreateFileChoice(AddModelRequest request)
     {
         try
         {
-            return new FileChoice(order.Include, order.Exclude);
+            return new ModelFileFilter(request.Include, request.Exclude);
         }
         catch (ArgumentException e)
         {
-            throw Usage("bad-pattern", e.Message);
+            throw CreateUsageError("bad-pattern", e.Message);
         }
     }
 
-    private static ModelName NameOf(string text) =>
-        ModelName.Parse(text, out var fault) ?? throw Usage("bad-name", fault);
+    private static ModelName ParseName(string text) =>
+        ModelName.Parse(text, out var fault) ?? throw CreateUsageError("bad-name", fault);
 
-    private static ControlException Several(string path, IReadOnlyCollection<ModelSource> sources) => Usage(
+    private static ControlException CreateSeveralModelsError(string path, IReadOnlyCollection<ModelSource> sources) =>
+        CreateUsageError(
         "several-models",
         $"'{path}' contains {sources.Count} models: " +
         $"{string.Join(", ", sources.Take(20).Select(source => source.Name))}; add one of their folders, or all of " +
         $"them without --name");
 
-    private static ControlException Usage(string code, string message) => new(ControlExit.Usage, code, message);
+    private static ControlException CreateUsageError(string code, string message) =>
+        new(ControlExit.Usage, code, message);
 
-    private static ControlException OfScan(FolderScanResult scan) => scan.Outcome switch
+    private static ControlException CreateScanError(FolderScanResult scan) => scan.Outcome switch
     {
         ScanOutcome.Missing => new ControlException(ControlExit.NotFound, "no-such-path", scan.Reason),
         ScanOutcome.Unreadable => new ControlException(ControlExit.Failure, "unreadable", scan.Reason),

@@ -24,5 +24,5 @@ internal static class CardFile
 
     /// <summary>Reads the card's front matter; null if there is no card or no front matter.</summary>
     public static ModelCard? Read(string folder) =>
-        Find(folder) is { } path ? ModelCard.Read(SmallFile.Bytes(path, ModelCard.MaxBytes)) : null;
+        Find(folder) is { } path ? ModelCard.Read(SmallFile.ReadBytes(path, ModelCard.MaxBytes)) : null;
 }

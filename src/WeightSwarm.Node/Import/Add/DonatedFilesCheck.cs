@@ -26,7 +26,7 @@ internal static class DonatedFilesCheck
             throw new ControlException(
                 ControlExit.Refused, "donated-files",
                 $"'{donated}' is part of a donated folder, whose files can be incomplete even at their full size. " +
-                $"Assemble and verify the model first, then add DIR: {FormatCommand(ShellText.Word(donated))}");
+                $"Assemble and verify the model first, then add DIR: {FormatCommand(ShellText.Quote(donated))}");
         var sparse = paths.Find(path => SparseFiles.FindHole(path) is not null);
         var suspect = paths.Find(path => DonationFolder.IsSliceFile(Path.GetFileName(path)))
             ?? (IsHubSnapshot(scan.Root) ? null : IsTorrentFolder(scan.Root) ? sparse : paths.Find(LacksPieces));
@@ -47,12 +47,12 @@ internal static class DonatedFilesCheck
     {
         if (IsHubSnapshot(root)) return;
         var (metainfo, paths) = (model.Metainfo, model.Files.ToDictionary(file => file.Path, file => file.FullPath));
-        var leaf = MerkleTree.Leaf(new byte[PieceLength.Leaf]);
-        var zeros = MerkleTree.Root(leaf.ToArray(), MerkleTree.PieceHeight(metainfo.PieceLength), pad: leaf);
+        var leaf = MerkleTree.HashLeaf(new byte[PieceLength.LeafBytes]);
+        var zeros = MerkleTree.ComputeRoot(leaf.ToArray(), MerkleTree.GetPieceHeight(metainfo.PieceLength), pad: leaf);
         foreach (var file in metainfo.Files.Where(file => IsTorrentFolder(root) || HasCheckedFormat(file.Path)))
             for (var piece = 1; piece < file.Pieces; piece++)
-                if (metainfo.PieceHashV2(file.FirstPiece + piece) == zeros
-                    && metainfo.PieceHashV2(file.FirstPiece + piece - 1) != zeros
+                if (metainfo.GetPieceHashV2(file.FirstPiece + piece) == zeros
+                    && metainfo.GetPieceHashV2(file.FirstPiece + piece - 1) != zeros
                     && HasDataJustBefore(paths[file.Path], piece * metainfo.PieceLength))
                     throw CreateSuspectError(paths[file.Path]);
     }
@@ -84,19 +84,20 @@ internal static class DonatedFilesCheck
     {
         if (DonationFolder.HasMetadata(folder)) return folder;
         if (Path.GetDirectoryName(folder) is not { } parent) return null;
-        if (folder == DonationFolder.Models(parent) && File.Exists(DonationMarker.PathIn(parent))) return folder;
+        if (folder == DonationFolder.GetModelsFolder(parent) && File.Exists(DonationMarker.GetPath(parent)))
+            return folder;
         // A copy of an old donation has neither metadata nor a marker, only INFO-HASH/TORRENT-NAME.
         return IsTorrentFolder(folder) && Hash256.TryParseHex(Path.GetFileName(parent), out _) ? parent : null;
     }
 
     // A run of zeros in real weights hardly ever starts exactly where a piece does; a missing slice always does.
     private static bool LacksPieces(string path) =>
-        HasCheckedFormat(path) && SparseFiles.FindHole(path) is > 0 and var hole && hole % PieceLength.For(0) == 0;
+        HasCheckedFormat(path) && SparseFiles.FindHole(path) is > 0 and var hole && hole % PieceLength.Choose(0) == 0;
 
     // Other formats may align their tensors to large powers of two.
     private static bool HasCheckedFormat(string path) => Path.GetExtension(path) is ".safetensors" or ".gguf";
 
-    // See ModelName.TorrentName.
+    // See ModelName.GetTorrentName.
     private static bool IsTorrentFolder(string folder) => Path.GetFileName(folder) is var name
         && (ModelName.IsCommit(name) || name.Split("--") is [{ Length: > 0 }, { Length: > 0 }]);
 

@@ -15,23 +15,23 @@ internal static class HubCache
     private const string Prefix = "models--", Snapshots = "snapshots", Blobs = "blobs";
 
     /// <summary>Returns the name of the cache folder for ORG/MODEL.</summary>
-    public static string RepositoryFor(string model) => Prefix + model.Replace("/", "--", StringComparison.Ordinal);
+    public static string GetRepositoryName(string model) => Prefix + model.Replace("/", "--", StringComparison.Ordinal);
 
     /// <summary>Returns a blob's path relative to its repository folder.</summary>
-    public static string BlobAt(string blob) => $"{Blobs}/{blob}";
+    public static string GetBlobPath(string blob) => $"{Blobs}/{blob}";
 
     /// <summary>Returns the path of a commit's file relative to its repository folder.</summary>
-    public static string SnapshotAt(string commit, string path) => $"{Snapshots}/{commit}/{path}";
+    public static string GetSnapshotPath(string commit, string path) => $"{Snapshots}/{commit}/{path}";
 
     /// <summary>Relative path of the file that contains the commit of the main branch.</summary>
-    public static string Main => "refs/main";
+    public static string MainRef => "refs/main";
 
     /// <summary>Lists the repositories of a cache, given the <c>hub</c> folder or its parent.</summary>
-    public static ImmutableArray<string> Repositories(string folder)
+    public static ImmutableArray<string> ListRepositories(string folder)
     {
         foreach (var cache in new[] { folder, Path.Combine(folder, "hub") })
         {
-            var found = Folders(cache).Where(IsRepository).Order(StringComparer.Ordinal).ToImmutableArray();
+            var found = ListFolders(cache).Where(IsRepository).Order(StringComparer.Ordinal).ToImmutableArray();
             if (!found.IsEmpty) return found;
         }
         return [];
@@ -46,12 +46,12 @@ internal static class HubCache
     /// <exception cref="ControlException">The snapshot is ambiguous, or there is none.</exception>
     public static ModelSource? Find(string path, string revision)
     {
-        if (RepositoryOf(path) is not { } repository) return null;
+        if (FindRepository(path) is not { } repository) return null;
         var name = Path.GetFileName(repository)[Prefix.Length..].Replace("--", "/", StringComparison.Ordinal);
         var inside = Path.GetRelativePath(repository, path).Split('/');
         if (inside is not [Snapshots, var commit, ..])
         {
-            commit = Choose(repository, revision);
+            commit = ChooseSnapshot(repository, revision);
             return new ModelSource(Path.Combine(repository, Snapshots, commit), name, commit) { IsChosen = true };
         }
         // In a subfolder, relative paths differ from those in the commit.
@@ -60,12 +60,12 @@ internal static class HubCache
     }
 
     /// <summary>Lists a repository's snapshots: main first, then newest first.</summary>
-    public static ImmutableArray<string> SnapshotsOf(string repository)
+    public static ImmutableArray<string> ListSnapshots(string repository)
     {
-        var main = SmallFile.Lines(Path.Combine(repository, Main)).FirstOrDefault("");
+        var main = SmallFile.ReadLines(Path.Combine(repository, MainRef)).FirstOrDefault("");
         return
         [
-            .. Folders(Path.Combine(repository, Snapshots)).OrderByDescending(f => Path.GetFileName(f) == main)
+            .. ListFolders(Path.Combine(repository, Snapshots)).OrderByDescending(f => Path.GetFileName(f) == main)
                 .ThenByDescending(Directory.GetLastWriteTimeUtc).ThenBy(f => f, StringComparer.Ordinal),
         ];
     }
@@ -76,9 +76,9 @@ internal static class HubCache
     /// </summary>
     /// <param name="path">A snapshot folder. Any other path, including a single file, always passes.</param>
     /// <exception cref="ControlException">A download is unfinished.</exception>
-    public static void CheckWhole(string path)
+    public static void CheckComplete(string path)
     {
-        if (Unfinished(path).FirstOrDefault() is { } unfinished)
+        if (ListUnfinished(path).FirstOrDefault() is { } unfinished)
             throw new ControlException(
                 ControlExit.VerificationFailed, "unfinished",
                 $"'{unfinished}' is an unfinished download, so '{path}' may be missing a file; download the model " +
@@ -90,20 +90,21 @@ internal static class HubCache
     /// downloads of those files.
     /// </summary>
     /// <param name="path">A snapshot folder; any other path yields nothing.</param>
-    public static IEnumerable<string> Unfinished(string path)
+    public static IEnumerable<string> ListUnfinished(string path)
     {
-        if (!Directory.Exists(path) || RepositoryOf(path) is not { } repository) return [];
+        if (!Directory.Exists(path) || FindRepository(path) is not { } repository) return [];
         var blobs = Path.Combine(repository, Blobs);
         if (!Directory.Exists(blobs)) return [];
-        var tree = HubTree.Of(path, Path.GetFileName(path));
+        var tree = HubTree.Load(path, Path.GetFileName(path));
         return Directory.EnumerateFiles(blobs, "*.incomplete").Where(file =>
-            !File.Exists(Path.Combine(blobs, BlobOf(file))) && (tree is null || tree.PathOf(BlobOf(file)) is not null));
+            !File.Exists(Path.Combine(blobs, GetBlobName(file)))
+            && (tree is null || tree.FindPath(GetBlobName(file)) is not null));
     }
 
     /// <summary>Extracts BLOB from BLOB.incomplete or BLOB.NUMBER.incomplete.</summary>
-    public static string BlobOf(string unfinished) => Path.GetFileName(unfinished).Split('.')[0];
+    public static string GetBlobName(string unfinished) => Path.GetFileName(unfinished).Split('.')[0];
 
-    private static string? RepositoryOf(string? path)
+    private static string? FindRepository(string? path)
     {
         while (path is not null && !IsRepository(path)) path = Path.GetDirectoryName(path);
         return path;
@@ -113,15 +114,15 @@ internal static class HubCache
         Path.GetFileName(folder).StartsWith(Prefix, StringComparison.Ordinal) &&
         Directory.Exists(Path.Combine(folder, Snapshots));
 
-    private static string Choose(string repository, string revision)
+    private static string ChooseSnapshot(string repository, string revision)
     {
-        var commits = Folders(Path.Combine(repository, Snapshots)).Select(f => Path.GetFileName(f)).ToList();
+        var commits = ListFolders(Path.Combine(repository, Snapshots)).Select(f => Path.GetFileName(f)).ToList();
         var branch = revision.Length == 0 ? "main" : revision;
         var reference = Path.Combine(repository, "refs", branch);
         if (!branch.Contains("..", StringComparison.Ordinal) &&
-            SmallFile.Lines(reference) is [var head, ..] && commits.Contains(head)) return head;
-        var meant = commits.Where(commit => commit.StartsWith(revision, StringComparison.OrdinalIgnoreCase)).ToList();
-        if (meant is [var one]) return one;
+            SmallFile.ReadLines(reference) is [var head, ..] && commits.Contains(head)) return head;
+        var matches = commits.Where(commit => commit.StartsWith(revision, StringComparison.OrdinalIgnoreCase)).ToList();
+        if (matches is [var one]) return one;
         throw commits.Count == 0
             ? new ControlException(
                 ControlExit.Usage, "empty", $"'{repository}' has no snapshot: no download of it has completed")
@@ -131,7 +132,7 @@ internal static class HubCache
                 $"its folder, such as {Path.Combine(repository, Snapshots, commits[0])}");
     }
 
-    private static string[] Folders(string path)
+    private static string[] ListFolders(string path)
     {
         try
         {

@@ -21,37 +21,37 @@ internal sealed record HubTreeFile(string Path, string Blob, string Sha256);
 internal sealed record HubTree(string Commit, ImmutableArray<HubTreeFile> Files)
 {
     // Relative to a cache snapshot, and to a download folder.
-    private static readonly string[] _places = ["../../trees", ".cache/huggingface/trees"];
+    private static readonly string[] _locations = ["../../trees", ".cache/huggingface/trees"];
 
     /// <summary>
     /// Loads the list for a snapshot, a download folder or a file in either; null if none was stored.
     /// </summary>
-    public static HubTree? Of(string path, string commit)
+    public static HubTree? Load(string path, string commit)
     {
         if (!ModelName.IsCommit(commit)) return null;
         var folder = Directory.Exists(path) ? path : Path.GetDirectoryName(path) ?? "/";
-        return _places.Select(place => Read(Path.Combine(folder, place, commit + ".json"), commit))
+        return _locations.Select(location => Read(Path.Combine(folder, location, commit + ".json"), commit))
             .FirstOrDefault(tree => tree is not null);
     }
 
     /// <summary>Returns the path of the file stored in a cache blob, or null if the commit has none.</summary>
-    public string? PathOf(string blob) => Files.FirstOrDefault(file => file.Blob == blob)?.Path;
+    public string? FindPath(string blob) => Files.FirstOrDefault(file => file.Blob == blob)?.Path;
 
     /// <summary>
     /// Returns the commit if the scan has every file of it that `add` would include, otherwise the revision name of the
     /// selection.
     /// </summary>
-    public string RevisionOf(FolderScanResult scan) => scan.HasAll(Files.Select(file => file.Path))
-        ? Commit : PartOfCommit.Revision(Commit, scan.Files.Select(file => file.Path));
+    public string GetRevision(FolderScanResult scan) => scan.HasAll(Files.Select(file => file.Path))
+        ? Commit : PartialCommit.GetRevision(Commit, scan.Files.Select(file => file.Path));
 
     private static HubTree? Read(string path, string commit)
     {
-        var bytes = SmallFile.Bytes(path);
+        var bytes = SmallFile.ReadBytes(path);
         if (bytes.Length == 0) return null;
         try
         {
             using var json = JsonDocument.Parse(bytes);
-            var files = json.RootElement.GetProperty("files").EnumerateObject().Select(FileOf).ToList();
+            var files = json.RootElement.GetProperty("files").EnumerateObject().Select(ParseFile).ToList();
             // Git has no empty names, so the list is corrupt.
             return files.Exists(file => file.Path.Split('/').Contains("")) ? null
                 : new HubTree(commit, [.. files.DistinctBy(file => file.Path)]);
@@ -64,12 +64,12 @@ internal sealed record HubTree(string Commit, ImmutableArray<HubTreeFile> Files)
         }
     }
 
-    private static HubTreeFile FileOf(JsonProperty file)
+    private static HubTreeFile ParseFile(JsonProperty file)
     {
-        var sha256 = TextOf(file.Value, "lfs_sha256");
-        return new HubTreeFile(file.Name, sha256.Length > 0 ? sha256 : TextOf(file.Value, "blob_id"), sha256);
+        var sha256 = GetString(file.Value, "lfs_sha256");
+        return new HubTreeFile(file.Name, sha256.Length > 0 ? sha256 : GetString(file.Value, "blob_id"), sha256);
     }
 
-    private static string TextOf(JsonElement file, string name) =>
+    private static string GetString(JsonElement file, string name) =>
         file.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
 }

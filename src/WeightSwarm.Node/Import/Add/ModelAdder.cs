@@ -29,10 +29,12 @@ namespace WeightSwarm.Node.Import.Add;
 /// <param name="Copies">Target number of replicas; 0 uses the network's default.</param>
 /// <param name="Force">Whether to accept structurally broken weight files.</param>
 /// <param name="Origin">Base URL from which the files can be downloaded by path; may be empty.</param>
-internal sealed record AddOrder(
+internal sealed record AddModelRequest(
     string Path, string Name, string Licence, string Revision, int Copies, bool Force = false, string Origin = "")
 {
-    /// <summary>Patterns of files to include that would otherwise be left out; see <see cref="FileChoice"/>.</summary>
+    /// <summary>
+    /// Patterns of files to include that would otherwise be left out; see <see cref="ModelFileFilter"/>.
+    /// </summary>
     public IReadOnlyCollection<string> Include { get; init; } = [];
 
     /// <summary>Patterns of files to leave out.</summary>
@@ -70,10 +72,10 @@ internal sealed record AddOrder(
 internal sealed record AddOutcome(Entry Entry, bool Existing, IReadOnlyList<string> Notes, IEnumerable<string> Paths)
 {
     /// <summary>Facts from the file headers; null if nothing was read.</summary>
-    public ModelFacts? Facts { get; init; }
+    public ModelInspection? Facts { get; init; }
 
     /// <summary>Whether this node already served the unchanged folder, so nothing was read.</summary>
-    public bool Held { get; init; }
+    public bool AlreadyHeld { get; init; }
 
     /// <summary>Whether the entry is only a proposal that a curator must accept.</summary>
     public bool Proposed { get; init; }
@@ -84,129 +86,134 @@ internal sealed record AddOutcome(Entry Entry, bool Existing, IReadOnlyList<stri
 /// or as a proposal if this node is not a curator. The engine does not hash them again.
 /// </summary>
 internal sealed class ModelAdder(
-    NetworkService network, SwarmInbox inbox, NodeStore store, FetchQueue custody, ModelContents contents,
-    OriginBook origins, CatalogueKeys keys, CatalogueService catalogue, ProposalService proposals,
+    NetworkService network, SwarmInbox inbox, NodeStore store, FetchQueue replica, ModelContentProvider contents,
+    OriginTracker origins, CatalogueKeys keys, CatalogueService catalogue, ProposalService proposals,
     SourceGuard guard, Clock clock)
 {
-    private readonly FolderAtRest _rest = new(clock);
-    private readonly CatalogueMatch _match = new(inbox, store, contents);
-    private readonly ProofMaker _proofs = new(store.Content, clock);
+    private readonly FolderChangeCheck _changeCheck = new(clock);
+    private readonly CatalogueMatcher _matcher = new(inbox, store, contents);
+    private readonly CommitProofMaker _proofs = new(store.Content, clock);
 
     /// <summary>Adds a model. The result is durable on return.</summary>
     /// <exception cref="ControlException">The input is invalid, or this node may not catalogue it; nothing was
     /// changed.</exception>
     public async Task<AddOutcome> AddAsync(
-        AddOrder order, IProgress<WeightProgress> progress, Action<string> phase, CancellationToken cancellation)
+        AddModelRequest request, IProgress<WeightProgress> progress, Action<string> phase,
+        CancellationToken cancellation)
     {
-        AddPlan.Check(order);
+        AddPlan.Validate(request);
         var startedIn = network.Network;
-        var charter = await CharterAsync(cancellation);
+        var charter = await GetCharterAsync(cancellation);
         // The replica manager also sets this, but only in its next round.
-        origins.Pace = charter.Policy.Pace;
-        var origin = OriginOf(order);
+        origins.Timings = charter.Policy.Timings;
+        var origin = ParseOrigin(request);
         phase("scanning");
-        var plan = await PlanAsync(order, cancellation);
+        var plan = await PlanAsync(request, cancellation);
         var scan = plan.Scan;
-        if (await _match.ServedAsync(scan, cancellation) is { } served)
-            return Existing(served.Entry, served.Scan, charter, order, origin, plan) with { Held = true };
-        var candidates = await _match.CandidatesAsync(plan.Name, plan.Revision, scan, cancellation);
+        if (await _matcher.FindServedAsync(scan, cancellation) is { } served)
+            return CreateExistingOutcome(
+                served.Entry, served.Scan, charter, request, origin, plan) with { AlreadyHeld = true };
+        var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, scan, cancellation);
         // A download was verified against its hub, so it cannot be a damaged copy of a catalogued entry.
-        if (order.Extent != Extent.Unknown) candidates = candidates with { Named = [] };
+        if (request.Extent != Extent.Unknown) candidates = candidates with { Named = [] };
         else if (plan.Extent != Extent.Unknown)
-            candidates = await _match.ExceptSelectionsAsync(candidates, scan, cancellation);
-        var name = plan.Name ?? LikelyName(candidates) ?? throw plan.Nameless();
-        order = order with { Name = name.ToString(), Revision = plan.Revision };
-        if (candidates.Alike.IsEmpty && await _match.WithSpareAsync(name, scan, cancellation) is { } earlier)
+            candidates = await _matcher.ExcludeSelectionsAsync(candidates, scan, cancellation);
+        var name = plan.Name ?? GuessName(candidates) ?? throw plan.CreateNoNameError();
+        request = request with { Name = name.ToString(), Revision = plan.Revision };
+        if (candidates.SameSize.IsEmpty
+            && await _matcher.IncludeSpareFilesAsync(name, scan, cancellation) is { } earlier)
         {
             phase("hashing");
-            var whole = await HashAsync(earlier, name.TorrentName(order.Revision), progress, cancellation);
-            if (await _match.ExactAsync(whole, cancellation) is { } catalogued)
+            var withSpare = await HashAsync(earlier, name.GetTorrentName(request.Revision), progress, cancellation);
+            if (await _matcher.FindExactAsync(withSpare, cancellation) is { } catalogued)
             {
-                await JoinAsync(catalogued, order, scan.Root, whole, cancellation);
-                store.Ingest.Forget(name.TorrentName(order.Revision));
-                return Existing(catalogued, earlier, charter, order, origin, plan);
+                await JoinAsync(catalogued, request, scan.Root, withSpare, cancellation);
+                store.Ingest.Delete(name.GetTorrentName(request.Revision));
+                return CreateExistingOutcome(catalogued, earlier, charter, request, origin, plan);
             }
         }
         // A folder that differs from the catalogued model of that name is more likely a damaged copy than a new
         // revision, unless the user signals a new revision by giving a licence.
-        var mayBeNew = plan.Name is not null && (order.Licence.Length > 0 || candidates.Named.IsEmpty);
+        var mayBeNew = plan.Name is not null && (request.Licence.Length > 0 || candidates.Named.IsEmpty);
         var licence = mayBeNew ? plan.Licence : "";
-        using var key = licence.Length > 0 ? await keys.ForAsync(order.Name, cancellation) : null;
+        using var key = licence.Length > 0 ? await keys.FindForModelAsync(request.Name, cancellation) : null;
         var mayAdd = key is not null || licence.Length > 0 && candidates.Named.IsEmpty;
-        if (!mayAdd && candidates.Alike.IsEmpty)
-            throw await _match.RefusalAsync(
-                order, plan.CardProblem, candidates.Named, manifest => FolderDifference.Of(manifest, scan),
+        if (!mayAdd && candidates.SameSize.IsEmpty)
+            throw await _matcher.CreateMismatchErrorAsync(
+                request, plan.CardProblem, candidates.Named, manifest => FolderDifference.Compare(manifest, scan),
                 cancellation);
-        if (candidates.Alike.IsEmpty && !order.Force) HubCache.CheckWhole(plan.Path);
-        if (key is null && candidates.Alike.IsEmpty)
-            await proposals.RefuseTooManyAsync(cancellation);
+        if (candidates.SameSize.IsEmpty && !request.Force) HubCache.CheckComplete(plan.Path);
+        if (key is null && candidates.SameSize.IsEmpty)
+            await proposals.CheckProposalLimitAsync(cancellation);
         // Nobody else writes to a donation, and the engine may have a file open that is shared with another model.
-        if (order.Donation is null) FolderAtRest.CheckWriters(scan);
+        if (request.Donation is null) FolderChangeCheck.CheckWriters(scan);
         phase("inspecting");
         var facts = await Task.Run(
             () => RelatedFiles.AddTo(
-                WeightCheck.Run(scan, order.Force || !candidates.Alike.IsEmpty, cancellation), scan, order.Name),
+                WeightCheck.Run(scan, request.Force || !candidates.SameSize.IsEmpty, cancellation), scan, request.Name),
             cancellation);
         phase("hashing");
-        var model = await HashAsync(scan, name.TorrentName(order.Revision), progress, cancellation);
+        var model = await HashAsync(scan, name.GetTorrentName(request.Revision), progress, cancellation);
         phase("cataloguing");
-        if (order.Donation is null) await _rest.CheckAsync(scan, () => plan.ScanAgain(cancellation), cancellation);
-        var notes = Notes(plan, facts, model, order);
-        if (await _match.ExactAsync(model, cancellation) is { } existing)
+        if (request.Donation is null)
+            await _changeCheck.CheckAsync(scan, () => plan.Rescan(cancellation), cancellation);
+        var notes = BuildNotes(plan, facts, model, request);
+        if (await _matcher.FindExactAsync(model, cancellation) is { } existing)
         {
-            await JoinAsync(existing, order, scan.Root, model, cancellation);
-            store.Ingest.Forget(name.TorrentName(order.Revision));
-            notes.AddRange(UnchangedNotes.Of(
-                existing, charter.Policy.Copies, order.Copies, origin, GivenLicence(order, plan)));
-            return new AddOutcome(existing, true, notes, Paths(scan)) { Facts = facts };
+            await JoinAsync(existing, request, scan.Root, model, cancellation);
+            store.Ingest.Delete(name.GetTorrentName(request.Revision));
+            notes.AddRange(UnchangedNotes.Format(
+                existing, charter.Policy.Copies, request.Copies, origin, GetExplicitLicence(request, plan)));
+            return new AddOutcome(existing, true, notes, GetPaths(scan)) { Facts = facts };
         }
         if (!mayAdd)
-            throw plan.Name is null ? plan.Nameless() : await _match.RefusalAsync(
-                order, plan.CardProblem, candidates.Named,
-                manifest => FolderDifference.Of(manifest, model.Manifest), cancellation);
-        WeightCheck.Refuse(facts, order.Force);
-        if (order is { Donation: null, Force: false }) DonatedFilesCheck.CheckHashes(scan.Root, model);
-        var entry = EntryOf(model, name, order, licence, charter.Policy);
-        var proof = await _proofs.MakeAsync(order, scan.Root, entry.Revision, model, cancellation);
+            throw plan.Name is null ? plan.CreateNoNameError() : await _matcher.CreateMismatchErrorAsync(
+                request, plan.CardProblem, candidates.Named,
+                manifest => FolderDifference.Compare(manifest, model.Manifest), cancellation);
+        WeightCheck.ThrowIfBroken(facts, request.Force);
+        if (request is { Donation: null, Force: false }) DonatedFilesCheck.CheckHashes(scan.Root, model);
+        var entry = CreateEntry(model, name, request, licence, charter.Policy);
+        var proof = await _proofs.MakeAsync(request, scan.Root, entry.Revision, model, cancellation);
         if (proof.Note.Length > 0) notes.Add(proof.Note);
-        var extent = order.Extent != Extent.Unknown ? order.Extent : plan.Extent;
+        var extent = request.Extent != Extent.Unknown ? request.Extent : plan.Extent;
         entry = entry with { Facts = facts.Facts, Origin = origin, ProofHash = proof.Hash, Extent = extent };
         if (extent == Extent.Unconfirmed)
             notes.Add($"these files may be only part of the commit; to compare them with Hugging Face and add the " +
-                $"rest, run `weightswarm add {ShellText.Word($"{entry.Model}@{entry.Revision}")}`");
+                $"rest, run `weightswarm add {ShellText.Quote($"{entry.Model}@{entry.Revision}")}`");
         using (await network.LockAsync(cancellation))
         {
             if (network.Network != startedIn) throw NetworkService.NetworkChanged(entry.Model);
-            await CatalogueAsync(key, entry, order, scan.Root, model, cancellation);
+            await CatalogueAsync(key, entry, request, scan.Root, model, cancellation);
         }
-        store.Ingest.Forget(name.TorrentName(order.Revision));
-        if (await _match.NearestAsync(
-            candidates.Named, manifest => FolderDifference.Of(manifest, model.Manifest), cancellation) is { } other)
+        store.Ingest.Delete(name.GetTorrentName(request.Revision));
+        if (await _matcher.DescribeClosestAsync(
+            candidates.Named, manifest => FolderDifference.Compare(manifest, model.Manifest),
+            cancellation) is { } other)
             notes.Add($"a new revision: it differs from {other}");
-        return new AddOutcome(entry, false, notes, Paths(scan)) { Facts = facts, Proposed = key is null };
+        return new AddOutcome(entry, false, notes, GetPaths(scan)) { Facts = facts, Proposed = key is null };
     }
 
     /// <summary>Previews an add for each model at the path, without hashing, changing or announcing anything.</summary>
     /// <exception cref="ControlException">The request is invalid, or this node has no network.</exception>
-    internal async Task<IReadOnlyList<AddPreview>> PreviewAsync(AddOrder order, CancellationToken cancellation)
+    internal async Task<IReadOnlyList<AddPreview>> PreviewAsync(AddModelRequest request, CancellationToken cancellation)
     {
-        AddPlan.Check(order);
-        await CharterAsync(cancellation);
-        var orders = await Task.Run(() => AddPlan.Orders(order), cancellation);
+        AddPlan.Validate(request);
+        await GetCharterAsync(cancellation);
+        var orders = await Task.Run(() => AddPlan.SplitByModel(request), cancellation);
         var previews = new List<AddPreview>(orders.Count);
         foreach (var one in orders)
         {
             try
             {
                 var plan = await PlanAsync(one, cancellation);
-                var served = await _match.ServedAsync(plan.Scan, cancellation);
-                var candidates = await _match.CandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
-                if (plan.Name is null && served is null && candidates.Alike.IsEmpty) throw plan.Nameless();
-                if (served is null && candidates.Alike.IsEmpty && !order.Force) HubCache.CheckWhole(plan.Path);
-                var alike = served?.Entry ?? candidates.Alike.FirstOrDefault();
-                previews.Add(new AddPreview(one.Path, plan, served is not null, alike, null)
+                var served = await _matcher.FindServedAsync(plan.Scan, cancellation);
+                var candidates = await _matcher.FindCandidatesAsync(plan.Name, plan.Revision, plan.Scan, cancellation);
+                if (plan.Name is null && served is null && candidates.SameSize.IsEmpty) throw plan.CreateNoNameError();
+                if (served is null && candidates.SameSize.IsEmpty && !request.Force) HubCache.CheckComplete(plan.Path);
+                var match = served?.Entry ?? candidates.SameSize.FirstOrDefault();
+                previews.Add(new AddPreview(one.Path, plan, served is not null, match, null)
                 {
-                    Related = RelatedFiles.Read(plan.Scan, plan.Name?.ToString() ?? alike?.Model ?? ""),
+                    Related = RelatedFiles.Read(plan.Scan, plan.Name?.ToString() ?? match?.Model ?? ""),
                 });
             }
             catch (ControlException e) when (orders.Count > 1)
@@ -223,46 +230,50 @@ internal sealed class ModelAdder(
     internal async Task CheckNewAsync(
         ModelName name, string licence, string licenceProblem, CancellationToken cancellation)
     {
-        await CharterAsync(cancellation);
-        if (licence.Length == 0) throw CatalogueMatch.NoLicence(name.ToString(), licenceProblem);
-        using var key = await keys.ForAsync(name.ToString(), cancellation);
-        if (key is null) await proposals.RefuseTooManyAsync(cancellation);
+        await GetCharterAsync(cancellation);
+        if (licence.Length == 0) throw CatalogueMatcher.CreateNoLicenceError(name.ToString(), licenceProblem);
+        using var key = await keys.FindForModelAsync(name.ToString(), cancellation);
+        if (key is null) await proposals.CheckProposalLimitAsync(cancellation);
     }
 
-    private Task<AddPlan> PlanAsync(AddOrder order, CancellationToken cancellation) => Task.Run(
+    private Task<AddPlan> PlanAsync(AddModelRequest request, CancellationToken cancellation) => Task.Run(
         () =>
         {
-            var plan = AddPlan.Of(order, cancellation);
-            guard.Check(plan.Scan, order.Caller);
+            var plan = AddPlan.Create(request, cancellation);
+            guard.Check(plan.Scan, request.Caller);
             return plan;
         },
         cancellation);
 
     // Guesses the name of an unnamed folder by size; hashing confirms or refutes the guess.
-    private static ModelName? LikelyName(Candidates candidates) =>
-        candidates.Alike.IsEmpty ? null : ModelName.Parse(candidates.Alike[0].Model, out _);
+    private static ModelName? GuessName(CatalogueCandidates candidates) =>
+        candidates.SameSize.IsEmpty ? null : ModelName.Parse(candidates.SameSize[0].Model, out _);
 
-    private static string GivenLicence(AddOrder order, AddPlan plan) => order.Licence.Length > 0 ? plan.Licence : "";
+    private static string GetExplicitLicence(AddModelRequest request, AddPlan plan) =>
+        request.Licence.Length > 0 ? plan.Licence : "";
 
-    private static IEnumerable<string> Paths(FolderScanResult scan) => scan.Files.Select(file => file.Path);
+    private static IEnumerable<string> GetPaths(FolderScanResult scan) => scan.Files.Select(file => file.Path);
 
-    private static AddOutcome Existing(
-        Entry entry, FolderScanResult scan, Charter charter, AddOrder order, string origin, AddPlan plan) => new(
+    private static AddOutcome CreateExistingOutcome(
+        Entry entry, FolderScanResult scan, Charter charter, AddModelRequest request, string origin, AddPlan plan) =>
+            new(
         entry, true,
         [
-            .. LeftOutNotes.Of(scan.LeftOut), .. plan.Notes, .. LeftOutNotes.Published(entry, Paths(scan)),
-            .. UnchangedNotes.Of(entry, charter.Policy.Copies, order.Copies, origin, GivenLicence(order, plan)),
+            .. LeftOutNotes.Format(scan.LeftOut), .. plan.Notes,
+            .. LeftOutNotes.WarnOfPublishedSecrets(entry, GetPaths(scan)),
+            .. UnchangedNotes.Format(
+                entry, charter.Policy.Copies, request.Copies, origin, GetExplicitLicence(request, plan)),
         ],
-        Paths(scan));
+        GetPaths(scan));
 
-    private string OriginOf(AddOrder order)
+    private string ParseOrigin(AddModelRequest request)
     {
-        if (order.Origin.Length == 0) return "";
-        var origin = Origin.Parse(order.Origin, out var fault);
-        return origin is not null && (fault = origins.Refusal(origin) ?? "").Length == 0 ? origin.ToString()
-            : throw Usage(
+        if (request.Origin.Length == 0) return "";
+        var origin = Origin.Parse(request.Origin, out var fault);
+        return origin is not null && (fault = origins.GetRejectionReason(origin) ?? "").Length == 0 ? origin.ToString()
+            : throw CreateUsageError(
                 "bad-origin",
-                $"the origin '{order.Origin}' {fault}; give the base URL of the files, such as " +
+                $"the origin '{request.Origin}' {fault}; give the base URL of the files, such as " +
                 $"https://huggingface.co/ORG/MODEL/resolve/COMMIT/");
     }
 
@@ -271,72 +282,76 @@ internal sealed class ModelAdder(
     {
         var hashed = await new ModelHasher().HashAsync(
             scan, torrent, progress, ingest: store.Ingest, cancellation: cancellation);
-        return hashed.Model ?? throw OfHash(hashed);
+        return hashed.Model ?? throw CreateHashError(hashed);
     }
 
-    private static List<string> Notes(AddPlan plan, ModelFacts facts, HashedModel model, AddOrder order)
+    private static List<string> BuildNotes(
+        AddPlan plan, ModelInspection facts, HashedModel model, AddModelRequest request)
     {
-        List<string> notes = [.. LeftOutNotes.Of(plan.Scan.LeftOut), .. plan.Notes, .. FactNotes.Of(facts)];
+        List<string> notes =
+            [.. LeftOutNotes.Format(plan.Scan.LeftOut), .. plan.Notes, .. InspectionNotes.Format(facts)];
         // Downloads are always hashed as they arrive, so they need no note.
-        if (model.KeptBytes > 0 && order.Donation is null)
-            notes.Add($"{ByteSize.Format(model.KeptBytes)} had already been hashed and did not need to be read again");
+        if (model.ReusedBytes > 0 && request.Donation is null)
+            notes.Add(
+                $"{ByteSize.Format(model.ReusedBytes)} had already been hashed and did not need to be read again");
         return notes;
     }
 
-    private async Task<Charter> CharterAsync(CancellationToken cancellation)
+    private async Task<Charter> GetCharterAsync(CancellationToken cancellation)
     {
         if (network.Network is null) throw SwarmInbox.NoNetwork();
-        return await inbox.AskAsync(core => core?.Charter, cancellation) ?? throw NetworkService.NoCharter();
+        return await inbox.QueryAsync(core => core?.Charter, cancellation) ?? throw NetworkService.NoCharter();
     }
 
     /// <summary>Becomes another holder of an entry whose .torrent matches the hashed files.</summary>
     private async Task JoinAsync(
-        Entry entry, AddOrder order, string root, HashedModel model, CancellationToken cancellation)
+        Entry entry, AddModelRequest request, string root, HashedModel model, CancellationToken cancellation)
     {
         // Files hashed under another name or revision give the same .torrent apart from its name.
         if (model.Metainfo.InfoHashV2 != entry.ModelId && ModelName.Parse(entry.Model, out _) is { } name)
-            model = model.Under(name.TorrentName(entry.Revision));
-        Keep(model);
-        var (content, problem) = await _match.ContentAsync(entry, cancellation);
+            model = model.WithTorrentName(name.GetTorrentName(entry.Revision));
+        StoreMetadata(model);
+        var (content, problem) = await _matcher.GetContentAsync(entry, cancellation);
         if (content is null) throw new ControlException(ControlExit.Incomplete, "no-metainfo", problem);
-        await HoldAsync(content, order, root, model);
+        await HoldAsync(content, request, root, model);
     }
 
-    private Task HoldAsync(ModelContent content, AddOrder order, string root, HashedModel model) =>
-        order.Donation is { } donation
-            ? custody.TakeInAsync(content, donation, root)
-            : custody.AdoptAsync(content, root, [.. model.Files.Select(file => file.InPlace)]);
+    private Task HoldAsync(ModelContent content, AddModelRequest request, string root, HashedModel model) =>
+        request.Donation is { } donation
+            ? replica.IngestAsync(content, donation, root)
+            : replica.AdoptAsync(content, root, [.. model.Files.Select(file => file.InPlace)]);
 
     /// <summary>Serves the model before announcing it, so that no node looks for data that nobody has.</summary>
     private async Task CatalogueAsync(
-        CatalogueKey? key, Entry entry, AddOrder order, string root, HashedModel model,
+        CatalogueKey? key, Entry entry, AddModelRequest request, string root, HashedModel model,
         CancellationToken cancellation)
     {
-        if (key is not null) await catalogue.RefuseOverBudgetAsync(key, entry, cancellation);
-        Keep(model);
-        await HoldAsync(new ModelContent(entry, model.Manifest, model.Metainfo), order, root, model);
+        if (key is not null) await catalogue.CheckBudgetAsync(key, entry, cancellation);
+        StoreMetadata(model);
+        await HoldAsync(new ModelContent(entry, model.Manifest, model.Metainfo), request, root, model);
         if (key is null) await proposals.ProposeAsync(entry, cancellation);
         else await catalogue.WriteAsync(key, entry, cancellation);
-        await custody.ReconcileAsync();
+        await replica.ReconcileAsync();
     }
 
-    private void Keep(HashedModel model)
+    private void StoreMetadata(HashedModel model)
     {
         store.Content.Put(model.Manifest.ToBytes().Span);
         store.Content.Put(model.MetainfoBytes.Span);
     }
 
-    private static Entry EntryOf(HashedModel model, ModelName name, AddOrder order, string licence, Policy policy)
+    private static Entry CreateEntry(
+        HashedModel model, ModelName name, AddModelRequest request, string licence, Policy policy)
     {
-        var layout = SliceLayout.For(model.Metainfo, policy.SliceBytes);
+        var layout = SliceLayout.Compute(model.Metainfo, policy.SliceBytes);
         return new Entry
         {
             ModelId = model.Metainfo.InfoHashV2,
             Model = name.ToString(),
-            Revision = order.Revision.Length > 0 ? order.Revision : model.Manifest.Hash.ToString()[..16],
+            Revision = request.Revision.Length > 0 ? request.Revision : model.Manifest.Hash.ToString()[..16],
             InfoHashV1 = model.Metainfo.InfoHashV1,
             ManifestHash = model.Manifest.Hash,
-            MetainfoHash = Hash256.Of(model.MetainfoBytes.Span),
+            MetainfoHash = Hash256.Compute(model.MetainfoBytes.Span),
             MetainfoBytes = model.MetainfoBytes.Length,
             PieceLength = model.Metainfo.PieceLength,
             Pieces = model.Metainfo.Pieces,
@@ -344,15 +359,16 @@ internal sealed class ModelAdder(
             Bytes = model.Bytes,
             Files = model.Files.Length,
             Licence = licence,
-            Source = order.Source,
-            Copies = order.Copies,
+            Source = request.Source,
+            Copies = request.Copies,
             SliceLeaves = layout.SliceLeaves,
         };
     }
 
-    private static ControlException Usage(string code, string message) => new(ControlExit.Usage, code, message);
+    private static ControlException CreateUsageError(string code, string message) =>
+        new(ControlExit.Usage, code, message);
 
-    private static ControlException OfHash(HashResult hashed) => hashed.Outcome switch
+    private static ControlException CreateHashError(HashResult hashed) => hashed.Outcome switch
     {
         HashOutcome.Changed => new ControlException(ControlExit.VerificationFailed, "changed", hashed.Reason),
         HashOutcome.Unreadable => new ControlException(ControlExit.Failure, "unreadable", hashed.Reason),

@@ -17,13 +17,13 @@ internal sealed record ModelSource(string Path, string Name, string Commit)
     /// <param name="path">An absolute path.</param>
     /// <param name="revision">The requested revision; may be empty.</param>
     /// <exception cref="ControlException">The revision is ambiguous.</exception>
-    public static ImmutableArray<ModelSource> At(string path, string revision)
+    public static ImmutableArray<ModelSource> FindAll(string path, string revision)
     {
         var real = Resolve(path);
         if (HubCache.Find(real, revision) is { } snapshot) return [snapshot];
-        var repositories = HubCache.Repositories(real);
+        var repositories = HubCache.ListRepositories(real);
         return repositories.IsEmpty
-            ? [new ModelSource(real, NameOf(real, path), "")]
+            ? [new ModelSource(real, DetectName(real, path), "")]
             : [.. repositories.Select(repository => HubCache.Find(repository, revision)!)];
     }
 
@@ -38,7 +38,7 @@ internal sealed record ModelSource(string Path, string Name, string Commit)
         {
             return Directory.Exists(path) ? Posix.RealPath(path)
                 : File.Exists(path) ? System.IO.Path.Combine(
-                    Posix.RealPath(FolderOf(path)), System.IO.Path.GetFileName(path))
+                    Posix.RealPath(GetParentFolder(path)), System.IO.Path.GetFileName(path))
                 : path;
         }
         catch (IOException)
@@ -48,13 +48,14 @@ internal sealed record ModelSource(string Path, string Name, string Commit)
     }
 
     /// <summary>Detects the name from the real folder, or else from the link that led to it.</summary>
-    private static string NameOf(string real, string path)
+    private static string DetectName(string real, string path)
     {
         path = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
         var isFolder = Directory.Exists(real);
-        var name = PlaceName.Of(isFolder ? real : FolderOf(real));
-        return name.Length > 0 || path == real ? name : PlaceName.Of(isFolder ? path : FolderOf(path));
+        var name = ModelNameDetector.Detect(isFolder ? real : GetParentFolder(real));
+        return name.Length > 0 || path == real
+            ? name : ModelNameDetector.Detect(isFolder ? path : GetParentFolder(path));
     }
 
-    private static string FolderOf(string path) => System.IO.Path.GetDirectoryName(path) ?? "/";
+    private static string GetParentFolder(string path) => System.IO.Path.GetDirectoryName(path) ?? "/";
 }

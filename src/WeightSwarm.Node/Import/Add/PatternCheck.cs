@@ -13,17 +13,17 @@ internal static class PatternCheck
     /// <summary>Returns a warning for each pattern that matches nothing.</summary>
     /// <exception cref="ControlException">An include pattern matches only some of the files that are included anyway,
     /// which suggests it was meant to exclude the others.</exception>
-    public static IEnumerable<string> Run(AddOrder order, FolderScanResult scan)
+    public static IEnumerable<string> Run(AddModelRequest request, FolderScanResult scan)
     {
-        foreach (var pattern in order.Exclude)
+        foreach (var pattern in request.Exclude)
         {
-            var choice = new FileChoice([], [pattern]);
+            var choice = new ModelFileFilter([], [pattern]);
             if (!scan.LeftOut.Any(item => choice.IsExcluded(item.Path)))
                 yield return $"warning: --exclude '{pattern}' matches no files";
         }
-        foreach (var pattern in order.Include)
+        foreach (var pattern in request.Include)
         {
-            var choice = new FileChoice([pattern], []);
+            var choice = new ModelFileFilter([pattern], []);
             if (scan.Files.Any(file => file.IsIncluded && choice.IsIncluded(file.Path))) continue;
             var count = scan.Files.Count(file => choice.IsIncluded(file.Path));
             if (count == 0) yield return $"warning: --include '{pattern}' matches no files that would be left out";

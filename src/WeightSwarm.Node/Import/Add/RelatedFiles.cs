@@ -12,14 +12,14 @@ internal static class RelatedFiles
     public static RelatedModels Read(FolderScanResult scan, string name)
     {
         var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
-        var reader = new RelatedReader(name, files.Keys);
-        foreach (var path in reader.Wanted)
-            reader.Read(path, SmallFile.Bytes(files[path].FullPath, RelatedReader.MaxBytes + 1));
-        if (reader.Header is { } header) ReadHeader(reader, files[header]);
-        return reader.Result(CardFile.Read(scan.Root));
+        var reader = new RelatedModelsReader(name, files.Keys);
+        foreach (var path in reader.ConfigPaths)
+            reader.Read(path, SmallFile.ReadBytes(files[path].FullPath, RelatedModelsReader.MaxBytes + 1));
+        if (reader.GgufPath is { } header) ReadHeader(reader, files[header]);
+        return reader.Build(CardFile.Read(scan.Root));
     }
 
-    private static void ReadHeader(RelatedReader reader, ScannedFile file)
+    private static void ReadHeader(RelatedModelsReader reader, ScannedFile file)
     {
         try
         {
@@ -35,6 +35,6 @@ internal static class RelatedFiles
     }
 
     /// <summary>Returns the facts with the related models added.</summary>
-    public static ModelFacts AddTo(ModelFacts facts, FolderScanResult scan, string name) =>
+    public static ModelInspection AddTo(ModelInspection facts, FolderScanResult scan, string name) =>
         facts with { Facts = facts.Facts with { Related = Read(scan, name) } };
 }

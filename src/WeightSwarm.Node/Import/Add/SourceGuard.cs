@@ -21,24 +21,24 @@ internal sealed class SourceGuard(StateFolder state, NodeStore store, LiveSettin
         var stateFolder = ModelSource.Resolve(state.FolderPath);
         var donations = store.Donations.List().Select(donation => donation.Path).ToList();
         // Compare by inode, to catch hard links and bind mounts.
-        var secrets = Directory.EnumerateFiles(stateFolder).Append(settings.Started.Input.File)
-            .Select(FileStamp.Of).OfType<FileStamp>().Select(stamp => (stamp.Device, stamp.Inode)).ToHashSet();
+        var secrets = Directory.EnumerateFiles(stateFolder).Append(settings.AtStartup.Input.File)
+            .Select(FileStamp.Read).OfType<FileStamp>().Select(stamp => (stamp.Device, stamp.Inode)).ToHashSet();
         var searchable = new HashSet<string>(StringComparer.Ordinal);
         foreach (var file in scan.Files)
         {
             var real = Posix.RealPath(file.FullPath);
-            if (FileStamp.Of(real) is not { } now || (now.Device, now.Inode) != (file.Stamp.Device, file.Stamp.Inode))
+            if (FileStamp.Read(real) is not { } now || (now.Device, now.Inode) != (file.Stamp.Device, file.Stamp.Inode))
                 throw new ControlException(
                     ControlExit.VerificationFailed, "changed",
                     $"'{file.FullPath}' changed while it was being checked; nothing was catalogued: add it again");
             if (file.Bytes == 0) continue;
             if (secrets.Contains((now.Device, now.Inode)) || IsBelow(real, stateFolder)
                 && !donations.Exists(donation => IsBelow(real, ModelSource.Resolve(donation))))
-                throw Refuse(
+                throw CreateRejection(
                     "daemon-file", file, real, "belongs to the daemon's state or configuration, which hold its secrets",
                     "move it elsewhere if it is yours");
-            if (caller is not null && caller.Id != FileOwner.OwnUser && !MayRead(caller, real, searchable))
-                throw Refuse(
+            if (caller is not null && caller.Id != FileOwner.CurrentUserId && !MayRead(caller, real, searchable))
+                throw CreateRejection(
                     "not-yours", file, real, $"is not readable by user {caller.Id}, who ran the command",
                     "run the command as a user who can read it");
         }
@@ -48,17 +48,18 @@ internal sealed class SourceGuard(StateFolder state, NodeStore store, LiveSettin
     {
         for (var folder = Path.GetDirectoryName(real); folder is not null && searchable.Add(folder);)
         {
-            if (!caller.MaySearch(folder)) return false;
+            if (!caller.CanSearch(folder)) return false;
             folder = Path.GetDirectoryName(folder);
         }
-        return caller.MayRead(real);
+        return caller.CanRead(real);
     }
 
     private static bool IsBelow(string path, string folder) =>
         path.StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
 
-    private static ControlException Refuse(string code, ScannedFile file, string real, string problem, string remedy) =>
+    private static ControlException CreateRejection(
+        string code, ScannedFile file, string real, string problem, string remedy) =>
         new(ControlExit.Refused, code,
             $"'{file.FullPath}'{(real == file.FullPath ? "" : $" points to '{real}', which")} {problem}. Nothing was " +
-            $"published: leave it out with --exclude {ShellText.Word(file.Path)}, or {remedy}");
+            $"published: leave it out with --exclude {ShellText.Quote(file.Path)}, or {remedy}");
 }

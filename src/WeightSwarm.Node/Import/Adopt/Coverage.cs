@@ -18,14 +18,15 @@ internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<
     public long Bytes { get; } = Files.Values.Sum(file => file.Bytes);
 
     /// <summary>Whether the entire model is present.</summary>
-    public bool IsWhole => Bytes == Entry.Bytes;
+    public bool IsComplete => Bytes == Entry.Bytes;
 
     /// <summary>Whether the catalogued model has every file that was found, so that sharing it loses nothing.</summary>
-    public bool IsOf(FoundModel model)
+    public bool Covers(FoundModel model)
     {
-        var (commit, entryCommit) = (CommitCheck.CommitOf(model.Revision), CommitCheck.CommitOf(Entry.Revision));
+        var (commit, entryCommit) =
+            (CommitProofVerifier.GetCommitId(model.Revision), CommitProofVerifier.GetCommitId(Entry.Revision));
         var isOtherCommit = commit is not null && entryCommit is not null && commit != entryCommit;
-        if (isOtherCommit && model.IsWholeCommit && !IsWhole) return false;
+        if (isOtherCommit && model.IsCompleteCommit && !IsComplete) return false;
         // A fine-tune has the same paths and sizes as its base model, as do many later revisions.
         var needsHashes = isOtherCommit
             || model.Name.Length > 0 && !model.Name.Equals(Entry.Model, StringComparison.OrdinalIgnoreCase);
@@ -40,13 +41,13 @@ internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<
     }
 
     /// <summary>Returns the slices contained entirely in the local files, or in the given paths.</summary>
-    public SliceSet Slices(IEnumerable<string>? among = null)
+    public SliceSet GetSlices(IEnumerable<string>? among = null)
     {
         var paths = (among ?? Files.Keys).ToHashSet(StringComparer.Ordinal);
-        var files = DiskFiles.Whole(Content.Metainfo);
-        return SliceSet.Of(Enumerable.Range(0, Entry.Slices).Where(slice =>
+        var files = DiskFiles.CreateUncut(Content.Metainfo);
+        return SliceSet.Create(Enumerable.Range(0, Entry.Slices).Where(slice =>
         {
-            var (first, count) = Entry.PiecesOf(slice);
+            var (first, count) = Entry.GetPieceRange(slice);
             return files.Of(first, count).All(file => paths.Contains(file.Path));
         }));
     }
@@ -54,7 +55,7 @@ internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<
     /// <summary>
     /// Matches files by SHA-256 if the program that stores them recorded it, otherwise by path and size.
     /// </summary>
-    public static Coverage Of(ModelContent content, FoundModel model)
+    public static Coverage Compute(ModelContent content, FoundModel model)
     {
         var byHash = model.Files.Where(file => file.Sha256.Length > 0).ToLookup(file => file.Sha256);
         var byPath = model.Files.Where(file => file.Sha256.Length == 0)
@@ -62,9 +63,10 @@ internal sealed record Coverage(ModelContent Content, ImmutableSortedDictionary<
         var files = ImmutableSortedDictionary.CreateBuilder<string, FoundFile>(StringComparer.Ordinal);
         foreach (var file in content.Manifest.Files.Where(file => file.Bytes > 0))
         {
-            var here = byHash[file.Sha256.ToString()].OrderByDescending(same => same.Path == file.Path).FirstOrDefault()
+            var local = byHash[file.Sha256.ToString()].OrderByDescending(same => same.Path == file.Path)
+                .FirstOrDefault()
                 ?? byPath.GetValueOrDefault(file.Path);
-            if (here?.Bytes == file.Bytes) files[file.Path] = here;
+            if (local?.Bytes == file.Bytes) files[file.Path] = local;
         }
         return new Coverage(content, files.ToImmutable());
     }

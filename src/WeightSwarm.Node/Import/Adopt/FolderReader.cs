@@ -24,26 +24,29 @@ internal static class FolderReader
         var found = new FoundModel { Store = store, Name = "", Path = path };
         try
         {
-            var source = ModelSource.At(path, "")[0];
-            found = found with { Name = ModelNameOf(source.Name), Revision = source.Commit };
-            if (LostLinks(path) is { Length: > 0 } lost) return found with { Missing = lost, HasWeights = true };
-            var plan = AddPlan.Of(new AddOrder(path, "", "", "", 0), cancellation);
+            var source = ModelSource.FindAll(path, "")[0];
+            found = found with { Name = NormaliseName(source.Name), Revision = source.Commit };
+            if (ListBrokenLinks(path) is { Length: > 0 } broken)
+                return found with { Missing = broken, HasWeights = true };
+            var plan = AddPlan.Create(new AddModelRequest(path, "", "", "", 0), cancellation);
             var facts = ModelInspector.Inspect(plan.Scan, cancellation);
             return found with
             {
                 Name = plan.Name?.ToString() ?? "",
                 Revision = plan.Revision,
-                IsWholeCommit = plan.Extent == Extent.Commit,
-                PrivateReason = HomeMade.Explain(plan),
+                IsCompleteCommit = plan.Extent == Extent.Commit,
+                PrivateReason = PrivateModelDetector.Explain(plan),
                 Licence = plan.Licence,
-                Files = FilesOf(plan.Scan, source.Commit),
-                Missing = [.. facts.MissingShards.Union(HubCache.Unfinished(source.Path).Select(NameOf))],
+                Files = ListFiles(plan.Scan, source.Commit),
+                Missing =
+                    [.. facts.MissingShards.Union(HubCache.ListUnfinished(source.Path).Select(DescribeUnfinished))],
                 HasWeights = facts.Facts.ShardsExpected > 0,
-                Problem = facts.Faults.IsEmpty ? "" : $"broken: {facts.Faults[0]}",
+                Problem = facts.Errors.IsEmpty ? "" : $"broken: {facts.Errors[0]}",
             };
 
-            string NameOf(string unfinished) =>
-                HubTree.Of(source.Path, source.Commit)?.PathOf(HubCache.BlobOf(unfinished)) ?? "one of its files";
+            string DescribeUnfinished(string unfinished) =>
+                HubTree.Load(source.Path, source.Commit)?.FindPath(HubCache.GetBlobName(unfinished))
+                ?? "one of its files";
         }
         catch (Exception e) when (e is ControlException or IOException or UnauthorizedAccessException)
         {
@@ -51,17 +54,17 @@ internal static class FolderReader
         }
     }
 
-    private static string ModelNameOf(string text) => ModelName.Parse(text, out _)?.ToString() ?? "";
+    private static string NormaliseName(string text) => ModelName.Parse(text, out _)?.ToString() ?? "";
 
-    private static ImmutableArray<FoundFile> FilesOf(FolderScanResult scan, string commit)
+    private static ImmutableArray<FoundFile> ListFiles(FolderScanResult scan, string commit)
     {
-        var known = HubTree.Of(scan.Root, commit)?.Files.ToDictionary(file => file.Path, file => file.Sha256) ?? [];
+        var known = HubTree.Load(scan.Root, commit)?.Files.ToDictionary(file => file.Path, file => file.Sha256) ?? [];
         return
         [
             .. scan.Files.Select(file => new FoundFile(
                 file.Path, file.FullPath, file.Bytes, file.Bytes <= MaxHashedBytes
-                    ? Hash256.Of(SmallFile.Bytes(file.FullPath)).ToString()
-                    : known.GetValueOrDefault(file.Path) ?? BlobHash(file.FullPath))),
+                    ? Hash256.Compute(SmallFile.ReadBytes(file.FullPath)).ToString()
+                    : known.GetValueOrDefault(file.Path) ?? GetBlobHash(file.FullPath))),
         ];
     }
 
@@ -69,16 +72,16 @@ internal static class FolderReader
     /// Returns the SHA-256 of a file in a Hugging Face cache, taken from the name of the blob it links to. Follows only
     /// one link, because the blob may itself link to a differently named file.
     /// </summary>
-    private static string BlobHash(string path) =>
+    private static string GetBlobHash(string path) =>
         new FileInfo(path).LinkTarget is { } target && Hash256.TryParseHex(Path.GetFileName(target), out _)
             ? Path.GetFileName(target)
             : "";
 
     /// <summary>Lists the links whose targets were deleted.</summary>
-    private static ImmutableArray<string> LostLinks(string path) => !Directory.Exists(path) ? [] :
+    private static ImmutableArray<string> ListBrokenLinks(string path) => !Directory.Exists(path) ? [] :
     [
         .. Directory.EnumerateFiles(path, "*", SearchOption.AllDirectories)
-            .Where(file => new FileInfo(file).LinkTarget is not null && FileStamp.Of(file) is null)
+            .Where(file => new FileInfo(file).LinkTarget is not null && FileStamp.Read(file) is null)
             .Select(file => Path.GetRelativePath(path, file)).Order(StringComparer.Ordinal),
     ];
 }

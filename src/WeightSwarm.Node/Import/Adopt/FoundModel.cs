@@ -7,10 +7,10 @@ namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>A file of a model found on this machine.</summary>
 /// <param name="Path">Relative path within the model, separated by '/'.</param>
-/// <param name="Place">Absolute path on disk.</param>
+/// <param name="FullPath">Absolute path on disk.</param>
 /// <param name="Bytes">Size in bytes.</param>
 /// <param name="Sha256">Hexadecimal, as recorded by the program that stores the file; empty if unknown.</param>
-public sealed record FoundFile(string Path, string Place, long Bytes, string Sha256);
+public sealed record FoundFile(string Path, string FullPath, long Bytes, string Sha256);
 
 /// <summary>A folder in which a program stores models.</summary>
 /// <param name="Tool">The program's display name, or "folder" for a folder given by the user.</param>
@@ -57,7 +57,7 @@ public sealed record FoundModel
     public bool HasWeights { get; init; }
 
     /// <summary>Whether the files are known to be all those of the commit in <see cref="Revision"/>.</summary>
-    public bool IsWholeCommit { get; init; }
+    public bool IsCompleteCommit { get; init; }
 
     /// <summary>Why the model may be private work, as a phrase to follow its name; otherwise empty.</summary>
     public string PrivateReason { get; init; } = "";
@@ -72,10 +72,11 @@ public sealed record FoundModel
     /// Whether the text refers to this model: by its name or the name's last segment, ignoring case, or by its page
     /// URL, optionally followed by '@' and a revision prefix.
     /// </summary>
-    public bool IsNamed(string text)
+    public bool Matches(string text)
     {
-        var address = ModelAddress.Of(text);
-        return (IsSame(Name, address.Name) || IsSame(Name[(Name.LastIndexOf('/') + 1)..], address.Name))
+        var address = ModelAddress.Parse(text);
+        return (EqualsIgnoreCase(Name, address.Name)
+            || EqualsIgnoreCase(Name[(Name.LastIndexOf('/') + 1)..], address.Name))
             && (address.Revision is "main" || Revision.StartsWith(address.Revision, StringComparison.OrdinalIgnoreCase))
             && (address.Path.Length == 0 || Files.Any(file => ModelAddress.Selects(address.Path, file.Path)));
     }
@@ -88,11 +89,12 @@ public sealed record FoundModel
         {
             Files = files,
             IsPlain = false,
-            IsWholeCommit = false,
-            Revision = CommitCheck.CommitOf(Revision) is { } commit
-                ? PartOfCommit.Revision(commit, files.Select(file => file.Path)) : "",
+            IsCompleteCommit = false,
+            Revision = CommitProofVerifier.GetCommitId(Revision) is { } commit
+                ? PartialCommit.GetRevision(commit, files.Select(file => file.Path)) : "",
         };
     }
 
-    private static bool IsSame(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
+    private static bool EqualsIgnoreCase(string left, string right) =>
+        left.Equals(right, StringComparison.OrdinalIgnoreCase);
 }

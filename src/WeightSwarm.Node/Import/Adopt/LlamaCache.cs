@@ -16,102 +16,105 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// </summary>
 internal static class LlamaCache
 {
-    private const string Manifest = "manifest=", Coming = ".downloadInProgress";
+    private const string ManifestPrefix = "manifest=", InProgressSuffix = ".downloadInProgress";
 
     // Suffixes that only llama.cpp uses.
-    private static readonly string[] _endings = [".gguf.etag", ".gguf.json", ".gguf" + Coming];
+    private static readonly string[] _suffixes = [".gguf.etag", ".gguf.json", ".gguf" + InProgressSuffix];
 
     /// <param name="Model">ORG/MODEL; empty if unknown.</param>
     /// <param name="File">Path within the model.</param>
     private sealed record Name(string Model, string File);
 
-    private sealed record Kept(string Place, Name Name);
+    private sealed record CachedFile(string FullPath, Name Name);
 
     /// <summary>Whether a folder is a llama.cpp cache.</summary>
-    public static bool IsOne(string folder) => Directory.EnumerateFiles(folder).Any(file =>
-        Path.GetFileName(file).StartsWith(Manifest, StringComparison.Ordinal)
-        || Array.Exists(_endings, ending => file.EndsWith(ending, StringComparison.Ordinal)));
+    public static bool IsCache(string folder) => Directory.EnumerateFiles(folder).Any(file =>
+        Path.GetFileName(file).StartsWith(ManifestPrefix, StringComparison.Ordinal)
+        || Array.Exists(_suffixes, suffix => file.EndsWith(suffix, StringComparison.Ordinal)));
 
     /// <summary>
     /// Reads the models in a cache folder. A model is one file or a set of shards, plus its image projector.
     /// </summary>
     public static IEnumerable<FoundModel> Read(ModelStore store, string folder)
     {
-        var names = Directory.EnumerateFiles(folder, Manifest + "*").SelectMany(Listed)
+        var names = Directory.EnumerateFiles(folder, ManifestPrefix + "*").SelectMany(ReadManifest)
             .DistinctBy(listed => listed.Flat).ToDictionary(listed => listed.Flat, listed => listed.Name);
         var files = Directory.EnumerateFiles(folder)
-            .Select(path => path.EndsWith(Coming, StringComparison.Ordinal) ? path[..^Coming.Length] : path)
+            .Select(path => path.EndsWith(InProgressSuffix, StringComparison.Ordinal)
+                ? path[..^InProgressSuffix.Length] : path)
             .Where(path => path.EndsWith(".gguf", StringComparison.OrdinalIgnoreCase)).Distinct()
-            .Order(StringComparer.Ordinal).Select(path => new Kept(path, NameOf(path, names))).ToLookup(IsProjector);
+            .Order(StringComparer.Ordinal).Select(path => new CachedFile(path, ResolveName(path, names)))
+            .ToLookup(IsProjector);
         return files[false]
-            .GroupBy(file => (file.Name.Model, Set: ShardName.Parse(file.Name.File)?.Set ?? file.Name.File))
+            .GroupBy(file => (file.Name.Model, Set: ShardName.Parse(file.Name.File)?.SetKey ?? file.Name.File))
             .Select(set => Read(store, set.Key.Model, [
                 .. set, .. files[true].Where(file => file.Name.Model == set.Key.Model && file.Name.Model.Length > 0)]));
     }
 
-    private static bool IsProjector(Kept file) =>
+    private static bool IsProjector(CachedFile file) =>
         Path.GetFileName(file.Name.File).Contains("mmproj", StringComparison.OrdinalIgnoreCase);
 
-    private static FoundModel Read(ModelStore store, string model, ImmutableArray<Kept> set)
+    private static FoundModel Read(ModelStore store, string model, ImmutableArray<CachedFile> set)
     {
-        var here = set.Where(file => File.Exists(file.Place)).ToList();
+        var present = set.Where(file => File.Exists(file.FullPath)).ToList();
         return new FoundModel
         {
             Store = store,
             Name = model,
-            Path = set[0].Place,
+            Path = set[0].FullPath,
             IsPlain = false,
             HasWeights = true,
-            Licence = FileLicence.OfGguf(set[0].Place, default) ?? "",
+            Licence = LicenceDetector.FromGguf(set[0].FullPath, default) ?? "",
             Files =
             [
-                .. here.Select(file => new FoundFile(
-                    file.Name.File, file.Place, new FileInfo(file.Place).Length, HashOf(file.Place))),
+                .. present.Select(file => new FoundFile(
+                    file.Name.File, file.FullPath, new FileInfo(file.FullPath).Length, ReadEtagHash(file.FullPath))),
             ],
             Missing =
             [
-                .. ShardSets.Of(here.Select(file => file.Name.File)).Missing
-                    .Union(set.Except(here).Select(file => file.Name.File)),
+                .. ShardSets.FromPaths(present.Select(file => file.Name.File)).Missing
+                    .Union(set.Except(present).Select(file => file.Name.File)),
             ],
         };
     }
 
     /// <summary>Recovers the model and file name, which ORG_MODEL_FILE alone leaves ambiguous.</summary>
-    private static Name NameOf(string path, Dictionary<string, Name> listed)
+    private static Name ResolveName(string path, Dictionary<string, Name> listed)
     {
         var flat = Path.GetFileName(path);
         if (listed.TryGetValue(flat, out var name)) return name;
-        if (ShardName.Parse(flat) is { } shard && listed.TryGetValue(shard.Sibling(1), out var first))
-            return first with { File = ShardName.Parse(first.File)?.Sibling(shard.Number) ?? flat };
-        if (Text(Json(path + ".json"), "url") is { Length: > 0 } url
-            && ModelName.Parse(ModelAddress.Of(url).Name, out _) is { } address)
+        if (ShardName.Parse(flat) is { } shard && listed.TryGetValue(shard.GetSiblingPath(1), out var first))
+            return first with { File = ShardName.Parse(first.File)?.GetSiblingPath(shard.Number) ?? flat };
+        if (GetString(ReadJson(path + ".json"), "url") is { Length: > 0 } url
+            && ModelName.Parse(ModelAddress.Parse(url).Name, out _) is { } address)
             return new Name(address.ToString(), url[(url.LastIndexOf('/') + 1)..]);
         return new Name("", flat);
     }
 
-    private static IEnumerable<(string Flat, Name Name)> Listed(string manifest)
+    private static IEnumerable<(string Flat, Name Name)> ReadManifest(string manifest)
     {
-        var parts = Path.GetFileNameWithoutExtension(manifest)[Manifest.Length..].Split('=')[..^1];
+        var parts = Path.GetFileNameWithoutExtension(manifest)[ManifestPrefix.Length..].Split('=')[..^1];
         // Organisation names rarely contain '_'.
         var model = parts.Length == 1 ? parts[0].Split('_', 2) : parts;
         if (ModelName.Parse(string.Join('/', model), out _) is not { } name) yield break;
         foreach (var kind in new[] { "ggufFile", "mmprojFile" })
-            if (Json(manifest) is { ValueKind: JsonValueKind.Object } json && json.TryGetProperty(kind, out var file)
-                && Text(file, "rfilename") is { Length: > 0 } path && ModelPath.Fault(path) is null)
+            if (ReadJson(manifest) is { ValueKind: JsonValueKind.Object } json
+                && json.TryGetProperty(kind, out var file)
+                && GetString(file, "rfilename") is { Length: > 0 } path && ModelPath.Validate(path) is null)
                 yield return ($"{string.Join('_', model)}_{Path.GetFileName(path)}", new Name(name.ToString(), path));
     }
 
-    private static string HashOf(string path)
+    private static string ReadEtagHash(string path)
     {
-        var tag = SmallFile.Lines(path + ".etag").FirstOrDefault("").Trim('"');
+        var tag = SmallFile.ReadLines(path + ".etag").FirstOrDefault("").Trim('"');
         return Hash256.TryParseHex(tag, out _) ? tag : "";
     }
 
-    private static JsonElement Json(string path)
+    private static JsonElement ReadJson(string path)
     {
         try
         {
-            using var json = JsonDocument.Parse(Encoding.UTF8.GetString(SmallFile.Bytes(path)));
+            using var json = JsonDocument.Parse(Encoding.UTF8.GetString(SmallFile.ReadBytes(path)));
             return json.RootElement.Clone();
         }
         catch (JsonException)
@@ -120,7 +123,7 @@ internal static class LlamaCache
         }
     }
 
-    private static string Text(JsonElement json, string name) =>
+    private static string GetString(JsonElement json, string name) =>
         json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var value)
             && value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
 }

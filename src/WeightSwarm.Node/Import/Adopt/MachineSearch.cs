@@ -30,17 +30,17 @@ public static class MachineSearch
         foreach (var store in stores)
         {
             if (!seen.Add(ModelSource.Resolve(store.Path))) continue;
-            var problem = WhyNotReadable(store.Path);
+            var problem = GetReadError(store.Path);
             searched.Add(new SearchedStore(store, problem));
             if (problem.Length > 0 || !Path.Exists(store.Path)) continue;
-            foreach (var model in StoreSearch.ModelsIn(store, cancellation))
+            foreach (var model in StoreSearch.FindModels(store, cancellation))
                 if (seen.Add($"{ModelSource.Resolve(model.Path)}\n{model.Name}"))
                     models.Add(model);
         }
         return new SearchResult(models.ToImmutable(), searched.ToImmutable());
     }
 
-    private static string WhyNotReadable(string path)
+    private static string GetReadError(string path)
     {
         if (LinuxFiles.Stat(path, followLinks: true, out var error) is null)
             return error is LinuxFiles.NotFound or LinuxFiles.NotAFolder ? "" : LinuxFiles.Describe(error);

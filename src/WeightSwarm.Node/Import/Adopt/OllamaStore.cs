@@ -12,15 +12,15 @@ namespace WeightSwarm.Node.Import.Adopt;
 internal static class OllamaStore
 {
     /// <summary>Prefix of layer media types in a manifest.</summary>
-    public const string Media = "application/vnd.ollama.image.";
+    public const string MediaTypePrefix = "application/vnd.ollama.image.";
 
-    private const string Own = "registry.ollama.ai", Hub = "hf.co", OnlyTag = "latest";
-    private const int LongestTag = 80;
+    private const string DefaultRegistry = "registry.ollama.ai", HubHost = "hf.co", DefaultTag = "latest";
+    private const int MaxTagLength = 80;
 
     private sealed record Layer(string Kind, string Name, string Sha256, long Bytes, bool IsDerived);
 
     /// <summary>Whether a folder is an Ollama store.</summary>
-    public static bool IsOne(string folder) =>
+    public static bool IsStore(string folder) =>
         Directory.Exists(Path.Combine(folder, "manifests")) && Directory.Exists(Path.Combine(folder, "blobs"));
 
     /// <summary>
@@ -29,13 +29,13 @@ internal static class OllamaStore
     /// </summary>
     /// <param name="model">ORG/MODEL.</param>
     /// <param name="file">The path of the GGUF file.</param>
-    public static string NameOf(string model, string file)
+    public static string FormatName(string model, string file)
     {
         var name = Path.GetFileNameWithoutExtension(file);
-        var stem = Stem(model.Split('/')[^1]);
+        var stem = GetStem(model.Split('/')[^1]);
         var rest = name.StartsWith(stem, StringComparison.OrdinalIgnoreCase) ? name[stem.Length..] : name;
-        var tag = string.Concat(rest.TrimStart('-', '.', '_').Where(IsOfTag).Take(LongestTag));
-        return $"{Hub}/{model}:{(tag.Length > 0 ? tag : OnlyTag)}";
+        var tag = string.Concat(rest.TrimStart('-', '.', '_').Where(IsTagChar).Take(MaxTagLength));
+        return $"{HubHost}/{model}:{(tag.Length > 0 ? tag : DefaultTag)}";
     }
 
     /// <summary>Whether a file of a model is its template, parameters, licence or the like.</summary>
@@ -43,39 +43,40 @@ internal static class OllamaStore
         Path.GetExtension(file.Path) is ".json" or ".txt" || file.Path.StartsWith("LICENSE", StringComparison.Ordinal);
 
     /// <summary>Returns the relative path of the manifest for an Ollama model name.</summary>
-    public static string ManifestAt(string name) => $"manifests/{name.Replace(':', '/')}";
+    public static string GetManifestPath(string name) => $"manifests/{name.Replace(':', '/')}";
 
     /// <summary>Returns the relative path of a blob.</summary>
-    public static string BlobAt(string sha256) => $"blobs/sha256-{sha256}";
+    public static string GetBlobPath(string sha256) => $"blobs/sha256-{sha256}";
 
     /// <summary>Reads the models in a store folder. Tags with identical content yield one model.</summary>
     public static IEnumerable<FoundModel> Read(ModelStore store, string folder) =>
         Directory.EnumerateFiles(Path.Combine(folder, "manifests"), "*", SearchOption.AllDirectories)
             .Where(path => !Path.GetFileName(path).StartsWith('.'))
-            .OrderBy(path => Path.GetFileName(path) == OnlyTag).ThenBy(path => path, StringComparer.Ordinal)
+            .OrderBy(path => Path.GetFileName(path) == DefaultTag).ThenBy(path => path, StringComparer.Ordinal)
             .Select(path => Read(store, folder, path)).OfType<FoundModel>()
             .DistinctBy(model => $"{model.Name} {string.Join(' ', model.Files.Select(file => file.Sha256))}");
 
     private static FoundModel? Read(ModelStore store, string folder, string manifest)
     {
-        var place = Path.GetRelativePath(Path.Combine(folder, "manifests"), manifest).Split('/');
-        if (place is not [var host, .., var model, var tag] || place.Length < 4) return null;
-        var space = place[^3];
-        var name = NameOf(host, space, model);
+        var segments = Path.GetRelativePath(Path.Combine(folder, "manifests"), manifest).Split('/');
+        if (segments is not [var host, .., var model, var tag] || segments.Length < 4) return null;
+        var space = segments[^3];
+        var name = FormatName(host, space, model);
         var found = new FoundModel { Store = store, Name = name, Path = manifest, IsPlain = false };
-        if (LayersOf(manifest) is not { } layers)
+        if (ReadLayers(manifest) is not { } layers)
             return found with { Problem = $"'{manifest}' is not a readable manifest", HasWeights = true };
         found = found with
         {
             PrivateReason = layers.Exists(layer => layer.IsDerived) || WasCreatedHere(manifest)
                 ? "appears to have been made with 'ollama create'"
-                : host != Own && !HomeMade.IsPublicHost(host) ? $"comes from the registry {host}" : "",
+                : host != DefaultRegistry && !PrivateModelDetector.IsPublicHost(host)
+                    ? $"comes from the registry {host}" : "",
         };
-        var isFromHub = host != Own;
+        var isFromHub = host != DefaultRegistry;
         // Ollama generates the other layers; only the hub's files are the same for everyone.
         if (isFromHub) layers.RemoveAll(layer => layer.Kind is not ("model" or "projector" or "adapter"));
         var files = layers.Select(layer => new FoundFile(
-            PathOf(layer, isFromHub ? HubFile(model, tag) : "model.gguf"), BlobOf(folder, layer.Sha256),
+            GetFileName(layer, isFromHub ? GuessHubFileName(model, tag) : "model.gguf"), FindBlob(folder, layer.Sha256),
             layer.Bytes, layer.Sha256)).ToList();
         var weights = layers.Find(layer => layer.Kind == "model")?.Sha256;
         return found with
@@ -83,34 +84,34 @@ internal static class OllamaStore
             // A tag can be reassigned to a different model.
             Revision = weights is null ? "" : $"{tag}-{weights[..12]}",
             Source = $"{host}/{space}/{model}:{tag}",
-            Licence = LicenceOf(files, BlobOf(folder, weights ?? "")),
-            Files = [.. Distinct(files)],
-            Missing = [.. files.Where(file => !File.Exists(file.Place)).Select(file => file.Path)],
+            Licence = DetectLicence(files, FindBlob(folder, weights ?? "")),
+            Files = [.. MakePathsUnique(files)],
+            Missing = [.. files.Where(file => !File.Exists(file.FullPath)).Select(file => file.Path)],
             HasWeights = layers.Exists(layer => layer.Kind is "model" or "tensor"),
         };
     }
 
     /// <summary>Builds ORG/MODEL. Models exclusive to Ollama get an organisation name that no hub uses.</summary>
-    private static string NameOf(string host, string space, string model)
+    private static string FormatName(string host, string space, string model)
     {
-        var organisation = host != Own ? space : space == "library" ? "ollama" : $"ollama.{space}";
+        var organisation = host != DefaultRegistry ? space : space == "library" ? "ollama" : $"ollama.{space}";
         return ModelName.Parse($"{organisation}/{model}", out _)?.ToString() ?? "";
     }
 
     // Manifests that Ollama creates end with a newline, even if no layer names its source.
-    private static bool WasCreatedHere(string manifest) => SmallFile.Bytes(manifest) is var bytes
+    private static bool WasCreatedHere(string manifest) => SmallFile.ReadBytes(manifest) is var bytes
         && bytes.AsSpan().StartsWith("{\"schemaVersion\":2,\"mediaType\""u8) && bytes.AsSpan().EndsWith("}]}\n"u8);
 
-    private static bool IsOfTag(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.';
+    private static bool IsTagChar(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.';
 
-    private static List<Layer>? LayersOf(string manifest)
+    private static List<Layer>? ReadLayers(string manifest)
     {
         try
         {
-            using var json = JsonDocument.Parse(SmallFile.Bytes(manifest));
+            using var json = JsonDocument.Parse(SmallFile.ReadBytes(manifest));
             var root = json.RootElement;
-            List<Layer> layers = [.. root.GetProperty("layers").EnumerateArray().Select(LayerOf)];
-            if (root.TryGetProperty("config", out var config)) layers.Add(LayerOf(config) with { Kind = "config" });
+            List<Layer> layers = [.. root.GetProperty("layers").EnumerateArray().Select(ParseLayer)];
+            if (root.TryGetProperty("config", out var config)) layers.Add(ParseLayer(config) with { Kind = "config" });
             return layers.TrueForAll(layer => Core.Common.Values.Hash256.TryParseHex(layer.Sha256, out _))
                 ? layers : null;
         }
@@ -121,36 +122,36 @@ internal static class OllamaStore
         }
     }
 
-    private static Layer LayerOf(JsonElement layer)
+    private static Layer ParseLayer(JsonElement layer)
     {
         var media = layer.GetProperty("mediaType").GetString() ?? "";
         var name = layer.TryGetProperty("name", out var own) ? own.GetString() ?? "" : "";
         return new Layer(
-            media.StartsWith(Media, StringComparison.Ordinal) ? media[Media.Length..] : media, name,
+            media.StartsWith(MediaTypePrefix, StringComparison.Ordinal) ? media[MediaTypePrefix.Length..] : media, name,
             (layer.GetProperty("digest").GetString() ?? "").Replace("sha256:", "", StringComparison.Ordinal),
             layer.GetProperty("size").GetInt64(), layer.TryGetProperty("from", out _));
     }
 
-    private static string PathOf(Layer layer, string weights) => layer.Kind switch
+    private static string GetFileName(Layer layer, string weights) => layer.Kind switch
     {
         "model" => weights,
         "projector" or "adapter" => $"{layer.Kind}.gguf",
         "config" or "params" or "messages" => $"{layer.Kind}.json",
         "license" => "LICENSE",
         "template" or "system" or "prompt" => $"{layer.Kind}.txt",
-        _ when ModelPath.Fault(layer.Name) is null => layer.Name,
+        _ when ModelPath.Validate(layer.Name) is null => layer.Name,
         _ => $"layer-{layer.Sha256[..12]}",
     };
 
     /// <summary>Follows the usual naming of quantisations: Tiny-1B-GGUF contains Tiny-1B-Q4_K_M.gguf.</summary>
-    private static string HubFile(string model, string tag) =>
-        tag == OnlyTag ? $"{Stem(model)}.gguf" : $"{Stem(model)}-{tag}.gguf";
+    private static string GuessHubFileName(string model, string tag) =>
+        tag == DefaultTag ? $"{GetStem(model)}.gguf" : $"{GetStem(model)}-{tag}.gguf";
 
-    private static string Stem(string model) =>
+    private static string GetStem(string model) =>
         model.EndsWith("-GGUF", StringComparison.OrdinalIgnoreCase) ? model[..^5] : model;
 
     /// <summary>Numbers the files when several layers have the same kind, such as two licences.</summary>
-    private static IEnumerable<FoundFile> Distinct(List<FoundFile> files)
+    private static IEnumerable<FoundFile> MakePathsUnique(List<FoundFile> files)
     {
         var paths = new PathSet();
         foreach (var file in files)
@@ -162,19 +163,19 @@ internal static class OllamaStore
         }
     }
 
-    private static string BlobOf(string folder, string sha256)
+    private static string FindBlob(string folder, string sha256)
     {
-        var path = Path.Combine(folder, BlobAt(sha256));
+        var path = Path.Combine(folder, GetBlobPath(sha256));
         var older = Path.Combine(folder, "blobs", $"sha256:{sha256}");
         return !File.Exists(path) && File.Exists(older) ? older : path;
     }
 
     /// <summary>Combines all bundled licence texts; if there are none, uses the licence in the GGUF header.</summary>
-    private static string LicenceOf(List<FoundFile> files, string weights)
+    private static string DetectLicence(List<FoundFile> files, string weights)
     {
         var licences = files.Where(file => file.Path == "LICENSE")
-            .Select(file => FileLicence.OfText(file.Place)).ToList();
-        if (licences.Count == 0) return FileLicence.OfGguf(weights, default) ?? "";
+            .Select(file => LicenceDetector.FromTextFile(file.FullPath)).ToList();
+        if (licences.Count == 0) return LicenceDetector.FromGguf(weights, default) ?? "";
         return licences.Contains(null) ? "" : string.Join(" AND ", licences.Distinct());
     }
 }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Import.Adopt;
 
 /// <summary>Finds the models that are known to be private: in an earlier network, or on Hugging Face.</summary>
 internal sealed class PrivacyCheck(
-    NodeStore store, DaemonOptions options, OriginBook origins, LocalWebPort web, Clock clock)
+    NodeStore store, DaemonOptions options, OriginTracker origins, LocalWebPort web, Clock clock)
 {
     private const int MaxParallel = 8;
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(20);
@@ -45,21 +45,21 @@ internal sealed class PrivacyCheck(
             || entry.Bytes == model.Bytes && entry.Files == model.Files.Length;
 
     private static bool IsFromHub(FoundModel model) =>
-        model.Source.Length == 0 || HomeMade.IsPublicHost(model.Source.Split('/')[0]);
+        model.Source.Length == 0 || PrivateModelDetector.IsPublicHost(model.Source.Split('/')[0]);
 
     private async Task<bool> IsPrivateAsync(string name, string endpoint, string token, CancellationToken cancellation)
     {
-        using var late = new CancellationTokenSource(_timeout, clock.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        using var timeout = new CancellationTokenSource(_timeout, clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         try
         {
-            var asked = HubChoice.Of(name, "", endpoint, options, web.Number);
-            using var client = new HubClient(asked, asked.Guard(token), options, () => origins.Pace, clock)
+            var choice = HubModelReference.Parse(name, "", endpoint, options, web.Number);
+            using var client = new HubClient(choice, choice.FilterToken(token), options, () => origins.Timings, clock)
             {
                 MaxAttempts = 1,
             };
-            using var info = (await client.JsonAsync(asked.Hub.InfoOf(name, ""), either.Token)).Json;
-            _ = HubJson.ReadModel(info.RootElement, asked, hasToken: true);
+            using var info = (await client.GetJsonAsync(choice.Hub.GetInfoUrl(name, ""), linked.Token)).Json;
+            _ = HubJson.ReadModel(info.RootElement, choice, hasToken: true);
             return false;
         }
         catch (ControlException e)

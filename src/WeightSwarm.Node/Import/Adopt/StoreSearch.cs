@@ -12,48 +12,49 @@ internal static class StoreSearch
     private const int MaxDepth = 8;
 
     // Any of these names marks a folder and its subfolders as a single model.
-    private static readonly string[] _ofOneModel = ["model_index.json", "config.json", "README.md", ".git"];
+    private static readonly string[] _modelMarkers = ["model_index.json", "config.json", "README.md", ".git"];
 
     /// <summary>
     /// Lists the models in path order. Skips links to folders, hidden folders and anything unreadable.
     /// </summary>
-    public static IEnumerable<FoundModel> ModelsIn(ModelStore store, CancellationToken cancellation) =>
+    public static IEnumerable<FoundModel> FindModels(ModelStore store, CancellationToken cancellation) =>
         Directory.Exists(store.Path)
-            ? In(store, store.Path, 0, cancellation)
+            ? SearchFolder(store, store.Path, 0, cancellation)
             : [FolderReader.Read(store, store.Path, cancellation)];
 
-    private static IEnumerable<FoundModel> In(
+    private static IEnumerable<FoundModel> SearchFolder(
         ModelStore store, string folder, int depth, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        if (Listed(() => OfPrograms(store, folder, cancellation)) is { Count: > 0 } kept) return kept;
-        var files = Listed(() => Directory.EnumerateFiles(folder).Order(StringComparer.Ordinal));
-        var folders = Listed(() => Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal));
-        var weights = files.Where(WeightNames.IsOne).ToList();
+        if (ListOrEmpty(() => ReadProgramStore(store, folder, cancellation)) is { Count: > 0 } stored) return stored;
+        var files = ListOrEmpty(() => Directory.EnumerateFiles(folder).Order(StringComparer.Ordinal));
+        var folders = ListOrEmpty(() => Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal));
+        var weights = files.Where(WeightNames.IsWeightFile).ToList();
         var names = files.Concat(folders).Select(path => Path.GetFileName(path)).ToList();
-        var isOne = names.Contains("model_index.json") || weights.Count > 0 && (
-            names.Intersect(_ofOneModel, StringComparer.OrdinalIgnoreCase).Any()
+        var isSingleModel = names.Contains("model_index.json") || weights.Count > 0 && (
+            names.Intersect(_modelMarkers, StringComparer.OrdinalIgnoreCase).Any()
             // A folder of shards is one model; any other loose weight file is a separate model.
             || weights.Exists(file => ShardName.Parse(file) is not null)
-            || ModelSource.At(folder, "")[0].Name.Length > 0);
-        if (isOne) return [FolderReader.Read(store, folder, cancellation)];
+            || ModelSource.FindAll(folder, "")[0].Name.Length > 0);
+        if (isSingleModel) return [FolderReader.Read(store, folder, cancellation)];
         return weights.Select(file => FolderReader.Read(store, file, cancellation)).Concat(folders
-            .Where(below => depth < MaxDepth && Path.GetFileName(below)[0] != '.')
-            .Where(below => new DirectoryInfo(below).LinkTarget is null)
-            .SelectMany(below => In(store, below, depth + 1, cancellation)));
+            .Where(subfolder => depth < MaxDepth && Path.GetFileName(subfolder)[0] != '.')
+            .Where(subfolder => new DirectoryInfo(subfolder).LinkTarget is null)
+            .SelectMany(subfolder => SearchFolder(store, subfolder, depth + 1, cancellation)));
     }
 
-    private static IEnumerable<FoundModel> OfPrograms(ModelStore store, string folder, CancellationToken cancellation)
+    private static IEnumerable<FoundModel> ReadProgramStore(
+        ModelStore store, string folder, CancellationToken cancellation)
     {
-        if (OllamaStore.IsOne(folder)) return OllamaStore.Read(store, folder);
-        if (LlamaCache.IsOne(folder)) return LlamaCache.Read(store, folder);
-        return HubCache.Repositories(folder).Where(repository => Path.GetDirectoryName(repository) == folder)
-            .SelectMany(repository => HubCache.SnapshotsOf(repository))
+        if (OllamaStore.IsStore(folder)) return OllamaStore.Read(store, folder);
+        if (LlamaCache.IsCache(folder)) return LlamaCache.Read(store, folder);
+        return HubCache.ListRepositories(folder).Where(repository => Path.GetDirectoryName(repository) == folder)
+            .SelectMany(repository => HubCache.ListSnapshots(repository))
             .Select(snapshot => FolderReader.Read(store, snapshot, cancellation));
     }
 
     /// <summary>Treats an unreadable folder as empty, so that the search continues.</summary>
-    private static List<T> Listed<T>(Func<IEnumerable<T>> list)
+    private static List<T> ListOrEmpty<T>(Func<IEnumerable<T>> list)
     {
         try
         {

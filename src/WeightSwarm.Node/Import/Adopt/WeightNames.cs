@@ -3,14 +3,15 @@ namespace WeightSwarm.Node.Import.Adopt;
 /// <summary>Recognises weight files by name.</summary>
 internal static class WeightNames
 {
-    private static readonly string[] _endings =
+    private static readonly string[] _extensions =
         [".safetensors", ".gguf", ".onnx", ".ckpt", ".pth", ".nemo", ".llamafile"];
 
     /// <summary>Whether a file name almost certainly denotes weights.</summary>
-    public static bool IsOne(string path)
+    public static bool IsWeightFile(string path)
     {
         var name = Path.GetFileName(path);
-        var ending = Path.GetExtension(name).ToLowerInvariant();
-        return _endings.Contains(ending) || ending == ".bin" && name.Contains("model", StringComparison.Ordinal);
+        var extension = Path.GetExtension(name).ToLowerInvariant();
+        return _extensions.Contains(extension)
+            || extension == ".bin" && name.Contains("model", StringComparison.Ordinal);
     }
 }

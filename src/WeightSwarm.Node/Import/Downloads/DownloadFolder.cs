@@ -25,38 +25,38 @@ internal sealed record DownloadFolder(string Path)
     /// <summary>Scratch folder for git.</summary>
     public string Git => System.IO.Path.Combine(Path, "git");
 
-    private string List => System.IO.Path.Combine(Path, "list.json");
+    private string ListPath => System.IO.Path.Combine(Path, "list.json");
 
     /// <summary>Returns the download folder for a model revision or a torrent.</summary>
-    public static DownloadFolder In(string donation, ModelName name, string revision) => new(System.IO.Path.Combine(
-        DonationFolder.Models(donation), $"{name.Organisation}--{name.Model}@{revision}"));
+    public static DownloadFolder For(string donation, ModelName name, string revision) => new(System.IO.Path.Combine(
+        DonationFolder.GetModelsFolder(donation), $"{name.Organisation}--{name.Model}@{revision}"));
 
     /// <summary>Returns the disk space allocated to the files, in bytes.</summary>
-    public long BlockBytes() => !Directory.Exists(Files) ? 0
+    public long GetAllocatedBytes() => !Directory.Exists(Files) ? 0
         : Directory.EnumerateFiles(Files, "*", SearchOption.AllDirectories)
-            .Sum(file => FileFacts.Of(file)?.BlockBytes ?? 0);
+            .Sum(file => FileMetadata.Read(file)?.AllocatedBytes ?? 0);
 
     /// <summary>Creates or reuses the folder. Empties it if it was created for a different file list.</summary>
     /// <exception cref="IOException">A disk error occurred.</exception>
     public void Prepare(HubModel model)
     {
         var list = JsonSerializer.SerializeToUtf8Bytes(model, JobJson.Default.HubModel);
-        var isBegun = Directory.Exists(Files) && File.Exists(List);
-        if (isBegun && File.ReadAllBytes(List).AsSpan().SequenceEqual(list)) return;
+        var isStarted = Directory.Exists(Files) && File.Exists(ListPath);
+        if (isStarted && File.ReadAllBytes(ListPath).AsSpan().SequenceEqual(list)) return;
         Delete();
         Directory.CreateDirectory(Files);
-        AtomicFile.Write(List, list, Mode0640, replace: true);
+        AtomicFile.Write(ListPath, list, Mode0640, replace: true);
     }
 
     /// <summary>
     /// Creates or reuses the folder for a torrent. The name identifies the files, so existing data is kept.
     /// </summary>
     /// <exception cref="IOException">A disk error occurred.</exception>
-    public void Keep(TorrentList torrent)
+    public void PrepareTorrent(TorrentList torrent)
     {
         Directory.CreateDirectory(Files);
         var list = JsonSerializer.SerializeToUtf8Bytes(torrent, JobJson.Default.TorrentList);
-        AtomicFile.Write(List, list, Mode0640, replace: true);
+        AtomicFile.Write(ListPath, list, Mode0640, replace: true);
     }
 
     /// <summary>Reads the file list of a hub download; null if it is missing or unreadable.</summary>
@@ -65,11 +65,11 @@ internal sealed record DownloadFolder(string Path)
     /// <summary>Reads the file list of a torrent download; null if it is missing or unreadable.</summary>
     public TorrentList? ReadTorrent() => Read(JobJson.Default.TorrentList);
 
-    private T? Read<T>(JsonTypeInfo<T> form) where T : class
+    private T? Read<T>(JsonTypeInfo<T> typeInfo) where T : class
     {
         try
         {
-            return File.Exists(List) ? JsonSerializer.Deserialize(File.ReadAllBytes(List), form) : null;
+            return File.Exists(ListPath) ? JsonSerializer.Deserialize(File.ReadAllBytes(ListPath), typeInfo) : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {

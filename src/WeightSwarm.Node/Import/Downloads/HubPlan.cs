@@ -11,15 +11,15 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// <summary>
 /// The plan for adding a model from a hub: the files to download and the name to catalogue them under.
 /// </summary>
-/// <param name="Asked">The hub and the requested model.</param>
+/// <param name="Choice">The hub and the requested model.</param>
 /// <param name="Model">The commit, with only the wanted files.</param>
 /// <param name="Revision">The commit, with a suffix identifying the selection if only some files are wanted.</param>
 /// <param name="Licence">SPDX identifier; empty if neither the owner nor the hub gives one.</param>
 /// <param name="Notes">Messages for the owner.</param>
 internal sealed record HubPlan(
-    HubChoice Asked, HubModel Model, string Revision, string Licence, ImmutableArray<string> Notes)
+    HubModelReference Choice, HubModel Model, string Revision, string Licence, ImmutableArray<string> Notes)
 {
-    private const int MaxNamed = 5;
+    private const int MaxListed = 5;
 
     public ModelName Name { get; } = ModelName.Parse(Model.Name, out _)!;
 
@@ -36,59 +36,62 @@ internal sealed record HubPlan(
     public ImmutableArray<Entry> Partial { get; init; } = [];
 
     /// <summary>Whether every file of the commit is wanted.</summary>
-    public bool IsWholeCommit => Revision == Model.Commit;
+    public bool IsCompleteCommit => Revision == Model.Commit;
 
     /// <summary>Selects the files and determines the name and licence.</summary>
     /// <exception cref="ControlException">No files are selected, or the licence is invalid.</exception>
-    public static HubPlan Of(HubOrder order, HubChoice asked, HubModel model)
+    public static HubPlan Create(HubAddRequest request, HubModelReference choice, HubModel model)
     {
         var notes = new List<string>();
         // Leave out the same files as `add` does for a folder, so that a commit gives the same model either way.
-        var own = model.Files.Where(file => !FileChoice.IsForeign(file.Path)).ToImmutableArray();
-        if (own.Length < model.Files.Length)
-            notes.Add("left out, as for any folder: " + Named(model.Files.Except(own)));
-        var wanted = order.Files.Count > 0 ? Chosen(order, own) : Selected(asked, own);
+        var modelFiles = model.Files.Where(file => !ModelFileFilter.IsSkippedByDefault(file.Path)).ToImmutableArray();
+        if (modelFiles.Length < model.Files.Length)
+            notes.Add("left out, as for any folder: " + FormatNames(model.Files.Except(modelFiles)));
+        var wanted = request.Files.Count > 0 ? SelectByPatterns(request, modelFiles) : SelectByUrl(choice, modelFiles);
         var paths = new PathSet();
         foreach (var file in wanted.OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare)))
             if (paths.Add(file.Path) is { } collision)
                 throw ControlException.Usage("unsuitable", $"in {model.Name} {collision}; choose one with --files");
         if (wanted.Sum(file => file.Bytes) == 0)
             throw ControlException.Usage("empty", $"{model.Name} has no data to preserve");
-        var card = model.Licences.IsEmpty ? null : LicenceSpellings.OfCard(model.Licences, model.LicenceName);
-        var given = AddPlan.GivenLicence(order.Licence);
-        if (given.Length > 0 && card?.Licence is { } other && !AddPlan.IsSame(given, other))
+        var card = model.Licences.IsEmpty ? null : LicenceNameParser.ParseCard(model.Licences, model.LicenceName);
+        var given = AddPlan.ParseLicence(request.Licence);
+        if (given.Length > 0 && card?.Licence is { } other && !AddPlan.IsSameLicence(given, other))
             notes.Add($"warning: Hugging Face says {other}, but --licence says {given}; the catalogue uses --licence");
-        if (!asked.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase))
-            notes.Add($"{asked.Model} has been renamed to {model.Name}, and is added under that name");
+        if (!choice.Model.Equals(model.Name, StringComparison.OrdinalIgnoreCase))
+            notes.Add($"{choice.Model} has been renamed to {model.Name}, and is added under that name");
         if (model.IsGated)
             notes.Add(
                 "Hugging Face serves it only to those who accept its terms; once it is added, anyone can download it");
-        if (order.Files.Count == 0 && wanted.Length < own.Length)
-            notes.Add($"the URL selects {wanted.Length} of {own.Length} files; for all of them, add {model.Name}");
-        var revision = wanted.Length == own.Length ? model.Commit
-            : PartOfCommit.Revision(model.Commit, wanted.Select(file => file.Path));
+        if (request.Files.Count == 0 && wanted.Length < modelFiles.Length)
+            notes.Add(
+                $"the URL selects {wanted.Length} of {modelFiles.Length} files; for all of them, add {model.Name}");
+        var revision = wanted.Length == modelFiles.Length ? model.Commit
+            : PartialCommit.GetRevision(model.Commit, wanted.Select(file => file.Path));
         return new HubPlan(
-            asked, model with { Files = wanted }, revision, given.Length > 0 ? given : card?.Licence ?? "", [.. notes])
+            choice, model with { Files = wanted }, revision, given.Length > 0 ? given : card?.Licence ?? "", [.. notes])
         { LicenceProblem = card?.Reason ?? "" };
     }
 
-    private static ImmutableArray<HubFile> Selected(HubChoice asked, ImmutableArray<HubFile> files)
+    private static ImmutableArray<HubFile> SelectByUrl(HubModelReference choice, ImmutableArray<HubFile> files)
     {
-        var selected = files.RemoveAll(file => !ModelAddress.Selects(asked.Path, file.Path));
-        return !selected.IsEmpty || asked.Path.Length == 0 ? selected : throw ControlException.Usage(
-            "no-such-file", $"the URL points at '{asked.Path}', which is not in {asked.Model}; it has {Named(files)}");
+        var selected = files.RemoveAll(file => !ModelAddress.Selects(choice.Path, file.Path));
+        return !selected.IsEmpty || choice.Path.Length == 0 ? selected : throw ControlException.Usage(
+            "no-such-file",
+            $"the URL points at '{choice.Path}', which is not in {choice.Model}; it has {FormatNames(files)}");
     }
 
-    private static ImmutableArray<HubFile> Chosen(HubOrder order, ImmutableArray<HubFile> files)
+    private static ImmutableArray<HubFile> SelectByPatterns(HubAddRequest request, ImmutableArray<HubFile> files)
     {
-        var globs = order.Files.Select(GlobOf).ToList();
-        if (globs.Find(glob => !files.Any(file => glob.Matches(file.Path))) is { } idle)
+        var globs = request.Files.Select(ParseGlob).ToList();
+        if (globs.Find(glob => !files.Any(file => glob.Matches(file.Path))) is { } unmatched)
             throw ControlException.Usage(
-                "no-such-file", $"--files '{idle.Pattern}' matches no file of {order.Model}, which has {Named(files)}");
+                "no-such-file",
+                $"--files '{unmatched.Pattern}' matches no file of {request.Model}, which has {FormatNames(files)}");
         return [.. files.Where(file => globs.Exists(glob => glob.Matches(file.Path)))];
     }
 
-    private static FileGlob GlobOf(string pattern)
+    private static FileGlob ParseGlob(string pattern)
     {
         try
         {
@@ -100,10 +103,10 @@ internal sealed record HubPlan(
         }
     }
 
-    private static string Named(IEnumerable<HubFile> files)
+    private static string FormatNames(IEnumerable<HubFile> files)
     {
         var all = files.OrderByDescending(file => file.Bytes).Select(file => file.Path).ToList();
-        var more = all.Count > MaxNamed ? $" and {all.Count - MaxNamed} more" : "";
-        return string.Join(", ", all.Take(MaxNamed)) + more;
+        var more = all.Count > MaxListed ? $" and {all.Count - MaxListed} more" : "";
+        return string.Join(", ", all.Take(MaxListed)) + more;
     }
 }

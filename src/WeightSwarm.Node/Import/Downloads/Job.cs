@@ -17,7 +17,7 @@ internal sealed class Job(StoredJob stored) : IDisposable
 
     public int Number => Stored.Number;
 
-    public bool IsOver => Stored.EndedMs > 0;
+    public bool IsFinished => Stored.EndedMs > 0;
 
     public JobProgress Progress { get; } = new();
 
@@ -35,16 +35,16 @@ internal sealed class Job(StoredJob stored) : IDisposable
 
     public bool HasToken => _token.Task.IsCompleted;
 
-    public void Give(string token)
+    public void SetToken(string token)
     {
         if (token.Length > 0) _token.TrySetResult(token);
     }
 
     public void Succeed(AddOutcome outcome) => _done.TrySetResult(outcome);
 
-    public void Fail(Exception why)
+    public void Fail(Exception error)
     {
-        _done.TrySetException(why);
+        _done.TrySetException(error);
         // Mark the exception as observed, because nobody may be awaiting the task.
         _ = _done.Task.Exception;
     }

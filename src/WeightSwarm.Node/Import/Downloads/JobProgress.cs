@@ -4,20 +4,20 @@ namespace WeightSwarm.Node.Import.Downloads;
 internal sealed class JobProgress
 {
     private readonly Lock _lock = new();
-    private JobState _now = new("waiting", "", 0, 0);
+    private JobState _current = new("waiting", "", 0, 0);
 
-    public JobState Now
+    public JobState Current
     {
         get
         {
-            lock (_lock) return _now;
+            lock (_lock) return _current;
         }
     }
 
     /// <summary>Starts a new phase.</summary>
-    public void Begin(string phase, long totalBytes)
+    public void StartPhase(string phase, long totalBytes)
     {
-        lock (_lock) _now = new JobState(phase, "", 0, totalBytes);
+        lock (_lock) _current = new JobState(phase, "", 0, totalBytes);
     }
 
     /// <summary>Adds to the bytes done; negative if work has to be repeated.</summary>
@@ -25,25 +25,26 @@ internal sealed class JobProgress
     /// <param name="isFetched">Whether the bytes were just received, which clears the wait reason.</param>
     public void Add(long bytes, bool isFetched)
     {
-        lock (_lock) _now = _now with { Done = _now.Done + bytes, Trouble = isFetched ? "" : _now.Trouble };
+        lock (_lock) _current =
+            _current with { Done = _current.Done + bytes, WaitReason = isFetched ? "" : _current.WaitReason };
     }
 
     /// <summary>Sets the phase and its progress.</summary>
     public void Set(string phase, long bytes, long totalBytes)
     {
-        lock (_lock) _now = new JobState(phase, "", bytes, totalBytes);
+        lock (_lock) _current = new JobState(phase, "", bytes, totalBytes);
     }
 
     /// <summary>Records why the job is waiting.</summary>
-    public void Wait(string trouble)
+    public void SetWaiting(string reason)
     {
-        lock (_lock) _now = _now with { Trouble = trouble };
+        lock (_lock) _current = _current with { WaitReason = reason };
     }
 }
 
 /// <summary>A snapshot of a job's progress.</summary>
 /// <param name="Phase">The current phase.</param>
-/// <param name="Trouble">Why the job is waiting; empty if it is not.</param>
+/// <param name="WaitReason">Why the job is waiting; empty if it is not.</param>
 /// <param name="Done">Bytes done in this phase.</param>
 /// <param name="Total">Total bytes of this phase; 0 if not applicable.</param>
-internal sealed record JobState(string Phase, string Trouble, long Done, long Total);
+internal sealed record JobState(string Phase, string WaitReason, long Done, long Total);

@@ -38,12 +38,12 @@ internal sealed partial class JobStore(StateFolder state, ILogger<JobStore> log)
     {
         Directory.CreateDirectory(_folder);
         var json = JsonSerializer.SerializeToUtf8Bytes(job, JobJson.Default.StoredJob);
-        AtomicFile.Write(PathOf(job.Number), json, Mode0640, replace: true);
+        AtomicFile.Write(GetPath(job.Number), json, Mode0640, replace: true);
     }
 
-    public void Remove(int number) => File.Delete(PathOf(number));
+    public void Remove(int number) => File.Delete(GetPath(number));
 
-    private string PathOf(int number) =>
+    private string GetPath(int number) =>
         Path.Combine(_folder, number.ToString(CultureInfo.InvariantCulture) + ".json");
 
     [LoggerMessage(2300, LogLevel.Warning, "Ignoring the unreadable job in {Path}: {Problem}")]

@@ -17,18 +17,18 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// </summary>
 internal sealed class ModelDownload(
     HubModel model, DownloadFolder folder, OriginFiles files, OriginServer server, RangeSource source, RangeLog log,
-    FileCheck check, Func<Pace> pace, Clock clock, JobProgress progress, Action mayGoOn)
+    DownloadVerifier check, Func<Timings> timings, Clock clock, JobProgress progress, Action checkCanContinue)
 {
     private const long RangeBytes = 16 << 20;
     private const int BufferBytes = 256 << 10;
 
     // A rejection may be transient; this many in a row are treated as final.
-    private const int MaxRefusals = 4, MaxWrong = 2;
+    private const int MaxRejections = 4, MaxHashFailures = 2;
 
     private readonly Channel<(int File, int Range)> _missing = Channel.CreateUnbounded<(int, int)>();
-    private readonly Channel<int> _whole = Channel.CreateUnbounded<int>();
-    private readonly int[] _left = new int[model.Files.Length];
-    private readonly ConcurrentDictionary<int, int> _wrong = new();
+    private readonly Channel<int> _complete = Channel.CreateUnbounded<int>();
+    private readonly int[] _rangesLeft = new int[model.Files.Length];
+    private readonly ConcurrentDictionary<int, int> _hashFailures = new();
     private long _written;
 
     /// <summary>
@@ -39,25 +39,25 @@ internal sealed class ModelDownload(
     /// <exception cref="IOException">A disk error occurred.</exception>
     public long Prepare(ILookup<string, string> held)
     {
-        progress.Begin("downloading", model.Bytes);
+        progress.StartPhase("downloading", model.Bytes);
         for (var file = 0; file < model.Files.Length; file++)
         {
             if (held[model.Files[file].Sha256].FirstOrDefault() is { } same)
-                HardLink.TryMake(same, PathOf(file), model.Files[file].Bytes);
-            Begin(file);
+                HardLink.TryCreate(same, GetPath(file), model.Files[file].Bytes);
+            StartFile(file);
         }
-        return model.Bytes - progress.Now.Done;
+        return model.Bytes - progress.Current.Done;
     }
 
     /// <summary>Runs until every file is downloaded and verified, writing into the reserved space.</summary>
     /// <exception cref="ControlException">The hub permanently rejects a file, or repeatedly sends corrupt
     /// data.</exception>
     /// <exception cref="IOException">A disk error occurred.</exception>
-    public async Task RunAsync(SpaceReservation room, CancellationToken cancellation)
+    public async Task RunAsync(SpaceReservation reservation, CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        List<Task> work = [CheckAsync(ended.Token)];
-        for (var i = 0; i < OriginServer.MaxRequests; i++) work.Add(FetchAsync(room, ended.Token));
+        List<Task> work = [VerifyFilesAsync(ended.Token)];
+        for (var i = 0; i < OriginServer.MaxRequests; i++) work.Add(FetchAsync(reservation, ended.Token));
         while (work.Count > 0)
         {
             var done = await Task.WhenAny(work);
@@ -70,15 +70,15 @@ internal sealed class ModelDownload(
         }
     }
 
-    private static int RangesOf(long bytes) => (int)((bytes + RangeBytes - 1) / RangeBytes);
+    private static int CountRanges(long bytes) => (int)((bytes + RangeBytes - 1) / RangeBytes);
 
-    private static ByteRange RangeAt(int range, long bytes) =>
+    private static ByteRange GetRange(int range, long bytes) =>
         new(range * RangeBytes, Math.Min((range + 1) * RangeBytes, bytes) - 1);
 
     /// <summary>Creates the file at its full length and queues its missing ranges.</summary>
-    private void Begin(int file)
+    private void StartFile(int file)
     {
-        var (path, bytes) = (PathOf(file), model.Files[file].Bytes);
+        var (path, bytes) = (GetPath(file), model.Files[file].Bytes);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         if (!File.Exists(path) || new FileInfo(path).Length != bytes)
         {
@@ -88,78 +88,82 @@ internal sealed class ModelDownload(
             made.SetLength(bytes);
         }
         // A file shared with another model is verified like any other, but never written to.
-        var missing = FileFacts.Of(path) is { Links: > 1 } ? []
-            : Enumerable.Range(0, RangesOf(bytes)).Where(range => !log.Contains(file, range)).ToList();
-        _left[file] = missing.Count;
-        progress.Add(bytes - missing.Sum(range => RangeAt(range, bytes).Length), isFetched: false);
+        var missing = FileMetadata.Read(path) is { Links: > 1 } ? []
+            : Enumerable.Range(0, CountRanges(bytes)).Where(range => !log.Contains(file, range)).ToList();
+        _rangesLeft[file] = missing.Count;
+        progress.Add(bytes - missing.Sum(range => GetRange(range, bytes).Length), isFetched: false);
         foreach (var range in missing) _missing.Writer.TryWrite((file, range));
-        if (missing.Count == 0) _whole.Writer.TryWrite(file);
+        if (missing.Count == 0) _complete.Writer.TryWrite(file);
     }
 
-    private async Task FetchAsync(SpaceReservation room, CancellationToken cancellation)
+    private async Task FetchAsync(SpaceReservation reservation, CancellationToken cancellation)
     {
         await foreach (var (file, range) in _missing.Reader.ReadAllAsync(cancellation))
         {
-            mayGoOn();
-            await FetchAsync(file, RangeAt(range, model.Files[file].Bytes), cancellation);
+            checkCanContinue();
+            await FetchAsync(file, GetRange(range, model.Files[file].Bytes), cancellation);
             log.Add(file, range);
-            room.Written(Interlocked.Add(ref _written, RangeAt(range, model.Files[file].Bytes).Length));
-            if (Interlocked.Decrement(ref _left[file]) == 0) _whole.Writer.TryWrite(file);
+            reservation.ReportWritten(Interlocked.Add(ref _written, GetRange(range, model.Files[file].Bytes).Length));
+            if (Interlocked.Decrement(ref _rangesLeft[file]) == 0) _complete.Writer.TryWrite(file);
         }
     }
 
     private async Task FetchAsync(int file, ByteRange range, CancellationToken cancellation)
     {
         using var target = File.OpenHandle(
-            PathOf(file), FileMode.Open, FileAccess.Write, FileShare.ReadWrite, FileOptions.Asynchronous);
-        for (var refusals = 0; range.Length > 0;)
+            GetPath(file), FileMode.Open, FileAccess.Write, FileShare.ReadWrite, FileOptions.Asynchronous);
+        for (var rejections = 0; range.Length > 0;)
         {
-            await WaitAsync(cancellation);
-            var (got, end) = await AttemptAsync(file, range, target, cancellation);
-            var trouble = AnswerRule.AfterPart(end, got, isWhole: got == range.Length);
-            range = range with { First = range.First + got };
-            if (trouble is null)
+            await WaitForBackoffAsync(cancellation);
+            var (received, end) = await AttemptAsync(file, range, target, cancellation);
+            var diagnostic =
+                RangeResponseValidator.CheckPartialDelivery(end, received, isComplete: received == range.Length);
+            range = range with { First = range.First + received };
+            if (diagnostic is null)
             {
-                server.Health.Succeeded(clock.Now.MonotonicMs);
+                server.Health.RecordSuccess(clock.Now.MonotonicMs);
                 continue;
             }
-            progress.Wait(trouble.Detail);
-            if (trouble.IsServers)
+            progress.SetWaiting(diagnostic.Detail);
+            if (diagnostic.IsServerWide)
             {
-                server.Health.Failed(trouble, pace(), clock.Now.MonotonicMs, RandomNumberGenerator.GetInt32(1000));
+                server.Health.RecordFailure(
+                    diagnostic, timings(), clock.Now.MonotonicMs, RandomNumberGenerator.GetInt32(1000));
                 continue;
             }
-            refusals = got > 0 ? 1 : refusals + 1;
-            if (refusals == MaxRefusals) throw Refused(model.Files[file].Path, trouble);
-            await Task.Delay(TimeSpan.FromMilliseconds(pace().OriginRetryMs << refusals), clock.Time, cancellation);
+            rejections = received > 0 ? 1 : rejections + 1;
+            if (rejections == MaxRejections) throw CreateRejectedError(model.Files[file].Path, diagnostic);
+            await Task.Delay(
+                TimeSpan.FromMilliseconds(timings().OriginRetryMs << rejections), clock.Time, cancellation);
         }
         await Task.Run(() => RandomAccess.FlushToDisk(target), cancellation);
     }
 
     /// <summary>Waits until the backoff for a busy or failing hub has elapsed.</summary>
-    private async Task WaitAsync(CancellationToken cancellation)
+    private async Task WaitForBackoffAsync(CancellationToken cancellation)
     {
-        while (server.Health.WaitMs(clock.Now.MonotonicMs) is var wait and > 0)
+        while (server.Health.GetRemainingBackoffMs(clock.Now.MonotonicMs) is var wait and > 0)
             await Task.Delay(TimeSpan.FromMilliseconds(wait), clock.Time, cancellation);
     }
 
-    private async Task<(long Bytes, OriginTrouble? Trouble)> AttemptAsync(
+    private async Task<(long Bytes, OriginDiagnostic? Trouble)> AttemptAsync(
         int file, ByteRange range, Microsoft.Win32.SafeHandles.SafeFileHandle target, CancellationToken cancellation)
     {
         await server.Slots.WaitAsync(cancellation);
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         try
         {
-            var (answer, refusal) = await source.OpenAsync(files, file, range, pace(), cancellation);
-            if (answer is null) return (0, refusal);
-            using (answer)
+            var (response, rejection) = await source.OpenAsync(files, file, range, timings(), cancellation);
+            if (response is null) return (0, rejection);
+            using (response)
             {
-                var (skip, at) = (answer.Skip, range.First);
-                while (at <= answer.Last)
+                var (skip, at) = (response.Skip, range.First);
+                while (at <= response.Last)
                 {
-                    var most = (int)Math.Min(BufferBytes, skip > 0 ? skip : answer.Last + 1 - at);
-                    var (read, trouble) = await answer.ReadAsync(buffer.AsMemory(0, most), pace(), clock, cancellation);
-                    if (trouble is not null) return (at - range.First, trouble);
+                    var maxBytes = (int)Math.Min(BufferBytes, skip > 0 ? skip : response.Last + 1 - at);
+                    var (read, diagnostic) =
+                        await response.ReadAsync(buffer.AsMemory(0, maxBytes), timings(), clock, cancellation);
+                    if (diagnostic is not null) return (at - range.First, diagnostic);
                     if (skip > 0)
                     {
                         skip -= read;
@@ -180,34 +184,35 @@ internal sealed class ModelDownload(
     }
 
     /// <summary>Verifies each complete file, and restarts the download of one that fails.</summary>
-    private async Task CheckAsync(CancellationToken cancellation)
+    private async Task VerifyFilesAsync(CancellationToken cancellation)
     {
-        for (var right = 0; right < model.Files.Length;)
+        for (var verified = 0; verified < model.Files.Length;)
         {
-            var file = await _whole.Reader.ReadAsync(cancellation);
-            if (await check.FaultAsync(model.Files[file], PathOf(file), cancellation) is not { } fault)
+            var file = await _complete.Reader.ReadAsync(cancellation);
+            if (await check.VerifyAsync(model.Files[file], GetPath(file), cancellation) is not { } fault)
             {
-                right++;
+                verified++;
                 continue;
             }
-            File.Delete(PathOf(file));
+            File.Delete(GetPath(file));
             log.Forget(file);
-            if (_wrong.AddOrUpdate(file, 1, (_, times) => times + 1) == MaxWrong)
+            if (_hashFailures.AddOrUpdate(file, 1, (_, times) => times + 1) == MaxHashFailures)
                 throw new ControlException(
                     ControlExit.VerificationFailed, "wrong-bytes",
                     $"the data that Hugging Face sends for '{model.Files[file].Path}' does not match its listed " +
                     $"hash: {fault}");
             progress.Add(-model.Files[file].Bytes, isFetched: false);
-            Begin(file);
+            StartFile(file);
         }
         _missing.Writer.Complete();
     }
 
-    private string PathOf(int file) => Path.Combine(folder.Files, model.Files[file].Path);
+    private string GetPath(int file) => Path.Combine(folder.Files, model.Files[file].Path);
 
-    private static ControlException Refused(string path, OriginTrouble trouble) => new(
-        trouble.Fault == OriginFault.Gone ? ControlExit.NotFound : ControlExit.Refused,
-        trouble.Fault == OriginFault.Gone ? "gone" : "refused",
-        $"Hugging Face does not serve '{path}': {trouble.Detail}; the partial download is kept; run the same 'add' " +
+    private static ControlException CreateRejectedError(string path, OriginDiagnostic diagnostic) => new(
+        diagnostic.Fault == OriginFault.Gone ? ControlExit.NotFound : ControlExit.Refused,
+        diagnostic.Fault == OriginFault.Gone ? "gone" : "refused",
+        $"Hugging Face does not serve '{path}': {diagnostic.Detail}; the partial download is kept; run the same " +
+        $"'add' " +
         $"to resume");
 }

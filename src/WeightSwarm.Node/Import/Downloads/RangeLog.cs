@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.Import.Downloads;
 /// </summary>
 internal sealed class RangeLog : IDisposable
 {
-    private const string Nothing = "-";
+    private const string ResetMarker = "-";
 
     private readonly Lock _lock = new();
     private readonly HashSet<(int File, int Range)> _done = [];
@@ -18,17 +18,18 @@ internal sealed class RangeLog : IDisposable
     /// <summary>Opens or creates the log.</summary>
     public RangeLog(string path)
     {
-        var whole = 0L;
+        var validLength = 0L;
         if (File.Exists(path))
         {
             var text = File.ReadAllText(path, Encoding.ASCII);
             // Drop a last line that was truncated by a crash.
-            whole = text.LastIndexOf('\n') + 1;
-            foreach (var line in text[..(int)whole].Split('\n', StringSplitOptions.RemoveEmptyEntries)) Read(line);
+            validLength = text.LastIndexOf('\n') + 1;
+            foreach (var line in text[..(int)validLength].Split('\n', StringSplitOptions.RemoveEmptyEntries))
+                ReplayLine(line);
         }
         _stream = new FileStream(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.Read, bufferSize: 0);
-        _stream.SetLength(whole);
-        _stream.Position = whole;
+        _stream.SetLength(validLength);
+        _stream.Position = validLength;
     }
 
     public bool Contains(int file, int range)
@@ -50,7 +51,7 @@ internal sealed class RangeLog : IDisposable
         lock (_lock)
         {
             _done.RemoveWhere(done => done.File == file);
-            Write(string.Create(CultureInfo.InvariantCulture, $"{file} {Nothing}\n"));
+            Write(string.Create(CultureInfo.InvariantCulture, $"{file} {ResetMarker}\n"));
         }
     }
 
@@ -58,11 +59,11 @@ internal sealed class RangeLog : IDisposable
 
     private void Write(string line) => _stream.Write(Encoding.ASCII.GetBytes(line));
 
-    private void Read(string line)
+    private void ReplayLine(string line)
     {
         var parts = line.Split(' ');
         if (parts.Length != 2 || !int.TryParse(parts[0], CultureInfo.InvariantCulture, out var file)) return;
-        if (parts[1] == Nothing) _done.RemoveWhere(done => done.File == file);
+        if (parts[1] == ResetMarker) _done.RemoveWhere(done => done.File == file);
         else if (int.TryParse(parts[1], CultureInfo.InvariantCulture, out var range)) _done.Add((file, range));
     }
 }

@@ -34,18 +34,18 @@ internal sealed record StoredJob(
 
     /// <summary>Whether the download uses BitTorrent rather than a hub.</summary>
     [JsonIgnore]
-    public bool IsTorrent => MagnetLink.IsOne(Hub);
+    public bool IsTorrent => MagnetLink.IsMagnetLink(Hub);
 
     // Identifies the download: the revision, or for a torrent the hash at the end of its link.
     private string Key => IsTorrent ? Hub[(Hub.LastIndexOf(':') + 1)..] : Revision;
 
     /// <summary>Parses the model's name.</summary>
     /// <exception cref="ControlException">The stored name is invalid.</exception>
-    public ModelName Name() => ModelName.Parse(Model, out var fault)
+    public ModelName ParseName() => ModelName.Parse(Model, out var fault)
         ?? throw new ControlException(ControlExit.Failure, "bad-job", fault);
 
     /// <summary>Returns the job's download folder within a donation's folder.</summary>
-    public DownloadFolder FolderIn(string donation) => DownloadFolder.In(donation, Name(), Key);
+    public DownloadFolder GetDownloadFolder(string donation) => DownloadFolder.For(donation, ParseName(), Key);
 
     /// <summary>Whether two jobs download the same thing.</summary>
     public bool IsSame(StoredJob other) => Model == other.Model && IsTorrent == other.IsTorrent && Key == other.Key;

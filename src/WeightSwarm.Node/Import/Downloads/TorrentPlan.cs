@@ -34,14 +34,15 @@ internal sealed record TorrentPlan(
 
     /// <summary>Validates the request before any peer is contacted.</summary>
     /// <exception cref="ControlException">The name is missing, or an argument is invalid.</exception>
-    public static void Check(TorrentOrder order, string called)
+    public static void Validate(TorrentAddRequest request, string torrentName)
     {
-        if (order.Name.Length == 0)
+        if (request.Name.Length == 0)
             throw ControlException.Usage(
                 "no-name",
-                $"a torrent does not give the model's full name{(called.Length > 0 ? $", only '{called}'" : "")}: " +
+                $"a torrent does not give the model's full " +
+                $"name{(torrentName.Length > 0 ? $", only '{torrentName}'" : "")}: " +
                 $"add it with --name ORG/MODEL");
-        AddPlan.Check(new AddOrder("/", order.Name, order.Licence, order.Revision, order.Copies));
+        AddPlan.Validate(new AddModelRequest("/", request.Name, request.Licence, request.Revision, request.Copies));
     }
 
     /// <summary>
@@ -49,32 +50,33 @@ internal sealed record TorrentPlan(
     /// trackers and peers.
     /// </summary>
     /// <exception cref="ControlException">The torrent is invalid or may not be downloaded.</exception>
-    public static TorrentPlan Of(
-        TorrentOrder order, byte[] metainfo, IEnumerable<string> trackers, IEnumerable<IPEndPoint> peers,
+    public static TorrentPlan Create(
+        TorrentAddRequest request, byte[] metainfo, IEnumerable<string> trackers, IEnumerable<IPEndPoint> peers,
         DaemonOptions options)
     {
         var torrent = PublishedTorrent.Parse(metainfo, out var reason)
             ?? throw ControlException.Usage("bad-torrent", $"this torrent cannot be downloaded: {reason}");
-        Check(order, torrent.Name);
-        var licence = AddPlan.GivenLicence(order.Licence);
+        Validate(request, torrent.Name);
+        var licence = AddPlan.ParseLicence(request.Licence);
         if (licence.Length == 0 && !torrent.Files.Any(file => file.Path.Equals("README.md", StringComparison.Ordinal)))
-            throw CatalogueMatch.NoLicence(order.Name, "");
-        var asked = torrent.Trackers.Concat(trackers).Distinct(StringComparer.Ordinal)
-            .Where(url => !options.StaysOnLoopback || IsNear(url));
+            throw CatalogueMatcher.CreateNoLicenceError(request.Name, "");
+        var allowedTrackers = torrent.Trackers.Concat(trackers).Distinct(StringComparer.Ordinal)
+            .Where(url => !options.IsLoopbackOnly || IsLoopback(url));
         var list = new TorrentList(
-            metainfo, [.. asked], [.. Allowed(peers, options).Select(peer => peer.ToString())]);
-        return new TorrentPlan(ModelName.Parse(order.Name, out _)!, licence, MagnetOf(metainfo), list, torrent.Files);
+            metainfo, [.. allowedTrackers], [.. FilterAllowed(peers, options).Select(peer => peer.ToString())]);
+        return new TorrentPlan(
+            ModelName.Parse(request.Name, out _)!, licence, CreateMagnetLink(metainfo), list, torrent.Files);
     }
 
     /// <summary>Returns the peers that this daemon may connect to.</summary>
-    public static IEnumerable<IPEndPoint> Allowed(IEnumerable<IPEndPoint> peers, DaemonOptions options) =>
-        peers.Where(peer => !options.StaysOnLoopback || IPAddress.IsLoopback(peer.Address));
+    public static IEnumerable<IPEndPoint> FilterAllowed(IEnumerable<IPEndPoint> peers, DaemonOptions options) =>
+        peers.Where(peer => !options.IsLoopbackOnly || IPAddress.IsLoopback(peer.Address));
 
     /// <summary>Whether a tracker URL has a loopback IP address; host names are not resolved.</summary>
-    public static bool IsNear(string url) => Uri.TryCreate(url, UriKind.Absolute, out var at)
+    public static bool IsLoopback(string url) => Uri.TryCreate(url, UriKind.Absolute, out var at)
         && IPAddress.TryParse(at.DnsSafeHost, out var address) && IPAddress.IsLoopback(address);
 
-    private static string MagnetOf(byte[] metainfo)
+    private static string CreateMagnetLink(byte[] metainfo)
     {
         try
         {

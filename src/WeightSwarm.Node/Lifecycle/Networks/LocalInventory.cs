@@ -19,7 +19,7 @@ internal sealed record OfferCandidate(Entry Entry, int Slices, OfferRestriction 
 internal static class LocalInventory
 {
     /// <summary>Lists all local models, ordered by name.</summary>
-    public static IReadOnlyList<OfferCandidate> Load(NodeStore store, CustodyTable table)
+    public static IReadOnlyList<OfferCandidate> Load(NodeStore store, ReplicaTable table)
     {
         var (restrictions, unshared) = (store.Offers.GetRestrictions(), store.Unshared.List());
         return [.. store.Entries.List().OrderBy(entry => entry.Model, StringComparer.Ordinal).Select(entry =>
@@ -60,11 +60,13 @@ internal static class LocalInventory
         if (found.IsEmpty)
             throw new ControlException(
                 ControlExit.NotFound, "no-such-model",
-                $"this node holds no model '{name}'; {Nearness.Question(ModelSearch.Near(name, entries))}"
+                $"this node holds no model '{name}'; " +
+                $"{NameSuggestions.FormatQuestion(ModelSearch.Suggest(name, entries))}"
                     + "`weightswarm ls` lists its models");
         if (found.Length > 1)
             throw ControlException.Usage(
-                "ambiguous", $"'{name}' may mean {string.Join(", ", ModelSearch.Apart(found))}; name one of these");
+                "ambiguous",
+                $"'{name}' may mean {string.Join(", ", ModelSearch.FormatDistinctNames(found))}; name one of these");
         return models.First(model => model.Entry.ModelId == found[0].ModelId) switch
         {
             { IsUnshared: true } => throw new ControlException(

@@ -20,8 +20,8 @@ namespace WeightSwarm.Node.Lifecycle.Networks;
 /// <see cref="ControlException"/> is thrown before anything has changed.
 /// </summary>
 internal sealed class NetworkSwitch(
-    NetworkService network, SwarmInbox inbox, NodeStore store, StateFolder state, FetchQueue custody, HubJobs jobs,
-    CustodyTable table, Clock clock)
+    NetworkService network, SwarmInbox inbox, NodeStore store, StateFolder state, FetchQueue replica, DownloadJobs jobs,
+    ReplicaTable table, Clock clock)
 {
     /// <summary>Creates a network with a new key.</summary>
     /// <param name="name">The network's name.</param>
@@ -33,17 +33,17 @@ internal sealed class NetworkSwitch(
     {
         using var membership = await network.LockAsync(cancellation);
         var (policy, entries) = fromCurrent
-            ? await inbox.AskNetworkAsync(CopyNetwork, cancellation) : (Policy.Default, []);
+            ? await inbox.QueryNetworkAsync(CopyNetwork, cancellation) : (Policy.Default, []);
         var charter = new RecordDraft(
-            RecordKind.Charter, default, RecordBodies.Charter(name, adjust(policy)), RecordSet.CatalogueTtlMs);
+            RecordKind.Charter, default, RecordBodies.MapCharter(name, adjust(policy)), RecordSet.CatalogueTtlMs);
         if (!fromCurrent && network.Network is { } current)
-            throw HasNetwork(
+            throw CreateHasNetworkError(
                 current,
                 "add --from-current to create a successor with its catalogue, run `weightswarm network leave` first");
         using var founder = NodeKey.Generate();
         var (id, nowMs) = (new NetworkId(founder.Id.Hash), clock.Now.UnixMs);
         var records = RecordDraft.SignAll([charter, .. entries], founder, id, (ulong)nowMs, nowMs);
-        founder.Save(state.FounderKeyPath(id));
+        founder.Save(state.GetFounderKeyPath(id));
         await SwitchAsync(new MembershipChange(id) { Records = records }, offer: null, cancellation);
     }
 
@@ -62,7 +62,7 @@ internal sealed class NetworkSwitch(
             return false;
         }
         if (!leaveCurrent && network.Network is { } current)
-            throw HasNetwork(current, "add --yes to leave it and join the other one (all files are kept)");
+            throw CreateHasNetworkError(current, "add --yes to leave it and join the other one (all files are kept)");
         await SwitchAsync(new MembershipChange(invite.Network) { Peers = peers }, offer, cancellation);
         return true;
     }
@@ -78,7 +78,7 @@ internal sealed class NetworkSwitch(
     private async Task SwitchAsync(MembershipChange change, OfferSelection? offer, CancellationToken cancellation)
     {
         var stored = LocalInventory.Load(store, table);
-        var models = await inbox.AskAsync(core => LocalInventory.ApplyDeparture(stored, core), cancellation);
+        var models = await inbox.QueryAsync(core => LocalInventory.ApplyDeparture(stored, core), cancellation);
         var offered = offer is null
             ? [] : LocalInventory.SelectNamed(models, offer).Union(LocalInventory.SelectAll(models, offer));
         change = change with
@@ -90,11 +90,11 @@ internal sealed class NetworkSwitch(
         await jobs.StopForNetworkChangeAsync();
         try
         {
-            await custody.ReplaceNetworkAsync(() => network.ReplaceAsync(change));
+            await replica.ReplaceNetworkAsync(() => network.ReplaceAsync(change));
         }
         finally
         {
-            inbox.Post(new CoreInput.TakenUp());
+            inbox.Post(new CoreInput.StartupLoadCompleted());
         }
     }
 
@@ -110,7 +110,7 @@ internal sealed class NetworkSwitch(
         return (view.Policy, SuccessorCatalogue.Draft(core));
     }
 
-    private static ControlException HasNetwork(NetworkId current, string remedy) => new(
+    private static ControlException CreateHasNetworkError(NetworkId current, string remedy) => new(
         ControlExit.Refused, "has-network",
         $"this node already belongs to the network {current}; {remedy}, or run a second daemon with a different " +
         $"--state to be in both");

@@ -18,9 +18,9 @@ internal sealed class RuleChanges(
     public async Task<Policy> SetPolicyAsync(Func<Policy, Policy> change, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
-        var before = await inbox.AskNetworkAsync(
+        var before = await inbox.QueryNetworkAsync(
             core => core.Charter?.Policy ?? throw NetworkService.NoCharter(), cancellation);
-        using var founder = keys.Founder();
+        using var founder = keys.LoadFounder();
         var after = change(before);
         if (after != before)
             await catalogue.ChangeCharterAsync(founder, charter => charter with { Policy = after }, cancellation);
@@ -36,11 +36,12 @@ internal sealed class RuleChanges(
         Func<SwarmCore, ModelView> find, int copies, CancellationToken cancellation)
     {
         using var membership = await network.LockAsync(cancellation);
-        var model = await inbox.AskNetworkAsync(find, cancellation);
+        var model = await inbox.QueryNetworkAsync(find, cancellation);
         var name = model.Entry.Model;
-        using var key = await keys.ForAsync(name, cancellation) ?? throw CatalogueService.NoCurator(name);
+        using var key = await keys.FindForModelAsync(name, cancellation)
+            ?? throw CatalogueService.CreateNoCuratorError(name);
         var entry = key.Curator is null
-            ? model.Entry : await inbox.AskNetworkAsync(core => GetOwnEntry(core, model), cancellation);
+            ? model.Entry : await inbox.QueryNetworkAsync(core => GetOwnEntry(core, model), cancellation);
         if (entry.Copies != copies) await catalogue.WriteAsync(key, entry with { Copies = copies }, cancellation);
         return model;
     }
@@ -48,10 +49,10 @@ internal sealed class RuleChanges(
     private static Entry GetOwnEntry(SwarmCore core, ModelView model)
     {
         var own = core.GetEntries(model.Entry.ModelId).FirstOrDefault(e => e.Author == core.Self && e.Entry.Active);
-        if (own is not null && !model.IsFounders) return own.Entry;
+        if (own is not null && !model.IsFounderEntry) return own.Entry;
         throw new ControlException(
             ControlExit.Refused, "not-yours",
-            model.IsFounders
+            model.IsFounderEntry
                 ? $"the founder signed the entry for {model.Entry.Model}: ask the founder to change its number of " +
                     $"copies"
                 : $"another curator catalogued {model.Entry.Model}: ask that curator or the founder to change its " +

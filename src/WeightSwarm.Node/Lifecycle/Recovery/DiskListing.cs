@@ -47,7 +47,7 @@ public sealed record DiskListing(
         {
             cancellation.ThrowIfCancellationRequested();
             if (verify ? reader.Read(piece).IsEmpty : !reader.HasData(piece)) missing.Add(piece);
-            done += content.Metainfo.PieceBytes(piece);
+            done += content.Metainfo.GetPieceBytes(piece);
             if (verify) report(new RestoreProgress("verifying", done, entry.Bytes, 0, 0, entry.Model));
         }
         foreach (var warning in reader.Warnings) warn(warning);

@@ -38,7 +38,7 @@ internal sealed record DiskModel(Hash256 Id, IReadOnlyList<string> Folders)
             if (ReadTorrent(entry) is not { } torrent) problem = $"{MetadataFiles.Torrent} is missing or damaged";
             else if (ReadManifest(entry, torrent) is not { } manifest)
                 problem = $"{MetadataFiles.Manifest} and {MetadataFiles.Checksums} are missing or damaged";
-            else if (ModelContents.Check(entry, manifest, torrent) is ({ } content, _)) return (content, "");
+            else if (ModelContentProvider.Check(entry, manifest, torrent) is ({ } content, _)) return (content, "");
             else problem = "its entry, manifest and .torrent are invalid or do not agree";
         }
         return (null, problem);
@@ -68,11 +68,12 @@ internal sealed record DiskModel(Hash256 Id, IReadOnlyList<string> Folders)
         for (var i = 0; i < hashes.Length; i++)
             if (lines.ReadLine() is not { } line || !Hash256.TryParseHex(line.Split(' ', 2)[0], out hashes[i]))
                 return null;
-        return Manifest.Of(metainfo, hashes);
+        return Manifest.Create(metainfo, hashes);
     }
 
     private byte[]? Find(string name, long maxBytes, Hash256 hash) =>
-        Folders.SelectMany(folder => Read(folder, name, maxBytes)).FirstOrDefault(bytes => Hash256.Of(bytes) == hash);
+        Folders.SelectMany(folder => Read(folder, name, maxBytes))
+            .FirstOrDefault(bytes => Hash256.Compute(bytes) == hash);
 
     private static IEnumerable<byte[]> Read(string folder, string name, long maxBytes) => DonationFolder.MetadataNames
         .Select(metadata => BoundedFile.TryRead(Path.Combine(folder, metadata, name), maxBytes)).OfType<byte[]>();
@@ -83,7 +84,7 @@ internal sealed record DiskModel(Hash256 Id, IReadOnlyList<string> Folders)
         {
             return RecordBodies.ParseEntry(V1.Envelope.Parser.ParseFrom(bytes).Body.Span);
         }
-        catch (Exception e) when (ProtobufFault.IsMalformed(e))
+        catch (Exception e) when (ProtobufErrors.IsMalformed(e))
         {
             return null;
         }

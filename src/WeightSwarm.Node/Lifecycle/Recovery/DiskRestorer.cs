@@ -42,11 +42,11 @@ internal sealed class DiskRestorer(
     public async Task<(RestoreOutcome? Outcome, IReadOnlyList<MissingRange> Missing)> RestoreAsync(
         string target, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
-        var selected = RestoreSelection.Of(content, globs);
+        var selected = RestoreSelection.Create(content, globs);
         CheckOutsideSources(target);
-        var intact = await RestoreTarget.IntactAsync(selected, target, report, cancellation);
+        var intact = await RestoreTarget.FindIntactAsync(selected, target, report, cancellation);
         var needed = selected.Except(intact);
-        if (needed.Indexes.Length > 0 || Directory.Exists(RestoreStaging.FolderOf(Entry, target)))
+        if (needed.Indexes.Length > 0 || Directory.Exists(RestoreStaging.GetFolder(Entry, target)))
         {
             using var staging = OpenStaging(target);
             CheckSpace(needed, staging, target);
@@ -66,10 +66,10 @@ internal sealed class DiskRestorer(
     }
 
     /// <summary>Compares a folder with the manifest from the disks, and changes nothing.</summary>
-    public async Task<(ImmutableArray<FileVerdict> Files, ProofFinding? Proof)> VerifyAsync(
+    public async Task<(ImmutableArray<FileVerdict> Files, CommitProofResult? Proof)> VerifyAsync(
         string target, ImmutableArray<FileGlob> globs, CancellationToken cancellation)
     {
-        var files = RestoreSelection.Of(content, globs).Files;
+        var files = RestoreSelection.Create(content, globs).Files;
         var verdicts = await FileVerifier.VerifyAsync(target, files, this, cancellation);
         var intact = verdicts.Where(v => v.Outcome == VerifyOutcome.Intact).Select(v => v.File).ToList();
         return (verdicts, intact.Count == 0 ? null : CheckProof(intact, target, cancellation));
@@ -87,21 +87,22 @@ internal sealed class DiskRestorer(
         if (found is [var only]) return models.First(m => m.Id == only.ModelId);
         if (found.Count > 1)
             throw ControlException.Usage(
-                "ambiguous", $"'{name}' may mean {string.Join(", ", ModelSearch.Apart(found))}; name one of these");
+                "ambiguous",
+                $"'{name}' may mean {string.Join(", ", ModelSearch.FormatDistinctNames(found))}; name one of these");
         var unnamed = models.Where(m => m.Entries.Count == 0).ToList();
-        return unnamed.Find(m => name.Length >= ModelSearch.MinPrefix
+        return unnamed.Find(m => name.Length >= ModelSearch.MinPrefixLength
             && m.Id.ToString().StartsWith(name, StringComparison.OrdinalIgnoreCase)) ?? throw new ControlException(
             ControlExit.NotFound, "no-such-model",
             $"no model named '{name}' was found" +
             (unnamed.Count == 0 ? "" : $", but it may be among the {unnamed.Count} without recovery metadata") +
-            $"; {Nearness.Question(ModelSearch.Near(name, entries))}" +
-            $"`weightswarm ls --from {string.Join(' ', disks.Select(ShellText.Word))}` lists what the disks hold");
+            $"; {NameSuggestions.FormatQuestion(ModelSearch.Suggest(name, entries))}" +
+            $"`weightswarm ls --from {string.Join(' ', disks.Select(ShellText.Quote))}` lists what the disks hold");
     }
 
     private void CheckOutsideSources(string target)
     {
-        var real = DonationPaths.Resolve(target);
-        if (model.Folders.FirstOrDefault(folder => DonationPaths.IsWithin(real, folder)) is { } source)
+        var resolved = DonationPaths.Resolve(target);
+        if (model.Folders.FirstOrDefault(folder => DonationPaths.IsWithin(resolved, folder)) is { } source)
             throw ControlException.Usage(
                 "bad-path",
                 $"{target} is inside {source}, which is a source for this restore; restore into another folder");
@@ -109,15 +110,15 @@ internal sealed class DiskRestorer(
 
     private RestoreStaging OpenStaging(string target)
     {
-        var existing = DonationPaths.NearestExisting(target);
-        return Posix.WhyNotWritable(existing) is { } reason
+        var existing = DonationPaths.FindNearestExisting(target);
+        return Posix.GetWriteError(existing) is { } reason
             ? throw ControlException.NotWritable($"{existing} is not writable ({reason}); restore into another folder")
             : RestoreStaging.Open(Entry, target);
     }
 
     private void CheckSpace(RestoreSelection needed, RestoreStaging staging, string target)
     {
-        var (bytes, free) = (needed.Bytes - staging.BlockBytes(), Posix.SpaceOf(staging.Folder).Free);
+        var (bytes, free) = (needed.Bytes - staging.GetAllocatedBytes(), Posix.GetSpace(staging.Folder).Free);
         if (bytes > free)
             throw new ControlException(
                 ControlExit.NoSpace, "no-space",
@@ -141,7 +142,7 @@ internal sealed class DiskRestorer(
             foreach (var piece in Enumerable.Range(file.FirstPiece, file.Pieces))
             {
                 cancellation.ThrowIfCancellationRequested();
-                done += metainfo.PieceBytes(piece);
+                done += metainfo.GetPieceBytes(piece);
                 report(new RestoreProgress("reading", done, total, 0, 0, file.Path));
                 if (reader.IsIntactIn(staged, piece)) continue;
                 var bytes = reader.Read(piece);
@@ -165,20 +166,22 @@ internal sealed class DiskRestorer(
                 $"the data is kept in {staging.Folder}");
     }
 
-    private ProofFinding? CheckProof(IEnumerable<ManifestFile> files, string target, CancellationToken cancellation)
+    private CommitProofResult? CheckProof(
+        IEnumerable<ManifestFile> files, string target, CancellationToken cancellation)
     {
         if (Entry.ProofHash is null) return null;
-        var compared = new BytesCompared(0, 0, "");
+        var compared = new CommitComparison(0, 0, "");
         if (model.ReadProof(Entry) is not { } bytes)
-            return new ProofFinding(null, compared, "its commit proof is not on these disks");
+            return new CommitProofResult(null, compared, "its commit proof is not on these disks");
         var (proof, problem) = CommitProofs.Check(bytes, Entry.Revision, content.Manifest);
         if (proof is not null)
         {
             var paths = files.ToDictionary(file => file.Path, file => Path.Combine(target, file.Path));
-            compared = BytesCheck.Run(proof.Chain, f => paths.GetValueOrDefault(f.Path), isHashed: true, cancellation);
+            compared = CommitFileCheck.Run(
+                proof.Chain, f => paths.GetValueOrDefault(f.Path), isHashed: true, cancellation);
             problem = compared.Fault;
         }
-        return problem.Length == 0 ? new ProofFinding(proof, compared, "")
-            : new ProofFinding(null, compared, $"its commit proof is invalid: {problem}") { IsRefused = true };
+        return problem.Length == 0 ? new CommitProofResult(proof, compared, "")
+            : new CommitProofResult(null, compared, $"its commit proof is invalid: {problem}") { IsRejected = true };
     }
 }

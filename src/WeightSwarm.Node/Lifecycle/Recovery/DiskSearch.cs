@@ -62,10 +62,10 @@ internal sealed class DiskSearch
         cancellation.ThrowIfCancellationRequested();
         var parent = Path.GetFileName(Path.GetDirectoryName(folder));
         if (AddModel(folder, trustName: depth == 1 || parent == "models")) return;
-        var isDonation = File.Exists(DonationMarker.PathIn(folder));
+        var isDonation = File.Exists(DonationMarker.GetPath(folder));
         _hasDonation |= isDonation;
         foreach (var child in ListFolders(folder))
-            if (isDonation ? child == DonationFolder.Models(folder) : depth < MaxDepth)
+            if (isDonation ? child == DonationFolder.GetModelsFolder(folder) : depth < MaxDepth)
                 Visit(child, isDonation ? MaxDepth - 1 : depth + 1, cancellation);
     }
 

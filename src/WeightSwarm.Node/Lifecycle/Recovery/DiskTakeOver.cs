@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 
 /// <summary>Adopts the donation of a node that is gone. Deletes nothing.</summary>
 internal sealed class DiskTakeOver(
-    DonationLedger ledger, MetadataImporter importer, SessionTable sessions, CustodyTable table, Clock clock)
+    DonationLedger ledger, MetadataImporter importer, SessionTable sessions, ReplicaTable table, Clock clock)
 {
     /// <summary>Takes over a folder. If it is already a working donation of this node, only sets the quota.</summary>
     /// <param name="quotaBytes">More than 0.</param>
@@ -22,8 +22,8 @@ internal sealed class DiskTakeOver(
     {
         if (path.Length > 0 && !Path.IsPathRooted(path)) return ledger.Donate(quotaBytes, path);
         var folder = TakeOverCandidate.Inspect(path.Length == 0 ? ledger.DefaultPath : path, cancellation);
-        if (ledger.CheckTakeOver(quotaBytes, folder) is { } refusal) return refusal;
-        if (ledger.Find(folder.Path) is { } known && ledger.Look(known.Id) is { State: not DonationState.Away })
+        if (ledger.CheckTakeOver(quotaBytes, folder) is { } rejection) return rejection;
+        if (ledger.Find(folder.Path) is { } known && ledger.GetStatus(known.Id) is { State: not DonationState.Away })
             return ledger.Donate(quotaBytes, folder.Path);
         await CheckUnusedAsync(folder, cancellation);
         var unknown = importer.Import(folder.Path, cancellation);
@@ -35,7 +35,7 @@ internal sealed class DiskTakeOver(
                 && served.Held.Count < served.Entry.Slices)
                 warnings.Add($"this node serves {served.Entry.Model} from {served.LocalKey.Folder}, so its parts in " +
                     $"{folder.Path} are kept but not served. To use them: `weightswarm restore " +
-                    $"{id.ToString()[..16]} DIR --from {ShellText.Word(folder.Path)}`");
+                    $"{id.ToString()[..16]} DIR --from {ShellText.Quote(folder.Path)}`");
         return ledger.TakeOver(quotaBytes, folder);
     }
 

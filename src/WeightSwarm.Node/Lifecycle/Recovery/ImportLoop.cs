@@ -11,12 +11,12 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// Its regular check of the donations also responds to a <see cref="UsageProbe"/> while the replica layer is busy.
 /// </summary>
 internal sealed partial class ImportLoop(
-    MetadataImporter importer, MetadataWriter writer, DonationLedger ledger, CustodyTable table, Clock clock,
+    MetadataImporter importer, MetadataWriter writer, DonationLedger ledger, ReplicaTable table, Clock clock,
     HostFailure failure, ILogger<ImportLoop> log) : BackgroundLoop(failure)
 {
     private const long RetryMs = 600_000;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(2);
 
     // Monotonic time of the next import, for the donations that are present.
     private readonly Dictionary<Guid, long> _dueMs = [];
@@ -26,13 +26,13 @@ internal sealed partial class ImportLoop(
     {
         while (true)
         {
-            var present = ledger.Look().Where(s => s.State != DonationState.Away).Select(s => s.Donation).ToList();
+            var present = ledger.GetStatus().Where(s => s.State != DonationState.Away).Select(s => s.Donation).ToList();
             foreach (var gone in _dueMs.Keys.Except(present.Select(d => d.Id)).ToList()) _dueMs.Remove(gone);
             foreach (var donation in present)
                 if (_dueMs.GetValueOrDefault(donation.Id, long.MinValue) <= clock.Now.MonotonicMs)
                     _dueMs[donation.Id] =
                         TryImport(donation, stopping) ? long.MaxValue : clock.Now.MonotonicMs + RetryMs;
-            await Task.Delay(Interval, clock.Time, stopping);
+            await Task.Delay(_interval, clock.Time, stopping);
         }
     }
 

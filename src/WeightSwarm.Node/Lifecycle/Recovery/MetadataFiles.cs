@@ -27,7 +27,7 @@ internal static class MetadataFiles
     public static IEnumerable<(string Name, byte[] Bytes)> Render(
         ModelContent content, DiskFiles files, byte[]? torrent, byte[]? proof, SignedEntry? signed)
     {
-        yield return (Entry, RecordBodies.Entry(content.Entry).ToByteArray());
+        yield return (Entry, RecordBodies.MapEntry(content.Entry).ToByteArray());
         if (torrent is not null) yield return (Torrent, torrent);
         yield return (Manifest, content.Manifest.ToBytes().ToArray());
         yield return (Checksums, JoinLines(content.Manifest.Files.Select(FormatChecksum)));
@@ -55,8 +55,9 @@ internal static class MetadataFiles
 
     private static string FormatLayout(Metainfo metainfo, DiskFile stored)
     {
-        var file = stored.Pieces == 0 ? null : metainfo.Files[metainfo.FileOf(stored.FirstPiece)];
-        var block = file is null ? 0 : (stored.FirstPiece - file.FirstPiece) * metainfo.PieceLength / PieceLength.Leaf;
+        var file = stored.Pieces == 0 ? null : metainfo.Files[metainfo.GetFileIndex(stored.FirstPiece)];
+        var block = file is null
+            ? 0 : (stored.FirstPiece - file.FirstPiece) * metainfo.PieceLength / PieceLength.LeafBytes;
         return string.Create(
             CultureInfo.InvariantCulture, $"{block}\t../{metainfo.Name}/{stored.Path}\t{file?.Path ?? stored.Path}");
     }

@@ -29,14 +29,15 @@ internal sealed class MetadataImporter(NodeStore store)
     }
 
     private bool IsStored(Hash256 model) => store.Entries.Get(model) is { } entry
-        && store.Content.SizeOf(entry.MetainfoHash) is not null && store.Content.SizeOf(entry.ManifestHash) is not null;
+        && store.Content.GetSize(entry.MetainfoHash) is not null
+        && store.Content.GetSize(entry.ManifestHash) is not null;
 
     private void Import(DiskModel model, bool isAdopted)
     {
         if (model.Load() is not ({ Entry: var entry } content, _) || model.ReadTorrent(entry) is not { } torrent)
             return;
         // This node's network may use a different slice size from the one that wrote the files.
-        if (!isAdopted && CutDetector.Detect(content.Metainfo, model.Folders[0], model) is { } slicePieces)
+        if (!isAdopted && SliceSizeDetector.Detect(content.Metainfo, model.Folders[0], model) is { } slicePieces)
             DiskFiles.PinCut(model.Folders[0], slicePieces);
         store.Content.Put(torrent);
         store.Content.Put(content.Manifest.ToBytes().Span);

@@ -18,16 +18,16 @@ namespace WeightSwarm.Node.Lifecycle.Recovery;
 /// inputs change, and once a day to find damage; all other passes compare values in memory.
 /// </summary>
 internal sealed class MetadataLoop(
-    MetadataWriter writer, CustodyTable table, DonationLedger ledger, NodeStore store, SwarmInbox inbox, Clock clock,
-    HostFailure failure) : BackgroundLoop(failure), IModelFolderObserver, ITroubleSource
+    MetadataWriter writer, ReplicaTable table, DonationLedger ledger, NodeStore store, SwarmInbox inbox, Clock clock,
+    HostFailure failure) : BackgroundLoop(failure), IModelFolderObserver, IDiagnosticSource
 {
     private const long MaxIntervalMs = 5000;
     private const int ChecksPerTrashPeriod = 7, PlansPerRetry = 10;
 
-    private static readonly TimeSpan FinalPassTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _finalPassTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<Guid, SemaphoreSlim> _locks = new();
-    private readonly ConcurrentDictionary<ModelCustody, Attempt> _attempts = new();
+    private readonly ConcurrentDictionary<LocalReplica, Attempt> _attempts = new();
 
     /// <summary>The inputs whose change triggers a metadata update. Epoch counts the daily checks.</summary>
     private sealed record Inputs(ModelContent Content, SignedEntry? Signed, bool HasProof, long Epoch);
@@ -39,7 +39,7 @@ internal sealed class MetadataLoop(
     /// <inheritdoc/>
     public async Task OnCreatedAsync(ModelContent content, Guid donation, string saveFolder, CancellationToken stopping)
     {
-        var signed = await inbox.AskAsync(core => FindSigned(core, content.Entry.ModelId), stopping);
+        var signed = await inbox.QueryAsync(core => FindSigned(core, content.Entry.ModelId), stopping);
         // The next pass retries and reports a failure.
         await RunLockedAsync(donation, () => writer.Write(content, donation, saveFolder, signed), stopping);
     }
@@ -49,13 +49,13 @@ internal sealed class MetadataLoop(
         RunLockedAsync(donation, () => 0, stopping);
 
     /// <inheritdoc/>
-    public Task<IEnumerable<Trouble>> LookAsync(CancellationToken cancellation) => Task.FromResult(
-        _attempts.Where(pair => pair.Value.Outcome.Error is not null && table.Has(pair.Key))
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) => Task.FromResult(
+        _attempts.Where(pair => pair.Value.Outcome.Error is not null && table.IsCurrent(pair.Key))
             .DistinctBy(pair => pair.Key.Donation)
-            .Select(pair => new Trouble(
-                TroubleKinds.FilesRefused, DonationFolder.GetMetadataFolder(pair.Key.SaveFolder, ""),
+            .Select(pair => new Diagnostic(
+                DiagnosticKinds.FilesRefused, DonationFolder.GetMetadataFolder(pair.Key.SaveFolder, ""),
                 $"The recovery metadata of {pair.Key.Entry.Model} cannot be written: {pair.Value.Outcome.Error}",
-                $"Check the disk and the folder's owner: `ls -la {ShellText.Word(pair.Key.SaveFolder)}`")));
+                $"Check the disk and the folder's owner: `ls -la {ShellText.Quote(pair.Key.SaveFolder)}`")));
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
@@ -64,55 +64,59 @@ internal sealed class MetadataLoop(
         {
             while (true)
             {
-                var pace = await UpdateAsync(stopping);
-                await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(pace.PlanMs, MaxIntervalMs)), clock.Time, stopping);
+                var timings = await UpdateAsync(stopping);
+                await Task.Delay(
+                    TimeSpan.FromMilliseconds(Math.Min(timings.PlanMs, MaxIntervalMs)), clock.Time, stopping);
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             // An entry may have been signed since the last pass, and this daemon may never start again.
-            using var timeout = new CancellationTokenSource(FinalPassTimeout, clock.Time);
+            using var timeout = new CancellationTokenSource(_finalPassTimeout, clock.Time);
             await Task.Run(() => UpdateAsync(timeout.Token), timeout.Token).WaitAsync(timeout.Token);
         }
     }
 
-    private async Task<Pace> UpdateAsync(CancellationToken cancellation)
+    private async Task<Timings> UpdateAsync(CancellationToken cancellation)
     {
-        var models = table.Models.Values.Where(custody => !custody.InPlace).ToList();
-        var (pace, signed) = await inbox.AskAsync(
-            core => (core?.Charter?.Policy.Pace ?? Pace.Real,
-                models.ToDictionary(custody => custody, custody => FindSigned(core, custody.Entry.ModelId))),
+        var models = table.Models.Values.Where(replica => !replica.InPlace).ToList();
+        var (timings, signed) = await inbox.QueryAsync(
+            core => (core?.Charter?.Policy.Timings ?? Timings.Real,
+                models.ToDictionary(replica => replica, replica => FindSigned(core, replica.Entry.ModelId))),
             cancellation);
         foreach (var gone in _attempts.Keys.Except(models)) _attempts.TryRemove(gone, out _);
-        foreach (var status in ledger.Look().Where(status => status.State != DonationState.Away))
+        foreach (var status in ledger.GetStatus().Where(status => status.State != DonationState.Away))
         {
             var missingBytes = 0L;
-            foreach (var custody in models.Where(custody => custody.Donation == status.Donation.Id))
-                missingBytes += (await UpdateAsync(custody, signed[custody], status, pace, cancellation)).MissingBytes;
+            foreach (var replica in models.Where(replica => replica.Donation == status.Donation.Id))
+                missingBytes += (await UpdateAsync(replica, signed[replica], status, timings, cancellation))
+                    .MissingBytes;
             ledger.SetMetadataBacklog(status.Donation.Id, missingBytes);
         }
-        return pace;
+        return timings;
     }
 
     private async Task<Outcome> UpdateAsync(
-        ModelCustody custody, SignedEntry? signed, DonationStatus status, Pace pace, CancellationToken cancellation)
+        LocalReplica replica, SignedEntry? signed, DonationStatus status, Timings timings,
+        CancellationToken cancellation)
     {
-        var (content, donation, nowMs) = (custody.Content, status.Donation.Id, clock.Now.MonotonicMs);
-        var last = _attempts.GetValueOrDefault(custody);
+        var (content, donation, nowMs) = (replica.Content, status.Donation.Id, clock.Now.MonotonicMs);
+        var last = _attempts.GetValueOrDefault(replica);
         var hadProof = last is { Inputs.HasProof: true } && last.Inputs.Content == content;
-        var hasProof = hadProof || content.Entry.ProofHash is { } proof && store.Content.SizeOf(proof) is not null;
-        var inputs = new Inputs(content, signed, hasProof, nowMs / (pace.TrashMs / ChecksPerTrashPeriod));
-        if (last is not null && last.Inputs == inputs && !ShouldRetry(last, status, pace, nowMs)) return last.Outcome;
+        var hasProof = hadProof || content.Entry.ProofHash is { } proof && store.Content.GetSize(proof) is not null;
+        var inputs = new Inputs(content, signed, hasProof, nowMs / (timings.TrashMs / ChecksPerTrashPeriod));
+        if (last is not null && last.Inputs == inputs && !ShouldRetry(last, status, timings, nowMs))
+            return last.Outcome;
         var outcome = await RunLockedAsync(
-            donation, () => table.Has(custody) ? writer.Write(content, donation, custody.SaveFolder, signed) : 0,
+            donation, () => table.IsCurrent(replica) ? writer.Write(content, donation, replica.SaveFolder, signed) : 0,
             cancellation);
-        _attempts[custody] = new Attempt(inputs, outcome, nowMs);
+        _attempts[replica] = new Attempt(inputs, outcome, nowMs);
         return outcome;
     }
 
-    private static bool ShouldRetry(Attempt last, DonationStatus status, Pace pace, long nowMs) =>
-        last.Outcome.Error is not null ? nowMs - last.AtMs >= PlansPerRetry * pace.PlanMs
-            : last.Outcome.MissingBytes > 0 && last.Outcome.MissingBytes <= status.MetadataRoomBytes;
+    private static bool ShouldRetry(Attempt last, DonationStatus status, Timings timings, long nowMs) =>
+        last.Outcome.Error is not null ? nowMs - last.AtMs >= PlansPerRetry * timings.PlanMs
+            : last.Outcome.MissingBytes > 0 && last.Outcome.MissingBytes <= status.MetadataAvailableBytes;
 
     private async Task<Outcome> RunLockedAsync(Guid donation, Func<long> write, CancellationToken cancellation)
     {

@@ -18,12 +18,12 @@ internal sealed class MetadataWriter(NodeStore store, DonationLedger ledger)
     /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
     public long Write(ModelContent content, Guid donation, string saveFolder, SignedEntry? signed)
     {
-        if (ledger.Look(donation) is not { State: not DonationState.Away } status)
+        if (ledger.GetStatus(donation) is not { State: not DonationState.Away } status)
             throw new IOException("its donation is unavailable");
-        if (FileFacts.Of(saveFolder) is not { Kind: FileKind.Folder } parent) return 0;
+        if (FileMetadata.Read(saveFolder) is not { Kind: FileKind.Folder } parent) return 0;
         var folder = DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         // A small folder takes one block, which is 128 KiB or more on exFAT.
-        var blockBytes = Math.Max(MinBlockBytes, parent.BlockBytes);
+        var blockBytes = Math.Max(MinBlockBytes, parent.AllocatedBytes);
         var hasFolder = TryPrepareFolder(donation, folder, blockBytes);
         var missingBytes = hasFolder ? 0 : blockBytes;
         foreach (var (name, bytes) in Render(content, donation, saveFolder, signed))
@@ -40,14 +40,14 @@ internal sealed class MetadataWriter(NodeStore store, DonationLedger ledger)
     // Like the marker, this one block is not counted against the quota.
     private static void WriteReadme(string donation)
     {
-        var (path, text) = (DonationFolder.GetReadme(donation), Encoding.UTF8.GetBytes(RecoveryText.Donation));
-        if (!BoundedFile.HasContent(path, text) && File.Exists(DonationMarker.PathIn(donation)))
+        var (path, text) = (DonationFolder.GetReadmePath(donation), Encoding.UTF8.GetBytes(RecoveryText.Donation));
+        if (!BoundedFile.HasContent(path, text) && File.Exists(DonationMarker.GetPath(donation)))
             AtomicFile.Write(path, text, Mode0640 | UnixFileMode.OtherRead, replace: true);
     }
 
     private IEnumerable<(string Name, byte[] Bytes)> Render(
         ModelContent content, Guid donation, string saveFolder, SignedEntry? signed) => MetadataFiles.Render(
-        content, DiskFiles.Open(content, ledger.CutsFiles(donation), saveFolder),
+        content, DiskFiles.Open(content, ledger.UsesSliceFiles(donation), saveFolder),
         ReadTorrentUnlessCurrent(content, saveFolder),
         content.Entry.ProofHash is { } proof ? store.Content.Read(proof).Bytes : null, signed);
 
@@ -61,7 +61,7 @@ internal sealed class MetadataWriter(NodeStore store, DonationLedger ledger)
 
     private bool TryPrepareFolder(Guid donation, string folder, long blockBytes)
     {
-        if (FileFacts.Of(folder) is { } existing)
+        if (FileMetadata.Read(folder) is { } existing)
         {
             if (existing.Kind != FileKind.Folder) throw new IOException($"{folder} is not a folder");
             foreach (var left in Directory.GetFiles(folder, ".*" + AtomicFile.TemporarySuffix)) Delete(donation, left);
@@ -90,10 +90,10 @@ internal sealed class MetadataWriter(NodeStore store, DonationLedger ledger)
 
     private void Delete(Guid donation, string path)
     {
-        if (FileFacts.Of(path) is not { } facts) return;
+        if (FileMetadata.Read(path) is not { } facts) return;
         File.Delete(path);
-        ledger.AddUsed(donation, -facts.BlockBytes);
+        ledger.AddUsed(donation, -facts.AllocatedBytes);
     }
 
-    private static long Measure(string path) => FileFacts.Of(path)?.BlockBytes ?? 0;
+    private static long Measure(string path) => FileMetadata.Read(path)?.AllocatedBytes ?? 0;
 }

@@ -17,8 +17,8 @@ public sealed record MissingRange(string Path, long Offset, long Bytes, int Firs
         List<MissingRange> ranges = [];
         foreach (var piece in pieces)
         {
-            var (file, slice) = (metainfo.Files[metainfo.FileOf(piece)], content.Entry.SliceOf(piece));
-            var (offset, bytes) = ((piece - file.FirstPiece) * metainfo.PieceLength, metainfo.PieceBytes(piece));
+            var (file, slice) = (metainfo.Files[metainfo.GetFileIndex(piece)], content.Entry.GetSliceIndex(piece));
+            var (offset, bytes) = ((piece - file.FirstPiece) * metainfo.PieceLength, metainfo.GetPieceBytes(piece));
             if (ranges is [.., var last] && last.Path == file.Path && last.Offset + last.Bytes == offset)
                 ranges[^1] = last with { Bytes = last.Bytes + bytes, LastSlice = slice };
             else ranges.Add(new MissingRange(file.Path, offset, bytes, slice, slice));

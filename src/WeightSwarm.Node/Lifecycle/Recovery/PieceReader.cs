@@ -23,7 +23,7 @@ internal sealed class PieceReader(Metainfo metainfo, DiskModel model) : IDisposa
 
     /// <summary>Whether the given source has the piece with the correct hash.</summary>
     public bool IsIntactIn(PieceSource source, int piece) =>
-        source.TryRead(piece, GetBuffer(piece)) && ComputeHash(piece) == metainfo.PieceHashV2(piece);
+        source.TryRead(piece, GetBuffer(piece)) && ComputeHash(piece) == metainfo.GetPieceHashV2(piece);
 
     /// <summary>Returns the verified piece, valid until the next call; empty if no disk has it intact.</summary>
     public ReadOnlySpan<byte> Read(int piece)
@@ -33,14 +33,14 @@ internal sealed class PieceReader(Metainfo metainfo, DiskModel model) : IDisposa
         {
             // All zeros means a hole that was filled in when the file was copied, not damage.
             if (!source.TryRead(piece, buffer) || !buffer.ContainsAnyExcept((byte)0)) continue;
-            if (ComputeHash(piece) == metainfo.PieceHashV2(piece)) return buffer;
+            if (ComputeHash(piece) == metainfo.GetPieceHashV2(piece)) return buffer;
             _damaged[source] = _damaged.GetValueOrDefault(source) + 1;
         }
         // Only the hash distinguishes a genuine all-zero piece from a hole.
         buffer.Clear();
         var shape = (buffer.Length, IsWholeFile(piece));
         if (!_zeroHashes.TryGetValue(shape, out var zeros)) _zeroHashes[shape] = zeros = ComputeHash(piece);
-        return zeros == metainfo.PieceHashV2(piece) ? buffer : [];
+        return zeros == metainfo.GetPieceHashV2(piece) ? buffer : [];
     }
 
     public void Dispose()
@@ -48,9 +48,9 @@ internal sealed class PieceReader(Metainfo metainfo, DiskModel model) : IDisposa
         foreach (var source in _sources) source.Dispose();
     }
 
-    private Span<byte> GetBuffer(int piece) => _buffer.Value.AsSpan(0, (int)metainfo.PieceBytes(piece));
+    private Span<byte> GetBuffer(int piece) => _buffer.Value.AsSpan(0, (int)metainfo.GetPieceBytes(piece));
 
-    private bool IsWholeFile(int piece) => metainfo.Files[metainfo.FileOf(piece)].Pieces == 1;
+    private bool IsWholeFile(int piece) => metainfo.Files[metainfo.GetFileIndex(piece)].Pieces == 1;
 
     private Hash256 ComputeHash(int piece) => PieceCheck.ComputeHash(metainfo, piece, GetBuffer(piece));
 }

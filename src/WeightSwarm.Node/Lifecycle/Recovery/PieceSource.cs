@@ -24,13 +24,13 @@ internal sealed class PieceSource(Metainfo metainfo, string folder, int slicePie
 
     /// <summary>Opens one of a model's folders, whose slice size may differ from that of the others.</summary>
     public static PieceSource Open(Metainfo metainfo, string folder, DiskModel model) =>
-        new(metainfo, folder, CutDetector.Detect(metainfo, folder, model) ?? metainfo.Pieces);
+        new(metainfo, folder, SliceSizeDetector.Detect(metainfo, folder, model) ?? metainfo.Pieces);
 
     /// <summary>Whether the file system has data in the piece's range. Reads none of it.</summary>
     public bool HasData(int piece)
     {
         if (Seek(piece) is not { } handle) return false;
-        var end = GetOffset(piece) + metainfo.PieceBytes(piece);
+        var end = GetOffset(piece) + metainfo.GetPieceBytes(piece);
         return end <= _length && SparseFiles.FindData(handle, GetOffset(piece)) < end;
     }
 
@@ -61,7 +61,7 @@ internal sealed class PieceSource(Metainfo metainfo, string folder, int slicePie
 
     private SafeFileHandle? Seek(int piece)
     {
-        var (file, slice) = (metainfo.Files[metainfo.FileOf(piece)], piece / slicePieces);
+        var (file, slice) = (metainfo.Files[metainfo.GetFileIndex(piece)], piece / slicePieces);
         if (_position == (file, slice)) return _handle;
         _handle?.Dispose();
         (_position, _handle, _firstPiece) = ((file, slice), null, file.FirstPiece);

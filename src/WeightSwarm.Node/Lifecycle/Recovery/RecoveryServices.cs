@@ -17,5 +17,5 @@ internal static class RecoveryServices
         .AddHosted<ImportLoop>()
         .AddHosted<MetadataLoop>()
         .AddSingleton<IModelFolderObserver>(s => s.GetRequiredService<MetadataLoop>())
-        .AddSingleton<ITroubleSource>(s => s.GetRequiredService<MetadataLoop>());
+        .AddSingleton<IDiagnosticSource>(s => s.GetRequiredService<MetadataLoop>());
 }

@@ -18,7 +18,7 @@ namespace WeightSwarm.Node.Lifecycle.Upgrades;
 /// withdrawal.
 /// </summary>
 internal sealed partial class EntryRebuilder(
-    NodeStore store, StateFolder state, SwarmInbox inbox, FetchQueue custody, ILoggerFactory logs,
+    NodeStore store, StateFolder state, SwarmInbox inbox, FetchQueue replica, ILoggerFactory logs,
     ILogger<EntryRebuilder> log) : IHostedService
 {
     /// <inheritdoc/>
@@ -26,14 +26,14 @@ internal sealed partial class EntryRebuilder(
     {
         var missing = store.Models.ListIds().Where(model => store.Entries.Get(model) is null).ToHashSet();
         if (missing.Count == 0) return;
-        var policy = await inbox.AskAsync(core => core?.Charter?.Policy, cancellationToken);
+        var policy = await inbox.QueryAsync(core => core?.Charter?.Policy, cancellationToken);
         var jobs = new JobStore(state, logs.CreateLogger<JobStore>()).List();
         var manifests = ReadContent().Select(content => Manifest.Parse(content.Bytes).Manifest).OfType<Manifest>()
             .ToLookup(manifest => manifest.Bytes);
         foreach (var (hash, bytes) in ReadContent())
         {
             if (Metainfo.Parse(bytes).Metainfo is not { } metainfo
-                || manifests[metainfo.Bytes].FirstOrDefault(m => m.Disagreement(metainfo) is null) is not { } manifest
+                || manifests[metainfo.Bytes].FirstOrDefault(m => m.FindMismatch(metainfo) is null) is not { } manifest
                 || !missing.Remove(metainfo.InfoHashV2)) continue;
             var entry = CreateEntry(metainfo, hash, bytes.Length, manifest, policy ?? Policy.Default, jobs);
             // Without the charter's slice size the stored slice numbers mean nothing, so the files are verified again.
@@ -43,7 +43,7 @@ internal sealed partial class EntryRebuilder(
             store.Entries.Save(entry);
             LogRebuilt(entry.Model);
         }
-        await custody.ReconcileAsync().WaitAsync(cancellationToken);
+        await replica.ReconcileAsync().WaitAsync(cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -63,7 +63,7 @@ internal sealed partial class EntryRebuilder(
         // A torrent is named either ORG--MODEL or after its commit. Only a download job knows a commit's model.
         var job = jobs.LastOrDefault(job => job.Revision == metainfo.Name);
         var name = ModelName.Parse(job?.Model ?? metainfo.Name.Replace("--", "/", StringComparison.Ordinal), out _);
-        var layout = SliceLayout.For(metainfo, policy.SliceBytes);
+        var layout = SliceLayout.Compute(metainfo, policy.SliceBytes);
         return new Entry
         {
             ModelId = metainfo.InfoHashV2,

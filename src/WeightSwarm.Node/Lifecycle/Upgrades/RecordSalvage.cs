@@ -35,7 +35,7 @@ internal static class RecordSalvage
     private static void Reinstate(IEnumerable<ByteString> found, NetworkId network, RecordStore records, long nowMs)
     {
         var stored = records.LoadAll().Select(r => r.Register)
-            .Select(r => RecordKey.Of(r.Author, (RecordKind)r.Kind, r.Subject.Span)).ToHashSet();
+            .Select(r => RecordKey.Create(r.Author, (RecordKind)r.Kind, r.Subject.Span)).ToHashSet();
         var verifier = new EcdsaVerifier();
         records.Upsert(found.Select(bytes => EnvelopeCodec.Read(bytes.Memory, network)).OfType<Record>()
             .Where(r => !stored.Contains(r.Key) && EnvelopeCodec.IsSigned(r, network, verifier))

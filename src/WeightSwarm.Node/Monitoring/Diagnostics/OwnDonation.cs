@@ -9,14 +9,14 @@ internal static class OwnDonation
     /// <summary>
     /// Returns the view with the current donation. The node record on which views are based lags by minutes.
     /// </summary>
-    public static SwarmView In(SwarmView view, DonationLedger ledger)
+    public static SwarmView ApplyTo(SwarmView view, DonationLedger ledger)
     {
-        var given = ledger.DonatedBytes;
-        if (!view.Nodes.TryGetValue(view.Self, out var self) || self.DonatedBytes == given) return view;
-        var free = Math.Max(0, self.FreeBytes + given - self.DonatedBytes);
+        var donated = ledger.DonatedBytes;
+        if (!view.Nodes.TryGetValue(view.Self, out var self) || self.DonatedBytes == donated) return view;
+        var free = Math.Max(0, self.FreeBytes + donated - self.DonatedBytes);
         return view with
         {
-            Nodes = view.Nodes.SetItem(view.Self, self with { DonatedBytes = given, FreeBytes = free }),
+            Nodes = view.Nodes.SetItem(view.Self, self with { DonatedBytes = donated, FreeBytes = free }),
         };
     }
 }

@@ -4,11 +4,11 @@ namespace WeightSwarm.Node.Monitoring.Diagnostics;
 internal static class Sentence
 {
     /// <summary>Capitalises the first character.</summary>
-    public static string Of(string words) =>
-        words.Length == 0 ? "" : char.ToUpperInvariant(words[0]) + words[1..];
+    public static string Capitalise(string text) =>
+        text.Length == 0 ? "" : char.ToUpperInvariant(text[0]) + text[1..];
 
     /// <summary>Joins the first few names and appends the number of the others.</summary>
-    public static string Some(IReadOnlyCollection<string> names, int most = 3) =>
-        string.Join(", ", names.Take(most)) + (names.Count > most
-            ? FormattableString.Invariant($" and {names.Count - most} more") : "");
+    public static string JoinFirst(IReadOnlyCollection<string> names, int max = 3) =>
+        string.Join(", ", names.Take(max)) + (names.Count > max
+            ? FormattableString.Invariant($" and {names.Count - max} more") : "");
 }

@@ -14,12 +14,12 @@ internal static class CommandRunner
     private const string Shells = "/etc/shells";
 
     /// <summary>Returns null if the program can be run; otherwise the reason and a remedy.</summary>
-    public static string? Fault(string program)
+    public static string? GetFault(string program)
     {
         const UnixFileMode run = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
         if (!File.Exists(program)) return $"the file {program} does not exist or is not visible to this node";
         if ((File.GetUnixFileMode(program) & run) == 0)
-            return $"{program} is not executable: `chmod +x {ShellText.Word(program)}`";
+            return $"{program} is not executable: `chmod +x {ShellText.Quote(program)}`";
         return File.Exists(Shells) && File.ReadLines(Shells).Contains(program)
             ? $"{program} is a shell and would run the message as commands: specify your own script" : null;
     }
@@ -27,7 +27,7 @@ internal static class CommandRunner
     /// <summary>Runs the program and waits for it to exit.</summary>
     public static async Task<Delivery> RunAsync(string program, Notice notice, CancellationToken cancellation)
     {
-        if (Fault(program) is { } fault) return new Delivery(false, fault);
+        if (GetFault(program) is { } fault) return new Delivery(false, fault);
         var start = new ProcessStartInfo(program)
         {
             RedirectStandardInput = true,
@@ -37,13 +37,13 @@ internal static class CommandRunner
         };
         start.Environment["WEIGHTSWARM_TITLE"] = notice.Title;
         start.Environment["WEIGHTSWARM_TEXT"] = notice.Text;
-        start.Environment["WEIGHTSWARM_GRAVITY"] = notice.Gravity;
+        start.Environment["WEIGHTSWARM_GRAVITY"] = notice.Severity;
         start.Environment["WEIGHTSWARM_TROUBLES"] =
-            string.Join(' ', notice.News.Begun.Select(matter => matter.Trouble.Kind.Name).Distinct());
+            string.Join(' ', notice.Changes.Raised.Select(matter => matter.Diagnostic.Kind.Name).Distinct());
         try
         {
             using var process = Process.Start(start)!;
-            return await EndAsync(process, notice.Text, cancellation);
+            return await WaitForResultAsync(process, notice.Text, cancellation);
         }
         catch (Win32Exception e)
         {
@@ -51,18 +51,18 @@ internal static class CommandRunner
         }
     }
 
-    private static async Task<Delivery> EndAsync(Process process, string text, CancellationToken cancellation)
+    private static async Task<Delivery> WaitForResultAsync(Process process, string text, CancellationToken cancellation)
     {
-        var said = "";
-        process.OutputDataReceived += (_, line) => Keep(line.Data);
-        process.ErrorDataReceived += (_, line) => Keep(line.Data);
+        var firstOutput = "";
+        process.OutputDataReceived += (_, line) => CaptureFirstLine(line.Data);
+        process.ErrorDataReceived += (_, line) => CaptureFirstLine(line.Data);
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
         try
         {
             await WriteAsync(process, text, cancellation);
             await process.WaitForExitAsync(cancellation);
-            return new Delivery(process.ExitCode == 0, $"exited with {process.ExitCode}{said}");
+            return new Delivery(process.ExitCode == 0, $"exited with {process.ExitCode}{firstOutput}");
         }
         catch (OperationCanceledException)
         {
@@ -70,9 +70,9 @@ internal static class CommandRunner
             throw;
         }
 
-        void Keep(string? line)
+        void CaptureFirstLine(string? line)
         {
-            if (said.Length == 0 && !string.IsNullOrWhiteSpace(line)) said = $": {line.Trim()}";
+            if (firstOutput.Length == 0 && !string.IsNullOrWhiteSpace(line)) firstOutput = $": {line.Trim()}";
         }
     }
 

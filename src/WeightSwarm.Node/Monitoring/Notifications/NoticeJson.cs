@@ -14,28 +14,29 @@ internal static partial class NoticeJson
         new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>Returns one JSON object in UTF-8, with the node's id and the time given in Unix milliseconds.</summary>
-    public static byte[] Of(Notice notice, string node, long nowMs)
+    public static byte[] Serialize(Notice notice, string node, long nowMs)
     {
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer, _options))
         {
             json.WriteStartObject();
             json.WriteString("schema", "weightswarm.notice/1");
-            json.WriteString("text", Quiet(notice.Text));
+            json.WriteString("text", StripMentions(notice.Text));
             json.WriteString("title", notice.Title);
-            json.WriteString("gravity", notice.Gravity.Length == 0 ? null : notice.Gravity);
+            json.WriteString("gravity", notice.Severity.Length == 0 ? null : notice.Severity);
             json.WriteString("node_id", node);
             WriteTime(json, "at", nowMs);
             json.WriteStartArray("troubles");
-            foreach (var trouble in notice.News.Begun.Select(matter => matter.Trouble).Distinct()) Write(json, trouble);
+            foreach (var diagnostic in notice.Changes.Raised.Select(alert => alert.Diagnostic).Distinct())
+                Write(json, diagnostic);
             json.WriteEndArray();
             json.WriteStartArray("over");
-            foreach (var trouble in notice.News.Over)
+            foreach (var diagnostic in notice.Changes.Resolved)
             {
                 json.WriteStartObject();
-                json.WriteString("name", trouble.Name);
-                json.WriteString("about", trouble.About.Length == 0 ? null : trouble.About);
-                json.WriteString("text", trouble.Text);
+                json.WriteString("name", diagnostic.Name);
+                json.WriteString("about", diagnostic.About.Length == 0 ? null : diagnostic.About);
+                json.WriteString("text", diagnostic.Text);
                 json.WriteEndObject();
             }
             json.WriteEndArray();
@@ -44,16 +45,16 @@ internal static partial class NoticeJson
         return buffer.ToArray();
     }
 
-    private static void Write(Utf8JsonWriter json, Trouble trouble)
+    private static void Write(Utf8JsonWriter json, Diagnostic diagnostic)
     {
         json.WriteStartObject();
-        json.WriteString("name", trouble.Kind.Name);
-        json.WriteString("gravity", TroubleWords.Of(trouble.Kind.Gravity));
-        json.WriteString("about", trouble.About.Length == 0 ? null : trouble.About);
-        json.WriteString("text", trouble.Text);
-        json.WriteString("remedy", trouble.Remedy);
-        json.WriteString("command", trouble.Command.Length == 0 ? null : trouble.Command);
-        WriteTime(json, "since", trouble.SinceMs);
+        json.WriteString("name", diagnostic.Kind.Name);
+        json.WriteString("gravity", SeverityText.Format(diagnostic.Kind.Severity));
+        json.WriteString("about", diagnostic.About.Length == 0 ? null : diagnostic.About);
+        json.WriteString("text", diagnostic.Text);
+        json.WriteString("remedy", diagnostic.Remedy);
+        json.WriteString("command", diagnostic.Command.Length == 0 ? null : diagnostic.Command);
+        WriteTime(json, "since", diagnostic.SinceMs);
         json.WriteEndObject();
     }
 
@@ -62,8 +63,9 @@ internal static partial class NoticeJson
             .ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture));
 
     /// <summary>Defuses chat links and mentions, so that an untrusted name cannot notify a whole team.</summary>
-    private static string Quiet(string text) => Call().Replace(text, "").Replace('<', '‹').Replace('>', '›');
+    private static string StripMentions(string text) =>
+        MentionRegex().Replace(text, "").Replace('<', '‹').Replace('>', '›');
 
     [GeneratedRegex("@(?=everyone|here|channel|all\\b)", RegexOptions.IgnoreCase)]
-    private static partial Regex Call();
+    private static partial Regex MentionRegex();
 }

@@ -11,88 +11,90 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// <summary>Notifies each receiver of changes after every diagnostic check.</summary>
 internal sealed partial class NoticeLoop : BackgroundLoop
 {
-    private readonly Channel<IReadOnlyList<Trouble>> _looks = Channel.CreateBounded<IReadOnlyList<Trouble>>(
+    private readonly Channel<IReadOnlyList<Diagnostic>> _results = Channel.CreateBounded<IReadOnlyList<Diagnostic>>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
 
-    private readonly Sightings _seen = new();
-    private readonly Dictionary<string, long> _lifeMs = new(StringComparer.Ordinal);
+    private readonly AlertTracker _seen = new();
+    private readonly Dictionary<string, long> _lastHeartbeatMs = new(StringComparer.Ordinal);
     private readonly Receivers _receivers;
-    private readonly Messenger _messenger;
-    private readonly Deliveries _deliveries;
+    private readonly NotificationSender _messenger;
+    private readonly DeliveryTracker _deliveries;
     private readonly NodeStore _store;
     private readonly SwarmInbox _inbox;
     private readonly Clock _clock;
     private readonly ILogger<NoticeLoop> _log;
 
     public NoticeLoop(
-        LatestTroubles latest, Receivers receivers, Messenger messenger, Deliveries deliveries, NodeStore store,
-        SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<NoticeLoop> log) : base(failure)
+        LatestDiagnostics latest, Receivers receivers, NotificationSender messenger, DeliveryTracker deliveries,
+        NodeStore store, SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<NoticeLoop> log) : base(failure)
     {
         (_receivers, _messenger, _deliveries, _store) = (receivers, messenger, deliveries, store);
         (_inbox, _clock, _log) = (inbox, clock, log);
-        latest.Looked += troubles => _looks.Writer.TryWrite(troubles);
+        latest.Checked += diagnostics => _results.Writer.TryWrite(diagnostics);
     }
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        await foreach (var troubles in _looks.Reader.ReadAllAsync(stopping))
+        await foreach (var diagnostics in _results.Reader.ReadAllAsync(stopping))
         {
-            var pace = await _inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping) ?? Pace.Real;
-            var (times, matters) = (NoticeTimes.Of(pace), Matter.Of(troubles));
+            var timings = await _inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
+            var (times, alerts) = (NoticeTimes.FromTimings(timings), Alert.FromDiagnostics(diagnostics));
             var now = _clock.Now;
-            _seen.Look(matters, now.MonotonicMs, times.GapMs);
+            _seen.Record(alerts, now.MonotonicMs, times.GapMs);
             _seen.Forget(now.MonotonicMs, times.WeekMs);
             try
             {
                 // Send concurrently, so that an unresponsive receiver does not delay the others.
-                await Task.WhenAll(_receivers.All().Select(receiver => receiver.IsForLife
-                    ? LiveAsync(receiver, times, stopping) : TellAsync(receiver, matters, times, stopping)));
+                await Task.WhenAll(_receivers.GetAll().Select(receiver => receiver.IsHeartbeat
+                    ? SendHeartbeatAsync(receiver, times, stopping) : NotifyAsync(receiver, alerts, times, stopping)));
             }
             catch (StoreException e) when (e is not StoreCorruptException)
             {
-                LogNotTold(e.Message);
+                LogNotificationsFailed(e.Message);
             }
         }
     }
 
-    private async Task TellAsync(
-        Receiver receiver, IReadOnlyList<Matter> matters, NoticeTimes times, CancellationToken stopping)
+    private async Task NotifyAsync(
+        Receiver receiver, IReadOnlyList<Alert> alerts, NoticeTimes times, CancellationToken stopping)
     {
         var (address, now) = (receiver.Address, _clock.Now);
         if (_deliveries.IsBackingOff(address, times, now.UnixMs)) return;
-        var told = _store.Notices.ToldTo(address);
+        var history = _store.Notices.GetHistory(address);
         // Do not notify a receiver of its own delivery failure.
-        var others = matters.Where(matter => matter.Key != (TroubleKinds.NotTold.Name, receiver.Name)).ToList();
-        if (NoticeRule.Due(told, others, _seen, times, now.MonotonicMs, now.UnixMs) is not { } news) return;
-        if (await SendAsync(receiver, Notice.Of(news, Environment.MachineName), times, stopping))
-            _store.Notices.Save(address, NoticeRule.After(told, news, times, now.UnixMs));
+        var others = alerts.Where(alert => alert.Key != (DiagnosticKinds.NotificationFailed.Name, receiver.Name))
+            .ToList();
+        if (NoticeRule.GetDueChanges(history, others, _seen, times, now.MonotonicMs, now.UnixMs) is not { } changes)
+            return;
+        if (await SendAsync(receiver, Notice.FromChanges(changes, Environment.MachineName), times, stopping))
+            _store.Notices.Save(address, NoticeRule.RecordDelivery(history, changes, times, now.UnixMs));
     }
 
-    private async Task LiveAsync(Receiver receiver, NoticeTimes times, CancellationToken stopping)
+    private async Task SendHeartbeatAsync(Receiver receiver, NoticeTimes times, CancellationToken stopping)
     {
         var now = _clock.Now.MonotonicMs;
-        if (_lifeMs.TryGetValue(receiver.Address, out var last) && now - last < times.SettleMs) return;
-        _lifeMs[receiver.Address] = now;
-        await SendAsync(receiver, Notice.Life(Environment.MachineName), times, stopping);
+        if (_lastHeartbeatMs.TryGetValue(receiver.Address, out var last) && now - last < times.SettleMs) return;
+        _lastHeartbeatMs[receiver.Address] = now;
+        await SendAsync(receiver, Notice.CreateHeartbeat(Environment.MachineName), times, stopping);
     }
 
     private async Task<bool> SendAsync(
         Receiver receiver, Notice notice, NoticeTimes times, CancellationToken stopping)
     {
         var delivery = await _messenger.SendAsync(receiver, notice, stopping);
-        if (delivery.IsDone) _deliveries.Forget(receiver.Address);
+        if (delivery.IsDelivered) _deliveries.Forget(receiver.Address);
         else
         {
-            if (_deliveries.Of(receiver.Address) is null) LogNotDelivered(receiver.Name, delivery.Answer);
-            _deliveries.Fail(receiver, delivery.Answer, times, _clock.Now.UnixMs);
+            if (_deliveries.FindFailure(receiver.Address) is null) LogNotDelivered(receiver.Name, delivery.Detail);
+            _deliveries.RecordFailure(receiver, delivery.Detail, times, _clock.Now.UnixMs);
         }
-        return delivery.IsDone;
+        return delivery.IsDelivered;
     }
 
     [LoggerMessage(2410, LogLevel.Warning, "Could not deliver a notification to {Receiver}; will retry: {Problem}")]
     private partial void LogNotDelivered(string receiver, string problem);
 
     [LoggerMessage(2411, LogLevel.Warning, "Could not send notifications: {Problem}")]
-    private partial void LogNotTold(string problem);
+    private partial void LogNotificationsFailed(string problem);
 }

@@ -11,52 +11,58 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 internal static class NoticeRule
 {
     /// <summary>Returns the changes to send now; null if there are none.</summary>
-    /// <param name="told">What has already been sent to the receiver.</param>
+    /// <param name="history">What has already been sent to the receiver.</param>
     /// <param name="present">All current alerts.</param>
     /// <param name="seen">When each alert was first and last seen.</param>
     /// <param name="times">The notification timings.</param>
     /// <param name="monotonicMs">The current time on the clock used by <paramref name="seen"/>.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
-    public static News? Due(
-        Told told, IReadOnlyList<Matter> present, Sightings seen, NoticeTimes times, long monotonicMs, long nowMs)
+    public static AlertChanges? GetDueChanges(
+        NotificationHistory history, IReadOnlyList<Alert> present, AlertTracker seen, NoticeTimes times,
+        long monotonicMs, long nowMs)
     {
-        var before = told.Troubles.ToDictionary(trouble => (trouble.Name, trouble.About));
-        var begun = present.Where(matter => seen.LastedMs(matter.Key, monotonicMs) >= times.SettleMs
-            && IsNews(matter, before.GetValueOrDefault(matter.Key), times, nowMs)).ToList();
-        var there = present.Select(matter => matter.Key).ToHashSet();
-        var over = told.Troubles.Where(trouble => trouble.OverMs == 0 && !there.Contains((trouble.Name, trouble.About))
-            && seen.GoneMs((trouble.Name, trouble.About), monotonicMs) >= CalmMs(trouble.Times, times)).ToList();
-        if (begun.Count + over.Count == 0) return null;
-        var gap = begun.Exists(matter => matter.Trouble.Kind.Gravity == Gravity.Danger)
-            ? Math.Min(told.GapMs, times.PatienceMs) : told.GapMs;
+        var before = history.Diagnostics.ToDictionary(diagnostic => (diagnostic.Name, diagnostic.About));
+        var raised = present.Where(alert => seen.GetDurationMs(alert.Key, monotonicMs) >= times.SettleMs
+            && ShouldRaise(alert, before.GetValueOrDefault(alert.Key), times, nowMs)).ToList();
+        var presentKeys = present.Select(alert => alert.Key).ToHashSet();
+        var resolved = history.Diagnostics.Where(
+            diagnostic => diagnostic.ResolvedMs == 0 && !presentKeys.Contains((diagnostic.Name, diagnostic.About))
+            && seen.GetAbsenceMs((diagnostic.Name, diagnostic.About), monotonicMs) >= GetQuietPeriodMs(
+                diagnostic.Occurrences, times)).ToList();
+        if (raised.Count + resolved.Count == 0) return null;
+        var gap = raised.Exists(alert => alert.Diagnostic.Kind.Severity == Severity.Danger)
+            ? Math.Min(history.GapMs, times.TimeoutMs) : history.GapMs;
         // A clock that was set back must not suppress notifications.
-        if (nowMs >= told.SentMs && nowMs - told.SentMs < gap) return null;
-        return new News([.. begun], [.. over], present.Count(matter => !begun.Contains(matter)));
+        if (nowMs >= history.SentMs && nowMs - history.SentMs < gap) return null;
+        return new AlertChanges([.. raised], [.. resolved], present.Count(alert => !raised.Contains(alert)));
     }
 
     /// <summary>Returns the receiver's history after the changes have been delivered.</summary>
-    public static Told After(Told told, News news, NoticeTimes times, long nowMs)
+    public static NotificationHistory RecordDelivery(
+        NotificationHistory history, AlertChanges changes, NoticeTimes times, long nowMs)
     {
-        var troubles = told.Troubles.Where(trouble => trouble.OverMs == 0 || nowMs - trouble.OverMs < times.WeekMs)
-            .ToDictionary(trouble => (trouble.Name, trouble.About));
-        foreach (var matter in news.Begun)
+        var diagnostics = history.Diagnostics.Where(
+            diagnostic => diagnostic.ResolvedMs == 0 || nowMs - diagnostic.ResolvedMs < times.WeekMs)
+            .ToDictionary(diagnostic => (diagnostic.Name, diagnostic.About));
+        foreach (var alert in changes.Raised)
         {
-            var before = troubles.GetValueOrDefault(matter.Key);
-            var timesTold = before is null ? 1 : before.OverMs == 0 ? before.Times : before.Times + 1;
-            troubles[matter.Key] = new ToldTrouble(
-                matter.Trouble.Kind.Name, matter.About, matter.Text, nowMs, timesTold, OverMs: 0);
+            var before = diagnostics.GetValueOrDefault(alert.Key);
+            var timesSent = before is null ? 1 : before.ResolvedMs == 0 ? before.Occurrences : before.Occurrences + 1;
+            diagnostics[alert.Key] = new NotifiedProblem(
+                alert.Diagnostic.Kind.Name, alert.About, alert.Text, nowMs, timesSent, ResolvedMs: 0);
         }
-        foreach (var trouble in news.Over) troubles[(trouble.Name, trouble.About)] = trouble with { OverMs = nowMs };
-        var wasCalm = nowMs - told.SentMs > 4 * told.GapMs;
-        return new Told(
-            nowMs, wasCalm ? times.GapMs : Math.Min(2 * told.GapMs, times.LongestGapMs), [.. troubles.Values]);
+        foreach (var diagnostic in changes.Resolved)
+            diagnostics[(diagnostic.Name, diagnostic.About)] = diagnostic with { ResolvedMs = nowMs };
+        var wasQuiet = nowMs - history.SentMs > 4 * history.GapMs;
+        return new NotificationHistory(
+            nowMs, wasQuiet ? times.GapMs : Math.Min(2 * history.GapMs, times.MaxGapMs), [.. diagnostics.Values]);
     }
 
-    private static bool IsNews(Matter matter, ToldTrouble? before, NoticeTimes times, long nowMs) =>
-        before is null || before.OverMs > 0
-            || matter.Trouble.Kind.Gravity == Gravity.Danger && Math.Abs(nowMs - before.ToldMs) >= times.WeekMs;
+    private static bool ShouldRaise(Alert alert, NotifiedProblem? before, NoticeTimes times, long nowMs) =>
+        before is null || before.ResolvedMs > 0
+            || alert.Diagnostic.Kind.Severity == Severity.Danger && Math.Abs(nowMs - before.NotifiedMs) >= times.WeekMs;
 
     /// <summary>Returns how long an alert must be absent to count as resolved; longer each time it recurs.</summary>
-    private static long CalmMs(int timesTold, NoticeTimes times) =>
-        Math.Min(times.GapMs << Math.Min(2 * (timesTold - 1), 20), times.DayMs);
+    private static long GetQuietPeriodMs(int timesSent, NoticeTimes times) =>
+        Math.Min(times.GapMs << Math.Min(2 * (timesSent - 1), 20), times.DayMs);
 }

@@ -10,13 +10,13 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 internal sealed record NoticeTimes(long SettleMs, long GapMs, long DayMs)
 {
     /// <summary>Maximum gap between consecutive messages.</summary>
-    public long LongestGapMs => 16 * GapMs;
+    public long MaxGapMs => 16 * GapMs;
 
     /// <summary>
     /// Maximum delay for an alert that puts copies in danger. Also how long deliveries must fail before the receiver is
     /// reported as unreachable.
     /// </summary>
-    public long PatienceMs => 4 * GapMs;
+    public long TimeoutMs => 4 * GapMs;
 
     /// <summary>
     /// Interval at which danger alerts are repeated, and after which resolved problems are forgotten.
@@ -24,5 +24,6 @@ internal sealed record NoticeTimes(long SettleMs, long GapMs, long DayMs)
     public long WeekMs => 7 * DayMs;
 
     /// <summary>Derives the timings from a timing profile: 5 minutes, 15 minutes and a day in a real network.</summary>
-    public static NoticeTimes Of(Pace pace) => new(pace.StartupQuietMs, pace.OnlineMs, pace.LeaseRenewMs);
+    public static NoticeTimes FromTimings(Timings timings) =>
+        new(timings.StartupQuietMs, timings.OnlineMs, timings.LeaseRenewMs);
 }

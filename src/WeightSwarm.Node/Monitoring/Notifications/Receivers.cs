@@ -7,13 +7,13 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 internal sealed class Receivers(NodeStore store, LiveSettings settings)
 {
     /// <summary>Returns all receivers, one per address; the configuration takes precedence.</summary>
-    public IReadOnlyList<Receiver> All() =>
-        [.. Configured().Concat(store.Notices.Receivers()).DistinctBy(receiver => receiver.Address)];
+    public IReadOnlyList<Receiver> GetAll() =>
+        [.. GetConfigured().Concat(store.Notices.ListReceivers()).DistinctBy(receiver => receiver.Address)];
 
     /// <summary>Returns the receivers from the configuration.</summary>
-    public IEnumerable<Receiver> Configured() =>
+    public IEnumerable<Receiver> GetConfigured() =>
     [
         .. settings.Latest.GetAll<Receiver>(SettingTable.NotifyTo),
-        .. settings.Latest.GetAll<Receiver>(SettingTable.NotifyAlive).Select(r => r with { IsForLife = true }),
+        .. settings.Latest.GetAll<Receiver>(SettingTable.NotifyAlive).Select(r => r with { IsHeartbeat = true }),
     ];
 }

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Monitoring.Notifications;
 /// </summary>
 internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
 {
-    private const int MaxSaid = 200;
+    private const int MaxBodyBytes = 200;
 
     private readonly HttpMessageInvoker _http = new(new SocketsHttpHandler
     {
@@ -27,26 +27,27 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
     });
 
     /// <summary>Returns null if this daemon may call the address; otherwise the reason.</summary>
-    public string? Fault(string address) =>
-        !options.StaysOnLoopback || new Uri(address).IsLoopback ? null
+    public string? GetFault(string address) =>
+        !options.IsLoopbackOnly || new Uri(address).IsLoopback ? null
             : $"this daemon listens only on {options.Listen}, so it does not contact other machines";
 
     /// <summary>Posts a notification and returns the outcome.</summary>
     public async Task<Delivery> CallAsync(string address, byte[] json, CancellationToken cancellation)
     {
-        if (Fault(address) is { } fault) return new Delivery(false, fault);
+        if (GetFault(address) is { } fault) return new Delivery(false, fault);
         using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = new ByteArrayContent(json) };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json", "utf-8");
         request.Headers.TryAddWithoutValidation("User-Agent", $"WeightSwarm/{DaemonVersion.Text}");
         try
         {
             using var response = await _http.SendAsync(request, cancellation);
-            var said = $"returned {(int)response.StatusCode} {response.ReasonPhrase}".TrimEnd();
+            var status = $"returned {(int)response.StatusCode} {response.ReasonPhrase}".TrimEnd();
             if (response.StatusCode is >= HttpStatusCode.MultipleChoices and < HttpStatusCode.BadRequest)
                 return new Delivery(
-                    false, $"{said}: the server redirects to {response.Headers.Location}, and redirects are not " +
+                    false, $"{status}: the server redirects to {response.Headers.Location}, and redirects are not " +
                     $"followed: add that address instead, if it is yours");
-            return new Delivery(response.IsSuccessStatusCode, said + await BodyAsync(response, cancellation));
+            return new Delivery(
+                response.IsSuccessStatusCode, status + await ReadBodyStartAsync(response, cancellation));
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
@@ -58,11 +59,11 @@ internal sealed class WebhookCaller(DaemonOptions options) : IDisposable
     public void Dispose() => _http.Dispose();
 
     /// <summary>Reads the start of the response body, which is enough to explain a rejection.</summary>
-    private static async Task<string> BodyAsync(HttpResponseMessage response, CancellationToken cancellation)
+    private static async Task<string> ReadBodyStartAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
-        var bytes = new byte[MaxSaid];
+        var bytes = new byte[MaxBodyBytes];
         await using var body = await response.Content.ReadAsStreamAsync(cancellation);
-        var read = await body.ReadAtLeastAsync(bytes, MaxSaid, throwOnEndOfStream: false, cancellation);
+        var read = await body.ReadAtLeastAsync(bytes, MaxBodyBytes, throwOnEndOfStream: false, cancellation);
         var text = Encoding.UTF8.GetString(bytes, 0, read).Trim();
         return text.Length == 0 ? "" : $": {text.ReplaceLineEndings(" ")}";
     }

@@ -33,24 +33,25 @@ internal sealed class ContentServer(NodeStore store, SwarmInbox inbox)
         _ = Task.Run(async () =>
         {
             var entries = store.Entries.Snapshot.Values;
-            var isOffered = store.Content.SizeOf(hash) is not null
-                && await inbox.AskAsync(core => IsOffered(core, entries, hash), CancellationToken.None);
-            send(new Frame { ContentPart = PartOf(hash, (long)Math.Min(get.Offset, long.MaxValue), isOffered) });
+            var isOffered = store.Content.GetSize(hash) is not null
+                && await inbox.QueryAsync(core => IsOffered(core, entries, hash), CancellationToken.None);
+            send(new Frame { ContentPart = CreatePart(hash, (long)Math.Min(get.Offset, long.MaxValue), isOffered) });
         });
     }
 
     /// <summary>Passes a received chunk to its waiter. Returns false, dropping the chunk, if there is none.</summary>
-    public bool Received(ContentPart part) =>
+    public bool TryDeliver(ContentPart part) =>
         Hash256.TryRead(part.Hash.Span, out var hash) &&
         _waiting.TryRemove((hash, (long)part.Offset), out var waiter) && waiter.TrySetResult(part);
 
     /// <summary>Waits for a requested chunk; null on timeout.</summary>
-    public async Task<ContentPart?> WaitAsync(Hash256 hash, long offset, TimeSpan wait, CancellationToken cancellation)
+    public async Task<ContentPart?> WaitAsync(
+        Hash256 hash, long offset, TimeSpan timeout, CancellationToken cancellation)
     {
         var waiter = _waiting.GetOrAdd((hash, offset), _ => new(TaskCreationOptions.RunContinuationsAsynchronously));
         try
         {
-            return await waiter.Task.WaitAsync(wait, cancellation);
+            return await waiter.Task.WaitAsync(timeout, cancellation);
         }
         catch (TimeoutException)
         {
@@ -63,15 +64,15 @@ internal sealed class ContentServer(NodeStore store, SwarmInbox inbox)
     private static bool IsOffered(SwarmCore? core, IEnumerable<Core.Content.Models.Entry> local, Hash256 hash)
     {
         if (core?.View is not { } view) return false;
-        if (view.Models.Any(model => Refers(model.Entry))) return true;
-        return local.Where(Refers).Any(entry => core.FindWithdrawal(entry.ModelId) is (_, false)
-            || core.FindRecord(RecordKey.Of(core.Self, RecordKind.Proposal, entry.ModelId.ToArray())) is not null);
+        if (view.Models.Any(model => RefersToHash(model.Entry))) return true;
+        return local.Where(RefersToHash).Any(entry => core.FindWithdrawal(entry.ModelId) is (_, false)
+            || core.FindRecord(RecordKey.Create(core.Self, RecordKind.Proposal, entry.ModelId.ToArray())) is not null);
 
-        bool Refers(Core.Content.Models.Entry entry) =>
+        bool RefersToHash(Core.Content.Models.Entry entry) =>
             entry.ManifestHash == hash || entry.MetainfoHash == hash || entry.ProofHash == hash;
     }
 
-    private ContentPart PartOf(Hash256 hash, long offset, bool isOffered)
+    private ContentPart CreatePart(Hash256 hash, long offset, bool isOffered)
     {
         var part = new ContentPart { Hash = ByteString.CopyFrom(hash.ToArray()), Offset = (ulong)offset };
         if (!isOffered || Read(hash) is not { } bytes || offset >= bytes.Length) return part;

@@ -16,89 +16,89 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// only a dial candidate until a member key responds there. Disabled on loopback.
 /// </summary>
 internal sealed partial class DhtRendezvous(
-    DaemonOptions options, EngineHost engine, SwarmInbox inbox, GossipServer server, Reach reach, Clock clock,
-    HostFailure failure, ILogger<DhtRendezvous> log) : BackgroundLoop(failure)
+    DaemonOptions options, EngineHost engine, SwarmInbox inbox, GossipServer server, ReachabilityTracker reach,
+    Clock clock, HostFailure failure, ILogger<DhtRendezvous> log) : BackgroundLoop(failure)
 {
-    private const int MaxAtOnce = 32, MaxRemembered = 4096;
+    private const int MaxAddressesPerRound = 32, MaxRemembered = 4096;
     private const string NodesCounter = "dht.dht_nodes";
 
     private static readonly TimeSpan
-        _lookUpWait = TimeSpan.FromSeconds(8), _look = TimeSpan.FromSeconds(1), _calmLook = TimeSpan.FromSeconds(10),
-        _saveWait = TimeSpan.FromSeconds(2);
+        _lookupTimeout = TimeSpan.FromSeconds(8), _pollInterval = TimeSpan.FromSeconds(1),
+        _idlePollInterval = TimeSpan.FromSeconds(10), _saveTimeout = TimeSpan.FromSeconds(2);
 
     private readonly HashSet<IPEndPoint> _found = [];
-    private readonly AddressRule _rule = RuleFor(options);
+    private readonly AddressRule _rule = CreateAddressRule(options);
     private DhtSchedule _schedule = new();
     private NetworkId? _network;
-    private bool _entered = true;
+    private bool _justBootstrapped = true;
 
     /// <summary>Returns a network's DHT key.</summary>
-    public static byte[] KeyOf(NetworkId network) => Sha1.Of(network.Hash.ToArray());
+    public static byte[] GetDhtKey(NetworkId network) => Sha1.Compute(network.Hash.ToArray());
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        if (options.StaysOnLoopback)
+        if (options.IsLoopbackOnly)
         {
             await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
             return;
         }
         try
         {
-            await MeetAsync(stopping);
+            await DiscoverAsync(stopping);
         }
         finally
         {
-            await RememberAsync();
+            await SaveStateAsync();
         }
     }
 
-    private async Task MeetAsync(CancellationToken stopping)
+    private async Task DiscoverAsync(CancellationToken stopping)
     {
         while (true)
         {
-            var (network, alone) = await inbox.AskAsync(
+            var (network, alone) = await inbox.QueryAsync(
                 core => (core?.Network, core is not null && !core.Peers.Any()), stopping);
             if (network != _network)
             {
                 (_network, _schedule) = (network, new DhtSchedule());
                 _found.Clear();
             }
-            var port = reach.Now.OutsidePort ?? server.Port;
+            var port = reach.Current.ExternalPort ?? server.Port;
             if (network is { } id && _schedule.IsDue(clock.Now.MonotonicMs, alone, port))
-                await RoundAsync(KeyOf(id), port, stopping);
-            await Task.Delay(alone || network is null ? _look : _calmLook, clock.Time, stopping);
+                await RunRoundAsync(GetDhtKey(id), port, stopping);
+            await Task.Delay(alone || network is null ? _pollInterval : _idlePollInterval, clock.Time, stopping);
         }
     }
 
-    private async Task RoundAsync(byte[] key, int port, CancellationToken stopping)
+    private async Task RunRoundAsync(byte[] key, int port, CancellationToken stopping)
     {
-        var nodes = await NodesAsync(stopping);
+        var nodes = await CountDhtNodesAsync(stopping);
         // The bootstrap nodes may have been resolved before this machine had a network connection.
-        if (nodes == 0 && !_entered) await engine.Engine.EnterDhtAsync(stopping);
-        _entered = false;
+        if (nodes == 0 && !_justBootstrapped) await engine.Engine.BootstrapDhtAsync(stopping);
+        _justBootstrapped = false;
         await engine.Engine.DhtAnnounceAsync(key, port, stopping);
-        var named = await engine.Engine.DhtLookupAsync(key, _lookUpWait, stopping);
-        if (await inbox.AskAsync(core => core?.Network, stopping) != _network) return;
-        var usable = named.Where(IsUsable).Take(MaxAtOnce).ToList();
-        if (usable.Count > 0) inbox.Post(new CoreInput.Found(usable));
+        var results = await engine.Engine.DhtLookupAsync(key, _lookupTimeout, stopping);
+        if (await inbox.QueryAsync(core => core?.Network, stopping) != _network) return;
+        var usable = results.Where(IsUsable).Take(MaxAddressesPerRound).ToList();
+        if (usable.Count > 0) inbox.Post(new CoreInput.AddressesDiscovered(usable));
         foreach (var address in usable.Where(_ => _found.Count < MaxRemembered)) _found.Add(address);
-        nodes = await NodesAsync(stopping);
+        nodes = await CountDhtNodesAsync(stopping);
         reach.SetDht(nodes, _found.Count);
-        _schedule.Done(clock.Now.MonotonicMs, nodes);
+        _schedule.OnRoundCompleted(clock.Now.MonotonicMs, nodes);
         LogRound(nodes, usable.Count);
-        await RememberAsync();
+        await SaveStateAsync();
     }
 
     /// <summary>Saves the engine's DHT state, so that the node can start when no bootstrap node responds.</summary>
-    private async Task RememberAsync()
+    private async Task SaveStateAsync()
     {
         try
         {
-            using var patience = new CancellationTokenSource(_saveWait, clock.Time);
+            using var timeout = new CancellationTokenSource(_saveTimeout, clock.Time);
             // Do not overwrite the state of an earlier run with an empty routing table.
-            if (await NodesAsync(patience.Token) == 0) return;
-            DhtFile.Save(options.StateFolder, await engine.Engine.SaveStateAsync(patience.Token));
+            if (await CountDhtNodesAsync(timeout.Token) == 0) return;
+            DhtFile.Save(options.StateFolder, await engine.Engine.SaveStateAsync(timeout.Token));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException
             or TorrentEngineException or ObjectDisposedException)
@@ -107,7 +107,7 @@ internal sealed partial class DhtRendezvous(
         }
     }
 
-    private async Task<long> NodesAsync(CancellationToken stopping) =>
+    private async Task<long> CountDhtNodesAsync(CancellationToken stopping) =>
         (await engine.Engine.GetCountersAsync(stopping)).GetValueOrDefault(NodesCounter);
 
     private bool IsUsable(IPEndPoint address) => address.Port > 0 && _rule.Allows(address.Address);
@@ -116,7 +116,7 @@ internal sealed partial class DhtRendezvous(
     /// Strangers must not be able to make this node dial addresses on its owner's LAN. A DHT configured by the owner is
     /// trusted.
     /// </summary>
-    private static AddressRule RuleFor(DaemonOptions options) =>
+    private static AddressRule CreateAddressRule(DaemonOptions options) =>
         new(Public: true, Private: options.DhtNodes.Count > 0, Loopback: false);
 
     [LoggerMessage(1020, LogLevel.Debug, "DHT lookup: {Nodes} nodes known, {Found} addresses found for this network")]

@@ -11,10 +11,10 @@ internal sealed class DhtSchedule
     public const long FirstWaitMs = 2_000;
 
     /// <summary>Maximum delay between rounds for a node without neighbours.</summary>
-    public const long LongestWaitMs = 15 * 60_000;
+    public const long MaxWaitMs = 15 * 60_000;
 
     /// <summary>Delay between rounds for a node with neighbours.</summary>
-    public const long CalmWaitMs = 30 * 60_000;
+    public const long ConnectedWaitMs = 30 * 60_000;
 
     private long _waitMs = FirstWaitMs, _dueMs = long.MinValue;
     private bool _wasAlone = true;
@@ -34,10 +34,10 @@ internal sealed class DhtSchedule
     /// <summary>Records a completed round.</summary>
     /// <param name="nowMs">Monotonic time at which the round ended.</param>
     /// <param name="nodes">Number of known DHT nodes; 0 means that the announcement reached nobody.</param>
-    public void Done(long nowMs, long nodes)
+    public void OnRoundCompleted(long nowMs, long nodes)
     {
-        var calm = !_wasAlone && nodes > 0;
-        _dueMs = nowMs + (calm ? CalmWaitMs : _waitMs);
-        _waitMs = calm ? FirstWaitMs : Math.Min(_waitMs * 2, LongestWaitMs);
+        var isConnected = !_wasAlone && nodes > 0;
+        _dueMs = nowMs + (isConnected ? ConnectedWaitMs : _waitMs);
+        _waitMs = isConnected ? FirstWaitMs : Math.Min(_waitMs * 2, MaxWaitMs);
     }
 }

@@ -9,49 +9,50 @@ namespace WeightSwarm.Node.Networking.Gossip;
 internal sealed class GossipConnection : IDisposable
 {
     /// <summary>A handshake that takes longer is waiting for the peer, not for the CPU.</summary>
-    private static readonly TimeSpan _longestTurn = TimeSpan.FromMilliseconds(100), _farewell = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _maxSlotTime = TimeSpan.FromMilliseconds(100),
+        _closeDelay = TimeSpan.FromSeconds(1);
 
     private readonly ConnectionContext _connection;
-    private readonly SemaphoreSlim _turns;
-    private readonly Timer _turnOver, _over;
-    private int _hasTurn;
+    private readonly SemaphoreSlim _slots;
+    private readonly Timer _slotTimer, _closeTimer;
+    private int _hasSlot;
 
-    public GossipConnection(ConnectionContext connection, SemaphoreSlim turns)
+    public GossipConnection(ConnectionContext connection, SemaphoreSlim slots)
     {
-        (_connection, _turns) = (connection, turns);
-        _turnOver = new Timer(_ => EndTurn());
-        _over = new Timer(_ => connection.Abort());
+        (_connection, _slots) = (connection, slots);
+        _slotTimer = new Timer(_ => ReleaseSlot());
+        _closeTimer = new Timer(_ => connection.Abort());
     }
 
     /// <summary>Waits for a handshake slot; false if the peer disconnects first.</summary>
-    public async Task<bool> TakeTurnAsync()
+    public async Task<bool> AcquireSlotAsync()
     {
         try
         {
-            await _turns.WaitAsync(_connection.ConnectionClosed);
+            await _slots.WaitAsync(_connection.ConnectionClosed);
         }
         catch (OperationCanceledException)
         {
             return false;
         }
-        Volatile.Write(ref _hasTurn, 1);
-        _turnOver.Change(_longestTurn, Timeout.InfiniteTimeSpan);
+        Volatile.Write(ref _hasSlot, 1);
+        _slotTimer.Change(_maxSlotTime, Timeout.InfiniteTimeSpan);
         return true;
     }
 
     /// <summary>Releases the slot once the handshake is complete or is waiting for the peer.</summary>
-    public void EndTurn()
+    public void ReleaseSlot()
     {
-        if (Interlocked.Exchange(ref _hasTurn, 0) == 1) _turns.Release();
+        if (Interlocked.Exchange(ref _hasSlot, 0) == 1) _slots.Release();
     }
 
     /// <summary>Closes the connection, if still open, after one second so that the peer can read the reason.</summary>
-    public void EndSoon() => _over.Change(_farewell, Timeout.InfiniteTimeSpan);
+    public void CloseAfterDelay() => _closeTimer.Change(_closeDelay, Timeout.InfiniteTimeSpan);
 
     public void Dispose()
     {
-        EndTurn();
-        _turnOver.Dispose();
-        _over.Dispose();
+        ReleaseSlot();
+        _slotTimer.Dispose();
+        _closeTimer.Dispose();
     }
 }

@@ -37,17 +37,17 @@ internal sealed class DialledCall(
 internal sealed partial class GossipDialer(
     X509Certificate2 certificate, GossipGate gate, ILogger<GossipDialer> log)
 {
-    private static readonly TimeSpan ConnectWait = TimeSpan.FromSeconds(10), KeepAlive = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(10), _keepAlive = TimeSpan.FromSeconds(40);
 
     /// <summary>Opens a stream; null if there is no response or a different node responds.</summary>
     internal async Task<DialledCall?> DialAsync(IPEndPoint address, NodeId? expected, CancellationToken cancellation)
     {
-        if (gate.Refuses(address.Address)) return null;
+        if (gate.IsBanned(address.Address)) return null;
         NodeId? proved = null;
-        var handler = Handler(key =>
+        var handler = CreateHandler(key =>
         {
             proved = key;
-            return (expected is null || key == expected) && !gate.Refuses(key);
+            return (expected is null || key == expected) && !gate.IsBanned(key);
         });
         var channel = GrpcChannel.ForAddress($"https://{address}", new GrpcChannelOptions
         {
@@ -59,7 +59,7 @@ internal sealed partial class GossipDialer(
         try
         {
             var call = new V1.Gossip.GossipClient(channel).Session(cancellationToken: cancellation);
-            var headers = await call.ResponseHeadersAsync.WaitAsync(ConnectWait, cancellation);
+            var headers = await call.ResponseHeadersAsync.WaitAsync(_connectTimeout, cancellation);
             if (proved is { } peer)
                 return new DialledCall(peer, channel, call)
                 {
@@ -68,31 +68,31 @@ internal sealed partial class GossipDialer(
         }
         catch (Exception e) when (e is RpcException or HttpRequestException or TimeoutException or IOException)
         {
-            LogNoAnswer(address, e.Message);
+            LogDialFailed(address, e.Message);
         }
         channel.Dispose();
         return null;
     }
 
-    private SocketsHttpHandler Handler(Func<NodeId, bool> accept) => new()
+    private SocketsHttpHandler CreateHandler(Func<NodeId, bool> accept) => new()
     {
-        ConnectTimeout = ConnectWait,
-        KeepAlivePingDelay = KeepAlive,
-        KeepAlivePingTimeout = KeepAlive,
+        ConnectTimeout = _connectTimeout,
+        KeepAlivePingDelay = _keepAlive,
+        KeepAlivePingTimeout = _keepAlive,
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.Always,
         PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
         UseProxy = false,
         SslOptions = new SslClientAuthenticationOptions
         {
             EnabledSslProtocols = SslProtocols.Tls13,
-            CertificateChainPolicy = PeerKey.NoChain(),
+            CertificateChainPolicy = PeerKey.CreateNoChainPolicy(),
             ClientCertificates = [certificate],
             LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate,
             RemoteCertificateValidationCallback = (_, presented, _, _) =>
-                PeerKey.Of(presented) is { } key && accept(key),
+                PeerKey.GetNodeId(presented) is { } key && accept(key),
         },
     };
 
     [LoggerMessage(1001, LogLevel.Debug, "Could not open a gossip session with {Address}: {Reason}")]
-    private partial void LogNoAnswer(IPEndPoint address, string reason);
+    private partial void LogDialFailed(IPEndPoint address, string reason);
 }

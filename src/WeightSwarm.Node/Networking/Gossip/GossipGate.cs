@@ -14,25 +14,25 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed class GossipGate(Clock clock) : IDisposable
 {
-    private const int MaxConnections = 512, MaxOfHost = 16, MaxAddresses = 4096;
+    private const int MaxConnections = 512, MaxConnectionsPerHost = 16, MaxAddresses = 4096;
 
     private static readonly TokenRate _perHost = new(32, 1_000), _perPrivateAddress = new(128, 10_000);
 
     // Handshakes are expensive; limiting them keeps a flood of new peers from delaying established ones.
     private readonly SemaphoreSlim _handshakes = new(2, 2);
     private readonly Lock _lock = new();
-    private readonly Dictionary<IPAddress, Visits> _visits = [];
+    private readonly Dictionary<IPAddress, HostState> _hosts = [];
     private BanList _bans = new();
     private int _open;
 
-    private sealed class Visits
+    private sealed class HostState
     {
         public TokenBucket Bucket;
         public int Open;
     }
 
     /// <summary>Adds a ban.</summary>
-    public void Put(Ban ban)
+    public void AddBan(Ban ban)
     {
         lock (_lock) _bans.Put(ban, clock.Now.MonotonicMs);
     }
@@ -44,21 +44,21 @@ internal sealed class GossipGate(Clock clock) : IDisposable
     }
 
     /// <summary>Whether a peer is currently banned.</summary>
-    public bool Refuses(NodeId peer)
+    public bool IsBanned(NodeId peer)
     {
-        lock (_lock) return _bans.Of(peer, clock.Now.MonotonicMs) is not null;
+        lock (_lock) return _bans.Find(peer, clock.Now.MonotonicMs) is not null;
     }
 
     /// <summary>Whether an address is currently banned.</summary>
-    public bool Refuses(IPAddress address)
+    public bool IsBanned(IPAddress address)
     {
-        lock (_lock) return _bans.Refuses(address, clock.Now.MonotonicMs);
+        lock (_lock) return _bans.IsBanned(address, clock.Now.MonotonicMs);
     }
 
     /// <summary>Runs a newly accepted connection, or aborts it before reading any data.</summary>
     public async Task RunAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        var address = connection.RemoteEndPoint is IPEndPoint remote ? KeyOf(remote.Address) : IPAddress.None;
+        var address = connection.RemoteEndPoint is IPEndPoint remote ? GetHostKey(remote.Address) : IPAddress.None;
         if (!TryEnter(address))
         {
             connection.Abort();
@@ -68,7 +68,7 @@ internal sealed class GossipGate(Clock clock) : IDisposable
         connection.Features.Set(guarded);
         try
         {
-            if (await guarded.TakeTurnAsync()) await next(connection);
+            if (await guarded.AcquireSlotAsync()) await next(connection);
         }
         finally
         {
@@ -77,9 +77,9 @@ internal sealed class GossipGate(Clock clock) : IDisposable
     }
 
     /// <summary>Releases the handshake slot and continues the connection pipeline.</summary>
-    public static Task ShakenAsync(ConnectionContext connection, ConnectionDelegate next)
+    public static Task OnHandshakeCompletedAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        connection.Features.Get<GossipConnection>()?.EndTurn();
+        connection.Features.Get<GossipConnection>()?.ReleaseSlot();
         return next(connection);
     }
 
@@ -90,20 +90,20 @@ internal sealed class GossipGate(Clock clock) : IDisposable
     internal bool TryEnter(IPAddress address)
     {
         // Many nodes may share a private or loopback address.
-        var shared = AddressGroup.HostOf(address) is null;
+        var shared = AddressGroup.GetHost(address) is null;
         lock (_lock)
         {
             var now = clock.Now.MonotonicMs;
-            if (_open >= MaxConnections || _bans.Refuses(address, now)) return false;
-            if (!_visits.TryGetValue(address, out var visits))
+            if (_open >= MaxConnections || _bans.IsBanned(address, now)) return false;
+            if (!_hosts.TryGetValue(address, out var host))
             {
-                if (_visits.Count >= MaxAddresses) Sweep(now);
-                if (_visits.Count >= MaxAddresses) return false;
-                _visits.Add(address, visits = new Visits());
+                if (_hosts.Count >= MaxAddresses) RemoveIdleHosts(now);
+                if (_hosts.Count >= MaxAddresses) return false;
+                _hosts.Add(address, host = new HostState());
             }
-            if (!shared && visits.Open >= MaxOfHost) return false;
-            if (!visits.Bucket.TryTake(shared ? _perPrivateAddress : _perHost, 1, now)) return false;
-            visits.Open++;
+            if (!shared && host.Open >= MaxConnectionsPerHost) return false;
+            if (!host.Bucket.TryTake(shared ? _perPrivateAddress : _perHost, 1, now)) return false;
+            host.Open++;
             _open++;
             return true;
         }
@@ -115,26 +115,26 @@ internal sealed class GossipGate(Clock clock) : IDisposable
         lock (_lock)
         {
             _open--;
-            if (_visits.TryGetValue(address, out var visits)) visits.Open--;
+            if (_hosts.TryGetValue(address, out var host)) host.Open--;
         }
     }
 
     /// <summary>
     /// Returns the key for per-host limits. IPv6 is masked to /64, since one host has 2^64 addresses.
     /// </summary>
-    internal static IPAddress KeyOf(IPAddress address)
+    internal static IPAddress GetHostKey(IPAddress address)
     {
         if (address.IsIPv4MappedToIPv6) return address.MapToIPv4();
-        if (AddressGroup.HostOf(address) is not { IsV6: true }) return address;
+        if (AddressGroup.GetHost(address) is not { IsV6: true }) return address;
         var bytes = address.GetAddressBytes();
         Array.Clear(bytes, 8, 8);
         return new IPAddress(bytes);
     }
 
-    private void Sweep(long now)
+    private void RemoveIdleHosts(long now)
     {
-        foreach (var (address, visits) in _visits.ToList())
-            if (visits.Open == 0 && visits.Bucket.IsFull(_perHost, now))
-                _visits.Remove(address);
+        foreach (var (address, host) in _hosts.ToList())
+            if (host.Open == 0 && host.Bucket.IsFull(_perHost, now))
+                _hosts.Remove(address);
     }
 }

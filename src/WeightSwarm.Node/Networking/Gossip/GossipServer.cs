@@ -19,7 +19,7 @@ internal sealed class GossipServer(
     /// <inheritdoc/>
     protected override void Listen(KestrelServerOptions kestrel)
     {
-        Limit(kestrel.Limits);
+        ConfigureLimits(kestrel.Limits);
         kestrel.Listen(options.BindAddress, options.GossipPort, endpoint =>
         {
             endpoint.Protocols = HttpProtocols.Http2;
@@ -31,16 +31,16 @@ internal sealed class GossipServer(
                 ClientCertificateMode = ClientCertificateMode.RequireCertificate,
                 // Certificates are self-signed. Only the key matters; its node id is passed to the core.
                 ClientCertificateValidation = (presented, _, _) =>
-                    PeerKey.Of(presented) is { } peer && !gate.Refuses(peer),
-                OnAuthenticate = (_, tls) => tls.CertificateChainPolicy = PeerKey.NoChain(),
+                    PeerKey.GetNodeId(presented) is { } peer && !gate.IsBanned(peer),
+                OnAuthenticate = (_, tls) => tls.CertificateChainPolicy = PeerKey.CreateNoChainPolicy(),
                 HandshakeTimeout = TimeSpan.FromSeconds(5),
             });
-            endpoint.Use(next => connection => GossipGate.ShakenAsync(connection, next));
+            endpoint.Use(next => connection => GossipGate.OnHandshakeCompletedAsync(connection, next));
         });
     }
 
     /// <summary>A peer needs only one stream, and the flow-control window fits one frame.</summary>
-    private static void Limit(KestrelServerLimits limits)
+    private static void ConfigureLimits(KestrelServerLimits limits)
     {
         limits.KeepAliveTimeout = TimeSpan.FromSeconds(20);
         limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(40);
@@ -63,20 +63,20 @@ internal sealed class GossipServer(
                 ServerCallContext context)
         {
             var connection = context.GetHttpContext().Connection;
-            if (PeerKey.Of(connection.ClientCertificate) is not { } peer)
+            if (PeerKey.GetNodeId(connection.ClientCertificate) is not { } peer)
                 throw new RpcException(
                     new Status(StatusCode.Unauthenticated, "a P-256 client certificate is required"));
-            var remote = new IPEndPoint(Plain(connection.RemoteIpAddress), connection.RemotePort);
+            var remote = new IPEndPoint(UnmapIPv4(connection.RemoteIpAddress), connection.RemotePort);
             await context.WriteResponseHeadersAsync(new Metadata { { DialledCall.ProofHeader, "1" } });
-            if (!gate.Refuses(peer))
+            if (!gate.IsBanned(peer))
                 await sessions.AcceptAsync(peer, remote, requestStream, responseStream);
-            if (gate.Refuses(peer)) context.GetHttpContext().Features.Get<GossipConnection>()?.EndSoon();
+            if (gate.IsBanned(peer)) context.GetHttpContext().Features.Get<GossipConnection>()?.CloseAfterDelay();
         }
 
         /// <summary>
         /// Unmaps ::ffff:a.b.c.d, which a dual-stack socket reports for IPv4 peers and others cannot dial.
         /// </summary>
-        private static IPAddress Plain(IPAddress? address) =>
+        private static IPAddress UnmapIPv4(IPAddress? address) =>
             address is null ? IPAddress.None : address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
     }
 }

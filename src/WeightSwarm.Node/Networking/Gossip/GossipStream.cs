@@ -9,8 +9,8 @@ namespace WeightSwarm.Node.Networking.Gossip;
 
 /// <summary>Callbacks for events on a stream.</summary>
 /// <param name="Frame">Called for each received frame. Invoke the action once the frame has been handled.</param>
-/// <param name="Offence">Called when the peer violates the transport protocol.</param>
-internal sealed record StreamSink(Action<Frame, Action> Frame, Action<Offence, string> Offence);
+/// <param name="Violation">Called when the peer violates the transport protocol.</param>
+internal sealed record StreamSink(Action<Frame, Action> Frame, Action<Violation, string> Violation);
 
 /// <summary>
 /// An open stream with a bounded send queue, a bounded receive window and a pump in each direction. A peer that stops
@@ -22,13 +22,13 @@ internal sealed class GossipStream(
     : IDisposable
 {
     /// <summary>Maximum size of the send queue in bytes.</summary>
-    public const int QueuedBytes = 8 << 20;
-    private const int QueuedFrames = 4096, WindowBytes = 128 * 1024;
+    public const int MaxQueuedBytes = 8 << 20;
+    private const int MaxQueuedFrames = 4096, WindowBytes = 128 * 1024;
 
     private readonly CancellationTokenSource _closed = new();
     private readonly ReceiveWindow _window = new(WindowBytes);
     private readonly Channel<(Frame Frame, int Bytes)> _outgoing = Channel.CreateBounded<(Frame, int)>(
-        new BoundedChannelOptions(QueuedFrames) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
+        new BoundedChannelOptions(MaxQueuedFrames) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
 
     private long _queued;
     private volatile bool _closing, _slow, _helloSent, _helloReceived;
@@ -50,7 +50,7 @@ internal sealed class GossipStream(
     public void Send(Frame frame)
     {
         var bytes = frame.CalculateSize();
-        if (Interlocked.Add(ref _queued, bytes) <= QueuedBytes && _outgoing.Writer.TryWrite((frame, bytes)))
+        if (Interlocked.Add(ref _queued, bytes) <= MaxQueuedBytes && _outgoing.Writer.TryWrite((frame, bytes)))
         {
             if (frame.Hello is not null) _helloSent = true;
             return;
@@ -80,7 +80,7 @@ internal sealed class GossipStream(
         if (await Task.WhenAny(sending, receiving) == receiving && _closing) await sending;
         await end.CancelAsync();
         await Task.WhenAll(sending, receiving);
-        if (_slow) sink.Offence(Offence.SlowReader, "does not read its stream");
+        if (_slow) sink.Violation(Violation.SlowReader, "does not read its stream");
     }
 
     public void Dispose()
@@ -104,20 +104,20 @@ internal sealed class GossipStream(
 
     private async Task PumpOutAsync(CancellationToken end)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(end);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(end);
         try
         {
             await foreach (var (frame, bytes) in _outgoing.Reader.ReadAllAsync(end))
             {
-                patience.CancelAfter(Patience);
-                await writer.WriteAsync(frame, patience.Token);
-                patience.CancelAfter(Timeout.InfiniteTimeSpan);
+                timeout.CancelAfter(Patience);
+                await writer.WriteAsync(frame, timeout.Token);
+                timeout.CancelAfter(Timeout.InfiniteTimeSpan);
                 Interlocked.Add(ref _queued, -bytes);
             }
         }
-        catch (Exception e) when (StreamEnd.IsEnd(e))
+        catch (Exception e) when (StreamErrors.IsStreamEnd(e))
         {
-            _slow |= patience.IsCancellationRequested && !end.IsCancellationRequested;
+            _slow |= timeout.IsCancellationRequested && !end.IsCancellationRequested;
             _outgoing.Writer.TryComplete();
         }
     }
@@ -131,17 +131,17 @@ internal sealed class GossipStream(
                 var bytes = reader.Current.CalculateSize();
                 if (reader.Current.Hello is not null) _helloReceived = true;
                 await _window.EnterAsync(bytes, end);
-                sink.Frame(reader.Current, () => Handled(bytes));
+                sink.Frame(reader.Current, () => OnFrameHandled(bytes));
             }
         }
-        catch (Exception e) when (StreamEnd.IsEnd(e))
+        catch (Exception e) when (StreamErrors.IsStreamEnd(e))
         {
             _outgoing.Writer.TryComplete();
-            if (StreamEnd.IsGarbage(e)) sink.Offence(Offence.Malformed, "malformed or oversized frame");
+            if (StreamErrors.IsMalformedInput(e)) sink.Violation(Violation.Malformed, "malformed or oversized frame");
         }
     }
 
-    private void Handled(int bytes)
+    private void OnFrameHandled(int bytes)
     {
         try
         {

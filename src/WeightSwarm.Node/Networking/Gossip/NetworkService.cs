@@ -20,26 +20,26 @@ internal sealed class NetworkService(
     DaemonOptions options, StateFolder state, NodeKey key, NodeStore store, Clock clock, SwarmInbox inbox,
     GossipServer server, OwnEndpoints endpoints, SessionTable sessions, GossipGate gate) : IHostedService, IDisposable
 {
-    private readonly SemaphoreSlim _one = new(1, 1);
+    private readonly SemaphoreSlim _membershipLock = new(1, 1);
     private readonly long _startedMs = clock.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>The network this node has created or joined; null if none.</summary>
     public NetworkId? Network => store.Membership.Get()?.Network;
 
     /// <summary>Whether this node holds the founder's key of its network.</summary>
-    public bool IsFounder => Network is { } network && File.Exists(state.FounderKeyPath(network));
+    public bool IsFounder => Network is { } network && File.Exists(state.GetFounderKeyPath(network));
 
     /// <inheritdoc/>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        if (store.Membership.Get() is { } membership) await BeginAsync(membership.Network, membership.InvitePeers);
+        if (store.Membership.Get() is { } membership) await StartCoreAsync(membership.Network, membership.InvitePeers);
     }
 
     /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc/>
-    public void Dispose() => _one.Dispose();
+    public void Dispose() => _membershipLock.Dispose();
 
     /// <summary>
     /// Keeps the node in its current network until the result is disposed of, so that nothing meant for one network is
@@ -47,8 +47,8 @@ internal sealed class NetworkService(
     /// </summary>
     public async Task<IDisposable> LockAsync(CancellationToken cancellation)
     {
-        await _one.WaitAsync(cancellation);
-        return new Unlock(_one);
+        await _membershipLock.WaitAsync(cancellation);
+        return new Unlock(_membershipLock);
     }
 
     /// <summary>
@@ -57,9 +57,9 @@ internal sealed class NetworkService(
     /// </summary>
     internal async Task ReplaceAsync(MembershipChange change)
     {
-        await inbox.EndAsync(core => RecordDraft.SignAll(
+        await inbox.StopCoreAsync(core => RecordDraft.SignAll(
             Departure.DraftRetractions(core), key, core.Network,
-            store.Sequence.Next(core.WhyClockSuspect is null ? clock.Now.UnixMs : 0), clock.Now.UnixMs));
+            store.Sequence.Next(core.ClockSuspectReason is null ? clock.Now.UnixMs : 0), clock.Now.UnixMs));
         try
         {
             await sessions.CloseAllAsync("this node is leaving the network", clock.Time);
@@ -68,38 +68,40 @@ internal sealed class NetworkService(
         }
         finally
         {
-            if (store.Membership.Get() is { } membership) await BeginAsync(membership.Network, membership.InvitePeers);
+            if (store.Membership.Get() is { } membership)
+                await StartCoreAsync(membership.Network, membership.InvitePeers);
         }
     }
 
     /// <summary>
     /// Starts a drain, or cancels it if null. Stores the change durably and announces it immediately.
     /// </summary>
-    public void Drain(DrainOrder? order)
+    public void SetDrain(NodeDrainRequest? order)
     {
         store.Drain.Save(order);
-        DescribeAgain();
+        RefreshDescription();
     }
 
     /// <summary>Sets this node's owner and location. Stores the change durably and announces it immediately.</summary>
-    public void Label(NodeLabels labels)
+    public void SetLabels(NodeLabels labels)
     {
         store.Labels.Save(labels);
-        DescribeAgain();
+        RefreshDescription();
     }
 
     /// <summary>Announces that this node's description has changed.</summary>
-    public void DescribeAgain() => inbox.Post(new CoreInput.Described(Description()));
+    public void RefreshDescription() => inbox.Post(new CoreInput.DescriptionChanged(BuildDescription()));
 
     /// <summary>Creates an invite containing the addresses of this node and some peers.</summary>
     /// <exception cref="ControlException">The node belongs to no network.</exception>
-    public async Task<Invite> InviteAsync(CancellationToken cancellation)
+    public async Task<Invite> CreateInviteAsync(CancellationToken cancellation)
     {
-        var addresses = await inbox.AskAsync(
-            core => core?.Nodes.Keys.OrderBy(n => n != core.Self).SelectMany(n => PeerAddresses.Of(core, n)).ToList(),
+        var addresses = await inbox.QueryAsync(
+            core => core?.Nodes.Keys.OrderBy(n => n != core.Self)
+                .SelectMany(n => PeerAddresses.GetGossipAddresses(core, n)).ToList(),
                 cancellation);
         if (Network is not { } network || addresses is null) throw SwarmInbox.NoNetwork();
-        if (!options.IsEverywhere) addresses.Insert(0, new IPEndPoint(options.Listen, server.Port));
+        if (!options.ListensOnAllAddresses) addresses.Insert(0, new IPEndPoint(options.Listen, server.Port));
         return new Invite(network, [.. addresses.Distinct().Take(4)]);
     }
 
@@ -115,36 +117,37 @@ internal sealed class NetworkService(
         $"this node left its network while {model} was being added; to publish it in another network, run the same " +
         "'add' there, which resumes the work");
 
-    private Task BeginAsync(NetworkId network, ImmutableArray<InvitePeer> peers)
+    private Task StartCoreAsync(NetworkId network, ImmutableArray<InvitePeer> peers)
     {
         var core = new SwarmCore(
-            new CoreParts(
+            new CoreDependencies(
                 network, key, new EcdsaVerifier(), store.Sequence,
                     BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)),
                 RandomNumberGenerator.GetBytes(32)),
             clock.Now);
         var known = store.Peers.Load(64).Where(p => p.Node != key.Id).Select(p => p.EndPoint);
-        return inbox.BeginAsync(core,
+        return inbox.StartCoreAsync(core,
         [
-            new CoreInput.Described(Description()),
-            new CoreInput.Remembered(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
-            new CoreInput.AuditsRemembered(store.Audits.Load()),
-            new CoreInput.Restored([.. CharterFirst()]),
+            new CoreInput.DescriptionChanged(BuildDescription()),
+            new CoreInput.PeersRestored(store.Reputation.Load(store.Peers.LoadAnchors(), clock.Now)),
+            new CoreInput.AuditsRestored(store.Audits.Load()),
+            new CoreInput.RecordsRestored([.. LoadRecordsCharterFirst()]),
             new CoreInput.Bootstrap([.. peers.Select(p => p.EndPoint).Concat(known).Distinct()]),
         ]);
     }
 
-    private IEnumerable<ReadOnlyMemory<byte>> CharterFirst()
+    private IEnumerable<ReadOnlyMemory<byte>> LoadRecordsCharterFirst()
     {
         if (store.Membership.Get() is { Charter.IsEmpty: false } membership) yield return membership.Charter;
         foreach (var record in store.Records.LoadAll()) yield return record.Envelope;
     }
 
-    private SelfDescription Description()
+    private SelfDescription BuildDescription()
     {
         var labels = store.Labels.Get();
         return new SelfDescription(
-            endpoints.Now, labels.Operator, labels.Site, store.Drain.Get() is not null, DaemonVersion.Text, _startedMs)
+            endpoints.Current, labels.Operator, labels.Site, store.Drain.Get() is not null, DaemonVersion.Text,
+            _startedMs)
         {
             Declines = [.. store.Declines.Load().Select(kept => kept.Rule)],
             Asn = labels.Asn,

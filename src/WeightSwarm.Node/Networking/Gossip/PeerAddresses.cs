@@ -11,20 +11,20 @@ internal static class PeerAddresses
     /// <summary>
     /// Returns the gossip addresses at which a node can be dialled; empty if it is unknown or unreachable from here.
     /// </summary>
-    public static IReadOnlyList<IPEndPoint> Of(SwarmCore? core, NodeId node)
+    public static IReadOnlyList<IPEndPoint> GetGossipAddresses(SwarmCore? core, NodeId node)
     {
         if (core is null || !core.Nodes.TryGetValue(node, out var record)) return [];
-        IReadOnlyList<IPEndPoint> addresses = [.. NodeAddresses.ForAll(record)];
-        return addresses.Count > 0 || !HasIPv6(core) ? addresses : [.. NodeAddresses.ForIPv6(record)];
+        IReadOnlyList<IPEndPoint> addresses = [.. NodeAddresses.GetGossip(record)];
+        return addresses.Count > 0 || !HasIPv6(core) ? addresses : [.. NodeAddresses.GetIPv6Gossip(record)];
     }
 
     /// <summary>Returns a node's BitTorrent addresses; empty if it is unknown.</summary>
-    public static IReadOnlyList<IPEndPoint> TorrentOf(SwarmCore? core, NodeId node) =>
-        core is not null && core.Nodes.TryGetValue(node, out var record) ? [.. NodeAddresses.OfTorrents(record)] : [];
+    public static IReadOnlyList<IPEndPoint> GetTorrentAddresses(SwarmCore? core, NodeId node) =>
+        core is not null && core.Nodes.TryGetValue(node, out var record) ? [.. NodeAddresses.GetTorrent(record)] : [];
 
     /// <summary>Whether some nodes cannot dial the given node, because it has only IPv6 addresses or none.</summary>
-    public static bool IsHidden(SwarmCore? core, NodeId node) =>
-        core is null || !core.Nodes.TryGetValue(node, out var record) || !NodeAddresses.ForAll(record).Any();
+    public static bool IsBehindNat(SwarmCore? core, NodeId node) =>
+        core is null || !core.Nodes.TryGetValue(node, out var record) || !NodeAddresses.GetGossip(record).Any();
 
     private static bool HasIPv6(SwarmCore core) =>
         core.Nodes.TryGetValue(core.Self, out var own) && own.Endpoints.Any(e => e.Ip.Length == 16);

@@ -12,7 +12,7 @@ internal static class PeerKey
     /// <summary>
     /// Creates a policy that skips the trust store search, since a self-signed certificate has no issuer.
     /// </summary>
-    public static X509ChainPolicy NoChain() => new()
+    public static X509ChainPolicy CreateNoChainPolicy() => new()
     {
         TrustMode = X509ChainTrustMode.CustomRootTrust,
         RevocationMode = X509RevocationMode.NoCheck,
@@ -20,14 +20,14 @@ internal static class PeerKey
         DisableCertificateDownloads = true,
     };
 
-    public static NodeId? Of(X509Certificate? presented)
+    public static NodeId? GetNodeId(X509Certificate? presented)
     {
         if (presented is not X509Certificate2 certificate) return null;
         using var key = certificate.GetECDsaPublicKey();
         if (key is null || key.KeySize != 256) return null;
         try
         {
-            return NodeId.Of(key.ExportSubjectPublicKeyInfo());
+            return NodeId.FromPublicKey(key.ExportSubjectPublicKeyInfo());
         }
         catch (CryptographicException)
         {

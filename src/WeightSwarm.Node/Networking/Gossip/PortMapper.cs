@@ -13,51 +13,51 @@ namespace WeightSwarm.Node.Networking.Gossip;
 /// </summary>
 internal sealed partial class PortMapper(
     DaemonOptions options, EngineHost engine, GossipServer server, NetworkService network, SwarmInbox inbox,
-    Reach reach, Clock clock, HostFailure failure, ILogger<PortMapper> log) : BackgroundLoop(failure)
+    ReachabilityTracker reach, Clock clock, HostFailure failure, ILogger<PortMapper> log) : BackgroundLoop(failure)
 {
-    private const long AskAgainMs = 30 * 60_000, NewAddressMs = 5 * 60_000;
+    private const long RetryIntervalMs = 30 * 60_000, NewAddressRetryMs = 5 * 60_000;
 
-    private static readonly TimeSpan _look = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        if (options.StaysOnLoopback)
+        if (options.IsLoopbackOnly)
         {
             await Task.Delay(Timeout.InfiniteTimeSpan, clock.Time, stopping);
             return;
         }
-        var askedMs = long.MinValue / 2;
+        var requestedMs = long.MinValue / 2;
         IPAddress? address = null;
-        (int? Gossip, int? Torrent) seen = (null, null), told = seen;
+        (int? Gossip, int? Torrent) seen = (null, null), announced = seen;
         while (true)
         {
             var now = clock.Now.MonotonicMs;
-            var ports = (Gossip: OutsidePortOf(server.Port), Torrent: OutsidePortOf(engine.Engine.ListenPort));
-            var seenAt = await inbox.AskAsync(core => core?.PublicIPv4, stopping);
-            address ??= seenAt;
+            var ports = (Gossip: GetExternalPort(server.Port), Torrent: GetExternalPort(engine.Engine.ListenPort));
+            var publicAddress = await inbox.QueryAsync(core => core?.PublicIPv4, stopping);
+            address ??= publicAddress;
             // A new public address means that the router restarted and lost its mappings. Some providers show each peer
             // a different address.
-            var isNew = seenAt is not null && !seenAt.Equals(address);
-            if ((isNew || ports.Gossip is null) && now - askedMs >= (isNew ? NewAddressMs : AskAgainMs))
+            var isNew = publicAddress is not null && !publicAddress.Equals(address);
+            if ((isNew || ports.Gossip is null) && now - requestedMs >= (isNew ? NewAddressRetryMs : RetryIntervalMs))
             {
                 await engine.Engine.MapPortAsync(server.Port, stopping);
-                (askedMs, address) = (now, seenAt);
+                (requestedMs, address) = (now, publicAddress);
             }
             // A mapping disappears briefly while it is renewed, so wait for two equal readings.
-            if (ports == seen && ports != told)
+            if (ports == seen && ports != announced)
             {
                 LogMapped(ports.Gossip ?? 0, ports.Torrent ?? 0);
-                reach.SetOutsidePorts(ports.Gossip, ports.Torrent);
-                network.DescribeAgain();
-                told = ports;
+                reach.SetExternalPorts(ports.Gossip, ports.Torrent);
+                network.RefreshDescription();
+                announced = ports;
             }
             seen = ports;
-            await Task.Delay(_look, clock.Time, stopping);
+            await Task.Delay(_pollInterval, clock.Time, stopping);
         }
     }
 
-    private int? OutsidePortOf(int port) => engine.Engine.OutsidePortOf(port);
+    private int? GetExternalPort(int port) => engine.Engine.GetExternalPort(port);
 
     [LoggerMessage(1021, LogLevel.Information,
         "The router forwards port {Gossip} for gossip and port {Torrent} for BitTorrent (0: none)")]

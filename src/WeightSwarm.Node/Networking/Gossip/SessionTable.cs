@@ -18,7 +18,7 @@ internal sealed partial class SessionTable(
 {
     private readonly ConcurrentDictionary<SessionId, GossipStream> _streams = new();
     private readonly CancellationTokenSource _stopping = new();
-    private long _last, _generation;
+    private long _lastId, _generation;
 
     private IEnumerable<GossipStream> Established => _streams.Values.Where(stream => stream.IsEstablished);
 
@@ -27,7 +27,7 @@ internal sealed partial class SessionTable(
         NodeId peer, IPEndPoint remote, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer) =>
         RunAsync(new CoreInput.SessionOpened(NextId(), peer, Outbound: false, remote), reader, writer);
 
-    private SessionId NextId() => new(Interlocked.Increment(ref _last));
+    private SessionId NextId() => new(Interlocked.Increment(ref _lastId));
 
     private async Task RunAsync(
         CoreInput.SessionOpened opened, IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer)
@@ -37,17 +37,17 @@ internal sealed partial class SessionTable(
         _streams[id] = stream;
         try
         {
-            LogOpened(outbound ? "to" : "from", peer.Brief, remote);
+            LogOpened(outbound ? "to" : "from", peer.ShortId, remote);
             inbox.Post(opened);
             await stream.RunAsync(new StreamSink(
                 (frame, handled) => inbox.Post(new CoreInput.FrameArrived(id, frame), handled),
-                (offence, what) => Report(stream, offence, what)), _stopping.Token);
+                (violation, detail) => ReportViolation(stream, violation, detail)), _stopping.Token);
         }
         finally
         {
             _streams.TryRemove(id, out _);
             inbox.Post(new CoreInput.SessionClosed(id));
-            LogClosed(outbound ? "to" : "from", peer.Brief);
+            LogClosed(outbound ? "to" : "from", peer.ShortId);
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed partial class SessionTable(
     public void Close(SessionId session, string reason)
     {
         if (!_streams.TryGetValue(session, out var stream)) return;
-        LogClosing(stream.Peer.Brief, reason);
+        LogClosing(stream.Peer.ShortId, reason);
         stream.Close(reason);
     }
 
@@ -85,14 +85,14 @@ internal sealed partial class SessionTable(
     /// <summary>
     /// Dials a peer back in the background without sending frames, and reports the result to the core.
     /// </summary>
-    public void Knock(CoreOutput.Knock knock) => _ = KnockAsync(knock);
+    public void DialBack(CoreOutput.DialBack dialBack) => _ = DialBackAsync(dialBack);
 
     /// <summary>Returns the stream with this id; null once it has ended.</summary>
     internal GossipStream? Find(SessionId session) => _streams.GetValueOrDefault(session);
 
     /// <summary>Reports a protocol violation by a stream's peer to the core.</summary>
-    internal void Report(GossipStream stream, Offence offence, string what) =>
-        inbox.Post(new CoreInput.Offended(stream.Id, stream.Peer, stream.Remote.Address, offence, what));
+    internal void ReportViolation(GossipStream stream, Violation violation, string detail) =>
+        inbox.Post(new CoreInput.ViolationDetected(stream.Id, stream.Peer, stream.Remote.Address, violation, detail));
 
     /// <summary>Sends a frame to a peer after the handshake; returns 1, or 0 if there is no such stream.</summary>
     public int SendTo(NodeId peer, Frame frame) => SendTo(peer, _ => frame);
@@ -117,12 +117,12 @@ internal sealed partial class SessionTable(
     /// <inheritdoc/>
     public void Dispose() => _stopping.Dispose();
 
-    private async Task KnockAsync(CoreOutput.Knock knock)
+    private async Task DialBackAsync(CoreOutput.DialBack dialBack)
     {
         try
         {
-            await using var call = await dialer.DialAsync(knock.Address, knock.Peer, _stopping.Token);
-            inbox.Post(new CoreInput.Knocked(knock.Session, call is not null));
+            await using var call = await dialer.DialAsync(dialBack.Address, dialBack.Peer, _stopping.Token);
+            inbox.Post(new CoreInput.DialBackEnded(dialBack.Session, call is not null));
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {

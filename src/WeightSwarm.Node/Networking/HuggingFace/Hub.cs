@@ -11,24 +11,24 @@ internal sealed record Hub(Uri Root)
     public string Server => Root.GetLeftPart(UriPartial.Authority);
 
     /// <summary>Returns the URL of a model's metadata at a branch, tag or commit; empty for the main branch.</summary>
-    public Uri InfoOf(string model, string revision) => At(
+    public Uri GetInfoUrl(string model, string revision) => Combine(
         $"api/models/{model}" + (revision.Length == 0 ? "" : $"/revision/{Uri.EscapeDataString(revision)}"));
 
     /// <summary>Returns the URL that lists all files of a commit.</summary>
-    public Uri TreeOf(string model, string commit) =>
-        At($"api/models/{model}/tree/{commit}?recursive=true&expand=false");
+    public Uri GetTreeUrl(string model, string commit) =>
+        Combine($"api/models/{model}/tree/{commit}?recursive=true&expand=false");
 
     /// <summary>Returns the base URL for downloading the files of a commit.</summary>
-    public string FilesOf(string model, string commit) => $"{Root.AbsoluteUri}{model}/resolve/{commit}/";
+    public string GetFilesUrl(string model, string commit) => $"{Root.AbsoluteUri}{model}/resolve/{commit}/";
 
     /// <summary>Returns the URL of the git repository.</summary>
-    public Uri GitOf(string model) => At(model);
+    public Uri GetGitUrl(string model) => Combine(model);
 
     /// <summary>Returns the URL of the model's web page.</summary>
-    public string PageOf(string model) => Root.AbsoluteUri + model;
+    public string GetPageUrl(string model) => Root.AbsoluteUri + model;
 
     /// <inheritdoc/>
     public override string ToString() => Root.AbsoluteUri.TrimEnd('/');
 
-    private Uri At(string path) => new(Root.AbsoluteUri + path);
+    private Uri Combine(string path) => new(Root.AbsoluteUri + path);
 }

@@ -19,26 +19,26 @@ internal sealed class HubClient : IDisposable
     private const long MaxWaitMs = 60_000;
 
     private readonly OriginClient _http;
-    private readonly HubChoice _asked;
+    private readonly HubModelReference _target;
     private readonly string _token;
-    private readonly Func<Pace> _pace;
+    private readonly Func<Timings> _timings;
     private readonly Clock _clock;
 
-    /// <param name="asked">The hub to contact, and the model to name in messages.</param>
+    /// <param name="target">The hub to contact, and the model to name in messages.</param>
     /// <param name="token">The access token; empty for none.</param>
     /// <param name="options">A loopback-only daemon connects only to loopback.</param>
-    /// <param name="pace">Returns the current timing profile.</param>
+    /// <param name="timings">Returns the current timing profile.</param>
     /// <param name="clock">The clock for timeouts and retries.</param>
-    public HubClient(HubChoice asked, string token, DaemonOptions options, Func<Pace> pace, Clock clock)
-        : this(asked, token, RuleOf(asked.Hub, options), pace, clock)
+    public HubClient(HubModelReference target, string token, DaemonOptions options, Func<Timings> timings, Clock clock)
+        : this(target, token, GetAddressRule(target.Hub, options), timings, clock)
     {
     }
 
     /// <summary>
     /// Creates a client for a hub that the owner did not choose, restricted to addresses the rule allows.
     /// </summary>
-    public HubClient(HubChoice asked, string token, AddressRule rule, Func<Pace> pace, Clock clock) =>
-        (_asked, _token, _pace, _clock, _http) = (asked, token, pace, clock, new OriginClient(() => rule));
+    public HubClient(HubModelReference target, string token, AddressRule rule, Func<Timings> timings, Clock clock) =>
+        (_target, _token, _timings, _clock, _http) = (target, token, timings, clock, new OriginClient(() => rule));
 
     /// <summary>Number of attempts before the hub is considered unreachable.</summary>
     public int MaxAttempts { get; init; } = 5;
@@ -47,50 +47,51 @@ internal sealed class HubClient : IDisposable
     /// Creates the HTTP client for a hub and its redirect targets. A hub chosen by the owner may be at any address the
     /// daemon can use; Hugging Face is restricted to public addresses.
     /// </summary>
-    public static OriginClient Connect(Hub hub, DaemonOptions options)
+    public static OriginClient CreateHttpClient(Hub hub, DaemonOptions options)
     {
-        var rule = RuleOf(hub, options);
+        var rule = GetAddressRule(hub, options);
         return new OriginClient(() => rule);
     }
 
     /// <summary>Resolves a hub's allowed addresses, for callers that connect without this client.</summary>
     /// <exception cref="OriginAddressException">The host resolves only to disallowed addresses.</exception>
     /// <exception cref="SocketException">The host name does not resolve.</exception>
-    public static Task<IPAddress[]> AddressesAsync(Hub hub, DaemonOptions options, CancellationToken cancellation) =>
-        OriginClient.AllowedAsync(hub.Root.DnsSafeHost, RuleOf(hub, options), cancellation);
+    public static Task<IPAddress[]> ResolveAddressesAsync(
+        Hub hub, DaemonOptions options, CancellationToken cancellation) =>
+        OriginClient.ResolveAllowedAsync(hub.Root.DnsSafeHost, GetAddressRule(hub, options), cancellation);
 
-    private static AddressRule RuleOf(Hub hub, DaemonOptions options)
+    private static AddressRule GetAddressRule(Hub hub, DaemonOptions options)
     {
-        var (goesOut, isOwners) = (!options.StaysOnLoopback, hub != Hub.Public);
-        return new AddressRule(goesOut, isOwners && goesOut, isOwners);
+        var (allowsRemote, isCustomHub) = (!options.IsLoopbackOnly, hub != Hub.Public);
+        return new AddressRule(allowsRemote, isCustomHub && allowsRemote, isCustomHub);
     }
 
     /// <summary>Gets a JSON document and the URL of the next page, if any.</summary>
     /// <exception cref="ControlException">The hub rejected the request or is currently unreachable.</exception>
-    public Task<(JsonDocument Json, Uri? Next)> JsonAsync(Uri url, CancellationToken cancellation) =>
-        AskAsync(url, HubJson.Parse, cancellation);
+    public Task<(JsonDocument Json, Uri? Next)> GetJsonAsync(Uri url, CancellationToken cancellation) =>
+        RequestAsync(url, HubJson.Parse, cancellation);
 
     /// <summary>Downloads a small file.</summary>
     /// <exception cref="ControlException">The hub rejected the request or is currently unreachable.</exception>
-    public async Task<ReadOnlyMemory<byte>> BytesAsync(Uri url, CancellationToken cancellation) =>
-        (await AskAsync(url, body => body, cancellation)).Answer;
+    public async Task<ReadOnlyMemory<byte>> GetBytesAsync(Uri url, CancellationToken cancellation) =>
+        (await RequestAsync(url, body => body, cancellation)).Answer;
 
-    private async Task<(T Answer, Uri? Next)> AskAsync<T>(
+    private async Task<(T Answer, Uri? Next)> RequestAsync<T>(
         Uri url, Func<ReadOnlyMemory<byte>, T> read, CancellationToken cancellation)
     {
         for (var attempt = 0; ; attempt++)
         {
-            var trouble = new OriginTrouble(OriginFault.Stalled, "the server is not responding");
+            var diagnostic = new OriginDiagnostic(OriginFault.Stalled, "the server is not responding");
             try
             {
-                using var patience = new CancellationTokenSource(
-                    TimeSpan.FromMilliseconds(_pace().OriginStallMs), _clock.Time);
-                using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation);
-                using var response = await FollowAsync(url, either.Token);
-                if (HubRefusal.Of(response, _asked, _token.Length > 0) is { } refusal) throw refusal;
+                using var timeout = new CancellationTokenSource(
+                    TimeSpan.FromMilliseconds(_timings().OriginStallMs), _clock.Time);
+                using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+                using var response = await GetWithRedirectsAsync(url, linked.Token);
+                if (HubErrors.FromResponse(response, _target, _token.Length > 0) is { } error) throw error;
                 if (response.IsSuccessStatusCode)
-                    return (read(await ReadAsync(response, either.Token)), NextPage(response, url));
-                trouble = AnswerRule.OfStatus(response, _clock.Time.GetUtcNow());
+                    return (read(await ReadAsync(response, linked.Token)), GetNextPageUrl(response, url));
+                diagnostic = RangeResponseValidator.ClassifyStatus(response, _clock.Time.GetUtcNow());
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
@@ -102,10 +103,11 @@ internal sealed class HubClient : IDisposable
             }
             catch (Exception e) when (e is HttpRequestException or IOException or JsonException)
             {
-                trouble = new OriginTrouble(OriginFault.Failing, e.Message);
+                diagnostic = new OriginDiagnostic(OriginFault.Failing, e.Message);
             }
-            var wait = OriginHealth.WaitFor(trouble, attempt, _pace()) + RandomNumberGenerator.GetInt32(100);
-            if (attempt + 1 >= MaxAttempts || wait > MaxWaitMs) throw Unreachable(trouble);
+            var wait = OriginHealth.ComputeBackoffMs(diagnostic, attempt, _timings()) +
+                RandomNumberGenerator.GetInt32(100);
+            if (attempt + 1 >= MaxAttempts || wait > MaxWaitMs) throw Unreachable(diagnostic);
             await Task.Delay(TimeSpan.FromMilliseconds(wait), _clock.Time, cancellation);
         }
     }
@@ -113,15 +115,15 @@ internal sealed class HubClient : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    private async Task<HttpResponseMessage> FollowAsync(Uri url, CancellationToken cancellation)
+    private async Task<HttpResponseMessage> GetWithRedirectsAsync(Uri url, CancellationToken cancellation)
     {
         for (var hops = 0; ; hops++)
         {
-            var token = url.GetLeftPart(UriPartial.Authority) == _asked.Hub.Server ? _token : "";
+            var token = url.GetLeftPart(UriPartial.Authority) == _target.Hub.Server ? _token : "";
             var response = await _http.GetAsync(url, range: null, token, cancellation);
-            if (RedirectRule.LocationOf(response) is not { } location) return response;
+            if (RedirectRule.GetLocation(response) is not { } location) return response;
             response.Dispose();
-            var next = RedirectRule.Next(url, location, out var fault);
+            var next = RedirectRule.GetTarget(url, location, out var fault);
             if (next is null || hops == RedirectRule.MaxHops)
                 throw new HttpRequestException(next is null ? fault : "too many redirects");
             url = next;
@@ -132,19 +134,19 @@ internal sealed class HubClient : IDisposable
         HttpResponseMessage response, CancellationToken cancellation)
     {
         await using var body = await response.Content.ReadAsStreamAsync(cancellation);
-        using var whole = new MemoryStream();
+        using var content = new MemoryStream();
         var buffer = new byte[64 << 10];
         while (await body.ReadAsync(buffer, cancellation) is var read and > 0)
         {
-            if (whole.Length + read > MaxBytes)
+            if (content.Length + read > MaxBytes)
                 throw new JsonException($"the response is larger than {MaxBytes} bytes");
-            whole.Write(buffer, 0, read);
+            content.Write(buffer, 0, read);
         }
-        return whole.ToArray();
+        return content.ToArray();
     }
 
     /// <summary>Reads the next page's URL from the Link header (RFC 8288). It must be on the same server.</summary>
-    internal static Uri? NextPage(HttpResponseMessage response, Uri url)
+    internal static Uri? GetNextPageUrl(HttpResponseMessage response, Uri url)
     {
         if (!response.Headers.TryGetValues("Link", out var links)) return null;
         foreach (var link in links.SelectMany(value => value.Split(',')))
@@ -159,10 +161,11 @@ internal sealed class HubClient : IDisposable
         return null;
     }
 
-    private ControlException Unreachable(OriginTrouble trouble) => new(
+    private ControlException Unreachable(OriginDiagnostic diagnostic) => new(
         ControlExit.Incomplete, "hub-unreachable",
-        $"could not get {_asked.Model} from {_asked.Hub}: {trouble.Detail}"
-            + (trouble.AskedWaitMs > 0 ? $", and the server asks clients to wait {(trouble.AskedWaitMs + 999) / 1000} s"
+        $"could not get {_target.Model} from {_target.Hub}: {diagnostic.Detail}"
+            + (diagnostic.RetryAfterMs > 0
+                ? $", and the server asks clients to wait {(diagnostic.RetryAfterMs + 999) / 1000} s"
                 : "")
             + "; try again later");
 }

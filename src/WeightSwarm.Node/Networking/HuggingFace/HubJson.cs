@@ -34,87 +34,89 @@ internal static class HubJson
     /// <summary>Reads the description of a model; the result has no files yet.</summary>
     /// <exception cref="ControlException">The description is malformed, or the model is private, disabled or
     /// gated.</exception>
-    public static HubModel ReadModel(JsonElement root, HubChoice asked, bool hasToken)
+    public static HubModel ReadModel(JsonElement root, HubModelReference target, bool hasToken)
     {
-        var (name, commit) = (Text(root, "id"), Text(root, "sha"));
+        var (name, commit) = (ReadString(root, "id"), ReadString(root, "sha"));
         if (ModelName.Parse(name, out _) is null || !ModelName.IsCommit(commit))
-            throw NoHub(asked, $"invalid model name '{name}' or commit '{commit}'");
+            throw NotAHubError(target, $"invalid model name '{name}' or commit '{commit}'");
         if (IsTrue(root, "private"))
             throw new ControlException(
                 ControlExit.Refused, "private",
-                $"{name} is private, and anyone can copy an added model; publish it on {asked.Hub} first");
-        if (IsTrue(root, "disabled")) throw HubRefusal.Disabled(asked);
+                $"{name} is private, and anyone can copy an added model; publish it on {target.Hub} first");
+        if (IsTrue(root, "disabled")) throw HubErrors.Disabled(target);
         // The value is "auto", "manual" or false.
         var isGated = root.TryGetProperty("gated", out var gated) && gated.ValueKind == JsonValueKind.String;
-        if (isGated && !hasToken) throw HubRefusal.Gated(asked, hasToken);
+        if (isGated && !hasToken) throw HubErrors.Gated(target, hasToken);
         var card = root.TryGetProperty("cardData", out var data) && data.ValueKind == JsonValueKind.Object
             ? data : default;
-        var (licences, licenceName) = (Licences(card, root), Text(card, "license_name"));
+        var (licences, licenceName) = (ReadLicences(card, root), ReadString(card, "license_name"));
         return new HubModel(name, commit, licences, licenceName, isGated, [])
         {
             Card = new ModelCard(licences, licenceName)
             {
-                BaseModels = TextOrList(card, "base_model"),
-                BaseRelation = Text(card, "base_model_relation"),
-                Library = Text(card, "library_name"),
-                Tags = TextOrList(card, "tags"),
+                BaseModels = ReadStringOrList(card, "base_model"),
+                BaseRelation = ReadString(card, "base_model_relation"),
+                Library = ReadString(card, "library_name"),
+                Tags = ReadStringOrList(card, "tags"),
             },
         };
     }
 
     /// <summary>Reads one page of a file list.</summary>
     /// <exception cref="ControlException">The list is malformed, or a path cannot be part of a model.</exception>
-    public static ImmutableArray<HubFile> ReadFiles(JsonElement list, HubChoice asked) =>
+    public static ImmutableArray<HubFile> ReadFiles(JsonElement list, HubModelReference target) =>
         list.ValueKind == JsonValueKind.Array
-            ? [.. list.EnumerateArray().Where(entry => Text(entry, "type") == "file").Select(e => ReadFile(e, asked))]
-            : throw NoHub(asked, "the file list is invalid");
+            ? [.. list.EnumerateArray().Where(entry => ReadString(entry, "type") == "file")
+                .Select(e => ReadFile(e, target))]
+            : throw NotAHubError(target, "the file list is invalid");
 
     /// <summary>The error for a server that does not speak the Hugging Face API.</summary>
-    public static ControlException NoHub(HubChoice asked, string why) => new(
-        ControlExit.Failure, "no-hub", $"{asked.Hub} is not a Hugging Face-compatible server: {why}");
+    public static ControlException NotAHubError(HubModelReference target, string reason) => new(
+        ControlExit.Failure, "no-hub", $"{target.Hub} is not a Hugging Face-compatible server: {reason}");
 
-    private static HubFile ReadFile(JsonElement entry, HubChoice asked)
+    private static HubFile ReadFile(JsonElement entry, HubModelReference target)
     {
-        var path = Text(entry, "path");
-        if (ModelPath.Fault(path) is { } fault)
-            throw ControlException.Usage("unsuitable", $"the file '{path}' of {asked.Model} {fault}");
+        var path = ReadString(entry, "path");
+        if (ModelPath.Validate(path) is { } fault)
+            throw ControlException.Usage("unsuitable", $"the file '{path}' of {target.Model} {fault}");
         var large = entry.TryGetProperty("lfs", out var lfs) && lfs.ValueKind == JsonValueKind.Object ? lfs : default;
-        var bytes = Bytes(large.ValueKind == JsonValueKind.Object ? large : entry);
-        return bytes is < 0 or > MaxFileBytes ? throw NoHub(asked, $"the size of '{path}' is missing or implausible")
-            : new HubFile(path, bytes, Text(large, "oid"), Text(entry, "oid"));
+        var bytes = ReadSize(large.ValueKind == JsonValueKind.Object ? large : entry);
+        return bytes is < 0 or > MaxFileBytes
+            ? throw NotAHubError(target, $"the size of '{path}' is missing or implausible")
+            : new HubFile(path, bytes, ReadString(large, "oid"), ReadString(entry, "oid"));
     }
 
-    private static long Bytes(JsonElement entry) =>
+    private static long ReadSize(JsonElement entry) =>
         entry.TryGetProperty("size", out var size) && size.ValueKind == JsonValueKind.Number
             && size.TryGetInt64(out var bytes) ? bytes : -1;
 
     /// <summary>
     /// Reads the licences from the model card, falling back to the tags, which exist even without a card.
     /// </summary>
-    private static ImmutableArray<string> Licences(JsonElement card, JsonElement root)
+    private static ImmutableArray<string> ReadLicences(JsonElement card, JsonElement root)
     {
         const string Tag = "license:";
-        if (TextOrList(card, "license") is { IsEmpty: false } licences) return licences;
+        if (ReadStringOrList(card, "license") is { IsEmpty: false } licences) return licences;
         return root.TryGetProperty("tags", out var tags) && tags.ValueKind == JsonValueKind.Array
             ? [
-                .. Strings(tags).Where(tag => tag.StartsWith(Tag, StringComparison.Ordinal))
+                .. ReadStrings(tags).Where(tag => tag.StartsWith(Tag, StringComparison.Ordinal))
                     .Select(tag => tag[Tag.Length..]),
             ]
             : [];
     }
 
-    private static ImmutableArray<string> TextOrList(JsonElement element, string name) =>
+    private static ImmutableArray<string> ReadStringOrList(JsonElement element, string name) =>
         element.ValueKind != JsonValueKind.Object || !element.TryGetProperty(name, out var value) ? []
             : value.ValueKind == JsonValueKind.String ? [value.GetString()!]
-            : value.ValueKind == JsonValueKind.Array ? Strings(value) : [];
+            : value.ValueKind == JsonValueKind.Array ? ReadStrings(value) : [];
 
-    private static ImmutableArray<string> Strings(JsonElement list) =>
+    private static ImmutableArray<string> ReadStrings(JsonElement list) =>
     [
         .. list.EnumerateArray().Where(item => item.ValueKind == JsonValueKind.String)
             .Select(item => item.GetString()!),
     ];
 
-    private static string Text(JsonElement element, string name) =>
+    private static string ReadString(JsonElement element, string name) =>
         element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var value)
             && value.ValueKind == JsonValueKind.String ? value.GetString()! : "";
 

@@ -9,11 +9,11 @@ public static class HubNames
     private static readonly string[] _schemes = ["hf:", "http://", "https://"];
 
     /// <summary>Whether a text is ORG/MODEL, with or without a revision, or a page URL.</summary>
-    public static bool IsOne(string text) =>
+    public static bool IsModelReference(string text) =>
         _schemes.Any(scheme => text.StartsWith(scheme, StringComparison.OrdinalIgnoreCase))
             || text is not ([] or ['/' or '.' or '~', ..])
-                && ModelName.Parse(ModelAddress.Of(text).Name, out _) is not null;
+                && ModelName.Parse(ModelAddress.Parse(text).Name, out _) is not null;
 
     /// <summary>The file or folder of the repository that a URL points at; empty if there is none.</summary>
-    public static string GetPath(string text) => ModelAddress.Of(text).Path;
+    public static string GetPath(string text) => ModelAddress.Parse(text).Path;
 }

@@ -4,7 +4,7 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.HuggingFace;
 
 /// <summary>Reads a model's current commit, licence and file list from a hub.</summary>
-internal sealed class HubReader(HubClient client, HubChoice asked, bool hasToken)
+internal sealed class HubReader(HubClient client, HubModelReference target, bool hasToken)
 {
     private const int MaxFiles = 200_000, MaxPages = 4_000;
 
@@ -13,25 +13,25 @@ internal sealed class HubReader(HubClient client, HubChoice asked, bool hasToken
     /// unreachable.</exception>
     public async Task<HubModel> ReadAsync(CancellationToken cancellation)
     {
-        var (info, _) = await client.JsonAsync(asked.Hub.InfoOf(asked.Model, asked.Revision), cancellation);
+        var (info, _) = await client.GetJsonAsync(target.Hub.GetInfoUrl(target.Model, target.Revision), cancellation);
         using (info)
         {
-            var model = HubJson.ReadModel(info.RootElement, asked, hasToken);
-            return model with { Files = await FilesAsync(model.Name, model.Commit, cancellation) };
+            var model = HubJson.ReadModel(info.RootElement, target, hasToken);
+            return model with { Files = await ReadFilesAsync(model.Name, model.Commit, cancellation) };
         }
     }
 
-    private async Task<ImmutableArray<HubFile>> FilesAsync(
+    private async Task<ImmutableArray<HubFile>> ReadFilesAsync(
         string name, string commit, CancellationToken cancellation)
     {
         var files = ImmutableArray.CreateBuilder<HubFile>();
         var pages = 0;
-        for (var page = asked.Hub.TreeOf(name, commit); page is not null;)
+        for (var page = target.Hub.GetTreeUrl(name, commit); page is not null;)
         {
             if (++pages > MaxPages)
-                throw HubJson.NoHub(asked, $"the file list has more than {MaxPages} pages");
-            var (list, next) = await client.JsonAsync(page, cancellation);
-            using (list) files.AddRange(HubJson.ReadFiles(list.RootElement, asked));
+                throw HubJson.NotAHubError(target, $"the file list has more than {MaxPages} pages");
+            var (list, next) = await client.GetJsonAsync(page, cancellation);
+            using (list) files.AddRange(HubJson.ReadFiles(list.RootElement, target));
             if (files.Count > MaxFiles)
                 throw ControlException.Usage(
                     "too-many-files", $"{name} exceeds the limit of {MaxFiles} files");

@@ -42,13 +42,13 @@ internal sealed class DiskFiles
 
     /// <summary>Creates the cut or the uncut layout.</summary>
     public static DiskFiles Of(ModelContent content, bool areCut) =>
-        areCut ? Cut(content.Metainfo, content.Entry) : Whole(content.Metainfo);
+        areCut ? CreateCut(content.Metainfo, content.Entry) : CreateUncut(content.Metainfo);
 
     /// <summary>Reads the layout of a save folder. Cut files keep their size when the slice size changes.</summary>
     /// <exception cref="IOException">Reading from the disk failed.</exception>
     public static DiskFiles Open(ModelContent content, bool areCut, string saveFolder) =>
         areCut && ReadCut(saveFolder) is { } pieces
-            ? Cut(content.Metainfo, content.Entry with { PiecesPerSlice = pieces }) : Of(content, areCut);
+            ? CreateCut(content.Metainfo, content.Entry with { PiecesPerSlice = pieces }) : Of(content, areCut);
 
     /// <summary>Durably records how the files in a save folder are cut, unless that is already recorded.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
@@ -62,11 +62,12 @@ internal sealed class DiskFiles
     }
 
     /// <summary>Creates the layout with files as they are in the torrent.</summary>
-    public static DiskFiles Whole(Metainfo metainfo) => new([.. metainfo.Files.Select(Whole)], slicePieces: 0);
+    public static DiskFiles CreateUncut(Metainfo metainfo) =>
+        new([.. metainfo.Files.Select(CreateUncut)], slicePieces: 0);
 
     /// <summary>Creates the layout with files cut at slice boundaries.</summary>
-    public static DiskFiles Cut(Metainfo metainfo, Entry entry) => new(
-        [.. metainfo.Files.SelectMany(file => Cut(file, metainfo.PieceLength, entry))], entry.PiecesPerSlice);
+    public static DiskFiles CreateCut(Metainfo metainfo, Entry entry) => new(
+        [.. metainfo.Files.SelectMany(file => CreateCut(file, metainfo.PieceLength, entry))], entry.PiecesPerSlice);
 
     /// <summary>Returns the file that contains a piece.</summary>
     public DiskFile Of(int piece)
@@ -88,25 +89,25 @@ internal sealed class DiskFiles
     private static int? ReadCut(string saveFolder)
     {
         var path = Path.Combine(saveFolder, CutFileName);
-        return FileFacts.Of(path) is { Kind: FileKind.File, Bytes: < 16 }
+        return FileMetadata.Read(path) is { Kind: FileKind.File, Bytes: < 16 }
             && int.TryParse(File.ReadAllText(path), CultureInfo.InvariantCulture, out var pieces) && pieces > 0
             ? pieces : null;
     }
 
-    private static DiskFile Whole(MetainfoFile file) => new(file.Path, file.Bytes, file.FirstPiece, file.Pieces);
+    private static DiskFile CreateUncut(MetainfoFile file) => new(file.Path, file.Bytes, file.FirstPiece, file.Pieces);
 
-    private static IEnumerable<DiskFile> Cut(MetainfoFile file, long pieceLength, Entry entry)
+    private static IEnumerable<DiskFile> CreateCut(MetainfoFile file, long pieceLength, Entry entry)
     {
         var end = file.FirstPiece + file.Pieces;
-        if (file.Pieces == 0 || entry.SliceOf(file.FirstPiece) == entry.SliceOf(end - 1))
+        if (file.Pieces == 0 || entry.GetSliceIndex(file.FirstPiece) == entry.GetSliceIndex(end - 1))
         {
-            yield return Whole(file);
+            yield return CreateUncut(file);
             yield break;
         }
         for (var piece = file.FirstPiece; piece < end;)
         {
-            var slice = entry.SliceOf(piece);
-            var (first, count) = entry.PiecesOf(slice);
+            var slice = entry.GetSliceIndex(piece);
+            var (first, count) = entry.GetPieceRange(slice);
             var next = Math.Min(end, first + count);
             var bytes = Math.Min(file.Bytes, (next - file.FirstPiece) * pieceLength)
                 - (piece - file.FirstPiece) * pieceLength;

@@ -19,46 +19,48 @@ internal sealed record FoundFiles(ImmutableArray<(Entry Entry, ImmutableArray<Ma
 /// </summary>
 internal sealed class FileFinder(SwarmInbox inbox, ContentFetcher fetcher, ContentStore store, Clock clock)
 {
-    private const int MaxAskedAtOnce = 4;
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(15);
+    private const int MaxConcurrentFetches = 4;
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(15);
 
     /// <summary>Searches the local manifests, and fetches the others only if there is no local match.</summary>
     public async Task<FoundFiles> FindAsync(
         IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation)
     {
         var lists = entries.ToLookup(entry => store.Read(entry.ManifestHash).Bytes is not null);
-        var here = lists[true].Select(entry => (entry, Wanted(store.Read(entry.ManifestHash).Bytes!, isWanted)))
+        var localMatches =
+            lists[true].Select(entry => (entry, FilterFiles(store.Read(entry.ManifestHash).Bytes!, isWanted)))
             .Where(found => !found.Item2.IsEmpty).ToImmutableArray();
-        if (!here.IsEmpty || !lists[false].Any()) return new FoundFiles(here, 0);
-        return await AskAsync([.. lists[false]], isWanted, cancellation);
+        if (!localMatches.IsEmpty || !lists[false].Any()) return new FoundFiles(localMatches, 0);
+        return await FetchAndSearchAsync([.. lists[false]], isWanted, cancellation);
     }
 
     /// <summary>Searches all manifests, local ones first and then the rest in order, for at most 15 seconds.</summary>
     public Task<FoundFiles> FindAllAsync(
         IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation) =>
-        AskAsync([.. entries.OrderBy(entry => store.SizeOf(entry.ManifestHash) is null)], isWanted, cancellation);
+        FetchAndSearchAsync(
+            [.. entries.OrderBy(entry => store.GetSize(entry.ManifestHash) is null)], isWanted, cancellation);
 
-    private async Task<FoundFiles> AskAsync(
+    private async Task<FoundFiles> FetchAndSearchAsync(
         IReadOnlyCollection<Entry> entries, Func<ManifestFile, bool> isWanted, CancellationToken cancellation)
     {
         var found = new ConcurrentBag<(Entry, ImmutableArray<ManifestFile>)>();
         var read = 0;
-        using var late = new CancellationTokenSource(_patience, clock.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        using var deadline = new CancellationTokenSource(_timeout, clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         var options = new ParallelOptions
         {
-            MaxDegreeOfParallelism = MaxAskedAtOnce,
-            CancellationToken = either.Token,
+            MaxDegreeOfParallelism = MaxConcurrentFetches,
+            CancellationToken = linked.Token,
         };
         try
         {
             await Parallel.ForEachAsync(entries, options, async (entry, token) =>
             {
-                var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), token);
+                var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), token);
                 var list = await fetcher.GetAsync(entry.ManifestHash, Manifest.MaxBytes, holders, token);
                 if (list is null) return;
                 Interlocked.Increment(ref read);
-                if (Wanted(list, isWanted) is { IsEmpty: false } files) found.Add((entry, files));
+                if (FilterFiles(list, isWanted) is { IsEmpty: false } files) found.Add((entry, files));
             });
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
@@ -68,6 +70,6 @@ internal sealed class FileFinder(SwarmInbox inbox, ContentFetcher fetcher, Conte
         return new FoundFiles([.. found], entries.Count - read);
     }
 
-    private static ImmutableArray<ManifestFile> Wanted(byte[] list, Func<ManifestFile, bool> isWanted) =>
+    private static ImmutableArray<ManifestFile> FilterFiles(byte[] list, Func<ManifestFile, bool> isWanted) =>
         Manifest.Parse(list).Manifest is { } manifest ? [.. manifest.Files.Where(isWanted)] : [];
 }

@@ -40,8 +40,8 @@ internal readonly record struct Listing(ListingState State, Entry? Entry, bool I
         if (core.FindWithdrawal(model) is var (entry, byFounder))
             return new Listing(
                 byFounder ? ListingState.WithdrawnByFounder : ListingState.WithdrawnByCurator, entry, isPrivate);
-        return core.FindRecord(RecordKey.Of(core.Self, RecordKind.Proposal, model.ToArray())) is { } proposal
-            ? new Listing(ListingState.Proposed, RecordBodies.Proposal(proposal).Entry, isPrivate) : default;
+        return core.FindRecord(RecordKey.Create(core.Self, RecordKind.Proposal, model.ToArray())) is { } proposal
+            ? new Listing(ListingState.Proposed, RecordBodies.MapProposal(proposal).Entry, isPrivate) : default;
     }
 
     /// <summary>Whether slices numbered according to <paramref name="local"/> may be seeded and published.</summary>
@@ -52,9 +52,9 @@ internal readonly record struct Listing(ListingState State, Entry? Entry, bool I
 internal sealed class Listings(SwarmInbox inbox, Func<SwarmCore?, Hash256, Listing> find)
 {
     public Task<Listing> FindAsync(Hash256 model, CancellationToken cancellation) =>
-        inbox.AskAsync(core => find(core, model), cancellation);
+        inbox.QueryAsync(core => find(core, model), cancellation);
 
     public Task<(Hash256 Model, Listing Listing)[]> FindAsync(
         IReadOnlyCollection<Hash256> models, CancellationToken cancellation) =>
-        inbox.AskAsync(core => models.Select(model => (model, find(core, model))).ToArray(), cancellation);
+        inbox.QueryAsync(core => models.Select(model => (model, find(core, model))).ToArray(), cancellation);
 }

@@ -13,7 +13,7 @@ namespace WeightSwarm.Node.Networking.Manifests;
 internal sealed record ModelContent(Entry Entry, Manifest Manifest, Metainfo Metainfo);
 
 /// <summary>Gets an entry's manifest and .torrent, locally or from peers, and checks that all three agree.</summary>
-internal sealed class ModelContents(ContentFetcher fetcher)
+internal sealed class ModelContentProvider(ContentFetcher fetcher)
 {
     private const long MaxManifestBytes = 64L << 20;
 
@@ -42,7 +42,7 @@ internal sealed class ModelContents(ContentFetcher fetcher)
         var read = Manifest.Parse(manifestBytes);
         if (read.Manifest is not { } manifest) return (null,
             $"the manifest of {entry.Model} is invalid: {read.Reason}");
-        return EntryCheck.Fault(entry, metainfo, manifest) is { } fault
+        return EntryValidator.Validate(entry, metainfo, manifest) is { } fault
             ? (null, $"the metadata fetched for {entry.Model} is invalid: {fault}")
             : (new ModelContent(entry, manifest, metainfo), "");
     }

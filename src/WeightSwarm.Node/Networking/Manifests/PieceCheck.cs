@@ -7,19 +7,19 @@ namespace WeightSwarm.Node.Networking.Manifests;
 internal static class PieceCheck
 {
     public static bool IsIntact(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes) =>
-        metainfo.PieceHashV2(piece) == ComputeHash(metainfo, piece, bytes);
+        metainfo.GetPieceHashV2(piece) == ComputeHash(metainfo, piece, bytes);
 
     /// <summary>Computes the hash that these bytes would have as the given piece.</summary>
     public static Hash256 ComputeHash(Metainfo metainfo, int piece, ReadOnlySpan<byte> bytes)
     {
-        var leaves = new byte[MerkleTree.Leaves(bytes.Length) * Hash256.Size];
-        for (var leaf = 0; leaf * PieceLength.Leaf < bytes.Length; leaf++)
+        var leaves = new byte[MerkleTree.CountLeaves(bytes.Length) * Hash256.Size];
+        for (var leaf = 0; leaf * PieceLength.LeafBytes < bytes.Length; leaf++)
         {
-            var start = leaf * PieceLength.Leaf;
-            MerkleTree.Leaf(bytes[start..Math.Min(start + PieceLength.Leaf, bytes.Length)])
+            var start = leaf * PieceLength.LeafBytes;
+            MerkleTree.HashLeaf(bytes[start..Math.Min(start + PieceLength.LeafBytes, bytes.Length)])
                 .CopyTo(leaves.AsSpan(leaf * Hash256.Size));
         }
-        return metainfo.Files[metainfo.FileOf(piece)].Pieces == 1
-            ? MerkleTree.SmallFileRoot(leaves) : MerkleTree.PieceHash(leaves, metainfo.PieceLength);
+        return metainfo.Files[metainfo.GetFileIndex(piece)].Pieces == 1
+            ? MerkleTree.ComputeSmallFileRoot(leaves) : MerkleTree.ComputePieceHash(leaves, metainfo.PieceLength);
     }
 }

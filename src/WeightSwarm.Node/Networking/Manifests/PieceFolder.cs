@@ -15,7 +15,7 @@ internal sealed record PieceFolder(string Root, DiskFiles Files)
         var path = Path.Combine(Root, file.Path);
         try
         {
-            if (FileStamp.Of(path) is not { Kind: FileKind.File }) return false;
+            if (FileStamp.Read(path) is not { Kind: FileKind.File }) return false;
             using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
             stream.Position = (piece - file.FirstPiece) * metainfo.PieceLength;
             stream.ReadExactly(bytes);

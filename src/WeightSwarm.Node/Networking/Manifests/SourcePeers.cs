@@ -15,66 +15,66 @@ internal static class SourcePeers
     /// <summary>
     /// Returns the BitTorrent addresses of other online nodes that hold or are fetching part of the model.
     /// </summary>
-    public static IReadOnlyList<IPEndPoint> Of(SwarmCore? core, Hash256 model) =>
-        [.. NodesOf(core, model).SelectMany(node => PeerAddresses.TorrentOf(core, node))];
+    public static IReadOnlyList<IPEndPoint> GetSourceAddresses(SwarmCore? core, Hash256 model) =>
+        [.. GetSourceNodes(core, model).SelectMany(node => PeerAddresses.GetTorrentAddresses(core, node))];
 
     /// <summary>
     /// Returns the BitTorrent addresses of online, dialable holders, for use by ordinary clients. This node comes
     /// first, then those that hold the most. Ties are broken differently for each model, so that no single node appears
     /// in every link.
     /// </summary>
-    public static IReadOnlyList<IPEndPoint> OfHolders(SwarmCore? core, Hash256 model)
+    public static IReadOnlyList<IPEndPoint> GetHolderAddresses(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
         if (view is null) return [];
         return [.. view.Holders.Where(h => h.Verified.Count > 0)
             .Where(h => h.Node == core!.Self || IsPresent(core, h.Node))
-            .Where(h => PeerAddresses.Of(core, h.Node).Count > 0)
+            .Where(h => PeerAddresses.GetGossipAddresses(core, h.Node).Count > 0)
             .OrderByDescending(h => h.Node == core!.Self).ThenByDescending(h => h.Verified.Count)
-            .ThenBy(h => Hash256.Of([.. model.ToArray(), .. h.Node.Hash.ToArray()]))
-            .SelectMany(h => PeerAddresses.TorrentOf(core, h.Node))];
+            .ThenBy(h => Hash256.Compute([.. model.ToArray(), .. h.Node.Hash.ToArray()]))
+            .SelectMany(h => PeerAddresses.GetTorrentAddresses(core, h.Node))];
     }
 
     /// <summary>Returns the other online nodes that hold a slice of the model or have one in their trash.</summary>
-    public static IReadOnlyList<NodeId> Holders(SwarmCore? core, Hash256 model)
+    public static IReadOnlyList<NodeId> GetHolders(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
         return view is null ? [] : [.. view.Holders.Select(h => h.Node).Where(n => IsPresent(core!, n))];
     }
 
     /// <summary>Returns the other online nodes that hold every slice of the model.</summary>
-    public static IReadOnlyList<NodeId> WholeHolders(SwarmCore? core, Hash256 model)
+    public static IReadOnlyList<NodeId> GetCompleteHolders(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
         if (view is null) return [];
-        var whole = view.Holders.Where(h => h.Verified.Count == view.Entry.Slices);
-        return [.. whole.Select(h => h.Node).Where(n => IsPresent(core!, n))];
+        var complete = view.Holders.Where(h => h.Verified.Count == view.Entry.Slices);
+        return [.. complete.Select(h => h.Node).Where(n => IsPresent(core!, n))];
     }
 
     /// <summary>Returns the slices that no online node holds, including this one.</summary>
-    public static SliceSet SlicesWithoutSource(SwarmCore? core, Hash256 model)
+    public static SliceSet GetSlicesWithoutSource(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
         if (view is null) return SliceSet.Empty;
         var present = view.Holders.Where(h => h.Node == core!.Self || IsPresent(core, h.Node)).ToList();
         return SliceSet
-            .Of(Enumerable.Range(0, view.Entry.Slices).Where(s => !present.Any(
+            .Create(Enumerable.Range(0, view.Entry.Slices).Where(s => !present.Any(
                 h => h.Verified.Contains(s) && !h.Away.Contains(s) || h.Trash.Contains(s))));
     }
 
     /// <summary>
     /// Returns the slices with too few other online holders to rely on. The model's origin, if any, helps with these.
     /// </summary>
-    public static SliceSet ThinSlices(SwarmCore? core, Hash256 model)
+    public static SliceSet GetScarceSlices(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
         if (view is null) return SliceSet.Empty;
         var present = view.Holders.Where(h => IsPresent(core!, h.Node)).ToList();
-        return SliceSet.Of(Enumerable.Range(0, view.Entry.Slices)
+        return SliceSet.Create(Enumerable.Range(0, view.Entry.Slices)
             .Where(s => present.Count(h => h.Verified.Contains(s)) < EnoughHolders));
     }
 
-    private static IEnumerable<NodeId> NodesOf(SwarmCore? core, Hash256 model)
+    private static IEnumerable<NodeId> GetSourceNodes(SwarmCore? core, Hash256 model)
     {
         var view = core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model);
         if (view is null) return [];

@@ -16,24 +16,24 @@ internal readonly record struct ByteRange(long First, long Last)
     /// Parses a Range header and clamps it to the file; no header means the whole file. Returns null for multiple
     /// ranges, another unit, or a range past the end.
     /// </summary>
-    public static ByteRange? Asked(string? header, long fileBytes)
+    public static ByteRange? Parse(string? header, long fileBytes)
     {
         if (fileBytes <= 0) return null;
         if (string.IsNullOrEmpty(header)) return new ByteRange(0, fileBytes - 1);
         if (!header.StartsWith(Unit, StringComparison.OrdinalIgnoreCase)) return null;
         var ends = header[Unit.Length..].Trim().Split('-');
         if (ends.Length != 2) return null;
-        if (ends[0].Length == 0) return Number(ends[1]) is > 0 and var tail
+        if (ends[0].Length == 0) return ParseNumber(ends[1]) is > 0 and var tail
             ? new ByteRange(Math.Max(0, fileBytes - tail), fileBytes - 1) : null;
-        if (Number(ends[0]) is not { } first || first >= fileBytes) return null;
-        var last = ends[1].Length == 0 ? fileBytes - 1 : Number(ends[1]);
+        if (ParseNumber(ends[0]) is not { } first || first >= fileBytes) return null;
+        var last = ends[1].Length == 0 ? fileBytes - 1 : ParseNumber(ends[1]);
         return last is { } end && end >= first ? new ByteRange(first, Math.Min(end, fileBytes - 1)) : null;
     }
 
     /// <summary>Formats the range as a Content-Range header value.</summary>
-    public string ContentRange(long fileBytes) =>
+    public string ToContentRange(long fileBytes) =>
         string.Create(CultureInfo.InvariantCulture, $"bytes {First}-{Last}/{fileBytes}");
 
-    private static long? Number(string text) =>
+    private static long? ParseNumber(string text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

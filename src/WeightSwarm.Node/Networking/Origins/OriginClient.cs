@@ -11,7 +11,8 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// </summary>
 internal sealed class OriginClient : IDisposable
 {
-    private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(15), IdleFor = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _connectTimeout = TimeSpan.FromSeconds(15),
+        _idleTimeout = TimeSpan.FromSeconds(60);
     private readonly Func<AddressRule> _rule;
     private readonly HttpMessageInvoker _http;
 
@@ -28,8 +29,8 @@ internal sealed class OriginClient : IDisposable
             UseProxy = false,
             Credentials = null,
             ActivityHeadersPropagator = null,
-            ConnectTimeout = ConnectWithin,
-            PooledConnectionIdleTimeout = IdleFor,
+            ConnectTimeout = _connectTimeout,
+            PooledConnectionIdleTimeout = _idleTimeout,
             MaxResponseHeadersLength = 32,
             // Do not drain unwanted response bodies.
             MaxResponseDrainSize = 0,
@@ -74,7 +75,7 @@ internal sealed class OriginClient : IDisposable
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
         var (host, port) = (context.DnsEndPoint.Host, context.DnsEndPoint.Port);
-        var allowed = await AllowedAsync(host, _rule(), cancellation);
+        var allowed = await ResolveAllowedAsync(host, _rule(), cancellation);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
@@ -91,15 +92,16 @@ internal sealed class OriginClient : IDisposable
     /// <summary>Resolves a host to the addresses that a rule allows; returns at least one.</summary>
     /// <exception cref="OriginAddressException">The rule allows none of the addresses.</exception>
     /// <exception cref="SocketException">The host name does not resolve.</exception>
-    public static async Task<IPAddress[]> AllowedAsync(string host, AddressRule rule, CancellationToken cancellation)
+    public static async Task<IPAddress[]> ResolveAllowedAsync(
+        string host, AddressRule rule, CancellationToken cancellation)
     {
-        var allowed = (await AddressesOf(host, rule, cancellation)).Where(rule.Allows).ToArray();
+        var allowed = (await ResolveAsync(host, rule, cancellation)).Where(rule.Allows).ToArray();
         return allowed.Length > 0 ? allowed : throw new OriginAddressException(
             $"{host} is not a server on the internet, and this daemon does not fetch from such hosts" +
             (rule.Public ? " unless it is started with --local-origins" : ": it listens on loopback only"));
     }
 
-    private static async Task<IPAddress[]> AddressesOf(string host, AddressRule rule, CancellationToken cancellation)
+    private static async Task<IPAddress[]> ResolveAsync(string host, AddressRule rule, CancellationToken cancellation)
     {
         if (IPAddress.TryParse(host.Trim('[', ']'), out var literal)) return [literal];
         // A loopback-only daemon makes no DNS queries either.

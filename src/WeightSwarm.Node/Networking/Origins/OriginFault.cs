@@ -16,7 +16,7 @@ internal enum OriginFault
     /// <summary>HTTP 404 or 410 from the origin or from a fresh redirect target.</summary>
     Gone,
     /// <summary>The response is not the requested data: a web page, or the wrong length, encoding or range.</summary>
-    NotTheFile,
+    WrongContent,
     /// <summary>A disallowed redirect or address.</summary>
     NotAllowed,
     /// <summary>The data does not match its piece hash.</summary>
@@ -26,9 +26,9 @@ internal enum OriginFault
 /// <summary>A failed request to an origin.</summary>
 /// <param name="Fault">The kind of failure.</param>
 /// <param name="Detail">A description for users.</param>
-/// <param name="AskedWaitMs">The delay requested by Retry-After or a similar header; 0 if none.</param>
-internal sealed record OriginTrouble(OriginFault Fault, string Detail, long AskedWaitMs = 0)
+/// <param name="RetryAfterMs">The delay requested by Retry-After or a similar header; 0 if none.</param>
+internal sealed record OriginDiagnostic(OriginFault Fault, string Detail, long RetryAfterMs = 0)
 {
     /// <summary>Whether the problem affects the whole server rather than only this model.</summary>
-    public bool IsServers => Fault is OriginFault.Busy or OriginFault.Failing or OriginFault.Stalled;
+    public bool IsServerWide => Fault is OriginFault.Busy or OriginFault.Failing or OriginFault.Stalled;
 }

@@ -15,18 +15,18 @@ internal sealed class OriginFiles(Origin origin, Func<int, (string Path, long By
     public (string Path, long Bytes) this[int file] => fileAt(file);
 
     /// <summary>Returns a file's URL at the origin.</summary>
-    public Uri HomeOf(int file) => origin.UrlOf(fileAt(file).Path);
+    public Uri GetOriginUrl(int file) => origin.GetFileUrl(fileAt(file).Path);
 
     /// <summary>Returns a file's cached redirect target, or else its URL at the origin.</summary>
-    public Uri UrlOf(int file, long nowMs) =>
-        _targets.TryGetValue(file, out var known) && nowMs < known.UntilMs ? known.Target : HomeOf(file);
+    public Uri GetCurrentUrl(int file, long nowMs) =>
+        _targets.TryGetValue(file, out var known) && nowMs < known.UntilMs ? known.Target : GetOriginUrl(file);
 
     public bool IsRedirected(int file, Uri url) => _targets.TryGetValue(file, out var known) && known.Target == url;
 
-    public void Redirected(int file, Uri target, long untilMs) => _targets[file] = (target, untilMs);
+    public void SetRedirectTarget(int file, Uri target, long untilMs) => _targets[file] = (target, untilMs);
 
     public void ForgetTarget(int file) => _targets.TryRemove(file, out _);
 
     /// <summary>Returns the access token for a URL; empty unless it is on the origin's server.</summary>
-    public string TokenFor(Uri url) => url.GetLeftPart(UriPartial.Authority) == origin.Server ? token : "";
+    public string GetToken(Uri url) => url.GetLeftPart(UriPartial.Authority) == origin.Server ? token : "";
 }

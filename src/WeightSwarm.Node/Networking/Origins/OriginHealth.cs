@@ -9,64 +9,64 @@ namespace WeightSwarm.Node.Networking.Origins;
 internal sealed class OriginHealth
 {
     // Requested delays are capped at one day, because the origin's clock may be wrong.
-    private const long MaxAskedMs = 86_400_000;
+    private const long MaxRetryAfterMs = 86_400_000;
 
     private readonly Lock _lock = new();
     private int _faults;
     private long _untilMs;
-    private OriginTrouble? _trouble;
+    private OriginDiagnostic? _diagnostic;
 
     /// <summary>The current problem, cleared by a success; null if none.</summary>
-    public OriginTrouble? Trouble
+    public OriginDiagnostic? Diagnostic
     {
         get
         {
-            lock (_lock) return _trouble;
+            lock (_lock) return _diagnostic;
         }
     }
 
     /// <summary>Returns the remaining backoff in milliseconds.</summary>
-    public long WaitMs(long nowMs)
+    public long GetRemainingBackoffMs(long nowMs)
     {
         lock (_lock) return Math.Max(0, _untilMs - nowMs);
     }
 
     /// <summary>Records a success. Ignored during a backoff, because the request started before it.</summary>
-    public void Succeeded(long nowMs)
+    public void RecordSuccess(long nowMs)
     {
         lock (_lock)
             if (nowMs >= _untilMs)
-                (_faults, _untilMs, _trouble) = (0, 0, null);
+                (_faults, _untilMs, _diagnostic) = (0, 0, null);
     }
 
     /// <summary>Records a failure and starts a backoff.</summary>
-    /// <param name="trouble">The problem.</param>
-    /// <param name="pace">The timing profile.</param>
+    /// <param name="diagnostic">The problem.</param>
+    /// <param name="timings">The timing profile.</param>
     /// <param name="nowMs">Monotonic time.</param>
     /// <param name="jitterPerMille">0 to 999, so that nodes that failed together do not retry together.</param>
-    public void Failed(OriginTrouble trouble, Pace pace, long nowMs, int jitterPerMille)
+    public void RecordFailure(OriginDiagnostic diagnostic, Timings timings, long nowMs, int jitterPerMille)
     {
         lock (_lock)
         {
-            var wait = WaitFor(trouble, _faults, pace);
+            var wait = ComputeBackoffMs(diagnostic, _faults, timings);
             wait += wait * jitterPerMille / 4000;
             _faults++;
             // Requests run concurrently; a duplicate or lesser fault must not shorten the backoff.
             if (nowMs + wait < _untilMs) return;
-            (_untilMs, _trouble) = (nowMs + wait, trouble);
+            (_untilMs, _diagnostic) = (nowMs + wait, diagnostic);
         }
     }
 
     /// <summary>Computes the backoff in milliseconds.</summary>
-    public static long WaitFor(OriginTrouble trouble, int faultsBefore, Pace pace)
+    public static long ComputeBackoffMs(OriginDiagnostic diagnostic, int faultsBefore, Timings timings)
     {
-        var (first, most) = trouble.Fault switch
+        var (first, max) = diagnostic.Fault switch
         {
-            OriginFault.WrongBytes => (pace.OriginDistrustMs, pace.OriginDistrustMs),
-            _ when trouble.IsServers => (pace.OriginRetryMs, pace.OriginRetryMostMs),
-            _ => (pace.OriginRetryMostMs, pace.OriginDistrustMs),
+            OriginFault.WrongBytes => (timings.OriginDistrustMs, timings.OriginDistrustMs),
+            _ when diagnostic.IsServerWide => (timings.OriginRetryMs, timings.MaxOriginRetryMs),
+            _ => (timings.MaxOriginRetryMs, timings.OriginDistrustMs),
         };
         var doubled = first << Math.Min(faultsBefore, 20);
-        return Math.Max(Math.Min(doubled, most), Math.Min(trouble.AskedWaitMs, MaxAskedMs));
+        return Math.Max(Math.Min(doubled, max), Math.Min(diagnostic.RetryAfterMs, MaxRetryAfterMs));
     }
 }

@@ -7,22 +7,22 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// Attaches a torrent's origin to an engine as a web seed while it is needed. Each attachment uses a new path, because
 /// the engine remembers what it found missing at a path. Not thread-safe.
 /// </summary>
-internal sealed class OriginLink(OriginBook book, WebSeedShim shim, ITorrentEngine engine) : IDisposable
+internal sealed class OriginLink(OriginTracker origins, WebSeedShim shim, ITorrentEngine engine) : IDisposable
 {
     private string? _token;
 
     /// <summary>Attaches or detaches the origin, depending on whether its data is currently wanted.</summary>
-    public async Task TendAsync(string key, ModelContent content, bool wanted, CancellationToken cancellation)
+    public async Task UpdateAsync(string key, ModelContent content, bool wanted, CancellationToken cancellation)
     {
-        wanted = wanted && book.IsUsable(content.Entry);
+        wanted = wanted && origins.IsUsable(content.Entry);
         if (wanted == (_token is not null)) return;
         if (wanted)
         {
-            _token = book.Open(content);
-            if (_token is not null) await engine.AddWebSeedAsync(key, shim.UrlOf(_token), cancellation);
+            _token = origins.IssueToken(content);
+            if (_token is not null) await engine.AddWebSeedAsync(key, shim.GetUrl(_token), cancellation);
             return;
         }
-        var url = shim.UrlOf(_token!);
+        var url = shim.GetUrl(_token!);
         Dispose();
         await engine.RemoveWebSeedAsync(key, url, cancellation);
     }
@@ -30,7 +30,7 @@ internal sealed class OriginLink(OriginBook book, WebSeedShim shim, ITorrentEngi
     /// <summary>Revokes the path. Call when the engine has removed the torrent or is about to.</summary>
     public void Dispose()
     {
-        if (_token is not null) book.Close(_token);
+        if (_token is not null) origins.RevokeToken(_token);
         _token = null;
     }
 }

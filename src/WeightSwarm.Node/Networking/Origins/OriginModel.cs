@@ -8,10 +8,10 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// <summary>A model at its origin: its files and their health. Thread-safe.</summary>
 internal sealed class OriginModel(ModelContent content, Origin origin, OriginServer server)
 {
-    private const int MaxWitnesses = 16;
+    private const int MaxVerifiers = 16;
 
-    private readonly Dictionary<(int File, long Offset), PieceWitness> _witnesses = [];
-    private readonly Dictionary<string, int> _files = IndexOf(content.Metainfo);
+    private readonly Dictionary<(int File, long Offset), StreamingPieceVerifier> _verifiers = [];
+    private readonly Dictionary<string, int> _files = BuildFileIndex(content.Metainfo);
 
     public string Name => content.Entry.Model;
 
@@ -31,14 +31,14 @@ internal sealed class OriginModel(ModelContent content, Origin origin, OriginSer
     /// <summary>The health of this model, as opposed to its server.</summary>
     public OriginHealth Health { get; } = new();
 
-    public MetainfoFile FileAt(int file) => content.Metainfo.Files[file];
+    public MetainfoFile GetFile(int file) => content.Metainfo.Files[file];
 
     /// <summary>
     /// Returns the index of the file for a path below the web seed; -1 if there is none. The path is the torrent's name
     /// followed by the file's path. For a single-file torrent libtorrent sends only the name, even if the file is in a
     /// folder of that name.
     /// </summary>
-    public int Find(string path)
+    public int FindFile(string path)
     {
         var name = content.Metainfo.Name;
         if (content.Metainfo.Files.Length == 1 && path == name) return 0;
@@ -47,33 +47,33 @@ internal sealed class OriginModel(ModelContent content, Origin origin, OriginSer
     }
 
     /// <summary>Takes the verifier that stopped at this offset, or creates a new one.</summary>
-    public PieceWitness WitnessAt(int file, long offset)
+    public StreamingPieceVerifier TakeVerifier(int file, long offset)
     {
-        lock (_witnesses)
-            return _witnesses.Remove((file, offset), out var known)
+        lock (_verifiers)
+            return _verifiers.Remove((file, offset), out var known)
                 ? known
-                : new PieceWitness(content.Metainfo, FileAt(file), offset);
+                : new StreamingPieceVerifier(content.Metainfo, GetFile(file), offset);
     }
 
     /// <summary>
     /// Keeps a verifier for the request that continues at its offset, since the engine requests runs of blocks rather
     /// than whole pieces.
     /// </summary>
-    public void Keep(int file, PieceWitness witness)
+    public void ReturnVerifier(int file, StreamingPieceVerifier verifier)
     {
-        lock (_witnesses)
+        lock (_verifiers)
         {
-            if (_witnesses.Count >= MaxWitnesses)
+            if (_verifiers.Count >= MaxVerifiers)
             {
-                foreach (var old in _witnesses.Values) old.Dispose();
-                _witnesses.Clear();
+                foreach (var old in _verifiers.Values) old.Dispose();
+                _verifiers.Clear();
             }
-            if (_witnesses.Remove((file, witness.Offset), out var same)) same.Dispose();
-            _witnesses[(file, witness.Offset)] = witness;
+            if (_verifiers.Remove((file, verifier.Offset), out var same)) same.Dispose();
+            _verifiers[(file, verifier.Offset)] = verifier;
         }
     }
 
-    private static Dictionary<string, int> IndexOf(Metainfo metainfo)
+    private static Dictionary<string, int> BuildFileIndex(Metainfo metainfo)
     {
         var files = new Dictionary<string, int>(StringComparer.Ordinal);
         for (var i = 0; i < metainfo.Files.Length; i++) files[metainfo.Files[i].Path] = i;

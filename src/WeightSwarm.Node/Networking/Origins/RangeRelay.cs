@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// Relays a range from an origin to the engine. On failure it backs off and resumes, and eventually gives up by sending
 /// nothing more. Uses one buffer per request.
 /// </summary>
-internal sealed partial class RangeRelay(OriginClient client, Func<Pace> pace, Clock clock, ILogger log)
+internal sealed partial class RangeRelay(OriginClient client, Func<Timings> timings, Clock clock, ILogger log)
 {
     // A request that makes no progress is held for this many stall timeouts; the engine's own timeout is longer.
     private const int HoldStalls = 3, BufferBytes = 64 << 10;
@@ -23,59 +23,60 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Pace> pace, C
         OriginModel model, int file, ByteRange range, Func<ReadOnlyMemory<byte>, CancellationToken, Task> write,
         CancellationToken cancellation)
     {
-        var witness = model.WitnessAt(file, range.First);
+        var verifier = model.TakeVerifier(file, range.First);
         try
         {
-            var until = Deadline();
-            while (witness.Offset <= range.Last)
+            var until = ComputeDeadline();
+            while (verifier.Offset <= range.Last)
             {
-                if (!await MayAskAsync(model, until, cancellation)) return false;
-                var from = witness.Offset;
+                if (!await WaitForBackoffAsync(model, until, cancellation)) return false;
+                var from = verifier.Offset;
                 var rest = range with { First = from };
-                var end = await AttemptAsync(model, file, rest, witness, write, cancellation);
-                var trouble = AnswerRule.AfterPart(end, witness.Offset - from, witness.Offset > range.Last);
-                if (trouble is not null && witness.Bad is null) Failed(model, trouble);
-                if (witness.Offset > from) until = Deadline();
-                if (witness.Bad is { } bad) return Wrong(model, bad);
+                var end = await AttemptAsync(model, file, rest, verifier, write, cancellation);
+                var diagnostic = RangeResponseValidator.CheckPartialDelivery(
+                    end, verifier.Offset - from, verifier.Offset > range.Last);
+                if (diagnostic is not null && verifier.BadPiece is null) RecordFailure(model, diagnostic);
+                if (verifier.Offset > from) until = ComputeDeadline();
+                if (verifier.BadPiece is { } bad) return OnBadPiece(model, bad);
             }
             var now = clock.Now.MonotonicMs;
-            model.Health.Succeeded(now);
-            model.Server.Health.Succeeded(now);
+            model.Health.RecordSuccess(now);
+            model.Server.Health.RecordSuccess(now);
             return true;
         }
         finally
         {
-            if (witness.Bad is null) model.Keep(file, witness);
-            else witness.Dispose();
+            if (verifier.BadPiece is null) model.ReturnVerifier(file, verifier);
+            else verifier.Dispose();
         }
     }
 
-    private long Deadline() => clock.Now.MonotonicMs + HoldStalls * pace().OriginStallMs;
+    private long ComputeDeadline() => clock.Now.MonotonicMs + HoldStalls * timings().OriginStallMs;
 
     /// <summary>Waits for the origin's backoff to end; false if that would take too long.</summary>
-    private async Task<bool> MayAskAsync(OriginModel model, long until, CancellationToken cancellation)
+    private async Task<bool> WaitForBackoffAsync(OriginModel model, long until, CancellationToken cancellation)
     {
         while (true)
         {
             var now = clock.Now.MonotonicMs;
-            if (model.Health.WaitMs(now) > 0 || now > until) return false;
-            var wait = model.Server.Health.WaitMs(now);
+            if (model.Health.GetRemainingBackoffMs(now) > 0 || now > until) return false;
+            var wait = model.Server.Health.GetRemainingBackoffMs(now);
             if (wait == 0) return true;
             if (now + wait > until) return false;
             await Task.Delay(TimeSpan.FromMilliseconds(wait), clock.Time, cancellation);
         }
     }
 
-    private async Task<OriginTrouble?> AttemptAsync(
-        OriginModel model, int file, ByteRange range, PieceWitness witness,
+    private async Task<OriginDiagnostic?> AttemptAsync(
+        OriginModel model, int file, ByteRange range, StreamingPieceVerifier verifier,
         Func<ReadOnlyMemory<byte>, CancellationToken, Task> write, CancellationToken cancellation)
     {
         await model.Server.Slots.WaitAsync(cancellation);
         try
         {
-            var (answer, trouble) = await _source.OpenAsync(model.Files, file, range, pace(), cancellation);
-            if (answer is null) return trouble;
-            using (answer) return await CopyAsync(answer, witness, write, cancellation);
+            var (response, diagnostic) = await _source.OpenAsync(model.Files, file, range, timings(), cancellation);
+            if (response is null) return diagnostic;
+            using (response) return await CopyAsync(response, verifier, write, cancellation);
         }
         finally
         {
@@ -83,26 +84,27 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Pace> pace, C
         }
     }
 
-    private async Task<OriginTrouble?> CopyAsync(
-        RangeAnswer answer, PieceWitness witness, Func<ReadOnlyMemory<byte>, CancellationToken, Task> write,
-        CancellationToken cancellation)
+    private async Task<OriginDiagnostic?> CopyAsync(
+        RangeResponse response, StreamingPieceVerifier verifier,
+        Func<ReadOnlyMemory<byte>, CancellationToken, Task> write, CancellationToken cancellation)
     {
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         try
         {
-            var skip = answer.Skip;
-            while (witness.Offset <= answer.Last && witness.Bad is null)
+            var skip = response.Skip;
+            while (verifier.Offset <= response.Last && verifier.BadPiece is null)
             {
-                var most = (int)Math.Min(BufferBytes, skip > 0 ? skip : answer.Last + 1 - witness.Offset);
-                var (read, trouble) = await answer.ReadAsync(buffer.AsMemory(0, most), pace(), clock, cancellation);
-                if (trouble is not null) return trouble;
+                var maxBytes = (int)Math.Min(BufferBytes, skip > 0 ? skip : response.Last + 1 - verifier.Offset);
+                var (read, diagnostic) =
+                    await response.ReadAsync(buffer.AsMemory(0, maxBytes), timings(), clock, cancellation);
+                if (diagnostic is not null) return diagnostic;
                 if (skip > 0)
                 {
                     skip -= read;
                     continue;
                 }
                 await write(buffer.AsMemory(0, read), cancellation);
-                witness.See(buffer.AsSpan(0, read));
+                verifier.Append(buffer.AsSpan(0, read));
             }
             return null;
         }
@@ -112,26 +114,26 @@ internal sealed partial class RangeRelay(OriginClient client, Func<Pace> pace, C
         }
     }
 
-    private void Failed(OriginModel model, OriginTrouble trouble)
+    private void RecordFailure(OriginModel model, OriginDiagnostic diagnostic)
     {
-        var (health, now) = (trouble.IsServers ? model.Server.Health : model.Health, clock.Now.MonotonicMs);
-        health.Failed(trouble, pace(), now, RandomNumberGenerator.GetInt32(1000));
-        LogTrouble(model.Name, model.Origin, trouble.Detail, health.WaitMs(now));
+        var (health, now) = (diagnostic.IsServerWide ? model.Server.Health : model.Health, clock.Now.MonotonicMs);
+        health.RecordFailure(diagnostic, timings(), now, RandomNumberGenerator.GetInt32(1000));
+        LogDiagnostic(model.Name, model.Origin, diagnostic.Detail, health.GetRemainingBackoffMs(now));
     }
 
     /// <summary>Suspends an origin that sent a bad piece. The engine rejects the piece itself.</summary>
-    private bool Wrong(OriginModel model, int piece)
+    private bool OnBadPiece(OriginModel model, int piece)
     {
-        var trouble = new OriginTrouble(OriginFault.WrongBytes, $"piece {piece} has a wrong hash");
-        model.Health.Failed(trouble, pace(), clock.Now.MonotonicMs, 0);
-        LogWrong(model.Name, model.Origin, piece);
+        var diagnostic = new OriginDiagnostic(OriginFault.WrongBytes, $"piece {piece} has a wrong hash");
+        model.Health.RecordFailure(diagnostic, timings(), clock.Now.MonotonicMs, 0);
+        LogBadPiece(model.Name, model.Origin, piece);
         return false;
     }
 
     [LoggerMessage(2060, LogLevel.Information, "{Model}: origin {Origin}: {Detail}; retrying in {WaitMs} ms")]
-    private partial void LogTrouble(string model, Origin origin, string detail, long waitMs);
+    private partial void LogDiagnostic(string model, Origin origin, string detail, long waitMs);
 
     [LoggerMessage(2061, LogLevel.Warning,
         "{Model}: origin {Origin} sent corrupt data for piece {Piece} and will not be used for now")]
-    private partial void LogWrong(string model, Origin origin, int piece);
+    private partial void LogBadPiece(string model, Origin origin, int piece);
 }

@@ -5,7 +5,7 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Origins;
 
 /// <summary>An origin's response that contains the requested range or a prefix of it.</summary>
-internal sealed class RangeAnswer(HttpResponseMessage response, Stream body, long skip, long last) : IDisposable
+internal sealed class RangeResponse(HttpResponseMessage response, Stream body, long skip, long last) : IDisposable
 {
     /// <summary>Number of body bytes before the first requested byte.</summary>
     public long Skip => skip;
@@ -14,29 +14,29 @@ internal sealed class RangeAnswer(HttpResponseMessage response, Stream body, lon
     public long Last => last;
 
     /// <summary>Reads the next bytes; returns 0 and the problem if the response ends early or stalls.</summary>
-    public async Task<(int Read, OriginTrouble? Trouble)> ReadAsync(
-        Memory<byte> buffer, Pace pace, Clock clock, CancellationToken cancellation)
+    public async Task<(int Read, OriginDiagnostic? Trouble)> ReadAsync(
+        Memory<byte> buffer, Timings timings, Clock clock, CancellationToken cancellation)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(pace.OriginStallMs), clock.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         try
         {
-            var read = await body.ReadAsync(buffer, either.Token);
-            return read > 0 ? (read, null) : (0, Cut("the response ended early"));
+            var read = await body.ReadAsync(buffer, linked.Token);
+            return read > 0 ? (read, null) : (0, ConnectionLost("the response ended early"));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return (0, new OriginTrouble(OriginFault.Stalled, "the server stalled in the middle of a response"));
+            return (0, new OriginDiagnostic(OriginFault.Stalled, "the server stalled in the middle of a response"));
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
-            return (0, Cut($"the connection was lost: {e.Message}"));
+            return (0, ConnectionLost($"the connection was lost: {e.Message}"));
         }
     }
 
     public void Dispose() => response.Dispose();
 
-    private static OriginTrouble Cut(string detail) => new(OriginFault.Failing, detail);
+    private static OriginDiagnostic ConnectionLost(string detail) => new(OriginFault.Failing, detail);
 }
 
 /// <summary>
@@ -46,16 +46,16 @@ internal sealed class RangeAnswer(HttpResponseMessage response, Stream body, lon
 internal sealed class RangeSource(OriginClient client, Clock clock)
 {
     /// <summary>Returns the response or the problem.</summary>
-    public async Task<(RangeAnswer? Answer, OriginTrouble? Trouble)> OpenAsync(
-        OriginFiles files, int file, ByteRange range, Pace pace, CancellationToken cancellation)
+    public async Task<(RangeResponse? Answer, OriginDiagnostic? Trouble)> OpenAsync(
+        OriginFiles files, int file, ByteRange range, Timings timings, CancellationToken cancellation)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(pace.OriginStallMs), clock.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation);
-        var trouble = new OriginTrouble(OriginFault.Stalled, "the server is not responding");
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(timings.OriginStallMs), clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        var diagnostic = new OriginDiagnostic(OriginFault.Stalled, "the server is not responding");
         try
         {
-            (var answer, trouble) = await FollowAsync(files, file, range, either.Token);
-            if (answer is not null) return (answer, null);
+            (var rangeResponse, diagnostic) = await FollowAsync(files, file, range, linked.Token);
+            if (rangeResponse is not null) return (rangeResponse, null);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -63,29 +63,29 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
         }
         catch (OriginAddressException e)
         {
-            trouble = new OriginTrouble(OriginFault.NotAllowed, e.Message);
+            diagnostic = new OriginDiagnostic(OriginFault.NotAllowed, e.Message);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or SocketException)
         {
-            trouble = new OriginTrouble(OriginFault.Failing, $"the server cannot be reached: {e.Message}");
+            diagnostic = new OriginDiagnostic(OriginFault.Failing, $"the server cannot be reached: {e.Message}");
         }
         // The origin may redirect somewhere better next time.
         files.ForgetTarget(file);
-        return (null, trouble);
+        return (null, diagnostic);
     }
 
-    private async Task<(RangeAnswer?, OriginTrouble?)> FollowAsync(
+    private async Task<(RangeResponse?, OriginDiagnostic?)> FollowAsync(
         OriginFiles files, int file, ByteRange range, CancellationToken cancellation)
     {
-        var url = files.UrlOf(file, clock.Now.MonotonicMs);
+        var url = files.GetCurrentUrl(file, clock.Now.MonotonicMs);
         for (var hops = 0; hops <= RedirectRule.MaxHops; hops++)
         {
-            var response = await client.GetAsync(url, range, files.TokenFor(url), cancellation);
-            if (RedirectRule.LocationOf(response) is { } location)
+            var response = await client.GetAsync(url, range, files.GetToken(url), cancellation);
+            if (RedirectRule.GetLocation(response) is { } location)
             {
                 response.Dispose();
-                if (RedirectRule.Next(url, location, out var fault) is not { } next)
-                    return (null, new OriginTrouble(OriginFault.NotAllowed, fault));
+                if (RedirectRule.GetTarget(url, location, out var fault) is not { } next)
+                    return (null, new OriginDiagnostic(OriginFault.NotAllowed, fault));
                 url = next;
                 continue;
             }
@@ -94,34 +94,35 @@ internal sealed class RangeSource(OriginClient client, Clock clock)
                 // The cached target has expired or moved; ask the origin again.
                 response.Dispose();
                 files.ForgetTarget(file);
-                url = files.HomeOf(file);
+                url = files.GetOriginUrl(file);
                 continue;
             }
-            var (answer, trouble) = await JudgeAsync(files, file, range, response, cancellation);
-            if (answer is not null && hops > 0) Remember(files, file, url);
-            return (answer, trouble);
+            var (rangeResponse, diagnostic) = await ValidateAsync(files, file, range, response, cancellation);
+            if (rangeResponse is not null && hops > 0) CacheRedirect(files, file, url);
+            return (rangeResponse, diagnostic);
         }
-        return (null, new OriginTrouble(
+        return (null, new OriginDiagnostic(
             OriginFault.NotAllowed, $"the server redirects more than {RedirectRule.MaxHops} times"));
     }
 
-    private async Task<(RangeAnswer?, OriginTrouble?)> JudgeAsync(
+    private async Task<(RangeResponse?, OriginDiagnostic?)> ValidateAsync(
         OriginFiles files, int file, ByteRange range, HttpResponseMessage response, CancellationToken cancellation)
     {
         var (path, bytes) = files[file];
-        if (AnswerRule.Judge(response, range, path, bytes, clock.Time.GetUtcNow()) is not { } trouble)
-            return (new RangeAnswer(
+        if (RangeResponseValidator.Validate(response, range, path, bytes, clock.Time.GetUtcNow()) is not { } diagnostic)
+            return (new RangeResponse(
                 response, await response.Content.ReadAsStreamAsync(cancellation),
-                AnswerRule.Skip(response, range), AnswerRule.Last(response, range)), null);
+                RangeResponseValidator.GetBytesToSkip(response, range),
+                RangeResponseValidator.GetLastOffset(response, range)), null);
         response.Dispose();
-        return (null, trouble);
+        return (null, diagnostic);
     }
 
-    private void Remember(OriginFiles files, int file, Uri target)
+    private void CacheRedirect(OriginFiles files, int file, Uri target)
     {
         // Nothing to cache if the origin now serves the file itself.
-        if (target == files.HomeOf(file)) return;
+        if (target == files.GetOriginUrl(file)) return;
         var now = clock.Now;
-        files.Redirected(file, target, now.MonotonicMs + RedirectRule.LifetimeMs(target, now.UnixMs));
+        files.SetRedirectTarget(file, target, now.MonotonicMs + RedirectRule.GetLifetimeMs(target, now.UnixMs));
     }
 }

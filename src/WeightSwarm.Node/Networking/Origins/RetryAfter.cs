@@ -10,9 +10,9 @@ internal static class RetryAfter
     /// Returns the longer of Retry-After (RFC 9110, seconds or a date) and the time left in a RateLimit field ("t=" in
     /// seconds, draft-ietf-httpapi-ratelimit-headers); 0 if neither is present.
     /// </summary>
-    public static long Ms(HttpResponseHeaders headers, DateTimeOffset now)
+    public static long GetDelayMs(HttpResponseHeaders headers, DateTimeOffset now)
     {
-        var asked = headers.RetryAfter switch
+        var delayMs = headers.RetryAfter switch
         {
             { Delta: { } delta } => (long)delta.TotalMilliseconds,
             { Date: { } date } => (long)(date - now).TotalMilliseconds,
@@ -22,7 +22,7 @@ internal static class RetryAfter
             foreach (var part in fields.SelectMany(field => field.Split(';', ',')))
                 if (part.Trim() is ['t', '=', .. var seconds]
                     && int.TryParse(seconds, NumberStyles.None, CultureInfo.InvariantCulture, out var left))
-                    asked = Math.Max(asked, (left + 1) * 1000L);
-        return Math.Max(0, asked);
+                    delayMs = Math.Max(delayMs, (left + 1) * 1000L);
+        return Math.Max(0, delayMs);
     }
 }

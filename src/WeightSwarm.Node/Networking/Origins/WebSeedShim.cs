@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.Networking.Origins;
 /// error status as a missing file and follows redirects anywhere, so it gets either exactly the requested range or no
 /// response, which makes it retry.
 /// </summary>
-internal sealed class WebSeedShim(OriginBook book) : WebServer("web-seed")
+internal sealed class WebSeedShim(OriginTracker origins) : WebServer("web-seed")
 {
     private const string Root = "/ws/";
 
@@ -24,31 +24,31 @@ internal sealed class WebSeedShim(OriginBook book) : WebServer("web-seed")
     }
 
     /// <inheritdoc/>
-    protected override void Map(WebApplication app) => app.Run(AnswerAsync);
+    protected override void Map(WebApplication app) => app.Run(HandleAsync);
 
-    internal Uri UrlOf(string token) => new($"http://127.0.0.1:{Port}{Root}{token}/");
+    internal Uri GetUrl(string token) => new($"http://127.0.0.1:{Port}{Root}{token}/");
 
-    private async Task AnswerAsync(HttpContext context)
+    private async Task HandleAsync(HttpContext context)
     {
-        if (!HttpMethods.IsGet(context.Request.Method) || Find(context) is not { } found)
+        if (!HttpMethods.IsGet(context.Request.Method) || FindFile(context) is not { } found)
         {
             context.Response.StatusCode = StatusCodes.Status404NotFound;
             return;
         }
         var (model, file) = found;
-        var bytes = model.FileAt(file).Bytes;
+        var bytes = model.GetFile(file).Bytes;
         var header = context.Request.Headers.Range.ToString();
-        if (ByteRange.Asked(header, bytes) is not { } range)
+        if (ByteRange.Parse(header, bytes) is not { } range)
         {
             context.Response.StatusCode = StatusCodes.Status416RangeNotSatisfiable;
             context.Response.Headers.ContentRange = FormattableString.Invariant($"bytes */{bytes}");
             return;
         }
-        var whole = header.Length == 0;
-        context.Response.StatusCode = whole ? StatusCodes.Status200OK : StatusCodes.Status206PartialContent;
+        var isWholeFile = header.Length == 0;
+        context.Response.StatusCode = isWholeFile ? StatusCodes.Status200OK : StatusCodes.Status206PartialContent;
         context.Response.ContentType = "application/octet-stream";
         context.Response.ContentLength = range.Length;
-        if (!whole) context.Response.Headers.ContentRange = range.ContentRange(bytes);
+        if (!isWholeFile) context.Response.Headers.ContentRange = range.ToContentRange(bytes);
         await RelayAsync(context, model, file, range);
     }
 
@@ -56,7 +56,7 @@ internal sealed class WebSeedShim(OriginBook book) : WebServer("web-seed")
     {
         try
         {
-            var done = await book.Relay.RunAsync(
+            var done = await origins.Relay.RunAsync(
                 model, file, range,
                 async (data, cancellation) => await context.Response.Body.WriteAsync(data, cancellation),
                 context.RequestAborted);
@@ -71,14 +71,14 @@ internal sealed class WebSeedShim(OriginBook book) : WebServer("web-seed")
     /// <summary>
     /// Resolves the model and file from the raw request target, so an escaped slash is not a separator.
     /// </summary>
-    private (OriginModel Model, int File)? Find(HttpContext context)
+    private (OriginModel Model, int File)? FindFile(HttpContext context)
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         if (!target.StartsWith(Root, StringComparison.Ordinal) || target.Contains('?')) return null;
         var parts = target[Root.Length..].Split('/', 2);
-        if (parts.Length < 2 || book.Behind(parts[0]) is not { } model) return null;
+        if (parts.Length < 2 || origins.FindByToken(parts[0]) is not { } model) return null;
         var path = string.Join('/', parts[1].Split('/').Select(Uri.UnescapeDataString));
-        var file = model.Find(path);
+        var file = model.FindFile(path);
         return file < 0 ? null : (model, file);
     }
 }

@@ -6,15 +6,15 @@ namespace WeightSwarm.Node.Networking.Pausing;
 /// <summary>Pauses work while the connection is metered. Queries the system every 30 seconds.</summary>
 internal sealed class MeteredPause(IMeteredLink link, LiveSettings settings, Clock clock) : IPauseSource
 {
-    private const long EveryMs = 30_000;
+    private const long PollIntervalMs = 30_000;
 
     private readonly Lock _lock = new();
-    private Task<bool>? _asking;
-    private long _askAtMs;
+    private Task<bool>? _query;
+    private long _nextQueryMs;
     private bool _isMetered;
 
     /// <inheritdoc/>
-    public PauseReason? Look() => settings.Latest.Get<bool>(SettingTable.WorkOnMetered) || !IsMetered() ? null
+    public PauseReason? Check() => settings.Latest.Get<bool>(SettingTable.WorkOnMetered) || !IsMetered() ? null
         : new PauseReason(
             "metered", "while the network connection is metered",
             $"use another connection, or set `{SettingTable.WorkOnMetered.Key} = true` in " +
@@ -25,16 +25,16 @@ internal sealed class MeteredPause(IMeteredLink link, LiveSettings settings, Clo
     {
         lock (_lock)
         {
-            if (_asking is { IsCompleted: true })
+            if (_query is { IsCompleted: true })
             {
-                _isMetered = _asking is { IsCompletedSuccessfully: true, Result: true };
-                _asking = null;
+                _isMetered = _query is { IsCompletedSuccessfully: true, Result: true };
+                _query = null;
             }
-            if (_asking is null && clock.Now.MonotonicMs >= _askAtMs)
+            if (_query is null && clock.Now.MonotonicMs >= _nextQueryMs)
             {
-                _askAtMs = clock.Now.MonotonicMs + EveryMs;
-                _asking = link.IsMeteredAsync();
-                if (_asking.IsCompletedSuccessfully) _isMetered = _asking.Result;
+                _nextQueryMs = clock.Now.MonotonicMs + PollIntervalMs;
+                _query = link.IsMeteredAsync();
+                if (_query.IsCompletedSuccessfully) _isMetered = _query.Result;
             }
             return _isMetered;
         }

@@ -7,7 +7,7 @@ namespace WeightSwarm.Node.Networking.Pausing;
 internal sealed class NetworkManagerLink : IMeteredLink
 {
     private const string RunFolder = "/run/NetworkManager", Name = "org.freedesktop.NetworkManager";
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc/>
     public async Task<bool> IsMeteredAsync()
@@ -25,10 +25,10 @@ internal sealed class NetworkManagerLink : IMeteredLink
         try
         {
             using var process = Process.Start(start)!;
-            using var late = new CancellationTokenSource(_patience);
+            using var deadline = new CancellationTokenSource(_timeout);
             try
             {
-                return IsMetered(await process.StandardOutput.ReadToEndAsync(late.Token));
+                return IsMetered(await process.StandardOutput.ReadToEndAsync(deadline.Token));
             }
             catch (OperationCanceledException)
             {
@@ -46,5 +46,5 @@ internal sealed class NetworkManagerLink : IMeteredLink
     /// <summary>
     /// Parses busctl's output: "u 1" is metered, and "u 3" is probably metered, such as a phone's hotspot.
     /// </summary>
-    public static bool IsMetered(string answer) => answer.Trim() is "u 1" or "u 3";
+    public static bool IsMetered(string output) => output.Trim() is "u 1" or "u 3";
 }

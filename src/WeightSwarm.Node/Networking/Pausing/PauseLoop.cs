@@ -9,35 +9,35 @@ internal sealed partial class PauseLoop(
     WorkGate gate, EngineHost engine, Clock clock, HostFailure failure, ILogger<PauseLoop> log)
     : BackgroundLoop(failure)
 {
-    private static readonly TimeSpan _every = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _interval = TimeSpan.FromSeconds(2);
 
-    private readonly SemaphoreSlim _one = new(1, 1);
+    private readonly SemaphoreSlim _applyLock = new(1, 1);
     private bool _isPaused;
 
     /// <summary>Checks the conditions now; any change is in effect on return.</summary>
     public async Task ApplyAsync(CancellationToken cancellation)
     {
-        await _one.WaitAsync(cancellation);
+        await _applyLock.WaitAsync(cancellation);
         try
         {
-            gate.Look();
+            gate.Refresh();
             if (gate.IsPaused == _isPaused) return;
             var reasons = gate.Reasons;
             await engine.Engine.SetPausedAsync(reasons.Count > 0, cancellation);
             _isPaused = reasons.Count > 0;
-            if (_isPaused) LogPaused(string.Join("; ", reasons.Select(reason => reason.What)));
-            else LogGoesOn();
+            if (_isPaused) LogPaused(string.Join("; ", reasons.Select(reason => reason.Description)));
+            else LogResumed();
         }
         finally
         {
-            _one.Release();
+            _applyLock.Release();
         }
     }
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(_every, clock.Time);
+        using var timer = new PeriodicTimer(_interval, clock.Time);
         do await ApplyAsync(stopping);
         while (await timer.WaitForNextTickAsync(stopping));
     }
@@ -46,12 +46,12 @@ internal sealed partial class PauseLoop(
     protected override void Dispose(bool disposing)
     {
         base.Dispose(disposing);
-        if (disposing) _one.Dispose();
+        if (disposing) _applyLock.Dispose();
     }
 
     [LoggerMessage(2110, LogLevel.Information, "Paused: {Reasons}")]
     private partial void LogPaused(string reasons);
 
     [LoggerMessage(2111, LogLevel.Information, "Resumed")]
-    private partial void LogGoesOn();
+    private partial void LogResumed();
 }

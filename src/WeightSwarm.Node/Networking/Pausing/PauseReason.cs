@@ -2,14 +2,15 @@ namespace WeightSwarm.Node.Networking.Pausing;
 
 /// <summary>A reason for pausing work.</summary>
 /// <param name="Name">A stable kebab-case name that programs compare.</param>
-/// <param name="What">A phrase that describes the pause, such as "while the network connection is metered".</param>
+/// <param name="Description">A phrase that describes the pause, such as "while the network connection is
+/// metered".</param>
 /// <param name="Remedy">How to resume, with the command in backticks.</param>
 /// <param name="UntilMs">When the pause ends, in Unix milliseconds; null if unknown.</param>
-internal sealed record PauseReason(string Name, string What, string Remedy, long? UntilMs = null);
+internal sealed record PauseReason(string Name, string Description, string Remedy, long? UntilMs = null);
 
 /// <summary>A condition that can pause the node. Implementations must be thread-safe.</summary>
 internal interface IPauseSource
 {
     /// <summary>Returns the current reason to pause; null if none.</summary>
-    PauseReason? Look();
+    PauseReason? Check();
 }

@@ -10,14 +10,14 @@ internal sealed class WorkGate : IDisposable
     private readonly IPauseSource[] _sources;
     private volatile PauseReason[] _reasons = [];
     private TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private CancellationTokenSource _moving = new();
+    private CancellationTokenSource _pauseSource = new();
 
     /// <summary>Creates the gate and evaluates the sources.</summary>
     public WorkGate(IEnumerable<IPauseSource> sources)
     {
         _sources = [.. sources];
         _open.SetResult();
-        Look();
+        Refresh();
     }
 
     /// <summary>All current reasons to pause; empty if work may proceed.</summary>
@@ -27,35 +27,35 @@ internal sealed class WorkGate : IDisposable
     public bool IsPaused => _reasons.Length > 0;
 
     /// <summary>A token that is cancelled when a pause starts, and is already cancelled during one.</summary>
-    public CancellationToken Moving
+    public CancellationToken PauseToken
     {
         get
         {
-            lock (_lock) return _moving.Token;
+            lock (_lock) return _pauseSource.Token;
         }
     }
 
     /// <summary>Waits until work may proceed.</summary>
-    public Task OpenAsync(CancellationToken cancellation)
+    public Task WaitUntilOpenAsync(CancellationToken cancellation)
     {
         lock (_lock) return _open.Task.WaitAsync(cancellation);
     }
 
     /// <summary>Re-evaluates the sources.</summary>
-    public void Look()
+    public void Refresh()
     {
-        PauseReason[] reasons = [.. _sources.Select(source => source.Look()).OfType<PauseReason>()];
+        PauseReason[] reasons = [.. _sources.Select(source => source.Check()).OfType<PauseReason>()];
         CancellationTokenSource stopped;
         lock (_lock)
         {
-            var (was, now) = (IsPaused, reasons.Length > 0);
+            var (wasPaused, now) = (IsPaused, reasons.Length > 0);
             _reasons = reasons;
-            if (was == now) return;
-            stopped = _moving;
+            if (wasPaused == now) return;
+            stopped = _pauseSource;
             if (now) _open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             else
             {
-                _moving = new CancellationTokenSource();
+                _pauseSource = new CancellationTokenSource();
                 _open.SetResult();
             }
         }
@@ -64,5 +64,5 @@ internal sealed class WorkGate : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _moving.Dispose();
+    public void Dispose() => _pauseSource.Dispose();
 }

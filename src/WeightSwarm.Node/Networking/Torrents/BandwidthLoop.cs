@@ -4,11 +4,11 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>Applies the rate limits at startup and whenever the schedule or the set of engines changes.</summary>
-internal sealed partial class BandwidthLoop(Bandwidth bandwidth, HostFailure failure, ILogger<BandwidthLoop> log)
+internal sealed partial class BandwidthLoop(BandwidthLimiter bandwidth, HostFailure failure, ILogger<BandwidthLoop> log)
     : BackgroundLoop(failure)
 {
     // Poll regularly, because there is no notification when the clock is set or the machine wakes.
-    private static readonly TimeSpan Most = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _maxWait = TimeSpan.FromSeconds(30);
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
@@ -18,10 +18,10 @@ internal sealed partial class BandwidthLoop(Bandwidth bandwidth, HostFailure fai
         {
             TimeZoneInfo.ClearCachedData();
             await bandwidth.ApplyAsync(stopping);
-            var now = bandwidth.Decide().Limits;
+            var now = bandwidth.GetCurrentDecision().Limits;
             if (before is null ? now != default : now != before) LogLimits(now.Up, now.Down);
             before = now;
-            await bandwidth.WaitAsync(Most, stopping);
+            await bandwidth.WaitAsync(_maxWait, stopping);
         }
     }
 

@@ -24,7 +24,7 @@ internal sealed class LibtorrentFactory : IEngineFactory
 /// <summary>Owns the daemon's engine, which stays open for the daemon's lifetime.</summary>
 internal sealed partial class EngineHost : IAsyncDisposable
 {
-    private static readonly TimeSpan _closesWithin = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan _closeTimeout = TimeSpan.FromSeconds(8);
 
     private readonly ILogger _log;
 
@@ -35,10 +35,10 @@ internal sealed partial class EngineHost : IAsyncDisposable
         _log = log ?? NullLogger<EngineHost>.Instance;
         try
         {
-            Engine = factory.Create(OptionsFor(options, options.TorrentPort) with
+            Engine = factory.Create(CreateOptions(options, options.TorrentPort) with
             {
-                AnnouncesWhenAsked = true,
-                SavedState = options.StaysOnLoopback ? default : DhtFile.Load(options.StateFolder),
+                AnnounceOnDemand = true,
+                SavedState = options.IsLoopbackOnly ? default : DhtFile.Load(options.StateFolder),
             });
         }
         catch (TorrentEngineException e)
@@ -53,25 +53,25 @@ internal sealed partial class EngineHost : IAsyncDisposable
     /// Creates the options for one of the daemon's engines; port 0 means any free port. On loopback, no traffic leaves
     /// the machine.
     /// </summary>
-    public static TorrentEngineOptions OptionsFor(DaemonOptions options, int port) =>
-        OptionsFor(new IPEndPoint(options.BindAddress, port)) with { DhtNodes = options.DhtNodes };
+    public static TorrentEngineOptions CreateOptions(DaemonOptions options, int port) =>
+        CreateOptions(new IPEndPoint(options.BindAddress, port)) with { DhtNodes = options.DhtNodes };
 
     /// <summary>Creates engine options with the default DHT bootstrap nodes.</summary>
-    public static TorrentEngineOptions OptionsFor(IPEndPoint listen) => new()
+    public static TorrentEngineOptions CreateOptions(IPEndPoint listen) => new()
     {
         Listen = listen,
-        TouchesTheInternet = !IPAddress.IsLoopback(listen.Address),
+        UsesInternet = !IPAddress.IsLoopback(listen.Address),
     };
 
     /// <summary>
     /// Removes a torrent and returns whether the engine released its files in time. An unresponsive disk keeps them
     /// open.
     /// </summary>
-    public async Task<bool> RemoveAsync(string key, TimeSpan patience, CancellationToken cancellation)
+    public async Task<bool> RemoveAsync(string key, TimeSpan timeout, CancellationToken cancellation)
     {
         try
         {
-            await Engine.RemoveAsync(key, cancellation).WaitAsync(patience, cancellation);
+            await Engine.RemoveAsync(key, cancellation).WaitAsync(timeout, cancellation);
             return true;
         }
         catch (TimeoutException)
@@ -85,7 +85,7 @@ internal sealed partial class EngineHost : IAsyncDisposable
     {
         try
         {
-            await Engine.DisposeAsync().AsTask().WaitAsync(_closesWithin);
+            await Engine.DisposeAsync().AsTask().WaitAsync(_closeTimeout);
         }
         catch (TimeoutException)
         {

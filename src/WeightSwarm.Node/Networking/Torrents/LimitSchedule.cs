@@ -19,7 +19,7 @@ internal sealed record LimitDecision(RateLimits Limits, string When, DateTimeOff
 internal sealed class LimitSchedule
 {
     // One week, plus a day to cover daylight saving changes.
-    private static readonly TimeSpan Horizon = TimeSpan.FromDays(8);
+    private static readonly TimeSpan _horizon = TimeSpan.FromDays(8);
 
     /// <summary>Creates a schedule, moving the default rule to the end.</summary>
     public LimitSchedule(IEnumerable<LimitRule> rules) => Rules = [.. rules.OrderBy(r => r.Windows.IsEmpty)];
@@ -43,26 +43,26 @@ internal sealed class LimitSchedule
     }
 
     /// <summary>Returns the rates in force at a moment in a time zone, and when they next change.</summary>
-    public LimitDecision At(DateTimeOffset now, TimeZoneInfo zone)
+    public LimitDecision Evaluate(DateTimeOffset now, TimeZoneInfo zone)
     {
-        var (limits, when) = Look(now, zone);
+        var (limits, when) = GetLimitsAt(now, zone);
         if (Rules.All(r => r.Windows.IsEmpty)) return new LimitDecision(limits, when, null);
         // Step by minutes, so that days of 23 or 25 hours need no special case.
         var minute = new DateTimeOffset(now.UtcTicks - now.UtcTicks % TimeSpan.TicksPerMinute, TimeSpan.Zero);
-        for (var next = minute.AddMinutes(1); next - now <= Horizon; next = next.AddMinutes(1))
-            if (Look(next, zone).Limits != limits)
+        for (var next = minute.AddMinutes(1); next - now <= _horizon; next = next.AddMinutes(1))
+            if (GetLimitsAt(next, zone).Limits != limits)
                 return new LimitDecision(limits, when, next);
         return new LimitDecision(limits, when, null);
     }
 
-    private (RateLimits Limits, string When) Look(DateTimeOffset now, TimeZoneInfo zone)
+    private (RateLimits Limits, string When) GetLimitsAt(DateTimeOffset now, TimeZoneInfo zone)
     {
         var local = TimeZoneInfo.ConvertTime(now, zone).DateTime;
         int? up = null, down = null;
         LimitRule? first = null;
         foreach (var rule in Rules)
         {
-            if (!rule.Holds(local)) continue;
+            if (!rule.AppliesAt(local)) continue;
             first ??= rule;
             up ??= rule.Up;
             down ??= rule.Down;

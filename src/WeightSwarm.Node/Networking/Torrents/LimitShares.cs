@@ -11,7 +11,7 @@ internal static class LimitShares
     /// <summary>
     /// Every engine gets at least the limit divided by this. An idle engine signals demand by using it up.
     /// </summary>
-    private const int LeastPart = 100;
+    private const int MinShareDivisor = 100;
 
     /// <summary>
     /// Computes the new shares. They sum to at most <paramref name="limit"/>, and each is at least 1.
@@ -19,18 +19,19 @@ internal static class LimitShares
     /// <param name="limit">Bytes per second; 0 is unlimited, which makes every share unlimited.</param>
     /// <param name="rates">Each engine's rate in the last interval, in bytes per second.</param>
     /// <param name="shares">The shares in the last interval; an engine close to its share may want more.</param>
-    public static ImmutableArray<int> Of(int limit, IReadOnlyList<long> rates, IReadOnlyList<int> shares)
+    public static ImmutableArray<int> Compute(int limit, IReadOnlyList<long> rates, IReadOnlyList<int> shares)
     {
         if (limit == 0) return [.. rates.Select(_ => 0)];
         if (rates.Count == 1) return [limit];
-        var floor = Math.Max(1, limit / LeastPart);
-        var wants = rates.Select((rate, i) => Math.Clamp(Wanted(rate, shares[i], limit), floor, limit)).ToArray();
+        var floor = Math.Max(1, limit / MinShareDivisor);
+        var demands = rates.Select((rate, i) => Math.Clamp(EstimateDemand(rate, shares[i], limit), floor, limit))
+            .ToArray();
         var result = new int[rates.Count];
         long left = limit;
-        var open = Enumerable.Range(0, rates.Count).OrderBy(i => wants[i]).ThenBy(i => i).ToList();
+        var open = Enumerable.Range(0, rates.Count).OrderBy(i => demands[i]).ThenBy(i => i).ToList();
         for (var n = 0; n < open.Count; n++)
         {
-            result[open[n]] = (int)Math.Max(1, Math.Min(wants[open[n]], left / (open.Count - n)));
+            result[open[n]] = (int)Math.Max(1, Math.Min(demands[open[n]], left / (open.Count - n)));
             left -= result[open[n]];
         }
         // What nobody asked for goes to whom it may serve next: those that asked for most.
@@ -38,6 +39,6 @@ internal static class LimitShares
         return [.. result];
     }
 
-    private static long Wanted(long rate, int share, int limit) =>
+    private static long EstimateDemand(long rate, int share, int limit) =>
         share == 0 || rate * 5 >= share * 4L ? limit : rate + rate / 4;
 }

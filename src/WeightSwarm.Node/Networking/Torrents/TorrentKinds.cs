@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Networking.Torrents;
 public static class TorrentKinds
 {
     /// <summary>Whether a text is meant as a magnet link.</summary>
-    public static bool IsMagnet(string text) => MagnetLink.IsOne(text);
+    public static bool IsMagnet(string text) => MagnetLink.IsMagnetLink(text);
 
     /// <summary>Whether a file's content is a .torrent, regardless of whether it may be fetched.</summary>
     public static bool IsTorrent(byte[] bytes) =>

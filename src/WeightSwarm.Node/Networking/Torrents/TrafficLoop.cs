@@ -3,23 +3,23 @@ using WeightSwarm.Node.Platform.Runtime;
 namespace WeightSwarm.Node.Networking.Torrents;
 
 /// <summary>Saves the node's total upload periodically and at shutdown.</summary>
-internal sealed class TrafficLoop(Traffic traffic, Clock clock, HostFailure failure) : BackgroundLoop(failure)
+internal sealed class TrafficLoop(TrafficMeter traffic, Clock clock, HostFailure failure) : BackgroundLoop(failure)
 {
     // Each save may wake a sleeping disk.
-    private static readonly TimeSpan _every = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan _interval = TimeSpan.FromMinutes(10);
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(_every, clock.Time);
+        using var timer = new PeriodicTimer(_interval, clock.Time);
         try
         {
-            do await traffic.KeepAsync(stopping);
+            do await traffic.SaveAsync(stopping);
             while (await timer.WaitForNextTickAsync(stopping));
         }
         finally
         {
-            await traffic.KeepAsync(CancellationToken.None);
+            await traffic.SaveAsync(CancellationToken.None);
         }
     }
 }

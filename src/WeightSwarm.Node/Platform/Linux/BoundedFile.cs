@@ -13,7 +13,7 @@ internal static class BoundedFile
     {
         try
         {
-            if (FileStamp.Of(path) is not { Kind: FileKind.File } stamp || stamp.Bytes > maxBytes) return null;
+            if (FileStamp.Read(path) is not { Kind: FileKind.File } stamp || stamp.Bytes > maxBytes) return null;
             using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
             var bytes = new byte[stamp.Bytes];
             stream.ReadExactly(bytes);
@@ -34,7 +34,7 @@ internal static class BoundedFile
     {
         try
         {
-            if (FileStamp.Of(path) is not { Kind: FileKind.File } stamp || stamp.Bytes != bytes) return false;
+            if (FileStamp.Read(path) is not { Kind: FileKind.File } stamp || stamp.Bytes != bytes) return false;
             using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, 0);
             return new Hash256(SHA256.HashData(stream)) == hash;
         }

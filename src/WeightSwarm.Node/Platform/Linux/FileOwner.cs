@@ -10,18 +10,19 @@ public static class FileOwner
     private const uint SameGroup = uint.MaxValue;
 
     /// <summary>The effective user id of this process.</summary>
-    public static uint OwnUser => Libc.EffectiveUser();
+    public static uint CurrentUserId => Libc.EffectiveUser();
 
     /// <summary>Returns the id of the user who owns a path. Symbolic links are not followed.</summary>
     /// <exception cref="IOException">The owner cannot be read.</exception>
-    public static uint Of(string path) =>
-        Libc.Statx(Libc.CurrentFolder, path, NoFollow, BasicStats, out var stat) == 0 ? stat.User : throw Failed(path);
+    public static uint GetUserId(string path) =>
+        Libc.Statx(Libc.CurrentFolder, path, NoFollow, BasicStats, out var stat) == 0
+            ? stat.User : throw CreateException(path);
 
     /// <summary>Returns the id of the user who owns an open file.</summary>
     /// <exception cref="IOException">The owner cannot be read.</exception>
-    public static uint Of(SafeHandle file) =>
-        Libc.Statx(Libc.CurrentFolder, LinuxFiles.PathOf(file), 0, BasicStats, out var stat) == 0
-            ? stat.User : throw Failed(LinuxFiles.PathOf(file));
+    public static uint GetUserId(SafeHandle file) =>
+        Libc.Statx(Libc.CurrentFolder, LinuxFiles.GetProcPath(file), 0, BasicStats, out var stat) == 0
+            ? stat.User : throw CreateException(LinuxFiles.GetProcPath(file));
 
     /// <summary>
     /// Transfers a file or folder from one user to another and keeps its group. Entries that belong to anyone else, or
@@ -32,14 +33,14 @@ public static class FileOwner
     public static void Change(string path, uint from, uint to)
     {
         var descriptor = Libc.Open(
-            path, OpenFlags.NameOnly | OpenFlags.Here.NoFollow | OpenFlags.CloseOnExec, 0);
+            path, OpenFlags.PathOnly | OpenFlags.Current.NoFollow | OpenFlags.CloseOnExec, 0);
         if (descriptor < 0 && Marshal.GetLastPInvokeError() == LinuxFiles.NotFound) return;
-        if (descriptor < 0) throw Failed(path);
+        if (descriptor < 0) throw CreateException(path);
         try
         {
-            if (Libc.Statx(descriptor, "", EmptyPath, BasicStats, out var stat) != 0) throw Failed(path);
+            if (Libc.Statx(descriptor, "", EmptyPath, BasicStats, out var stat) != 0) throw CreateException(path);
             if (stat.User != from || from == to) return;
-            if (Libc.ChangeOwner(descriptor, "", to, SameGroup, EmptyPath) != 0) throw Failed(path);
+            if (Libc.ChangeOwner(descriptor, "", to, SameGroup, EmptyPath) != 0) throw CreateException(path);
         }
         finally
         {
@@ -65,6 +66,6 @@ public static class FileOwner
         }
     }
 
-    private static IOException Failed(string path) =>
+    private static IOException CreateException(string path) =>
         new($"the owner of '{path}': {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
 }

@@ -16,15 +16,15 @@ public readonly record struct FileStamp(
     /// <summary>
     /// Reads a path's stamp, following symbolic links. Returns null if it is missing or inaccessible.
     /// </summary>
-    public static FileStamp? Of(string path) => LinuxFiles.Stat(path, followLinks: true, out _);
+    public static FileStamp? Read(string path) => LinuxFiles.Stat(path, followLinks: true, out _);
 
     /// <summary>Reads the stamp of an open file.</summary>
     /// <exception cref="IOException">The metadata cannot be read.</exception>
-    public static FileStamp Of(SafeFileHandle file) => LinuxFiles.Stat(file);
+    public static FileStamp Read(SafeFileHandle file) => LinuxFiles.Stat(file);
 
     /// <summary>
     /// Whether the content is unchanged since an earlier stamp: same file, size and modification time. Ignores
     /// <see cref="ChangedNs"/>, which also changes on rename, link and chmod.
     /// </summary>
-    public bool HasBytesOf(FileStamp earlier) => this with { ChangedNs = 0 } == earlier with { ChangedNs = 0 };
+    public bool HasSameContentAs(FileStamp earlier) => this with { ChangedNs = 0 } == earlier with { ChangedNs = 0 };
 }

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 public enum LinkOutcome
 {
     /// <summary>The link was created.</summary>
-    Made,
+    Created,
     /// <summary>The link path already exists.</summary>
     Exists,
     /// <summary>The link would be on a different volume from the file.</summary>
@@ -25,14 +25,15 @@ public static class HardLink
 
     /// <summary>Creates a hard link. Never replaces an existing entry.</summary>
     /// <param name="file">Absolute path; must not be a symbolic link.</param>
-    /// <param name="name">Absolute path of the link; its folder must exist.</param>
+    /// <param name="linkPath">Absolute path of the link; its folder must exist.</param>
     /// <param name="reason">The system's error message; empty on success.</param>
-    public static LinkOutcome Make(string file, string name, out string reason) =>
-        ToOutcome(Libc.Link(file, name), out reason);
+    public static LinkOutcome Create(string file, string linkPath, out string reason) =>
+        ToOutcome(Libc.Link(file, linkPath), out reason);
 
     /// <summary>Links an open file, even if its original path has since changed.</summary>
-    public static LinkOutcome Make(SafeHandle file, string name, out string reason) => ToOutcome(
-        Libc.LinkAt(Libc.CurrentFolder, LinuxFiles.PathOf(file), Libc.CurrentFolder, name, FollowLink), out reason);
+    public static LinkOutcome Create(SafeHandle file, string linkPath, out string reason) => ToOutcome(
+        Libc.LinkAt(Libc.CurrentFolder, LinuxFiles.GetProcPath(file), Libc.CurrentFolder, linkPath, FollowLink),
+        out reason);
 
     /// <summary>
     /// Makes an empty file share another's blocks until either is written (a reflink). Returns false unless both are on
@@ -46,7 +47,7 @@ public static class HardLink
         reason = error == 0 ? "" : LinuxFiles.Describe(error);
         return error switch
         {
-            0 => LinkOutcome.Made,
+            0 => LinkOutcome.Created,
             LinuxFiles.Exists => LinkOutcome.Exists,
             LinuxFiles.OtherVolume => LinkOutcome.OtherVolume,
             NotPermitted or LinuxFiles.NoAccess => LinkOutcome.NotPermitted,
@@ -55,21 +56,21 @@ public static class HardLink
     }
 
     /// <summary>
-    /// Creates a hard link and its parent folders, and checks that <see cref="FileFacts"/> reports the link under both
-    /// paths. Returns false if the file is not a regular file of that size, the link path exists, or the volume does
-    /// not support hard links.
+    /// Creates a hard link and its parent folders, and checks that <see cref="FileMetadata"/> reports the link under
+    /// both paths. Returns false if the file is not a regular file of that size, the link path exists, or the volume
+    /// does not support hard links.
     /// </summary>
-    public static bool TryMake(string file, string name, long bytes)
+    public static bool TryCreate(string file, string linkPath, long bytes)
     {
         try
         {
-            if (FileFacts.Of(file) is not { Kind: FileKind.File } facts || facts.Bytes != bytes) return false;
-            Directory.CreateDirectory(Path.GetDirectoryName(name)!);
-            if (Make(file, name, out _) != LinkOutcome.Made) return false;
-            if (FileFacts.Of(file) is { Links: > 1 } first && FileFacts.Of(name) is { Links: > 1 } second
+            if (FileMetadata.Read(file) is not { Kind: FileKind.File } facts || facts.Bytes != bytes) return false;
+            Directory.CreateDirectory(Path.GetDirectoryName(linkPath)!);
+            if (Create(file, linkPath, out _) != LinkOutcome.Created) return false;
+            if (FileMetadata.Read(file) is { Links: > 1 } first && FileMetadata.Read(linkPath) is { Links: > 1 } second
                 && first.Inode == second.Inode) return true;
             // Some network file systems hide hard links. Punching a hole in one file would then damage the other.
-            File.Delete(name);
+            File.Delete(linkPath);
             return false;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -6,10 +6,10 @@ namespace WeightSwarm.Node.Platform.Linux;
 /// <summary>Lists the IPv6 addresses that this machine can advertise.</summary>
 internal static class IPv6Addresses
 {
-    private const string List = "/proc/self/net/if_inet6";
+    private const string ListPath = "/proc/self/net/if_inet6";
 
     // Scopes and flags from linux/if_addr.h. IFA_F_TEMPORARY marks privacy addresses, which change daily.
-    private const int Everywhere = 0, Temporary = 0x01, Refused = 0x08, Deprecated = 0x20, Tentative = 0x40;
+    private const int GlobalScope = 0, Temporary = 0x01, DadFailed = 0x08, Deprecated = 0x20, Tentative = 0x40;
 
     /// <summary>
     /// Returns the usable global-scope addresses, including private ones, with stable addresses first.
@@ -18,7 +18,7 @@ internal static class IPv6Addresses
     {
         try
         {
-            return Parse(File.ReadAllLines(List));
+            return Parse(File.ReadAllLines(ListPath));
         }
         catch (IOException)
         {
@@ -31,12 +31,12 @@ internal static class IPv6Addresses
     internal static IReadOnlyList<IPAddress> Parse(IEnumerable<string> lines) =>
     [
         .. lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-            .Select(words => (Address: words[0], Scope: Number(words[3]), Flags: Number(words[4])))
-            .Where(a => a.Scope == Everywhere && (a.Flags & (Refused | Deprecated | Tentative)) == 0)
+            .Select(fields => (Address: fields[0], Scope: ParseHex(fields[3]), Flags: ParseHex(fields[4])))
+            .Where(a => a.Scope == GlobalScope && (a.Flags & (DadFailed | Deprecated | Tentative)) == 0)
             .OrderBy(a => a.Flags & Temporary).ThenBy(a => a.Address, StringComparer.Ordinal)
             .Select(a => new IPAddress(Convert.FromHexString(a.Address))),
     ];
 
-    private static int Number(string hexadecimal) =>
+    private static int ParseHex(string hexadecimal) =>
         int.Parse(hexadecimal, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 }

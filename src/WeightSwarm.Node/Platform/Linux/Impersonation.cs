@@ -14,7 +14,7 @@ internal static class Impersonation
     /// <exception cref="UnauthorizedAccessException">This process may not change its user.</exception>
     public static T Run<T>(LocalUser user, Func<T> work)
     {
-        if (user.Id == FileOwner.OwnUser) return work();
+        if (user.Id == FileOwner.CurrentUserId) return work();
         var (ownUser, ownGroup) = (Libc.SetFileSystemUser(Query), Libc.SetFileSystemGroup(Query));
         var ownGroups = new uint[Libc.GetGroups(0, [])];
         _ = Libc.GetGroups(ownGroups.Length, ownGroups);

@@ -11,7 +11,7 @@ internal static class LinuxFiles
 
     private const int NotPermitted = 1, NotImplemented = 38, NotSupported = 95; // EPERM, ENOSYS, EOPNOTSUPP
     private const int CreateNew = 0x1 | 0x40 | 0x80;                            // O_WRONLY | O_CREAT | O_EXCL
-    private const int OwnersAlone = 0b110_000_000;
+    private const int OwnerOnly = 0b110_000_000;
 
     private const int NoFollow = 0x100, EmptyPath = 0x1000;
     private const uint BasicStats = 0x7FF;
@@ -25,7 +25,7 @@ internal static class LinuxFiles
     {
         var failed = Libc.Statx(Libc.CurrentFolder, path, followLinks ? 0 : NoFollow, BasicStats, out var stat) != 0;
         error = failed ? Marshal.GetLastPInvokeError() : 0;
-        return failed ? null : Stamp(stat);
+        return failed ? null : ToStamp(stat);
     }
 
     /// <summary>Calls statx(2) on an open file.</summary>
@@ -39,7 +39,7 @@ internal static class LinuxFiles
             var fd = (int)file.DangerousGetHandle();
             if (Libc.Statx(fd, "", EmptyPath, BasicStats, out var stat) != 0)
                 throw new IOException($"statx: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
-            return Stamp(stat);
+            return ToStamp(stat);
         }
         finally
         {
@@ -48,7 +48,7 @@ internal static class LinuxFiles
     }
 
     /// <summary>Returns a path that refers to an open file or folder for as long as it stays open.</summary>
-    public static string PathOf(SafeHandle file) => $"/proc/self/fd/{file.DangerousGetHandle()}";
+    public static string GetProcPath(SafeHandle file) => $"/proc/self/fd/{file.DangerousGetHandle()}";
 
     /// <summary>Renames a file without replacing another. Returns 0 or the error number.</summary>
     public static int RenameNoReplace(string from, string to)
@@ -58,13 +58,13 @@ internal static class LinuxFiles
         if (error is not (Invalid or NotImplemented)) return error;
         error = Link(from, to);
         if (error == 0) File.Delete(from);
-        return error is NotPermitted or NotImplemented or NotSupported ? RenameOntoOwn(from, to) : error;
+        return error is NotPermitted or NotImplemented or NotSupported ? RenameOverPlaceholder(from, to) : error;
     }
 
     /// <summary>Fallback without hard links: reserves the name with an empty file, then renames over it.</summary>
-    private static int RenameOntoOwn(string from, string to)
+    private static int RenameOverPlaceholder(string from, string to)
     {
-        var descriptor = Libc.Open(to, CreateNew | OpenFlags.CloseOnExec, OwnersAlone);
+        var descriptor = Libc.Open(to, CreateNew | OpenFlags.CloseOnExec, OwnerOnly);
         if (descriptor < 0) return Marshal.GetLastPInvokeError();
         _ = Libc.Close(descriptor);
         var error = Rename(from, to, flags: 0);
@@ -91,7 +91,7 @@ internal static class LinuxFiles
     /// </summary>
     public static int FlushFolder(string path)
     {
-        var fd = Libc.Open(path, OpenFlags.Here.Folder | OpenFlags.CloseOnExec, 0);
+        var fd = Libc.Open(path, OpenFlags.Current.Folder | OpenFlags.CloseOnExec, 0);
         if (fd < 0) return Marshal.GetLastPInvokeError();
         var error = Libc.Fsync(fd) == 0 ? 0 : Marshal.GetLastPInvokeError();
         _ = Libc.Close(fd);
@@ -99,7 +99,7 @@ internal static class LinuxFiles
     }
 
     /// <summary>Advises the kernel that the file is read sequentially, so that it reads further ahead.</summary>
-    public static void ReadInOrder(SafeHandle file) => _ = Libc.Fadvise(file, 0, 0, Sequential);
+    public static void AdviseSequential(SafeHandle file) => _ = Libc.Fadvise(file, 0, 0, Sequential);
 
     /// <summary>Advises the kernel to prefetch a range. Errors are ignored.</summary>
     public static void ReadAhead(SafeHandle file, long offset, long bytes)
@@ -132,15 +132,15 @@ internal static class LinuxFiles
     /// <summary>Returns the system's message for an error number.</summary>
     public static string Describe(int error) => Marshal.GetPInvokeErrorMessage(error);
 
-    private static FileStamp Stamp(in StatxResult s) => new(
-        (long)s.Size, Nanoseconds(s.ModifiedSeconds, s.ModifiedNanoseconds),
-        Nanoseconds(s.ChangedSeconds, s.ChangedNanoseconds), s.Inode, ((ulong)s.DeviceMajor << 32) | s.DeviceMinor,
-        KindOf(s.Mode));
+    private static FileStamp ToStamp(in StatxResult s) => new(
+        (long)s.Size, ToNanoseconds(s.ModifiedSeconds, s.ModifiedNanoseconds),
+        ToNanoseconds(s.ChangedSeconds, s.ChangedNanoseconds), s.Inode, ((ulong)s.DeviceMajor << 32) | s.DeviceMinor,
+        GetKind(s.Mode));
 
-    private static long Nanoseconds(long seconds, uint nanoseconds) => seconds * 1_000_000_000 + nanoseconds;
+    private static long ToNanoseconds(long seconds, uint nanoseconds) => seconds * 1_000_000_000 + nanoseconds;
 
     /// <summary>Returns the file type encoded in a mode. The mask is S_IFMT from inode(7).</summary>
-    internal static FileKind KindOf(ushort mode) => (mode & 0xF000) switch
+    internal static FileKind GetKind(ushort mode) => (mode & 0xF000) switch
     {
         0x8000 => FileKind.File,
         0x4000 => FileKind.Folder,

@@ -38,25 +38,25 @@ internal sealed record LocalUser(uint Id, ImmutableArray<uint> Groups)
 
     /// <summary>Whether the mode and POSIX ACL of a file let this user read it. Its folders are not checked.</summary>
     /// <exception cref="IOException">The file system returned an error.</exception>
-    public bool MayRead(string realPath) => Has(realPath, Read);
+    public bool CanRead(string realPath) => HasPermission(realPath, Read);
 
     /// <summary>Whether this user may traverse a folder. Parent folders are not checked.</summary>
     /// <exception cref="IOException">The file system returned an error.</exception>
-    public bool MaySearch(string realFolder) => Has(realFolder, Search);
+    public bool CanSearch(string realFolder) => HasPermission(realFolder, Search);
 
-    private bool Has(string path, int right)
+    private bool HasPermission(string path, int permission)
     {
         if (Id == 0) return true;
         if (Posix.Statx(path) is not { } stat) return false;
-        if (stat.User == Id) return (stat.Mode >> 6 & right) != 0;
+        if (stat.User == Id) return (stat.Mode >> 6 & permission) != 0;
         // With an ACL, the group bits of the mode are its mask.
-        var (mask, acl) = (stat.Mode >> 3 & right, ReadAcl(path));
+        var (mask, acl) = (stat.Mode >> 3 & permission, ReadAcl(path));
         if (acl.Count == 0) acl.Add((OwningGroup, mask, 0));
         var matches = acl.FindAll(entry => entry.Tag == NamedUser && entry.Id == Id);
         if (matches.Count == 0)
             matches = acl.FindAll(entry => entry.Tag == OwningGroup && Groups.Contains(stat.Group)
                 || entry.Tag == NamedGroup && Groups.Contains(entry.Id));
-        return matches.Count > 0 ? matches.Exists(entry => (entry.Rights & mask) != 0) : (stat.Mode & right) != 0;
+        return matches.Count > 0 ? matches.Exists(entry => (entry.Rights & mask) != 0) : (stat.Mode & permission) != 0;
     }
 
     private static List<(int Tag, int Rights, uint Id)> ReadAcl(string path)

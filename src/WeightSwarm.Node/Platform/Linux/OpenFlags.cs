@@ -9,12 +9,13 @@ namespace WeightSwarm.Node.Platform.Linux;
 internal sealed record OpenFlags(int Direct, int Folder, int NoFollow)
 {
     /// <summary>O_CLOEXEC, O_NONBLOCK and O_PATH, which are the same on both architectures.</summary>
-    public const int CloseOnExec = 0x80000, NonBlocking = 0x800, NameOnly = 0x200000;
+    public const int CloseOnExec = 0x80000, NonBlocking = 0x800, PathOnly = 0x200000;
 
     /// <summary>The flags for this machine's architecture.</summary>
-    public static OpenFlags Here { get; } = On(RuntimeInformation.ProcessArchitecture);
+    public static OpenFlags Current { get; } = ForArchitecture(RuntimeInformation.ProcessArchitecture);
 
-    public static OpenFlags On(Architecture processor) => processor is Architecture.Arm64 or Architecture.Arm
+    public static OpenFlags ForArchitecture(Architecture architecture) =>
+        architecture is Architecture.Arm64 or Architecture.Arm
         ? new OpenFlags(Direct: 0x10000, Folder: 0x4000, NoFollow: 0x8000)
         : new OpenFlags(Direct: 0x4000, Folder: 0x10000, NoFollow: 0x20000);
 }

@@ -15,12 +15,12 @@ internal static class Posix
     private const int NotSupported = 95;             // EOPNOTSUPP
 
     /// <summary>Reads the beginning of a file without taking .NET's advisory lock on it.</summary>
-    internal static byte[] ReadUnlocked(string path, int most)
+    internal static byte[] ReadUnlocked(string path, int maxBytes)
     {
         var descriptor = Libc.Open(path, OpenFlags.CloseOnExec, 0);
-        if (descriptor < 0) throw Failed("open", path);
+        if (descriptor < 0) throw CreateException("open", path);
         using var handle = new Microsoft.Win32.SafeHandles.SafeFileHandle(descriptor, ownsHandle: true);
-        var bytes = new byte[most];
+        var bytes = new byte[maxBytes];
         return bytes[..RandomAccess.Read(handle, bytes, 0)];
     }
 
@@ -28,17 +28,17 @@ internal static class Posix
     internal static StatxResult? Statx(string path)
     {
         if (Libc.Statx(Libc.CurrentFolder, path, NoFollow, BasicStats, out var result) == 0) return result;
-        return Marshal.GetLastPInvokeError() is NoEntry or NotAFolder ? null : throw Failed("statx", path);
+        return Marshal.GetLastPInvokeError() is NoEntry or NotAFolder ? null : throw CreateException("statx", path);
     }
 
     /// <summary>Returns the size of a path's volume and the space available to this process, in bytes.</summary>
     /// <exception cref="IOException">The call failed.</exception>
-    internal static (long Total, long Free) SpaceOf(string path)
+    internal static (long Total, long Free) GetSpace(string path)
     {
-        if (Libc.Statvfs(path, out var space) != 0) throw Failed("statvfs", path);
-        return (Bytes(space.Blocks), Bytes(space.AvailableBlocks));
+        if (Libc.Statvfs(path, out var space) != 0) throw CreateException("statvfs", path);
+        return (ToBytes(space.Blocks), ToBytes(space.AvailableBlocks));
 
-        long Bytes(ulong blocks) => (long)UInt128.Min((UInt128)blocks * space.FragmentBytes, long.MaxValue);
+        long ToBytes(ulong blocks) => (long)UInt128.Min((UInt128)blocks * space.FragmentBytes, long.MaxValue);
     }
 
     /// <summary>Whether standard input, output or error is still a terminal.</summary>
@@ -55,7 +55,7 @@ internal static class Posix
     }
 
     /// <summary>Returns the system's error message if the folder is not writable, otherwise null.</summary>
-    internal static string? WhyNotWritable(string path) =>
+    internal static string? GetWriteError(string path) =>
         Libc.Access(path, CanWrite) == 0 ? null : new Win32Exception(Marshal.GetLastPInvokeError()).Message;
 
     /// <summary>Whether the folder is on a volume that is mounted read-only for this process.</summary>
@@ -71,14 +71,14 @@ internal static class Posix
     {
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         if (Libc.Fallocate(file, PunchKeepSize, offset, bytes) == 0) return true;
-        return Marshal.GetLastPInvokeError() == NotSupported ? false : throw Failed("fallocate", path);
+        return Marshal.GetLastPInvokeError() == NotSupported ? false : throw CreateException("fallocate", path);
     }
 
     /// <summary>Resolves all symbolic links in a path, which must exist.</summary>
     internal static string RealPath(string path)
     {
         var pointer = Libc.RealPath(path, IntPtr.Zero);
-        if (pointer == IntPtr.Zero) throw Failed("realpath", path);
+        if (pointer == IntPtr.Zero) throw CreateException("realpath", path);
         try
         {
             return Marshal.PtrToStringUTF8(pointer)!;
@@ -89,6 +89,6 @@ internal static class Posix
         }
     }
 
-    private static IOException Failed(string call, string path) =>
+    private static IOException CreateException(string call, string path) =>
         new($"{call} {path}: {new Win32Exception(Marshal.GetLastPInvokeError()).Message}");
 }

@@ -26,7 +26,7 @@ public sealed class ServiceSandbox
     internal ServiceSandbox(string mounts, string? stateDirectory)
     {
         _isService = !string.IsNullOrEmpty(stateDirectory);
-        _mounts = [.. mounts.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(Mount)];
+        _mounts = [.. mounts.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(ParseMount)];
     }
 
     /// <summary>Whether this process is the system service.</summary>
@@ -35,30 +35,31 @@ public sealed class ServiceSandbox
     private static string? StateDirectory => Environment.GetEnvironmentVariable("STATE_DIRECTORY");
 
     /// <summary>Reads the current sandbox state of this process.</summary>
-    public static ServiceSandbox Look() => new(File.ReadAllText("/proc/self/mountinfo"), StateDirectory);
+    public static ServiceSandbox Detect() => new(File.ReadAllText("/proc/self/mountinfo"), StateDirectory);
 
     /// <summary>Explains why a path is unreadable and how to fix it. Null if the sandbox is not the cause.</summary>
     /// <param name="path">Absolute.</param>
-    public string? WhyNotReadable(string path)
+    public string? ExplainNotReadable(string path)
     {
         if (IsHidden(path))
             return $"'{path}' is in a home folder, which the service cannot see: grant read access with `sudo " +
-                $"weightswarm service install --read {ShellText.Word(path)}` and try again";
+                $"weightswarm service install --read {ShellText.Quote(path)}` and try again";
         if (!_isService || Libc.Access(path, CanRead) == 0 || Marshal.GetLastPInvokeError() != NoAccess) return null;
         return $"the service's user may not read '{path}': grant access with `sudo chmod -R o+rX " +
-            $"{ShellText.Word(path)}`, and with `chmod o+x` on any restricted parent folders";
+            $"{ShellText.Quote(path)}`, and with `chmod o+x` on any restricted parent folders";
     }
 
     /// <summary>Explains why a path is not writable and how to fix it. Null if the sandbox is not the cause.</summary>
     /// <param name="path">Absolute; need not exist.</param>
-    public string? WhyNotWritable(string path)
+    public string? ExplainNotWritable(string path)
     {
         var isHidden = IsHidden(path);
-        if (!isHidden && (!_isService || MayWrite(NearestExisting(path)))) return null;
-        var what = isHidden ? $"'{path}' is in a home folder, which the service cannot see" :
+        if (!isHidden && (!_isService || IsWritable(FindNearestExisting(path)))) return null;
+        var problem = isHidden ? $"'{path}' is in a home folder, which the service cannot see" :
             $"the service may not write to '{path}'";
-        var own = OwnFolderAbove(path) is { } folder ? $"use its own folder {folder}, or " : "";
-        return $"{what}: {own}run `sudo weightswarm service install --folder {ShellText.Word(path)}`, which creates " +
+        var own = FindServiceFolderAbove(path) is { } folder ? $"use its own folder {folder}, or " : "";
+        return $"{problem}: {own}run `sudo weightswarm service install --folder {ShellText.Quote(path)}`, which " +
+            $"creates " +
             $"a folder it can write to and prints its path";
     }
 
@@ -66,7 +67,7 @@ public sealed class ServiceSandbox
     /// Explains why a folder is unsuitable for permanent data and how to fix it. Null if it is suitable.
     /// </summary>
     /// <param name="path">Absolute.</param>
-    public string? WhyNotLasting(string path) => _isService && _temporary.Any(folder => IsWithin(path, folder))
+    public string? ExplainNotPersistent(string path) => _isService && _temporary.Any(folder => IsWithin(path, folder))
         ? $"'{path}' is temporary and the system deletes its contents: choose another folder"
         : null;
 
@@ -74,10 +75,10 @@ public sealed class ServiceSandbox
     /// Returns the daemon's own subfolder if the path is not writable and has one; otherwise the path itself.
     /// </summary>
     /// <param name="path">Absolute.</param>
-    public static string OwnFolderIn(string path)
+    public static string ResolveServiceFolder(string path)
     {
         var own = Path.Combine(path, Subfolder);
-        return Directory.Exists(own) && !MayWrite(path) && MayWrite(own) ? own : path;
+        return Directory.Exists(own) && !IsWritable(path) && IsWritable(own) ? own : path;
     }
 
     private bool IsHidden(string path) => _homes.Any(home => IsWithin(path, home)
@@ -85,27 +86,27 @@ public sealed class ServiceSandbox
         // Paths exposed to the service are mounted below the empty home folder.
         && !_mounts.Any(m => m.Point != home && IsWithin(m.Point, home) && IsWithin(path, m.Point)));
 
-    private static string? OwnFolderAbove(string path)
+    private static string? FindServiceFolderAbove(string path)
     {
         for (var at = path; at is not null; at = Path.GetDirectoryName(at))
-            if (OwnFolderIn(at) is var own && own != at) return own;
+            if (ResolveServiceFolder(at) is var own && own != at) return own;
         return null;
     }
 
-    private static string NearestExisting(string path)
+    private static string FindNearestExisting(string path)
     {
         var at = path;
         while (!Path.Exists(at)) at = Path.GetDirectoryName(at) ?? "/";
         return at;
     }
 
-    private static bool MayWrite(string path) => Libc.Access(path, CanWrite) == 0;
+    private static bool IsWritable(string path) => Libc.Access(path, CanWrite) == 0;
 
     private static bool IsWithin(string path, string folder) =>
         path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal);
 
     /// <summary>Parses the fifth field and the first one after the dash. See proc_pid_mountinfo(5).</summary>
-    private static (string Point, string Type) Mount(string line)
+    private static (string Point, string Type) ParseMount(string line)
     {
         var fields = line.Split(' ');
         var dash = Array.IndexOf(fields, "-");

@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.Platform.Linux;
 public static class ShellText
 {
     /// <summary>Formats a path or name as one shell word, quoted if necessary.</summary>
-    public static string Word(string text)
+    public static string Quote(string text)
     {
         if (text.Length > 0 && text.All(c => char.IsLetterOrDigit(c) || "/.-_+@=:".Contains(c))) return text;
         return text.Any(NeedsEscape) ? $"$'{string.Concat(text.Select(Escape))}'" : $"'{text.Replace("'", "'\\''")}'";

@@ -27,7 +27,8 @@ internal static class SparseFiles
     /// <exception cref="IOException">The file cannot be opened.</exception>
     public static long? FindHole(string path)
     {
-        if (FileFacts.Of(path) is not { Kind: FileKind.File } facts || facts.BlockBytes >= facts.Bytes) return null;
+        if (FileMetadata.Read(path) is not { Kind: FileKind.File } facts || facts.AllocatedBytes >= facts.Bytes)
+            return null;
         using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         return Libc.Seek(file, 0, SeekHole) is >= 0 and var hole && hole < facts.Bytes ? hole : null;
     }
@@ -36,7 +37,7 @@ internal static class SparseFiles
     /// <param name="folder">Absolute; must exist.</param>
     /// <exception cref="IOException">The folder is not writable, or there is no space for the file.</exception>
     /// <exception cref="UnauthorizedAccessException">This process may not write there.</exception>
-    public static bool AreKeptIn(string folder)
+    public static bool AreSupportedIn(string folder)
     {
         var path = Path.Combine(folder, $".{Guid.NewGuid():N}{AtomicFile.TemporarySuffix}");
         try
@@ -45,7 +46,7 @@ internal static class SparseFiles
             RandomAccess.Write(file, [1], ProbeBytes - 1);
             // Some file systems count a file's blocks only once it is flushed.
             RandomAccess.FlushToDisk(file);
-            return FileFacts.Of(path) is { } facts && facts.BlockBytes < ProbeBytes / 2;
+            return FileMetadata.Read(path) is { } facts && facts.AllocatedBytes < ProbeBytes / 2;
         }
         finally
         {

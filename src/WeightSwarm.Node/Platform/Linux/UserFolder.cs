@@ -20,7 +20,8 @@ public sealed class UserFolder : IDisposable
     {
         (_handle, Path, _linkOwner) = (handle, path, linkOwner);
         _user = new(() => linkOwner
-            ?? LocalUser.Find(FileOwner.OwnUser == 0 ? FileOwner.Of(At(".")) : FileOwner.OwnUser));
+            ?? LocalUser.Find(
+                FileOwner.CurrentUserId == 0 ? FileOwner.GetUserId(GetEntryPath(".")) : FileOwner.CurrentUserId));
     }
 
     /// <summary>The path by which the folder was reached, for messages.</summary>
@@ -33,7 +34,7 @@ public sealed class UserFolder : IDisposable
     public static UserFolder OpenRoot() => new(OpenHandle("/", out _)!, "/", linkOwner: null);
 
     /// <summary>The path of an entry, which stays valid if the folder is renamed or replaced.</summary>
-    public string At(string name) => $"{LinuxFiles.PathOf(_handle)}/{name}";
+    public string GetEntryPath(string name) => $"{LinuxFiles.GetProcPath(_handle)}/{name}";
 
     /// <summary>Runs synchronous work on an entry's path with the permissions that apply here.</summary>
     /// <exception cref="UnauthorizedAccessException">The user lacks permission.</exception>
@@ -41,15 +42,15 @@ public sealed class UserFolder : IDisposable
     {
         try
         {
-            return Impersonation.Run(_user.Value, () => work(At(name)));
+            return Impersonation.Run(_user.Value, () => work(GetEntryPath(name)));
         }
         catch (UnauthorizedAccessException e)
         {
-            throw Denied(name, _user.Value, e);
+            throw CreateAccessDenied(name, _user.Value, e);
         }
         catch (IOException e)
         {
-            throw new IOException(e.Message.Replace(At(""), $"{Path.TrimEnd('/')}/"), e.HResult);
+            throw new IOException(e.Message.Replace(GetEntryPath(""), $"{Path.TrimEnd('/')}/"), e.HResult);
         }
     }
 
@@ -64,63 +65,67 @@ public sealed class UserFolder : IDisposable
 
     /// <summary>Creates a subfolder.</summary>
     /// <exception cref="IOException">The name already exists, or the disk failed.</exception>
-    public void Create(string name) => Check(name, path =>
+    public void Create(string name) => RunChecked(name, path =>
         Libc.MakeFolder(path, 0b111_111_111) == 0 ? 0 : Marshal.GetLastPInvokeError());
 
     /// <summary>Renames an entry without replacing another.</summary>
     /// <exception cref="IOException">The new name already exists, or the disk failed.</exception>
-    public void Rename(string from, string to) => Check(to, path => LinuxFiles.RenameNoReplace(At(from), path));
+    public void Rename(string from, string to) =>
+        RunChecked(to, path => LinuxFiles.RenameNoReplace(GetEntryPath(from), path));
 
     /// <inheritdoc/>
     public void Dispose() => _handle.Dispose();
 
-    private UserFolder? Open(string name, string shownAs, LocalUser? linkOwner, ref int links)
+    private UserFolder? Open(string name, string displayPath, LocalUser? linkOwner, ref int links)
     {
         var error = 0;
         // Root may enter real folders itself: nobody can plant one that belongs to somebody else.
-        var handle = linkOwner is null ? OpenHandle(At(name), out error)
-            : Impersonation.Run(linkOwner, () => OpenHandle(At(name), out error));
-        if (handle is not null) return new UserFolder(handle, shownAs, linkOwner);
+        var handle = linkOwner is null ? OpenHandle(GetEntryPath(name), out error)
+            : Impersonation.Run(linkOwner, () => OpenHandle(GetEntryPath(name), out error));
+        if (handle is not null) return new UserFolder(handle, displayPath, linkOwner);
         if (error == LinuxFiles.NotFound) return null;
-        if (error == LinuxFiles.NoAccess) throw Denied(name, linkOwner ?? _user.Value, null);
-        if (new FileInfo(At(name)).LinkTarget is not { } target) throw Failed(name, error);
-        if (++links > MaxLinks) throw Failed(name, TooManyLinks);
+        if (error == LinuxFiles.NoAccess) throw CreateAccessDenied(name, linkOwner ?? _user.Value, null);
+        if (new FileInfo(GetEntryPath(name)).LinkTarget is not { } target) throw CreateIOException(name, error);
+        if (++links > MaxLinks) throw CreateIOException(name, TooManyLinks);
         // Whoever owns the folder can put any link there, including one of root's.
-        if (linkOwner is null && FileOwner.OwnUser == 0
-            && new[] { FileOwner.Of(At(name)), User }.FirstOrDefault(id => id != 0) is var owner and not 0)
+        if (linkOwner is null && FileOwner.CurrentUserId == 0
+            && new[] { FileOwner.GetUserId(GetEntryPath(name)), User }.FirstOrDefault(
+                id => id != 0) is var owner and not 0)
             linkOwner = LocalUser.Find(owner);
         var current = new UserFolder(
-            OpenHandle(target.StartsWith('/') ? "/" : At("."), out error) ?? throw Failed(name, error), shownAs,
+            OpenHandle(target.StartsWith('/') ? "/" : GetEntryPath("."), out error)
+            ?? throw CreateIOException(name, error), displayPath,
             linkOwner);
         foreach (var segment in target.Split('/', StringSplitOptions.RemoveEmptyEntries))
         {
             using var parent = current;
-            current = parent.Open(segment, shownAs, parent._linkOwner, ref links);
+            current = parent.Open(segment, displayPath, parent._linkOwner, ref links);
             if (current is null) break;
         }
         return current;
     }
 
-    private void Check(string name, Func<string, int> call)
+    private void RunChecked(string name, Func<string, int> call)
     {
         var error = Run(name, call);
-        if (error != 0) throw error == LinuxFiles.NoAccess ? Denied(name, _user.Value, null) : Failed(name, error);
+        if (error != 0) throw error == LinuxFiles.NoAccess ? CreateAccessDenied(name, _user.Value, null)
+            : CreateIOException(name, error);
     }
 
     private static SafeFileHandle? OpenHandle(string path, out int error)
     {
-        var flags = OpenFlags.NameOnly | OpenFlags.Here.Folder | OpenFlags.Here.NoFollow | OpenFlags.CloseOnExec;
+        var flags = OpenFlags.PathOnly | OpenFlags.Current.Folder | OpenFlags.Current.NoFollow | OpenFlags.CloseOnExec;
         var descriptor = Libc.Open(path, flags, 0);
         error = descriptor < 0 ? Marshal.GetLastPInvokeError() : 0;
         return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
     }
 
-    private IOException Failed(string name, int error) =>
+    private IOException CreateIOException(string name, int error) =>
         new($"'{System.IO.Path.Combine(Path, name)}': {LinuxFiles.Describe(error)}", error);
 
-    private UnauthorizedAccessException Denied(string name, LocalUser user, Exception? cause) => new(
+    private UnauthorizedAccessException CreateAccessDenied(string name, LocalUser user, Exception? cause) => new(
         $"user {user.Id} has no access to '{System.IO.Path.Combine(Path, name)}'"
-            + (user.Id == FileOwner.OwnUser ? ""
+            + (user.Id == FileOwner.CurrentUserId ? ""
                 : "; root uses the permissions of whoever owns the folder or a symbolic link that leads to it"),
         cause);
 }

@@ -10,13 +10,13 @@ internal static class VolumeReadAhead
 {
     /// <summary>Returns the read-ahead size in bytes, or 0 if unknown.</summary>
     /// <param name="device">A device number from <see cref="FileStamp"/>.</param>
-    public static long Bytes(ulong device)
+    public static long GetBytes(ulong device)
     {
         var number = string.Create(CultureInfo.InvariantCulture, $"{device >> 32}:{(uint)device}");
-        return Read($"/sys/class/bdi/{number}/read_ahead_kb") ?? OfPartition($"/sys/dev/block/{number}") ?? 0;
+        return Read($"/sys/class/bdi/{number}/read_ahead_kb") ?? ReadForPartition($"/sys/dev/block/{number}") ?? 0;
     }
 
-    private static long? OfPartition(string link)
+    private static long? ReadForPartition(string link)
     {
         try
         {

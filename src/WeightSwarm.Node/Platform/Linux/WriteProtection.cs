@@ -23,13 +23,13 @@ public static class WriteProtection
     internal static void TrySet(string path) => TryChange(path, mode => mode & ~AnyWrite);
 
     /// <summary>Gives the owner write permission. If that fails, the write that follows reports why.</summary>
-    internal static void TryLift(string path) => TryChange(path, mode => mode | UnixFileMode.UserWrite);
+    internal static void TryClear(string path) => TryChange(path, mode => mode | UnixFileMode.UserWrite);
 
     private static void TryChange(string path, Func<UnixFileMode, UnixFileMode> change)
     {
         try
         {
-            if (FileFacts.Of(path) is not { Kind: FileKind.File }) return;
+            if (FileMetadata.Read(path) is not { Kind: FileKind.File }) return;
             var mode = File.GetUnixFileMode(path);
             if (change(mode) != mode) File.SetUnixFileMode(path, change(mode));
         }

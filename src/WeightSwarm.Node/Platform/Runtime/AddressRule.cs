@@ -13,13 +13,13 @@ namespace WeightSwarm.Node.Platform.Runtime;
 /// <param name="Loopback">Allow this machine.</param>
 internal sealed record AddressRule(bool Public, bool Private, bool Loopback)
 {
-    private static readonly IPNetwork[] Locals =
+    private static readonly IPNetwork[] _privateRanges =
     [
         .. new[] { "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16", "100.64.0.0/10",
             "fc00::/7", "fe80::/10" }.Select(IPNetwork.Parse),
     ];
 
-    private static readonly IPNetwork[] Nobodys =
+    private static readonly IPNetwork[] _reservedRanges =
     [
         .. new[] { "0.0.0.0/8", "192.0.0.0/24", "192.0.2.0/24", "192.88.99.0/24", "198.18.0.0/15",
             "198.51.100.0/24", "203.0.113.0/24", "224.0.0.0/4", "240.0.0.0/4", "::/128", "100::/64",
@@ -27,18 +27,18 @@ internal sealed record AddressRule(bool Public, bool Private, bool Loopback)
     ];
 
     // NAT64 and 6to4 addresses embed an IPv4 address that a gateway forwards to.
-    private static readonly IPNetwork Nat64 = IPNetwork.Parse("64:ff9b::/96"), Nat64Local = IPNetwork
-        .Parse("64:ff9b:1::/48"), SixToFour = IPNetwork.Parse("2002::/16");
+    private static readonly IPNetwork _nat64 = IPNetwork.Parse("64:ff9b::/96"), _nat64Local = IPNetwork
+        .Parse("64:ff9b:1::/48"), _sixToFour = IPNetwork.Parse("2002::/16");
 
     /// <summary>Creates the rule for a daemon's configuration.</summary>
     /// <param name="listen">The listen address. A daemon on loopback connects only to loopback.</param>
     /// <param name="drill">Whether the network uses the drill timing profile. The founder chooses that, so it allows
     /// loopback only for a daemon whose peers are all on this machine.</param>
-    /// <param name="local">Whether the owner allows origins on this machine and in private address ranges.</param>
-    public static AddressRule For(IPAddress listen, bool drill, bool local)
+    /// <param name="allowLocal">Whether the owner allows origins on this machine and in private address ranges.</param>
+    public static AddressRule Create(IPAddress listen, bool drill, bool allowLocal)
     {
-        var stays = IPAddress.IsLoopback(listen);
-        return new AddressRule(!stays, local && !stays, drill && stays || local);
+        var loopbackOnly = IPAddress.IsLoopback(listen);
+        return new AddressRule(!loopbackOnly, allowLocal && !loopbackOnly, drill && loopbackOnly || allowLocal);
     }
 
     /// <summary>Whether a connection to the address is allowed.</summary>
@@ -46,12 +46,12 @@ internal sealed record AddressRule(bool Public, bool Private, bool Loopback)
     {
         if (address.IsIPv4MappedToIPv6) address = address.MapToIPv4();
         if (IPAddress.IsLoopback(address)) return Loopback;
-        if (Locals.Any(network => network.Contains(address))) return Private;
-        if (Nobodys.Any(network => network.Contains(address)) || Nat64Local.Contains(address)) return false;
+        if (_privateRanges.Any(network => network.Contains(address))) return Private;
+        if (_reservedRanges.Any(network => network.Contains(address)) || _nat64Local.Contains(address)) return false;
         if (address.AddressFamily == AddressFamily.InterNetwork) return Public;
         var bytes = address.GetAddressBytes();
-        if (Nat64.Contains(address)) return Public && Allows(new IPAddress(bytes.AsSpan(12, 4)));
-        if (SixToFour.Contains(address)) return Public && Allows(new IPAddress(bytes.AsSpan(2, 4)));
+        if (_nat64.Contains(address)) return Public && Allows(new IPAddress(bytes.AsSpan(12, 4)));
+        if (_sixToFour.Contains(address)) return Public && Allows(new IPAddress(bytes.AsSpan(2, 4)));
         // Reject the deprecated IPv4-compatible form, ::a.b.c.d.
         return Public && bytes.AsSpan(0, 12).ContainsAnyExcept((byte)0);
     }

@@ -42,18 +42,19 @@ public sealed record DaemonOptions
     public int? LanPort { get; init; }
 
     /// <summary>The address that sockets bind to; :: covers all IPv4 and IPv6 addresses.</summary>
-    public IPAddress BindAddress => !IsEverywhere ? Listen : Socket.OSSupportsIPv6 && !OnlyIPv4 ? IPAddress.IPv6Any
+    public IPAddress BindAddress =>
+        !ListensOnAllAddresses ? Listen : Socket.OSSupportsIPv6 && !OnlyIPv4 ? IPAddress.IPv6Any
         : IPAddress.Any;
 
     /// <summary>Whether the daemon listens on all addresses of at least one family.</summary>
-    public bool IsEverywhere => Listen.Equals(IPAddress.Any) || Listen.Equals(IPAddress.IPv6Any);
+    public bool ListensOnAllAddresses => Listen.Equals(IPAddress.Any) || Listen.Equals(IPAddress.IPv6Any);
 
     /// <summary>The listen addresses; 0.0.0.0 and :: each mean all addresses of that family.</summary>
     public IReadOnlyList<IPAddress> ListenAddresses =>
         BindAddress.Equals(IPAddress.IPv6Any) ? [IPAddress.Any, IPAddress.IPv6Any] : [BindAddress];
 
     /// <summary>Whether the daemon is confined to this machine: no DHT, port mapping or origin checks.</summary>
-    public bool StaysOnLoopback => IPAddress.IsLoopback(Listen);
+    public bool IsLoopbackOnly => IPAddress.IsLoopback(Listen);
 
     /// <summary>DHT bootstrap nodes as HOST:PORT. If empty, the well-known mainline DHT nodes are used.</summary>
     public IReadOnlyList<string> DhtNodes { get; init; } = [];

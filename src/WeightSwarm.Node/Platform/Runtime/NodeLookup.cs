@@ -9,32 +9,35 @@ internal static class NodeLookup
     private const int MaxCandidates = 5, BriefLength = 12;
 
     /// <summary>Returns the single node whose id starts with the text.</summary>
-    /// <param name="text">The first <see cref="NodeId.ShortestPrefix"/> or more characters, case-insensitive.</param>
+    /// <param name="text">The first <see cref="NodeId.MinPrefixLength"/> or more characters, case-insensitive.</param>
     /// <param name="known">The candidate nodes.</param>
     /// <param name="kind">The noun for error messages, such as "node".</param>
-    /// <param name="verb">The command that lists the candidates, such as "peers".</param>
+    /// <param name="command">The command that lists the candidates, such as "peers".</param>
     /// <exception cref="ControlException">No node or several nodes match. The message suggests candidates.</exception>
-    public static NodeId Find(string text, IEnumerable<NodeId> known, string kind, string verb)
+    public static NodeId Find(string text, IEnumerable<NodeId> known, string kind, string command)
     {
         // Tables truncate ids, sometimes with an ellipsis.
-        var start = text.Trim().TrimEnd('…', '.');
+        var prefix = text.Trim().TrimEnd('…', '.');
         var ids = known.Distinct().ToDictionary(id => id.ToString(), StringComparer.Ordinal);
         var found = ids.Keys
-            .Where(id => start.Length > 0 && id.StartsWith(start, StringComparison.OrdinalIgnoreCase)).Order().ToList();
-        if (start.Length >= NodeId.ShortestPrefix && found.Count == 1) return ids[found[0]];
-        if (start.Length >= NodeId.ShortestPrefix && found.Count > 1)
+            .Where(id => prefix.Length > 0 && id.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)).Order()
+            .ToList();
+        if (prefix.Length >= NodeId.MinPrefixLength && found.Count == 1) return ids[found[0]];
+        if (prefix.Length >= NodeId.MinPrefixLength && found.Count > 1)
             throw ControlException.Usage(
-                "ambiguous", $"'{text}' may mean {Candidates(found)}; give more characters of the id");
+                "ambiguous", $"'{text}' may mean {FormatCandidates(found)}; give more characters of the id");
         IEnumerable<string> near = found.Count > 0 ? found.Where(_ => found.Count <= MaxCandidates)
-            : Nearness.Of(start, ids.Keys, id => Nearness.Distance(start, id[..Math.Min(start.Length, id.Length)]));
+            : NameSuggestions.Find(prefix, ids.Keys,
+                id => NameSuggestions.ComputeDistance(prefix, id[..Math.Min(prefix.Length, id.Length)]));
         throw new ControlException(
             ControlExit.NotFound, "no-such-node",
-            $"'{text}' does not match the id of a known {kind} (give at least the first {NodeId.ShortestPrefix} " +
-            $"characters); {Nearness.Question([.. near.Select(id => ids[id].Brief)])}`weightswarm {verb}` lists them");
+            $"'{text}' does not match the id of a known {kind} (give at least the first {NodeId.MinPrefixLength} " +
+            $"characters); {NameSuggestions.FormatQuestion([.. near.Select(id => ids[id].ShortId)])}`weightswarm " +
+            $"{command}` lists them");
     }
 
     /// <summary>Lists the ids, shortened as far as they stay distinct.</summary>
-    private static string Candidates(List<string> ids)
+    private static string FormatCandidates(List<string> ids)
     {
         var length = BriefLength;
         while (ids.Select(id => id[..length]).Distinct().Count() < ids.Count) length++;

@@ -37,7 +37,7 @@ internal abstract class WebServer(string name) : IHostedService, IAsyncDisposabl
     protected abstract void Map(WebApplication app);
 
     /// <summary>Called once the server is listening.</summary>
-    protected virtual void Started()
+    protected virtual void OnStarted()
     {
     }
 
@@ -70,8 +70,8 @@ internal abstract class WebServer(string name) : IHostedService, IAsyncDisposabl
                 $"the {name} port is in use ({e.Message}); stop the program that uses it, or choose another with " +
                 $"--{name}-port");
         }
-        Port = PortOf(_app);
-        Started();
+        Port = GetPort(_app);
+        OnStarted();
     }
 
     /// <inheritdoc/>
@@ -87,7 +87,7 @@ internal abstract class WebServer(string name) : IHostedService, IAsyncDisposabl
         GC.SuppressFinalize(this);
     }
 
-    private static int PortOf(WebApplication app)
+    private static int GetPort(WebApplication app)
     {
         var addresses = app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()?.Addresses
             ?? [];

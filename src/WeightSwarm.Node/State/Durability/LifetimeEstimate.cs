@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.State.Durability;
 internal sealed record LifetimeRecord(int Nodes, int Departed, double NodeDays, double Days)
 {
     /// <summary>No observations.</summary>
-    public static LifetimeRecord Nothing { get; } = new(0, 0, 0, 0);
+    public static LifetimeRecord Empty { get; } = new(0, 0, 0, 0);
 }
 
 /// <summary>
@@ -29,7 +29,7 @@ internal sealed record LifetimeEstimate(double Days, bool IsMeasured, LifetimeRe
     /// <summary>Upper limit on the estimate, since computers are replaced at least this often.</summary>
     public const double MaxDays = 3650;
 
-    public static LifetimeEstimate Of(LifetimeRecord record)
+    public static LifetimeEstimate FromRecord(LifetimeRecord record)
     {
         var isMeasured = record.Departed + (record.NodeDays / AssumedDays) >= 1;
         var days = isMeasured ? (AssumedDays + record.NodeDays) / (1 + record.Departed) : AssumedDays;
@@ -39,10 +39,11 @@ internal sealed record LifetimeEstimate(double Days, bool IsMeasured, LifetimeRe
     /// <summary>
     /// Formats the estimate: "a node stays 312 days on average (measured from 40 nodes over 200 days, …)".
     /// </summary>
-    public string Words() => IsMeasured
-        ? Text($"a node stays {Days:0} days on average (measured from {Record.Nodes} nodes over {Record.Days:0} days, ")
-            + Text($"of which {Record.Departed} left)")
-        : Text($"a node stays {AssumedDays:0} days on average (assumed: not enough data yet to measure it)");
+    public string Describe() => IsMeasured
+        ? FormatInvariant(
+            $"a node stays {Days:0} days on average (measured from {Record.Nodes} nodes over {Record.Days:0} days, ")
+            + FormatInvariant($"of which {Record.Departed} left)")
+        : FormatInvariant($"a node stays {AssumedDays:0} days on average (assumed: not enough data yet to measure it)");
 
-    private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+    private static string FormatInvariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -16,17 +16,17 @@ internal sealed class LossEstimate(SwarmView view, Instant now, double lifetimeD
     private const double Year = 365;
 
     private readonly SliceCounter _counter = new(view, now);
-    private readonly Unwanted _unwanted = new(view, now);
+    private readonly UnplaceableSlices _unwanted = new(view, now);
     private readonly SortedDictionary<(int Target, int Most, bool Repairs), double[]> _solved = [];
 
     /// <summary>Returns the loss probability, from 0 to 1. It is 1 if any slice has no replica that counts.</summary>
-    public double Of(ModelView model)
+    public double Compute(ModelView model)
     {
-        var target = model.Target(view.Policy);
-        var groups = Groups(model);
-        var most = Math.Max(target, groups.Max());
-        var worst = Array.IndexOf(groups, groups.Min()) * Rendezvous.GroupSize(model.Entry);
-        var loss = Solved(target, most, _unwanted.HasTaker(model, worst));
+        var target = model.GetTarget(view.Policy);
+        var groups = CountGroupReplicas(model);
+        var maxCopies = Math.Max(target, groups.Max());
+        var worst = Array.IndexOf(groups, groups.Min()) * Rendezvous.GetGroupSize(model.Entry);
+        var loss = Solve(target, maxCopies, _unwanted.HasCandidate(model, worst));
         // Computes 1 - product(1 - p) without losing precision for small p.
         var logKept = groups.Sum(copies => Math.Log(1 - loss[copies]) is var log && loss[copies] < 1e-8
             ? -loss[copies] : log);
@@ -34,9 +34,9 @@ internal sealed class LossEstimate(SwarmView view, Instant now, double lifetimeD
     }
 
     /// <summary>Returns the lowest replica count among the slices of each group.</summary>
-    private int[] Groups(ModelView model)
+    private int[] CountGroupReplicas(ModelView model)
     {
-        var size = Rendezvous.GroupSize(model.Entry);
+        var size = Rendezvous.GetGroupSize(model.Entry);
         var groups = new int[(model.Entry.Slices + size - 1) / size];
         Array.Fill(groups, int.MaxValue);
         for (var slice = 0; slice < model.Entry.Slices; slice++)
@@ -44,11 +44,11 @@ internal sealed class LossEstimate(SwarmView view, Instant now, double lifetimeD
         return groups;
     }
 
-    private double[] Solved(int target, int most, bool repairs)
+    private double[] Solve(int target, int maxCopies, bool repairs)
     {
-        if (_solved.TryGetValue((target, most, repairs), out var solved)) return solved;
+        if (_solved.TryGetValue((target, maxCopies, repairs), out var solved)) return solved;
         var chain = new BirthDeathChain(
-            lifetimeDays, repairs ? copies => RepairTimes.MeanDays(target, copies) : RepairTimes.Never, most);
-        return _solved[(target, most, repairs)] = chain.LossWithin(Year);
+            lifetimeDays, repairs ? copies => RepairTimes.GetMeanDays(target, copies) : RepairTimes.Never, maxCopies);
+        return _solved[(target, maxCopies, repairs)] = chain.ComputeLossWithin(Year);
     }
 }

@@ -14,7 +14,7 @@ internal static class RepairTimes
     /// <summary>Returns the mean days until the next replica is added; infinity if the target is met.</summary>
     /// <param name="target">Target replica count, at least 1.</param>
     /// <param name="copies">Remaining replicas, at least 1.</param>
-    public static double MeanDays(int target, int copies) =>
+    public static double GetMeanDays(int target, int copies) =>
         copies >= target ? double.PositiveInfinity
         : copies == 1 ? (target == 2 ? 0.2 : 0.55)
         // Two of three is not a deficit until the third has been absent for three days, or one of the two is asleep.

@@ -6,20 +6,20 @@ namespace WeightSwarm.Node.State.Settings;
 internal static class LimitSettings
 {
     /// <summary>Returns the schedule's rules in order, followed by the default rule if one is set.</summary>
-    public static IEnumerable<LimitRule> Rules(NodeSettings settings)
+    public static IEnumerable<LimitRule> ToRules(NodeSettings settings)
     {
-        foreach (var item in settings.Items(SettingTable.ScheduleTimes.Section))
+        foreach (var item in settings.GetItems(SettingTable.ScheduleTimes.Section))
         {
             var times = item.Where(value => value.Setting == SettingTable.ScheduleTimes)
                 .SelectMany(value => value.Values).Cast<WeekWindow>().Distinct();
             yield return new LimitRule(
-                [.. times], Rate(item, SettingTable.ScheduleUpload), Rate(item, SettingTable.ScheduleDownload));
+                [.. times], FindRate(item, SettingTable.ScheduleUpload), FindRate(item, SettingTable.ScheduleDownload));
         }
         if (settings.IsSet(SettingTable.Upload) || settings.IsSet(SettingTable.Download))
             yield return new LimitRule(
-                [], Rate(settings.Values, SettingTable.Upload), Rate(settings.Values, SettingTable.Download));
+                [], FindRate(settings.Values, SettingTable.Upload), FindRate(settings.Values, SettingTable.Download));
     }
 
-    private static int? Rate(IEnumerable<SettingValue> values, Setting setting) =>
+    private static int? FindRate(IEnumerable<SettingValue> values, Setting setting) =>
         (int?)values.FirstOrDefault(value => value.Setting == setting)?.Values[0];
 }

@@ -8,20 +8,20 @@ namespace WeightSwarm.Node.State.Settings;
 /// The settings of the running daemon. A reload applies those that can change at run time; a file with an error changes
 /// nothing. Thread-safe.
 /// </summary>
-public sealed partial class LiveSettings(NodeSettings started, Clock clock, ILogger<LiveSettings> log)
+public sealed partial class LiveSettings(NodeSettings atStartup, Clock clock, ILogger<LiveSettings> log)
 {
     private readonly Lock _lock = new();
     private readonly Clock _clock = clock;
-    private volatile NodeSettings _latest = started;
+    private volatile NodeSettings _latest = atStartup;
 
     /// <summary>The settings at startup. Settings that require a restart are read from here.</summary>
-    public NodeSettings Started { get; } = started;
+    public NodeSettings AtStartup { get; } = atStartup;
 
     /// <summary>The last settings loaded without errors. Reloadable settings are read from here.</summary>
     public NodeSettings Latest => _latest;
 
     /// <summary>The errors from the last reload; empty if it succeeded.</summary>
-    public ImmutableArray<SettingFault> Refused { get; private set; } = [];
+    public ImmutableArray<SettingError> ReloadErrors { get; private set; } = [];
 
     /// <summary>When <see cref="Latest"/> was read, Unix milliseconds.</summary>
     public long ReadMs { get; private set; } = clock.Now.UnixMs;
@@ -30,49 +30,50 @@ public sealed partial class LiveSettings(NodeSettings started, Clock clock, ILog
     public event Action? Changed;
 
     /// <summary>Logs the configuration file's path, so that an owner who edits the wrong file can tell.</summary>
-    public void TellFile()
+    public void LogConfigFile()
     {
-        if (Started.HasFile) LogFile(Started.Input.File);
+        if (AtStartup.HasFile) LogFile(AtStartup.Input.File);
     }
 
     /// <summary>Reloads all settings and logs the result.</summary>
     /// <returns>Whether the reload succeeded.</returns>
-    public bool ReadAgain()
+    public bool Reload()
     {
         lock (_lock)
         {
-            var read = NodeSettings.Read(Started.Input);
-            Refused = [.. read.Faults];
-            foreach (var fault in read.Faults) LogFault(fault);
+            var read = NodeSettings.Read(AtStartup.Input);
+            ReloadErrors = [.. read.Faults];
+            foreach (var fault in read.Faults) LogSettingError(fault);
             if (read.Faults.Count > 0)
             {
-                LogRefused(read.Input.File);
+                LogReloadRejected(read.Input.File);
                 return false;
             }
             (_latest, ReadMs) = (read, _clock.Now.UnixMs);
-            LogRead(read.Input.File);
-            foreach (var value in Waiting().Select(read.Of)) LogWaiting(value.Setting.Name, value.Text);
+            LogReloaded(read.Input.File);
+            foreach (var value in GetPendingRestart().Select(read.GetValue))
+                LogPendingRestart(value.Setting.Name, value.Text);
         }
         Changed?.Invoke();
         return true;
     }
 
     /// <summary>Returns the changed settings that take effect only after a restart.</summary>
-    public IEnumerable<Setting> Waiting() => SettingTable.All.Where(setting =>
-        !setting.IsLive && !_latest.Of(setting).Values.SequenceEqual(Started.Of(setting).Values));
+    public IEnumerable<Setting> GetPendingRestart() => SettingTable.All.Where(setting =>
+        !setting.IsLive && !_latest.GetValue(setting).Values.SequenceEqual(AtStartup.GetValue(setting).Values));
 
     [LoggerMessage(2200, LogLevel.Information, "Using configuration file {File}")]
     private partial void LogFile(string file);
 
     [LoggerMessage(2201, LogLevel.Information, "Reloaded the configuration from {File}")]
-    private partial void LogRead(string file);
+    private partial void LogReloaded(string file);
 
     [LoggerMessage(2202, LogLevel.Information, "{Setting} will be {Value} after a restart")]
-    private partial void LogWaiting(string setting, string value);
+    private partial void LogPendingRestart(string setting, string value);
 
     [LoggerMessage(2203, LogLevel.Error, "{Fault}")]
-    private partial void LogFault(SettingFault fault);
+    private partial void LogSettingError(SettingError fault);
 
     [LoggerMessage(2204, LogLevel.Error, "No changes from {File} were applied; the previous settings remain in effect")]
-    private partial void LogRefused(string file);
+    private partial void LogReloadRejected(string file);
 }

@@ -9,7 +9,7 @@ namespace WeightSwarm.Node.State.Settings;
 /// <param name="Text">The value as written; a list is comma-separated.</param>
 /// <param name="Place">The value's origin.</param>
 public sealed record SettingValue(
-    Setting Setting, int Item, ImmutableArray<object> Values, string Text, SettingPlace Place);
+    Setting Setting, int Item, ImmutableArray<object> Values, string Text, SettingLocation Place);
 
 /// <summary>
 /// A daemon's effective settings. Precedence is options, environment, file, defaults. All errors are collected in one
@@ -19,23 +19,23 @@ public sealed class NodeSettings
 {
     private readonly SettingFile _file;
     private readonly List<SettingValue> _values = [];
-    private readonly List<SettingFault> _faults = [];
+    private readonly List<SettingError> _faults = [];
 
     private NodeSettings(SettingInput input)
     {
         Input = input;
-        _file = SettingFile.Read(input.File, input.IsNamed);
+        _file = SettingFile.Read(input.File, input.IsExplicit);
         _faults.AddRange(_file.Faults);
         var named = _file.Entries.Where(IsKnown).ToLookup(entry => entry.Name);
         CheckItems();
         foreach (var setting in SettingTable.All)
         {
-            var written = named[setting.Name].Select(entry => OfFile(setting, entry)).OfType<SettingValue>().ToList();
+            var written = named[setting.Name].Select(entry => FromFile(setting, entry)).OfType<SettingValue>().ToList();
             if (setting.IsRepeated) _values.AddRange(written);
             else
             {
                 // Parse every source, so that errors are reported even in overridden values.
-                var (flag, variable) = (OfFlag(setting), OfEnvironment(setting));
+                var (flag, variable) = (FromFlag(setting), FromEnvironment(setting));
                 if ((flag ?? variable ?? written.FirstOrDefault()) is { } value) _values.Add(value);
             }
         }
@@ -46,63 +46,63 @@ public sealed class NodeSettings
     public SettingInput Input { get; }
 
     /// <summary>Whether there is a configuration file.</summary>
-    public bool HasFile => _file.IsThere;
+    public bool HasFile => _file.Exists;
 
     /// <summary>The explicitly set values, in table order.</summary>
     public IReadOnlyList<SettingValue> Values => _values;
 
     /// <summary>All errors, with those from the file in line order.</summary>
-    public IReadOnlyList<SettingFault> Faults { get; }
+    public IReadOnlyList<SettingError> Faults { get; }
 
     /// <summary>Reads the settings from all sources.</summary>
     public static NodeSettings Read(SettingInput input) => new(input);
 
     /// <summary>Returns the value of a single-valued setting, or its default if it is not set.</summary>
-    public T Get<T>(Setting setting) => (T)Of(setting).Values[0];
+    public T Get<T>(Setting setting) => (T)GetValue(setting).Values[0];
 
     /// <summary>Returns the values of a list setting; empty if it is not set.</summary>
-    public ImmutableArray<T> GetAll<T>(Setting setting) => [.. Of(setting).Values.Cast<T>()];
+    public ImmutableArray<T> GetAll<T>(Setting setting) => [.. GetValue(setting).Values.Cast<T>()];
 
     /// <summary>Whether the setting is explicitly set.</summary>
     public bool IsSet(Setting setting) => _values.Any(value => value.Setting == setting);
 
     /// <summary>Returns the value and origin of a setting that is not in a repeated section.</summary>
-    public SettingValue Of(Setting setting) => _values.Find(value => value.Setting == setting)
-        ?? new SettingValue(setting, -1, setting.Standard.Length == 0 ? [] : [setting.Kind.Read(setting.Standard)!],
-            setting.Standard, SettingPlace.Standard);
+    public SettingValue GetValue(Setting setting) => _values.Find(value => value.Setting == setting)
+        ?? new SettingValue(setting, -1, setting.Default.Length == 0 ? [] : [setting.Kind.Read(setting.Default)!],
+            setting.Default, SettingLocation.Default);
 
     /// <summary>Returns the values of each <c>[[section]]</c>, in order.</summary>
-    public IEnumerable<IReadOnlyList<SettingValue>> Items(string section) => _values
+    public IEnumerable<IReadOnlyList<SettingValue>> GetItems(string section) => _values
         .Where(value => value.Setting.IsRepeated && value.Setting.Section == section)
         .GroupBy(value => value.Item).OrderBy(item => item.Key).Select(item => item.ToList());
 
-    private SettingValue? OfFlag(Setting setting) =>
+    private SettingValue? FromFlag(Setting setting) =>
         setting.Flag.Length > 0 && Input.Flags.TryGetValue(setting.Flag, out var texts)
-            ? Value(setting, -1, texts, new SettingPlace(SettingSource.Flag, setting.Flag)) : null;
+            ? ParseValue(setting, -1, texts, new SettingLocation(SettingSource.Flag, setting.Flag)) : null;
 
-    private SettingValue? OfEnvironment(Setting setting)
+    private SettingValue? FromEnvironment(Setting setting)
     {
         if (setting.Variable.Length == 0 || Input.Environment(setting.Variable) is not { } text) return null;
         ImmutableArray<string> texts = setting.IsList
             ? [.. text.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries)]
             : [text];
         return string.IsNullOrWhiteSpace(text) || setting.IsLenient && setting.Kind.Read(text) is null ? null
-            : Value(setting, -1, texts, new SettingPlace(SettingSource.Environment, setting.Variable));
+            : ParseValue(setting, -1, texts, new SettingLocation(SettingSource.Environment, setting.Variable));
     }
 
-    private SettingValue? OfFile(Setting setting, SettingEntry entry) => Value(
-        setting, entry.Item, entry.Texts, new SettingPlace(SettingSource.File, _file.Path, entry.Line));
+    private SettingValue? FromFile(Setting setting, SettingEntry entry) => ParseValue(
+        setting, entry.Item, entry.Texts, new SettingLocation(SettingSource.File, _file.Path, entry.Line));
 
     /// <summary>Parses the texts. If one is invalid, records an error and returns null.</summary>
-    private SettingValue? Value(Setting setting, int item, ImmutableArray<string> texts, SettingPlace place)
+    private SettingValue? ParseValue(Setting setting, int item, ImmutableArray<string> texts, SettingLocation place)
     {
         var values = texts.Select(setting.Kind.Read).ToList();
         var problem = texts.Length != 1 && !setting.IsList ? $"it takes one value: write {setting.Kind.Remedy}"
-            : texts.IsEmpty && setting.IsNeeded ? $"it is empty: write {setting.Kind.Remedy}"
-            : values.IndexOf(null) is var bad and >= 0 ? setting.Kind.Problem(texts[bad]) : null;
+            : texts.IsEmpty && setting.IsRequired ? $"it is empty: write {setting.Kind.Remedy}"
+            : values.IndexOf(null) is var bad and >= 0 ? setting.Kind.FormatError(texts[bad]) : null;
         var text = string.Join(", ", texts);
         if (problem is null) return new SettingValue(setting, item, [.. values.OfType<object>()], text, place);
-        _faults.Add(new SettingFault(place, setting.Name, text, problem));
+        _faults.Add(new SettingError(place, setting.Name, text, problem));
         return null;
     }
 
@@ -110,11 +110,11 @@ public sealed class NodeSettings
     {
         var setting = SettingTable.All.FirstOrDefault(setting => setting.Name == entry.Name);
         if (setting is not null && setting.IsRepeated == entry.Item >= 0) return true;
-        var problem = setting is null ? $"there is no such setting; {SettingNames.Hint(entry.Name)}"
+        var problem = setting is null ? $"there is no such setting; {SettingNames.Suggest(entry.Name)}"
             : setting.IsRepeated ? $"it belongs under [[{setting.Section}]], with double brackets"
             : $"it belongs under [{setting.Section}], with single brackets";
-        _faults.Add(new SettingFault(
-            new SettingPlace(SettingSource.File, _file.Path, entry.Line), entry.Name, string.Join(", ", entry.Texts),
+        _faults.Add(new SettingError(
+            new SettingLocation(SettingSource.File, _file.Path, entry.Line), entry.Name, string.Join(", ", entry.Texts),
             problem));
         return false;
     }
@@ -122,10 +122,10 @@ public sealed class NodeSettings
     private void CheckItems()
     {
         foreach (var (name, item, line) in _file.Items)
-            foreach (var setting in SettingTable.All.Where(setting => setting.IsNeeded && setting.Section == name))
+            foreach (var setting in SettingTable.All.Where(setting => setting.IsRequired && setting.Section == name))
                 if (!_file.Entries.Any(entry => entry.Name == setting.Name && entry.Item == item))
-                    _faults.Add(new SettingFault(
-                        new SettingPlace(SettingSource.File, _file.Path, line), setting.Name, "",
+                    _faults.Add(new SettingError(
+                        new SettingLocation(SettingSource.File, _file.Path, line), setting.Name, "",
                         $"it is missing: write {setting.Key} = \"{setting.Example}\" under [[{name}]]"));
     }
 }

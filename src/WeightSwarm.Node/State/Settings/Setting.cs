@@ -3,9 +3,9 @@ namespace WeightSwarm.Node.State.Settings;
 /// <summary>The definition and documentation of one setting. Immutable.</summary>
 /// <param name="Name">The name in the file: section, dot, key.</param>
 /// <param name="Kind">The type of value.</param>
-/// <param name="Standard">The default value as it would be written; empty if there is none.</param>
-/// <param name="Sentence">The description for the help, the sample file and the documentation.</param>
-public sealed record Setting(string Name, SettingKind Kind, string Standard, string Sentence)
+/// <param name="Default">The default value as it would be written; empty if there is none.</param>
+/// <param name="Description">The description for the help, the sample file and the documentation.</param>
+public sealed record Setting(string Name, SettingKind Kind, string Default, string Description)
 {
     /// <summary>The environment variable; empty if there is none.</summary>
     public string Variable { get; init; } = "";
@@ -26,9 +26,9 @@ public sealed record Setting(string Name, SettingKind Kind, string Standard, str
     public bool IsRepeated { get; init; }
 
     /// <summary>Whether the setting is required in each instance of its repeated section.</summary>
-    public bool IsNeeded { get; init; }
+    public bool IsRequired { get; init; }
 
-    /// <summary>An example value, shown when there is no <see cref="Standard"/>.</summary>
+    /// <summary>An example value, shown when there is no <see cref="Default"/>.</summary>
     public string Example { get; init; } = "";
 
     /// <summary>The section name, without brackets.</summary>

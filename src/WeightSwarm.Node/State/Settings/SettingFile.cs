@@ -19,7 +19,7 @@ internal sealed class SettingFile
 
     private readonly List<SettingEntry> _entries = [];
     private readonly List<(string Name, int Item, int Line)> _items = [];
-    private readonly List<SettingFault> _faults = [];
+    private readonly List<SettingError> _faults = [];
     private readonly HashSet<int> _badLines = [];
 
     private SettingFile(string path) => Path = path;
@@ -27,7 +27,7 @@ internal sealed class SettingFile
     /// <summary>The absolute path.</summary>
     public string Path { get; }
 
-    public bool IsThere { get; private set; }
+    public bool Exists { get; private set; }
 
     /// <summary>The values from all valid lines, in order.</summary>
     public IReadOnlyList<SettingEntry> Entries => _entries;
@@ -36,31 +36,31 @@ internal sealed class SettingFile
     public IReadOnlyList<(string Name, int Item, int Line)> Items => _items;
 
     /// <summary>Errors in reading the file or parsing its lines.</summary>
-    public IReadOnlyList<SettingFault> Faults => _faults;
+    public IReadOnlyList<SettingError> Faults => _faults;
 
     /// <summary>Reads a file as UTF-8, unless a byte-order mark specifies another encoding.</summary>
     /// <param name="path">Absolute path; empty for no file.</param>
-    /// <param name="isNeeded">Whether a missing file is an error.</param>
-    public static SettingFile Read(string path, bool isNeeded)
+    /// <param name="isRequired">Whether a missing file is an error.</param>
+    public static SettingFile Read(string path, bool isRequired)
     {
         var file = new SettingFile(path);
         try
         {
             if (path.Length == 0) return file;
-            file.IsThere = true;
+            file.Exists = true;
             if (new FileInfo(path) is { Exists: true, Length: > MaxBytes })
-                file.Add(0, "", "it is too large for a configuration file: specify another file");
+                file.AddFault(0, "", "it is too large for a configuration file: specify another file");
             else file.Parse(File.ReadAllText(path).Replace("\r\n", "\n").Replace('\r', '\n'));
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            file.IsThere = false;
-            if (isNeeded)
-                file.Add(0, "", "there is no such file: 'weightswarm config sample' prints one to start from");
+            file.Exists = false;
+            if (isRequired)
+                file.AddFault(0, "", "there is no such file: 'weightswarm config sample' prints one to start from");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            file.Add(0, "", Directory.Exists(path)
+            file.AddFault(0, "", Directory.Exists(path)
                 ? "it is a folder: specify the file inside it"
                 : $"user '{Environment.UserName}' cannot read it ({e.Message}): 'chmod 644' lets every user read it");
         }
@@ -71,12 +71,12 @@ internal sealed class SettingFile
     {
         if (text.Contains('\0', StringComparison.Ordinal))
         {
-            Add(0, "", "it is not UTF-8 text: save it with that encoding");
+            AddFault(0, "", "it is not UTF-8 text: save it with that encoding");
             return;
         }
         // Invalid UTF-8 is harmless in a comment line. Anywhere else it is reported.
         var lines = text.Split('\n').Select(line => line.TrimStart().StartsWith('#')
-            ? line.Replace(BadLine.NotUtf8, '?') : line).ToArray();
+            ? line.Replace(TomlErrorText.ReplacementChar, '?') : line).ToArray();
         var document = SyntaxParser.Parse(string.Join('\n', lines), Path);
         foreach (var message in document.Diagnostics.OrderBy(message => message.Span.Offset))
         {
@@ -84,56 +84,56 @@ internal sealed class SettingFile
             // causes an error on the next line.
             var line = Math.Min(message.Span.Start.Line, lines.Length - 1);
             var isNew = _badLines.Add(line + 1);
-            if (isNew && !(_badLines.Contains(line) && BadLine.IsOpenSection(lines[line - 1])))
-                Add(line + 1, lines[line].Trim(), BadLine.Explain(lines[line], message.Message));
+            if (isNew && !(_badLines.Contains(line) && TomlErrorText.IsOpenSection(lines[line - 1])))
+                AddFault(line + 1, lines[line].Trim(), TomlErrorText.Explain(lines[line], message.Message));
         }
-        foreach (var pair in document.KeyValues) Take("", -1, pair);
+        foreach (var pair in document.KeyValues) AddEntries("", -1, pair);
         var counts = new Dictionary<string, int>(StringComparer.Ordinal);
         foreach (var table in document.Tables)
         {
             if (table.Name is null) continue;
-            var name = NameOf(table.Name);
+            var name = GetName(table.Name);
             var item = -1;
             if (table is TableArraySyntax)
             {
                 counts[name] = item = counts.GetValueOrDefault(name, -1) + 1;
-                _items.Add((name, item, LineOf(table)));
+                _items.Add((name, item, GetLine(table)));
             }
-            foreach (var pair in table.Items) Take(name, item, pair);
+            foreach (var pair in table.Items) AddEntries(name, item, pair);
         }
     }
 
-    private void Take(string section, int item, KeyValueSyntax pair)
+    private void AddEntries(string section, int item, KeyValueSyntax pair)
     {
-        if (pair.Key is null || pair.Value is null || _badLines.Contains(LineOf(pair))) return;
-        Take(Join(section, NameOf(pair.Key)), item, pair.Value, LineOf(pair));
+        if (pair.Key is null || pair.Value is null || _badLines.Contains(GetLine(pair))) return;
+        AddEntries(Join(section, GetName(pair.Key)), item, pair.Value, GetLine(pair));
     }
 
-    private void Take(string name, int item, ValueSyntax value, int line)
+    private void AddEntries(string name, int item, ValueSyntax value, int line)
     {
         if (value is InlineTableSyntax table)
             foreach (var inner in table.Items.Select(part => part.KeyValue).OfType<KeyValueSyntax>())
-                Take(name, item, inner);
-        else if (value is not ArraySyntax array) _entries.Add(new SettingEntry(name, item, [TextOf(value)], line));
+                AddEntries(name, item, inner);
+        else if (value is not ArraySyntax array) _entries.Add(new SettingEntry(name, item, [GetText(value)], line));
         else if (array.Items.Any(part => part.Value is InlineTableSyntax))
             foreach (var (part, index) in array.Items.Select((part, index) => (part, index)))
             {
-                _items.Add((name, index, LineOf(part)));
-                if (part.Value is { } inner) Take(name, index, inner, LineOf(part));
+                _items.Add((name, index, GetLine(part)));
+                if (part.Value is { } inner) AddEntries(name, index, inner, GetLine(part));
             }
         else
             _entries.Add(new SettingEntry(
-                name, item, [.. array.Items.Select(part => part.Value).OfType<ValueSyntax>().Select(TextOf)], line));
+                name, item, [.. array.Items.Select(part => part.Value).OfType<ValueSyntax>().Select(GetText)], line));
     }
 
-    private void Add(int line, string value, string problem) =>
-        _faults.Add(new SettingFault(new SettingPlace(SettingSource.File, Path, line), "", value, problem));
+    private void AddFault(int line, string value, string problem) =>
+        _faults.Add(new SettingError(new SettingLocation(SettingSource.File, Path, line), "", value, problem));
 
-    private static int LineOf(SyntaxNode node) => node.Span.Start.Line + 1;
+    private static int GetLine(SyntaxNode node) => node.Span.Start.Line + 1;
 
     private static string Join(string section, string key) => section.Length == 0 ? key : $"{section}.{key}";
 
-    private static string NameOf(KeySyntax key) =>
+    private static string GetName(KeySyntax key) =>
         string.Join('.', key.DotKeys.Select(dot => dot.Key).Prepend(key.Key).Select(part => part switch
         {
             BareKeySyntax bare => bare.Key?.Text,
@@ -141,10 +141,10 @@ internal sealed class SettingFile
             _ => null,
         }));
 
-    private static string TextOf(ValueSyntax value) => value switch
+    private static string GetText(ValueSyntax value) => value switch
     {
         StringValueSyntax text => text.Value ?? "",
-        BooleanValueSyntax yes => yes.Value ? "true" : "false",
+        BooleanValueSyntax boolean => boolean.Value ? "true" : "false",
         IntegerValueSyntax number => number.Value.ToString(CultureInfo.InvariantCulture),
         _ => $"{value}".Split('#')[0].Trim(),
     };

@@ -17,7 +17,7 @@ public sealed record SettingKind(string Name, string Placeholder, string Remedy,
     /// <summary>
     /// Minimum rate in bytes per second. Below it a 16 KiB block takes seconds, and peers disconnect.
     /// </summary>
-    public const int LeastRate = 10_000;
+    public const int MinRate = 10_000;
 
     /// <summary>An <see cref="IPAddress"/>.</summary>
     public static SettingKind Address { get; } = new(
@@ -31,7 +31,7 @@ public sealed record SettingKind(string Name, string Placeholder, string Remedy,
             ? (int)port : null);
 
     /// <summary>A bool.</summary>
-    public static SettingKind YesOrNo { get; } = new(
+    public static SettingKind Boolean { get; } = new(
         "a boolean", "true|false", "true or false", text => text.ToLowerInvariant() switch
         {
             "true" or "yes" or "on" or "1" => true,
@@ -41,8 +41,8 @@ public sealed record SettingKind(string Name, string Placeholder, string Remedy,
 
     /// <summary>An int in bytes per second; 0 means unlimited.</summary>
     public static SettingKind Rate { get; } = new(
-        "a rate", "RATE", $"a rate from {ByteSize.Format(LeastRate)} to {ByteSize.Format(int.MaxValue)} per second, " +
-        $"such as 5 MB/s, or unlimited", ReadRate);
+        "a rate", "RATE", $"a rate from {ByteSize.Format(MinRate)} to {ByteSize.Format(int.MaxValue)} per second, " +
+        $"such as 5 MB/s, or unlimited", ParseRate);
 
     /// <summary>A <see cref="WeekWindow"/>.</summary>
     public static SettingKind Times { get; } = new(
@@ -75,17 +75,17 @@ public sealed record SettingKind(string Name, string Placeholder, string Remedy,
         text => Levels.Known.TryGetValue(text.Trim(), out var level) ? level : null);
 
     /// <summary>Formats the error and remedy for a text that <see cref="Read"/> rejects.</summary>
-    public string Problem(string text) => $"'{text}' is not {Name}: write {Remedy}";
+    public string FormatError(string text) => $"'{text}' is not {Name}: write {Remedy}";
 
     /// <summary>Formats a rate for display.</summary>
-    public static string RateText(int rate) => rate == 0 ? "unlimited" : $"{ByteSize.Format(rate)}/s";
+    public static string FormatRate(int rate) => rate == 0 ? "unlimited" : $"{ByteSize.Format(rate)}/s";
 
-    private static object? ReadRate(string text)
+    private static object? ParseRate(string text)
     {
         if (text.Trim().Equals("unlimited", StringComparison.OrdinalIgnoreCase)) return 0;
         var size = text.TrimEnd();
         if (size.EndsWith("/s", StringComparison.OrdinalIgnoreCase)) size = size[..^2];
-        return ByteSize.TryParse(size, out var bytes) && bytes is >= LeastRate and <= int.MaxValue ? (int)bytes : null;
+        return ByteSize.TryParse(size, out var bytes) && bytes is >= MinRate and <= int.MaxValue ? (int)bytes : null;
     }
 
     /// <summary>Checks for HOST:PORT. An IPv6 address must be in brackets.</summary>

@@ -6,12 +6,12 @@ namespace WeightSwarm.Node.State.Settings;
 internal static class SettingNames
 {
     /// <summary>Returns a "did you mean" suggestion, or the command that lists all settings.</summary>
-    public static string Hint(string name)
+    public static string Suggest(string name)
     {
-        var wanted = Bare(name);
-        var key = Bare(name[(name.LastIndexOf('.') + 1)..]);
+        var wanted = Normalise(name);
+        var key = Normalise(name[(name.LastIndexOf('.') + 1)..]);
         var near = SettingTable.All
-            .Select(setting => (setting, Distance: Distance(setting, wanted, key)))
+            .Select(setting => (setting, Distance: ComputeDistance(setting, wanted, key)))
             .Where(each => each.Distance <= Math.Max(1, key.Length / 3))
             .OrderBy(each => each.Distance).Select(each => each.setting).FirstOrDefault();
         if (near is null) return "'weightswarm config sample' lists all settings";
@@ -20,13 +20,13 @@ internal static class SettingNames
     }
 
     /// <summary>The right key in the wrong section counts as close, as does a substring such as "up".</summary>
-    private static int Distance(Setting setting, string wanted, string key)
+    private static int ComputeDistance(Setting setting, string wanted, string key)
     {
         var isPart = key.Length > 1 && setting.Key.Contains(key, StringComparison.Ordinal)
             || key.Contains(setting.Key, StringComparison.Ordinal);
-        var distance = Math.Min(EditDistance.Of(setting.Name, wanted), EditDistance.Of(setting.Key, key));
+        var distance = Math.Min(EditDistance.Compute(setting.Name, wanted), EditDistance.Compute(setting.Key, key));
         return isPart ? Math.Min(1, distance) : distance;
     }
 
-    private static string Bare(string name) => name.ToLowerInvariant().Replace('_', '-').Replace(' ', '-');
+    private static string Normalise(string name) => name.ToLowerInvariant().Replace('_', '-').Replace(' ', '-');
 }

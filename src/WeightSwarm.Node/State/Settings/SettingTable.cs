@@ -21,15 +21,15 @@ public static class SettingTable
     };
 
     /// <summary>TCP port for gossip.</summary>
-    public static Setting GossipPort { get; } = Port(
+    public static Setting GossipPort { get; } = CreatePortSetting(
         "gossip", DaemonOptions.DefaultGossipPort, "TCP port for gossip; 0 picks a free port");
 
     /// <summary>TCP and UDP port for BitTorrent.</summary>
-    public static Setting TorrentPort { get; } = Port(
+    public static Setting TorrentPort { get; } = CreatePortSetting(
         "torrent", DaemonOptions.DefaultTorrentPort, "TCP and UDP port for BitTorrent; 0 picks a free port");
 
     /// <summary>TCP port of the local HTTP server.</summary>
-    public static Setting HttpPort { get; } = Port(
+    public static Setting HttpPort { get; } = CreatePortSetting(
         "http", DaemonOptions.DefaultHttpPort,
         "TCP port of the local HTTP server, on 127.0.0.1 only; 0 picks a free port");
 
@@ -45,7 +45,7 @@ public static class SettingTable
 
     /// <summary>Whether origins on this machine or at private addresses are allowed.</summary>
     public static Setting LocalOrigins { get; } = new(
-        "network.local-origins", SettingKind.YesOrNo, "false",
+        "network.local-origins", SettingKind.Boolean, "false",
         "Also allow downloads from model origins on this machine or at private IP addresses")
     {
         Variable = "WEIGHTSWARM_LOCAL_ORIGINS",
@@ -54,7 +54,7 @@ public static class SettingTable
 
     /// <summary>Whether this node checks the availability of origins.</summary>
     public static Setting WatchOrigins { get; } = new(
-        "network.watch-origins", SettingKind.YesOrNo, "true",
+        "network.watch-origins", SettingKind.Boolean, "true",
         "Check once a week whether the models on this node are still available from their origins")
     {
         Variable = "WEIGHTSWARM_WATCH_ORIGINS",
@@ -93,21 +93,21 @@ public static class SettingTable
     };
 
     /// <summary>The time windows in which a schedule section's rates apply.</summary>
-    public static Setting ScheduleTimes { get; } = Scheduled(
+    public static Setting ScheduleTimes { get; } = CreateScheduleSetting(
         "when", SettingKind.Times, "mon-fri 08:00-18:00",
         "When this section's rates apply, in this machine's local time; the section may be repeated") with
     {
         IsList = true,
-        IsNeeded = true,
+        IsRequired = true,
     };
 
     /// <summary>Overrides <see cref="Upload"/> during the scheduled times.</summary>
-    public static Setting ScheduleUpload { get; } = Scheduled(
+    public static Setting ScheduleUpload { get; } = CreateScheduleSetting(
         "upload", SettingKind.Rate, "500 kB/s",
         "Maximum upload rate at these times; if not set, the same as at other times");
 
     /// <summary>Overrides <see cref="Download"/> during the scheduled times.</summary>
-    public static Setting ScheduleDownload { get; } = Scheduled(
+    public static Setting ScheduleDownload { get; } = CreateScheduleSetting(
         "download", SettingKind.Rate, "2 MB/s",
         "Maximum download rate at these times; if not set, the same as at other times");
 
@@ -118,7 +118,7 @@ public static class SettingTable
     {
         Example = "500GB",
         IsRepeated = true,
-        IsNeeded = true,
+        IsRequired = true,
         IsLive = true,
     };
 
@@ -134,7 +134,7 @@ public static class SettingTable
 
     /// <summary>Whether transfers and checks continue on battery power.</summary>
     public static Setting WorkOnBattery { get; } = new(
-        "pause.work-on-battery", SettingKind.YesOrNo, "false",
+        "pause.work-on-battery", SettingKind.Boolean, "false",
         "Keep uploading, downloading and verifying while this machine is on battery power")
     {
         Variable = "WEIGHTSWARM_WORK_ON_BATTERY",
@@ -144,7 +144,7 @@ public static class SettingTable
 
     /// <summary>Whether transfers and checks continue on a metered connection.</summary>
     public static Setting WorkOnMetered { get; } = new(
-        "pause.work-on-metered", SettingKind.YesOrNo, "false",
+        "pause.work-on-metered", SettingKind.Boolean, "false",
         "Keep uploading, downloading and verifying while NetworkManager reports a metered connection")
     {
         Variable = "WEIGHTSWARM_WORK_ON_METERED",
@@ -199,15 +199,16 @@ public static class SettingTable
         LogLevel,
     ];
 
-    private static Setting Port(string of, int standard, string sentence) => new(
-        $"network.{of}-port", SettingKind.Port, standard.ToString(CultureInfo.InvariantCulture), sentence)
+    private static Setting CreatePortSetting(string protocol, int defaultPort, string description) => new(
+        $"network.{protocol}-port", SettingKind.Port, defaultPort.ToString(CultureInfo.InvariantCulture), description)
     {
-        Variable = $"WEIGHTSWARM_{of.ToUpperInvariant()}_PORT",
-        Flag = $"--{of}-port",
+        Variable = $"WEIGHTSWARM_{protocol.ToUpperInvariant()}_PORT",
+        Flag = $"--{protocol}-port",
     };
 
-    private static Setting Scheduled(string key, SettingKind kind, string example, string sentence) => new(
-        $"limits.schedule.{key}", kind, "", sentence)
+    private static Setting CreateScheduleSetting(string key, SettingKind kind, string example, string description) =>
+        new(
+        $"limits.schedule.{key}", kind, "", description)
     {
         Example = example,
         IsRepeated = true,

@@ -25,7 +25,7 @@ internal sealed class AuditStore
     public IReadOnlyList<KeyValuePair<CopyKey, CopyAudits>> Load() => _database.Read(session => session.Query(
         "SELECT holder, model, slice, passed_ms, failed_ms, fault, denied_ms, denied_start_ms, restart_ms, " +
         "leaves_since, passes, fails, unclear, offline FROM audit_copy ORDER BY holder, model, slice",
-        row => KeyValuePair.Create(new CopyKey(row.Node(0), row.Hash(1), row.GetInt32(2)), new CopyAudits
+        row => KeyValuePair.Create(new CopyKey(row.ReadNodeId(0), row.ReadHash(1), row.GetInt32(2)), new CopyAudits
         {
             PassedMs = row.GetInt64(3),
             FailedMs = row.GetInt64(4),
@@ -41,32 +41,32 @@ internal sealed class AuditStore
         })));
 
     /// <summary>Saves or deletes the audit state of each given replica.</summary>
-    public void Save(IEnumerable<CoreOutput.AuditsKept> kept)
+    public void Save(IEnumerable<CoreOutput.SaveAudits> updates)
     {
-        var all = kept.ToList();
+        var all = updates.ToList();
         if (all.Count == 0) return;
         _database.Write(session =>
         {
             session.ExecuteEach(
                 "DELETE FROM audit_copy WHERE holder = $holder AND model = $model AND slice = $slice",
-                all.Where(k => k.Audits is null), k => Key(k.Copy));
+                all.Where(k => k.Audits is null), k => ToKeyParameters(k.Copy));
             session.ExecuteEach(
                 "INSERT OR REPLACE INTO audit_copy (holder, model, slice, passed_ms, failed_ms, fault, denied_ms, " +
                 "denied_start_ms, restart_ms, leaves_since, passes, fails, unclear, offline) VALUES (" +
                 "$holder, $model, $slice, $passed, $failed, $fault, $denied, $denied_start, $restart, $since, " +
                 "$passes, $fails, $unclear, $offline)",
-                all.Where(k => k.Audits is not null), k => Values(k.Copy, k.Audits!));
+                all.Where(k => k.Audits is not null), k => ToParameters(k.Copy, k.Audits!));
             return true;
         });
     }
 
     /// <summary>Stores a failed response, replacing any earlier one for the same replica.</summary>
-    public void Keep(AuditEvidence evidence) => _database.Write(session =>
+    public void SaveEvidence(AuditEvidence evidence) => _database.Write(session =>
     {
         session.Execute(
             "INSERT OR REPLACE INTO audit_evidence (holder, model, slice, at_ms, fault, challenge, answer) " +
             "VALUES ($holder, $model, $slice, $at, $fault, $challenge, $answer)",
-            [.. Key(evidence.Copy), ("$at", evidence.AtMs), ("$fault", evidence.Fault),
+            [.. ToKeyParameters(evidence.Copy), ("$at", evidence.AtMs), ("$fault", evidence.Fault),
                 ("$challenge", evidence.Challenge), ("$answer", evidence.Answer)]);
         return session.Execute(
             "DELETE FROM audit_evidence WHERE rowid NOT IN " +
@@ -74,20 +74,20 @@ internal sealed class AuditStore
     });
 
     /// <summary>Returns the failed responses, newest first.</summary>
-    public IReadOnlyList<AuditEvidence> Evidence() => _database.Read(session => session.Query(
+    public IReadOnlyList<AuditEvidence> GetEvidence() => _database.Read(session => session.Query(
         "SELECT holder, model, slice, at_ms, fault, challenge, answer FROM audit_evidence " +
         "ORDER BY at_ms DESC, rowid DESC",
-        row => new AuditEvidence(new CopyKey(row.Node(0), row.Hash(1), row.GetInt32(2)),
-            row.GetInt64(3), row.GetString(4), row.Bytes(5), row.Bytes(6))));
+        row => new AuditEvidence(new CopyKey(row.ReadNodeId(0), row.ReadHash(1), row.GetInt32(2)),
+            row.GetInt64(3), row.GetString(4), row.ReadBytes(5), row.ReadBytes(6))));
 
-    private static (string Name, object? Value)[] Values(CopyKey copy, CopyAudits audits) =>
+    private static (string Name, object? Value)[] ToParameters(CopyKey copy, CopyAudits audits) =>
     [
-        .. Key(copy), ("$passed", audits.PassedMs), ("$failed", audits.FailedMs), ("$fault", audits.Fault),
+        .. ToKeyParameters(copy), ("$passed", audits.PassedMs), ("$failed", audits.FailedMs), ("$fault", audits.Fault),
         ("$denied", audits.DeniedMs), ("$denied_start", audits.DeniedStartMs), ("$restart", audits.RestartMs),
         ("$since", audits.LeavesSince), ("$passes", audits.Passes), ("$fails", audits.Fails),
         ("$unclear", audits.Unknown), ("$offline", audits.Offline),
     ];
 
-    private static (string Name, object? Value)[] Key(CopyKey copy) =>
+    private static (string Name, object? Value)[] ToKeyParameters(CopyKey copy) =>
         [("$holder", copy.Holder.Hash.ToArray()), ("$model", copy.Model.ToArray()), ("$slice", copy.Slice)];
 }

@@ -8,20 +8,20 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>Converts values to and from their column representation.</summary>
 internal static class Columns
 {
-    internal static byte[] Bytes(this SqliteDataReader row, int column) => row.GetFieldValue<byte[]>(column);
+    internal static byte[] ReadBytes(this SqliteDataReader row, int column) => row.GetFieldValue<byte[]>(column);
 
-    internal static Hash256 Hash(this SqliteDataReader row, int column) => new(row.Bytes(column));
+    internal static Hash256 ReadHash(this SqliteDataReader row, int column) => new(row.ReadBytes(column));
 
-    internal static NodeId Node(this SqliteDataReader row, int column) => new(row.Hash(column));
+    internal static NodeId ReadNodeId(this SqliteDataReader row, int column) => new(row.ReadHash(column));
 
-    internal static ulong Unsigned(this SqliteDataReader row, int column) => unchecked((ulong)row.GetInt64(column));
+    internal static ulong ReadUnsigned(this SqliteDataReader row, int column) => unchecked((ulong)row.GetInt64(column));
 
-    internal static IPEndPoint EndPoint(this SqliteDataReader row, int column) =>
+    internal static IPEndPoint ReadEndPoint(this SqliteDataReader row, int column) =>
         IPEndPoint.Parse(row.GetString(column));
 
-    internal static Guid Id(this SqliteDataReader row, int column) => new(row.Bytes(column), bigEndian: true);
+    internal static Guid ReadGuid(this SqliteDataReader row, int column) => new(row.ReadBytes(column), bigEndian: true);
 
-    internal static long Signed(ulong value) => unchecked((long)value);
+    internal static long ToSigned(ulong value) => unchecked((long)value);
 
-    internal static byte[] Of(Guid id) => id.ToByteArray(bigEndian: true);
+    internal static byte[] ToBlob(Guid id) => id.ToByteArray(bigEndian: true);
 }

@@ -28,7 +28,7 @@ internal sealed class ConfiguredDonationStore
         .FirstOrDefault();
 
     /// <summary>Durably records the donation created for a path.</summary>
-    public void Save(string path, ConfiguredDonation made) => _database.Write(
+    public void Save(string path, ConfiguredDonation donation) => _database.Write(
         "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $made)", ("$key", Prefix + path),
-        ("$made", string.Create(CultureInfo.InvariantCulture, $"{made.Id} {made.Bytes}")));
+        ("$made", string.Create(CultureInfo.InvariantCulture, $"{donation.Id} {donation.Bytes}")));
 }

@@ -39,16 +39,16 @@ internal sealed class ContentStore
         _quarantine = Path.Combine(stateFolder, "quarantine");
         Directory.CreateDirectory(_content);
         foreach (var folder in Directory.EnumerateDirectories(_content))
-            foreach (var left in Directory.GetFiles(folder, ".*" + AtomicFile.TemporarySuffix))
-                File.Delete(left);
+            foreach (var leftover in Directory.GetFiles(folder, ".*" + AtomicFile.TemporarySuffix))
+                File.Delete(leftover);
     }
 
     /// <summary>Stores the bytes durably and returns their hash. Idempotent.</summary>
     /// <exception cref="IOException">The disk is full or faulty.</exception>
     public Hash256 Put(ReadOnlySpan<byte> bytes)
     {
-        var hash = Hash256.Of(bytes);
-        var path = PathOf(hash);
+        var hash = Hash256.Compute(bytes);
+        var path = GetPath(hash);
         if (Read(hash).Outcome == ContentOutcome.Found) return hash;
         var folder = Path.GetDirectoryName(path)!;
         if (!Directory.Exists(folder))
@@ -63,7 +63,7 @@ internal sealed class ContentStore
     /// <summary>Reads and verifies the content with the given hash.</summary>
     public ContentRead Read(Hash256 hash)
     {
-        var path = PathOf(hash);
+        var path = GetPath(hash);
         byte[] bytes;
         try
         {
@@ -77,17 +77,18 @@ internal sealed class ContentStore
         {
             return new ContentRead(ContentOutcome.Unreadable, null, $"{path}: {e.Message}");
         }
-        return Hash256.Of(bytes) == hash ? new ContentRead(ContentOutcome.Found, bytes, "") : Quarantine(hash, path);
+        return Hash256.Compute(bytes) == hash ? new ContentRead(ContentOutcome.Found, bytes, "")
+            : Quarantine(hash, path);
     }
 
     /// <summary>Returns the stored size in bytes without verifying the content, or null if it is absent.</summary>
-    public long? SizeOf(Hash256 hash) =>
-        FileFacts.Of(PathOf(hash)) is { Kind: FileKind.File } facts ? facts.Bytes : null;
+    public long? GetSize(Hash256 hash) =>
+        FileMetadata.Read(GetPath(hash)) is { Kind: FileKind.File } facts ? facts.Bytes : null;
 
     /// <summary>Removes the content, if present.</summary>
     public void Remove(Hash256 hash)
     {
-        if (SizeOf(hash) is not null) File.Delete(PathOf(hash));
+        if (GetSize(hash) is not null) File.Delete(GetPath(hash));
     }
 
     /// <summary>Lists all stored hashes in ascending order, without verifying the content.</summary>
@@ -101,7 +102,7 @@ internal sealed class ContentStore
         return hashes;
     }
 
-    private string PathOf(Hash256 hash)
+    private string GetPath(Hash256 hash)
     {
         var name = hash.ToString();
         return Path.Combine(_content, name[..2], name);
@@ -110,10 +111,10 @@ internal sealed class ContentStore
     private ContentRead Quarantine(Hash256 hash, string path)
     {
         Directory.CreateDirectory(_quarantine);
-        var aside = Path.Combine(_quarantine, $"{hash}-{Guid.NewGuid():N}");
+        var quarantinePath = Path.Combine(_quarantine, $"{hash}-{Guid.NewGuid():N}");
         try
         {
-            File.Move(path, aside);
+            File.Move(path, quarantinePath);
         }
         catch (FileNotFoundException)
         {
@@ -121,6 +122,6 @@ internal sealed class ContentStore
             return new ContentRead(ContentOutcome.Absent, null, "");
         }
         return new ContentRead(
-            ContentOutcome.Quarantined, null, $"{path} did not match its hash and was moved to {aside}");
+            ContentOutcome.Quarantined, null, $"{path} did not match its hash and was moved to {quarantinePath}");
     }
 }

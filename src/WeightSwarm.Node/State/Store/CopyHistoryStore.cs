@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Model">Model id.</param>
 /// <param name="SinceMs">Unix milliseconds.</param>
 /// <param name="Copies">The number of replicas that count, for the least replicated slice.</param>
-internal sealed record PastCopies(Hash256 Model, long SinceMs, int Copies);
+internal sealed record CopyHistoryEntry(Hash256 Model, long SinceMs, int Copies);
 
 /// <summary>
 /// Stores a year of replica counts per model: one row per change, and at most one per hour, holding that hour's
@@ -21,25 +21,26 @@ internal sealed class CopyHistoryStore
     /// <summary>After this many milliseconds a new row is written even without a change.</summary>
     public const long MonthMs = 30 * 24 * HourMs;
 
-    private const long KeptMs = 13 * MonthMs;
+    private const long RetentionMs = 13 * MonthMs;
 
     private readonly Database _database;
     private readonly Lock _lock = new();
-    private Dictionary<Hash256, PastCopies>? _latest;
+    private Dictionary<Hash256, CopyHistoryEntry>? _latest;
 
     internal CopyHistoryStore(Database database) => _database = database;
 
     /// <summary>Records the current replica counts and deletes rows more than a year old.</summary>
     /// <param name="counts">At most one count per model. Other models are unaffected.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
-    public void Note(IEnumerable<(Hash256 Model, int Copies)> counts, long nowMs)
+    public void Record(IEnumerable<(Hash256 Model, int Copies)> counts, long nowMs)
     {
         lock (_lock)
         {
             // Rows written with the clock far ahead would block new ones until their date.
             var horizonMs = nowMs + 24 * HourMs;
             if (_latest is null || _latest.Values.Any(row => row.SinceMs > horizonMs)) _latest = LoadLatest(horizonMs);
-            var rows = counts.Select(count => RowOf(count.Model, count.Copies, nowMs)).OfType<PastCopies>().ToList();
+            var rows = counts.Select(count => GetRowToWrite(count.Model, count.Copies, nowMs))
+                .OfType<CopyHistoryEntry>().ToList();
             if (rows.Count == 0) return;
             _database.Write(session =>
             {
@@ -47,31 +48,31 @@ internal sealed class CopyHistoryStore
                     "INSERT OR REPLACE INTO copy_count (model, since_ms, copies) VALUES ($model, $since, $copies)",
                     rows,
                     row => [("$model", row.Model.ToArray()), ("$since", row.SinceMs), ("$copies", row.Copies)]);
-                return session.Execute("DELETE FROM copy_count WHERE since_ms < $old", ("$old", nowMs - KeptMs));
+                return session.Execute("DELETE FROM copy_count WHERE since_ms < $old", ("$old", nowMs - RetentionMs));
             });
             foreach (var row in rows) _latest[row.Model] = row;
         }
     }
 
     /// <summary>Returns a model's history, oldest first.</summary>
-    public IReadOnlyList<PastCopies> Of(Hash256 model) => _database.Read(session => session.Query(
+    public IReadOnlyList<CopyHistoryEntry> GetHistory(Hash256 model) => _database.Read(session => session.Query(
         "SELECT since_ms, copies FROM copy_count WHERE model = $model ORDER BY since_ms",
-        row => new PastCopies(model, row.GetInt64(0), row.GetInt32(1)), ("$model", model.ToArray())));
+        row => new CopyHistoryEntry(model, row.GetInt64(0), row.GetInt32(1)), ("$model", model.ToArray())));
 
     /// <summary>Returns the row to write, or null if no update is needed.</summary>
-    private PastCopies? RowOf(Hash256 model, int copies, long nowMs)
+    private CopyHistoryEntry? GetRowToWrite(Hash256 model, int copies, long nowMs)
     {
-        if (_latest!.GetValueOrDefault(model) is not { } last) return new PastCopies(model, nowMs, copies);
+        if (_latest!.GetValueOrDefault(model) is not { } last) return new CopyHistoryEntry(model, nowMs, copies);
         var age = nowMs - last.SinceMs;
         // Do not overwrite history after the clock is set back.
         if (age < 0) return null;
         if (age < HourMs) return copies < last.Copies ? last with { Copies = copies } : null;
-        return copies != last.Copies || age >= MonthMs ? new PastCopies(model, nowMs, copies) : null;
+        return copies != last.Copies || age >= MonthMs ? new CopyHistoryEntry(model, nowMs, copies) : null;
     }
 
-    private Dictionary<Hash256, PastCopies> LoadLatest(long untilMs) => _database.Read(session => session.Query(
+    private Dictionary<Hash256, CopyHistoryEntry> LoadLatest(long untilMs) => _database.Read(session => session.Query(
         // SQLite takes the other columns from the row with the maximum.
         "SELECT model, max(since_ms), copies FROM copy_count WHERE since_ms <= $until GROUP BY model",
-        row => new PastCopies(row.Hash(0), row.GetInt64(1), row.GetInt32(2)),
+        row => new CopyHistoryEntry(row.ReadHash(0), row.GetInt64(1), row.GetInt32(2)),
         ("$until", untilMs))).ToDictionary(row => row.Model);
 }

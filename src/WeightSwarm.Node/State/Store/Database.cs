@@ -12,12 +12,12 @@ internal sealed class Database : IDisposable
     private const int NoCheckpointOnClose = 1006; // SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE
 
     // PERM, BUSY, READONLY, IOERR, FULL, CANTOPEN and PROTOCOL come from the environment. Any other code is a bug.
-    private static readonly int[] MachineErrors = [3, 5, 8, 10, 13, 14, 15];
+    private static readonly int[] _environmentErrors = [3, 5, 8, 10, 13, 14, 15];
 
     private readonly Lock _lock = new();
     private readonly SqliteConnection _connection;
     private readonly string _path;
-    private StoreCorruptException? _damage;
+    private StoreCorruptException? _corruption;
     private bool _isClosed;
 
     private Database(SqliteConnection connection, string path) => (_connection, _path) = (connection, path);
@@ -29,7 +29,7 @@ internal sealed class Database : IDisposable
     /// <exception cref="StoreException">The file is newer than this program, or cannot be opened.</exception>
     internal static Database Open(string path)
     {
-        var version = DatabaseCheck.VersionOf(path);
+        var version = DatabaseCheck.CheckAndGetVersion(path);
         var connection = new SqliteConnection(ConnectionString(path, SqliteOpenMode.ReadWriteCreate));
         var database = new Database(connection, path);
         try
@@ -68,7 +68,7 @@ internal sealed class Database : IDisposable
     /// <summary>
     /// Registers a callback that runs during a write for each inserted, updated or deleted row, with its table name.
     /// </summary>
-    internal void OnChange(Action<string, RowChange> changed)
+    internal void SetChangeCallback(Action<string, RowChange> changed)
     {
         lock (_lock)
             raw.sqlite3_update_hook(
@@ -145,18 +145,18 @@ internal sealed class Database : IDisposable
     {
         // After a failed start, loops briefly outlive the store. They treat this exception as a normal shutdown.
         ObjectDisposedException.ThrowIf(_isClosed, this);
-        if (_damage is not null) throw new StoreCorruptException(_path, _damage.Message, _damage);
+        if (_corruption is not null) throw new StoreCorruptException(_path, _corruption.Message, _corruption);
         try
         {
             return work();
         }
-        catch (SqliteException e) when (DatabaseCheck.IsDamage(e))
+        catch (SqliteException e) when (DatabaseCheck.IsCorruption(e))
         {
             raw.sqlite3_db_config(_connection.Handle, NoCheckpointOnClose, 1, out _);
-            _damage = new StoreCorruptException(_path, e.Message, e);
-            throw _damage;
+            _corruption = new StoreCorruptException(_path, e.Message, e);
+            throw _corruption;
         }
-        catch (SqliteException e) when (MachineErrors.Contains(e.SqliteErrorCode))
+        catch (SqliteException e) when (_environmentErrors.Contains(e.SqliteErrorCode))
         {
             throw new StoreException(
                 $"the database {_path} cannot be used: {e.Message.TrimEnd('.')}. " +

@@ -10,14 +10,14 @@ internal static class DatabaseCheck
     private const int UnreadableSector = 266, BadChecksum = 8202, BadFileSystem = 8458; // SQLITE_IOERR_READ, _DATA, …
 
     /// <summary>Whether the error means that the file is corrupt or the disk can no longer read it.</summary>
-    internal static bool IsDamage(SqliteException e) => e.SqliteErrorCode is Corrupt or NotADatabase
+    internal static bool IsCorruption(SqliteException e) => e.SqliteErrorCode is Corrupt or NotADatabase
         || e.SqliteExtendedErrorCode is UnreadableSector or BadChecksum or BadFileSystem;
 
     /// <summary>Checks the file's integrity and returns its schema version, or 0 if there is no database yet.</summary>
     /// <exception cref="StoreCorruptException">The file is corrupt or not a database.</exception>
     /// <exception cref="StoreException">The file belongs to another program or a newer version, or cannot be
     /// read.</exception>
-    internal static int VersionOf(string path)
+    internal static int CheckAndGetVersion(string path)
     {
         if (!File.Exists(path) || new FileInfo(path).Length == 0)
         {
@@ -30,7 +30,7 @@ internal static class DatabaseCheck
         {
             return Inspect(path);
         }
-        catch (SqliteException e) when (IsDamage(e))
+        catch (SqliteException e) when (IsCorruption(e))
         {
             throw new StoreCorruptException(path, e.Message, e);
         }
@@ -54,7 +54,7 @@ internal static class DatabaseCheck
         if (isEmpty && version == 0) return 0;
         if (!isOurs) throw new StoreException(
             $"{path} is a database of another program: move it away, or choose another --state");
-        if (version > DatabaseSchema.Newest) throw Newer(path, version);
+        if (version > DatabaseSchema.LatestVersion) throw CreateNewerVersionError(path, version);
         if (!EndedCleanly(session)) findings = session.Query("PRAGMA integrity_check(3)", row => row.GetString(0));
         if (findings is not ["ok"]) throw new StoreCorruptException(path, string.Join("; ", findings));
         return version;
@@ -66,9 +66,9 @@ internal static class DatabaseCheck
     private static bool EndedCleanly(SqlSession session) =>
         session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", NodeStore.CleanKey)) != 0;
 
-    private static StoreException Newer(string path, int version) => new(string.Create(
+    private static StoreException CreateNewerVersionError(string path, int version) => new(string.Create(
         CultureInfo.InvariantCulture,
         $"the database {path} has version {version}; this weightswarm supports versions up to " +
-        $"{DatabaseSchema.Newest}. ") +
+        $"{DatabaseSchema.LatestVersion}. ") +
         "It has not been touched: reinstall the newer weightswarm");
 }

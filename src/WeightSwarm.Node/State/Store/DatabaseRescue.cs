@@ -19,7 +19,7 @@ internal static class DatabaseRescue
     private const string AsideSuffix = ".damaged-", RescueKey = "rescue";
     private const int MaxAside = 3;
 
-    private static readonly string[] Companions = ["", "-wal", "-shm"];
+    private static readonly string[] _fileSuffixes = ["", "-wal", "-shm"];
 
     /// <summary>Whether the file is missing or empty although a backup exists.</summary>
     internal static bool IsLost(string path) =>
@@ -35,14 +35,14 @@ internal static class DatabaseRescue
         try
         {
             var copy = path + CopySuffix;
-            var copyMs = IsHealthy(copy) ? Milliseconds(File.GetLastWriteTimeUtc(copy)) : (long?)null;
-            if (copyMs is null) MakeFromRemains(path, copy);
-            var aside = NextAside(path);
-            Distrust(copy, new StoreRescue(nowMs, damage.Detail, aside, copyMs));
+            var copyMs = IsHealthy(copy) ? ToUnixMs(File.GetLastWriteTimeUtc(copy)) : (long?)null;
+            if (copyMs is null) CreateFromSalvage(path, copy);
+            var aside = PrepareAsidePath(path);
+            MarkUnverified(copy, new StoreRescue(nowMs, damage.Detail, aside, copyMs));
             // Move the database first: without its log it would look like an intact older version.
-            foreach (var companion in Companions)
-                if (File.Exists(path + companion))
-                    File.Move(path + companion, aside + companion);
+            foreach (var suffix in _fileSuffixes)
+                if (File.Exists(path + suffix))
+                    File.Move(path + suffix, aside + suffix);
             File.Move(copy, path);
             Durable.FlushFolder(Path.GetDirectoryName(path)!);
         }
@@ -60,17 +60,17 @@ internal static class DatabaseRescue
         row => JsonSerializer.Deserialize(row.GetString(0), RescueJson.Default.StoreRescue)!, ("$key", RescueKey)));
 
     /// <summary>Clears the record of the rescue and deletes the corrupt files.</summary>
-    internal static void Forget(Database database)
+    internal static void Clear(Database database)
     {
         database.Write("DELETE FROM meta WHERE key = $key", ("$key", RescueKey));
-        foreach (var aside in Asides(database.FilePath)) Delete(aside);
+        foreach (var aside in ListAsideFiles(database.FilePath)) Delete(aside);
     }
 
     private static bool IsHealthy(string copy)
     {
         try
         {
-            return DatabaseCheck.VersionOf(copy) > 0;
+            return DatabaseCheck.CheckAndGetVersion(copy) > 0;
         }
         catch (StoreCorruptException)
         {
@@ -78,12 +78,12 @@ internal static class DatabaseRescue
         }
     }
 
-    private static void MakeFromRemains(string path, string copy)
+    private static void CreateFromSalvage(string path, string copy)
     {
         var unfinished = path + UnfinishedSuffix;
         Delete(copy);
         Delete(unfinished);
-        using (var database = Database.Open(unfinished)) DatabaseRemains.Save(path, database);
+        using (var database = Database.Open(unfinished)) DatabaseSalvage.Salvage(path, database);
         File.Move(unfinished, copy);
     }
 
@@ -91,7 +91,7 @@ internal static class DatabaseRescue
     /// Forces re-verification. A donation with an unknown generation is read before its contents are advertised. Slices
     /// of the owner's own files are marked suspect for the same effect.
     /// </summary>
-    private static void Distrust(string copy, StoreRescue rescue)
+    private static void MarkUnverified(string copy, StoreRescue rescue)
     {
         const string inPlace = "(SELECT id FROM local_model WHERE donation IS NULL)";
         using var database = Database.Open(copy);
@@ -113,27 +113,27 @@ internal static class DatabaseRescue
     /// <summary>
     /// Returns an unused name for the corrupt file. Deletes the oldest such files so as not to fill a failing disk.
     /// </summary>
-    private static string NextAside(string path)
+    private static string PrepareAsidePath(string path)
     {
-        var known = Asides(path);
+        var known = ListAsideFiles(path);
         foreach (var old in known.SkipLast(MaxAside - 1)) Delete(old);
-        return $"{path}{AsideSuffix}{known.Select(NumberOf).DefaultIfEmpty(0).Max() + 1}";
+        return $"{path}{AsideSuffix}{known.Select(ParseAsideNumber).DefaultIfEmpty(0).Max() + 1}";
     }
 
-    private static List<string> Asides(string path) =>
+    private static List<string> ListAsideFiles(string path) =>
     [
         .. Directory.EnumerateFiles(Path.GetDirectoryName(path)!, Path.GetFileName(path) + AsideSuffix + "*")
-            .Where(file => NumberOf(file) > 0).OrderBy(NumberOf),
+            .Where(file => ParseAsideNumber(file) > 0).OrderBy(ParseAsideNumber),
     ];
 
-    private static int NumberOf(string aside) =>
+    private static int ParseAsideNumber(string aside) =>
         int.TryParse(aside.AsSpan(aside.LastIndexOf('-') + 1), out var number) ? number : 0;
 
     /// <summary>Deletes a database together with its -wal and -shm files.</summary>
     internal static void Delete(string database)
     {
-        foreach (var companion in Companions) File.Delete(database + companion);
+        foreach (var suffix in _fileSuffixes) File.Delete(database + suffix);
     }
 
-    private static long Milliseconds(DateTime utc) => new DateTimeOffset(utc).ToUnixTimeMilliseconds();
+    private static long ToUnixMs(DateTime utc) => new DateTimeOffset(utc).ToUnixTimeMilliseconds();
 }

@@ -13,19 +13,19 @@ internal static class DatabaseSchema
     /// <summary>"WSwm", which distinguishes the file from other SQLite databases.</summary>
     internal const int ApplicationId = 0x5753776D;
 
-    private static readonly SortedDictionary<int, string> Migrations = ReadMigrations();
+    private static readonly SortedDictionary<int, string> _migrations = ReadMigrations();
 
     /// <summary>The schema version that this program writes.</summary>
-    internal static int Newest { get; } = Migrations.Keys.Max();
+    internal static int LatestVersion { get; } = _migrations.Keys.Max();
 
     /// <summary>Initialises a new file or migrates an older one, in one transaction.</summary>
     /// <param name="connection">An open connection with no active transaction.</param>
     /// <param name="version">The file's user_version; 0 for a new file.</param>
     internal static void Apply(SqliteConnection connection, int version)
     {
-        if (version == Newest) return;
+        if (version == LatestVersion) return;
         if (version == 0) Run(connection, [Read("Schema.sql")]);
-        else Run(connection, Migrations.Where(m => m.Key > version).Select(m => m.Value));
+        else Run(connection, _migrations.Where(m => m.Key > version).Select(m => m.Value));
     }
 
     private static void Run(SqliteConnection connection, IEnumerable<string> scripts)
@@ -35,7 +35,8 @@ internal static class DatabaseSchema
         {
             foreach (var script in scripts) session.Execute(script);
             session.Execute($"PRAGMA application_id = {ApplicationId}");
-            return session.Execute(string.Create(CultureInfo.InvariantCulture, $"PRAGMA user_version = {Newest}"));
+            return session.Execute(
+                string.Create(CultureInfo.InvariantCulture, $"PRAGMA user_version = {LatestVersion}"));
         });
     }
 

@@ -10,7 +10,7 @@ internal sealed class DeadlineClock
     private const string NowKey = "deadline_clock_ms", ConfirmedKey = "deadline_clock_confirmed_offset_ms";
     private const string Deadlines =
         "(SELECT deadline_ms FROM drain UNION ALL SELECT deadline_ms FROM donation_deadline)";
-    private const long ToleranceMs = 60_000, SaveEveryMs = 600_000;
+    private const long ToleranceMs = 60_000, SaveIntervalMs = 600_000;
 
     private readonly Lock _lock = new();
     private readonly Database _database;
@@ -87,7 +87,7 @@ internal sealed class DeadlineClock
                 _offsetMs = Math.Min(_offsetMs, _confirmedOffsetMs.Value);
                 _nowMs = wallMs - _offsetMs;
             }
-            if (_nowMs - _saved.NowMs >= SaveEveryMs || _confirmedOffsetMs != _saved.ConfirmedOffsetMs) Flush();
+            if (_nowMs - _saved.NowMs >= SaveIntervalMs || _confirmedOffsetMs != _saved.ConfirmedOffsetMs) Flush();
         }
     }
 

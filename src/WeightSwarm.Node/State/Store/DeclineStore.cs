@@ -6,7 +6,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Number">The number that the owner refers to it by; stable for as long as the rule exists.</param>
 /// <param name="Rule">The criteria for declining a model.</param>
 /// <param name="SinceMs">Creation time, Unix milliseconds.</param>
-internal sealed record KeptRule(int Number, DeclineRule Rule, long SinceMs);
+internal sealed record StoredDeclineRule(int Number, DeclineRule Rule, long SinceMs);
 
 /// <summary>Stores the rules by which the owner declines models. Thread-safe.</summary>
 internal sealed class DeclineStore
@@ -16,9 +16,9 @@ internal sealed class DeclineStore
     internal DeclineStore(Database database) => _database = database;
 
     /// <summary>Loads the rules, ordered by number.</summary>
-    public IReadOnlyList<KeptRule> Load() => _database.Read(session => session.Query(
+    public IReadOnlyList<StoredDeclineRule> Load() => _database.Read(session => session.Query(
         "SELECT number, licence, larger_than, name, hazard, reason, since_ms FROM decline_rule ORDER BY number",
-        row => new KeptRule(
+        row => new StoredDeclineRule(
             row.GetInt32(0),
             new DeclineRule
             {

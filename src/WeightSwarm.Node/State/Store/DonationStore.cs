@@ -13,7 +13,7 @@ internal sealed class DonationStore
         "FROM donation LEFT JOIN donation_drain ON donation_drain.donation = donation.id " +
         "LEFT JOIN donation_deadline ON donation_deadline.donation = donation.id ORDER BY created_ms, path",
         row => new Donation(
-            row.Id(0), row.GetString(1), row.GetInt64(2), row.GetInt64(3), row.GetInt64(4), row.GetBoolean(5),
+            row.ReadGuid(0), row.GetString(1), row.GetInt64(2), row.GetInt64(3), row.GetInt64(4), row.GetBoolean(5),
             row.IsDBNull(6) ? null : new Drain(row.GetInt64(6), row.GetString(7)))
         {
             DeadlineMs = row.IsDBNull(8) ? null : row.GetInt64(8),
@@ -22,7 +22,7 @@ internal sealed class DonationStore
     /// <summary>Durably adds the donation, or replaces the one with the same id.</summary>
     public void Save(Donation donation) => _database.Write(session =>
     {
-        var id = ("$id", (object?)Columns.Of(donation.Id));
+        var id = ("$id", (object?)Columns.ToBlob(donation.Id));
         session.Execute(
             "INSERT INTO donation (id, path, quota_bytes, reserve_bytes, created_ms, is_returning) " +
             "VALUES ($id, $path, $quota, $reserve, $created, $returning) " +
@@ -44,14 +44,14 @@ internal sealed class DonationStore
     });
 
     /// <summary>Returns the stored generation of a donation; initially 0.</summary>
-    public long Generation(Guid id) => _database.Read(session => session.Scalar(
-        "SELECT number FROM donation_generation WHERE donation = $id", ("$id", Columns.Of(id)))) ?? 0;
+    public long GetGeneration(Guid id) => _database.Read(session => session.Scalar(
+        "SELECT number FROM donation_generation WHERE donation = $id", ("$id", Columns.ToBlob(id)))) ?? 0;
 
     /// <summary>Durably saves a donation's generation.</summary>
     public void SaveGeneration(Guid id, long number) => _database.Write(
         "INSERT INTO donation_generation (donation, number) VALUES ($id, $number) " +
         "ON CONFLICT (donation) DO UPDATE SET number = excluded.number",
-        ("$id", Columns.Of(id)), ("$number", number));
+        ("$id", Columns.ToBlob(id)), ("$number", number));
 
     /// <summary>
     /// Deletes an empty donation. Returns false and changes nothing if it still contains a local model.
@@ -59,8 +59,8 @@ internal sealed class DonationStore
     public bool Delete(Guid id) => _database.Write(session =>
     {
         var inUse = session.Scalar(
-            "SELECT count(*) FROM local_model WHERE donation = $id", ("$id", Columns.Of(id))) > 0;
-        if (!inUse) session.Execute("DELETE FROM donation WHERE id = $id", ("$id", Columns.Of(id)));
+            "SELECT count(*) FROM local_model WHERE donation = $id", ("$id", Columns.ToBlob(id))) > 0;
+        if (!inUse) session.Execute("DELETE FROM donation WHERE id = $id", ("$id", Columns.ToBlob(id)));
         return !inUse;
     });
 }

@@ -4,7 +4,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="SinceMs">The time of the request, Unix milliseconds.</param>
 /// <param name="DeadlineMs">The <see cref="DeadlineClock"/> time at which to stop waiting for other nodes; null for
 /// never.</param>
-internal sealed record DrainOrder(long SinceMs, long? DeadlineMs);
+internal sealed record NodeDrainRequest(long SinceMs, long? DeadlineMs);
 
 /// <summary>Stores whether the node is draining. Thread-safe.</summary>
 internal sealed class DrainStore
@@ -14,16 +14,16 @@ internal sealed class DrainStore
     internal DrainStore(Database database) => _database = database;
 
     /// <summary>Returns the request, or null if the node is not draining.</summary>
-    public DrainOrder? Get() => _database.Read(session => session.QueryOne(
+    public NodeDrainRequest? Get() => _database.Read(session => session.QueryOne(
         "SELECT since_ms, deadline_ms FROM drain",
-        row => new DrainOrder(row.GetInt64(0), row.IsDBNull(1) ? null : row.GetInt64(1))));
+        row => new NodeDrainRequest(row.GetInt64(0), row.IsDBNull(1) ? null : row.GetInt64(1))));
 
     /// <summary>Durably replaces the request; null ends the drain.</summary>
-    public void Save(DrainOrder? order) => _database.Write(session =>
+    public void Save(NodeDrainRequest? request) => _database.Write(session =>
     {
         session.Execute("DELETE FROM drain WHERE true");
-        return order is null ? 0 : session.Execute(
+        return request is null ? 0 : session.Execute(
             "INSERT INTO drain (id, since_ms, deadline_ms) VALUES (1, $since, $deadline)",
-            ("$since", order.SinceMs), ("$deadline", order.DeadlineMs));
+            ("$since", request.SinceMs), ("$deadline", request.DeadlineMs));
     });
 }

@@ -15,13 +15,13 @@ internal sealed record RestoreDrillRecord(Hash256 Model, long AtMs, long TookMs,
 internal sealed class DrillStore
 {
     /// <summary>Maximum number of results stored per model.</summary>
-    public const int Kept = 20;
+    public const int MaxPerModel = 20;
 
     private readonly Database _database;
 
     internal DrillStore(Database database) => _database = database;
 
-    /// <summary>Adds a result and deletes all but the model's last <see cref="Kept"/>.</summary>
+    /// <summary>Adds a result and deletes all but the model's last <see cref="MaxPerModel"/>.</summary>
     public void Add(RestoreDrillRecord drill) => _database.Write(session =>
     {
         session.Execute(
@@ -32,21 +32,22 @@ internal sealed class DrillStore
         return session.Execute(
             "DELETE FROM restore_drill WHERE model = $model AND id NOT IN " +
             "(SELECT id FROM restore_drill WHERE model = $model ORDER BY id DESC LIMIT $kept)",
-            ("$model", drill.Model.ToArray()), ("$kept", Kept));
+            ("$model", drill.Model.ToArray()), ("$kept", MaxPerModel));
     });
 
     /// <summary>Returns a model's test restores, newest first.</summary>
-    public IReadOnlyList<RestoreDrillRecord> Of(Hash256 model) => Query(
+    public IReadOnlyList<RestoreDrillRecord> GetHistory(Hash256 model) => Query(
         "WHERE model = $model ORDER BY id DESC", ("$model", model.ToArray()));
 
     /// <summary>Returns the latest test restore of each model.</summary>
-    public IReadOnlyList<RestoreDrillRecord> Latest() => Query(
+    public IReadOnlyList<RestoreDrillRecord> GetLatest() => Query(
         "WHERE id IN (SELECT max(id) FROM restore_drill GROUP BY model) ORDER BY model");
 
-    private List<RestoreDrillRecord> Query(string which, params (string Name, object? Value)[] values) =>
+    private List<RestoreDrillRecord> Query(string clause, params (string Name, object? Value)[] values) =>
         _database.Read(session => session.Query(
-            $"SELECT model, at_ms, took_ms, bytes, ok, outcome FROM restore_drill {which}",
+            $"SELECT model, at_ms, took_ms, bytes, ok, outcome FROM restore_drill {clause}",
             row => new RestoreDrillRecord(
-                row.Hash(0), row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.GetInt64(4) != 0, row.GetString(5)),
+                row.ReadHash(0), row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.GetInt64(4) != 0,
+                row.GetString(5)),
             values));
 }

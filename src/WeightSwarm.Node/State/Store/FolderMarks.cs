@@ -52,7 +52,7 @@ internal sealed class FolderMarks(Database database)
         session.Scalar(Select, Bind(key, mark));
 
     internal static SliceSet GetPartial(SqlSession session, LocalModelKey key) =>
-        session.QueryOne(Select, row => row.Bytes(0), Bind(key, FolderMark.Partial)) is { } bitmap
+        session.QueryOne(Select, row => row.ReadBytes(0), Bind(key, FolderMark.Partial)) is { } bitmap
             ? SliceSet.FromBitmap(bitmap, 8 * bitmap.Length) : SliceSet.Empty;
 
     private static (string, object?) Bind(LocalModelKey key, FolderMark mark) =>

@@ -33,7 +33,7 @@ internal sealed class IngestStore
     /// <summary>The lifetime of an entry.</summary>
     public static readonly TimeSpan MaxAge = TimeSpan.FromDays(7);
 
-    private const string OfKey = "torrent = $torrent AND piece_length = $length AND padded = $padded";
+    private const string KeyCondition = "torrent = $torrent AND piece_length = $length AND padded = $padded";
 
     private readonly Database _database;
     private readonly TimeProvider _time;
@@ -48,15 +48,15 @@ internal sealed class IngestStore
             ("$oldest", (_time.GetUtcNow() - MaxAge).ToUnixTimeMilliseconds()));
         return session.Query(
             "SELECT path, bytes, mtime_ns, ctime_ns, inode, sha256, root, pieces_v1, layer FROM ingest " +
-            $"WHERE {OfKey} ORDER BY path",
+            $"WHERE {KeyCondition} ORDER BY path",
             row => new IngestedFile(
-                row.GetString(0), row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.Unsigned(4), row.Hash(5),
-                row.Hash(6), row.Bytes(7), row.Bytes(8)),
-            Values(key));
+                row.GetString(0), row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.ReadUnsigned(4),
+                row.ReadHash(5), row.ReadHash(6), row.ReadBytes(7), row.ReadBytes(8)),
+            ToParameters(key));
     });
 
     /// <summary>Saves the files in one transaction, replacing entries with the same path.</summary>
-    public void Keep(IngestKey key, IEnumerable<IngestedFile> files) => _database.Write(session =>
+    public void Save(IngestKey key, IEnumerable<IngestedFile> files) => _database.Write(session =>
     {
         var now = _time.GetUtcNow().ToUnixTimeMilliseconds();
         session.ExecuteEach(
@@ -65,17 +65,17 @@ internal sealed class IngestStore
             "$ctime, $inode, $sha256, $root, $v1, $layer, $now)",
             files,
             file => [
-                .. Values(key), ("$path", file.Path), ("$bytes", file.Bytes), ("$mtime", file.ModifiedNs),
-                ("$ctime", file.ChangedNs), ("$inode", Columns.Signed(file.Inode)),
+                .. ToParameters(key), ("$path", file.Path), ("$bytes", file.Bytes), ("$mtime", file.ModifiedNs),
+                ("$ctime", file.ChangedNs), ("$inode", Columns.ToSigned(file.Inode)),
                 ("$sha256", file.Sha256.ToArray()), ("$root", file.Root.ToArray()), ("$v1", file.PiecesV1),
                 ("$layer", file.Layer), ("$now", now)]);
         return true;
     });
 
     /// <summary>Deletes all entries for a torrent once its <c>add</c> has finished.</summary>
-    public void Forget(string torrent) =>
+    public void Delete(string torrent) =>
         _database.Write("DELETE FROM ingest WHERE torrent = $torrent", ("$torrent", torrent));
 
-    private static (string Name, object? Value)[] Values(IngestKey key) =>
+    private static (string Name, object? Value)[] ToParameters(IngestKey key) =>
         [("$torrent", key.Torrent), ("$length", key.PieceLength), ("$padded", key.Padded ? 1 : 0)];
 }

@@ -14,7 +14,7 @@ internal sealed class LifetimeStore
     private const long DayMs = 86_400_000;
 
     /// <summary>The observed time of one row up to $until; zero for a node seen for at most one day.</summary>
-    private const string Watched = "max(0, min(last_ms, $until) - first_ms - $day)";
+    private const string ObservedMsSql = "max(0, min(last_ms, $until) - first_ms - $day)";
 
     private readonly Database _database;
 
@@ -26,19 +26,19 @@ internal sealed class LifetimeStore
     /// window applies.</param>
     public LifetimeRecord Load(long startedMs, long nowMs)
     {
-        var isSettled = nowMs - startedMs >= 2 * Pace.Real.LeaseRenewMs;
+        var isSettled = nowMs - startedMs >= 2 * Timings.Real.LeaseRenewMs;
         return _database.Read(session =>
         {
-            var until = LastHeard(session, isSettled ? nowMs + 1 : startedMs) - Pace.Real.LostMs;
+            var until = GetLastContactMs(session, isSettled ? nowMs + 1 : startedMs) - Timings.Real.LostMs;
             (string, object?)[] bounds = [("$until", until), ("$day", DayMs)];
             var seen = session.Query(
-                $"SELECT count(*), coalesce(sum(last_ms < $until), 0), coalesce(sum({Watched}), 0), "
-                    + $"coalesce(min(first_ms), $until) FROM acquaintance WHERE {Watched} > 0",
-                Counted,
+                $"SELECT count(*), coalesce(sum(last_ms < $until), 0), coalesce(sum({ObservedMsSql}), 0), "
+                    + $"coalesce(min(first_ms), $until) FROM acquaintance WHERE {ObservedMsSql} > 0",
+                ReadTotals,
                 bounds)[0];
             var gone = session.Query(
                 "SELECT nodes, departed, watched_ms, first_ms FROM departure",
-                Counted)[0];
+                ReadTotals)[0];
             var first = gone.Nodes > 0 ? Math.Min(seen.First, gone.First) : seen.First;
             return new LifetimeRecord(
                 seen.Nodes + gone.Nodes, seen.Departed + gone.Departed, (double)(seen.Ms + gone.Ms) / DayMs,
@@ -47,24 +47,24 @@ internal sealed class LifetimeStore
     }
 
     /// <summary>Deletes the nodes not heard from for 30 days, after adding them to the totals.</summary>
-    internal static void Forget(Database database, long nowMs) => database.Write(session =>
+    internal static void Prune(Database database, long nowMs) => database.Write(session =>
     {
-        var beforeMs = nowMs - Pace.Real.LostMs;
-        var until = LastHeard(session, nowMs + 1) - Pace.Real.LostMs;
+        var beforeMs = nowMs - Timings.Real.LostMs;
+        var until = GetLastContactMs(session, nowMs + 1) - Timings.Real.LostMs;
         session.Execute(
-            $"UPDATE departure SET nodes = nodes + (SELECT count(*) {Old}), departed = departed + "
-                + $"(SELECT coalesce(sum(last_ms < $until), 0) {Old}), watched_ms = watched_ms + "
-                + $"(SELECT coalesce(sum({Watched}), 0) {Old}), "
-                + $"first_ms = min(first_ms, (SELECT coalesce(min(first_ms), departure.first_ms) {Old}))",
+            $"UPDATE departure SET nodes = nodes + (SELECT count(*) {ExpiredRowsSql}), departed = departed + "
+                + $"(SELECT coalesce(sum(last_ms < $until), 0) {ExpiredRowsSql}), watched_ms = watched_ms + "
+                + $"(SELECT coalesce(sum({ObservedMsSql}), 0) {ExpiredRowsSql}), "
+                + $"first_ms = min(first_ms, (SELECT coalesce(min(first_ms), departure.first_ms) {ExpiredRowsSql}))",
             ("$until", until), ("$day", DayMs), ("$before", beforeMs));
         return session.Execute("DELETE FROM acquaintance WHERE last_ms < $before", ("$before", beforeMs));
     });
 
-    private static (int Nodes, int Departed, long Ms, long First) Counted(SqliteDataReader row) =>
+    private static (int Nodes, int Departed, long Ms, long First) ReadTotals(SqliteDataReader row) =>
         (row.GetInt32(0), row.GetInt32(1), row.GetInt64(2), row.GetInt64(3));
 
-    private static string Old => $"FROM acquaintance WHERE last_ms < $before AND {Watched} > 0";
+    private static string ExpiredRowsSql => $"FROM acquaintance WHERE last_ms < $before AND {ObservedMsSql} > 0";
 
-    private static long LastHeard(SqlSession session, long beforeMs) => session.Scalar(
+    private static long GetLastContactMs(SqlSession session, long beforeMs) => session.Scalar(
         "SELECT coalesce(max(last_ms), 0) FROM acquaintance WHERE last_ms < $before", ("$before", beforeMs)) ?? 0;
 }

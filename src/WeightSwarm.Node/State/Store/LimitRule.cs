@@ -17,6 +17,6 @@ internal sealed record LimitRule(ImmutableArray<WeekWindow> Windows, int? Up, in
     public string When => string.Join(Separator, Windows);
 
     /// <summary>Whether the rule applies at a local time.</summary>
-    public bool Holds(DateTime local) =>
+    public bool AppliesAt(DateTime local) =>
         Windows.IsEmpty || Windows.Any(w => w.Contains(local.DayOfWeek, local.TimeOfDay));
 }

@@ -12,7 +12,7 @@ internal sealed class LimitStore
     public IReadOnlyList<LimitRule> Load() => _database.Read(session => session.Query(
         "SELECT windows, up_bytes, down_bytes FROM limit_rule ORDER BY rank",
         row => new LimitRule(
-            [.. row.GetString(0).Split(LimitRule.Separator, StringSplitOptions.RemoveEmptyEntries).Select(Window)],
+            [.. row.GetString(0).Split(LimitRule.Separator, StringSplitOptions.RemoveEmptyEntries).Select(ParseWindow)],
             row.IsDBNull(1) ? null : row.GetInt32(1), row.IsDBNull(2) ? null : row.GetInt32(2))));
 
     /// <summary>Replaces the rules, in one transaction.</summary>
@@ -25,6 +25,6 @@ internal sealed class LimitStore
         return true;
     });
 
-    private static WeekWindow Window(string text) => WeekWindow.Parse(text)
+    private static WeekWindow ParseWindow(string text) => WeekWindow.Parse(text)
         ?? throw new StoreException($"the store has a bandwidth limit for '{text}', which is not a valid time window");
 }

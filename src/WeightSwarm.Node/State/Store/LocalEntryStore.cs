@@ -64,7 +64,7 @@ internal sealed class LocalEntryStore
                     SliceRenumbering.Apply(session, stored, entry);
                 return session.Execute(
                     "INSERT OR REPLACE INTO local_entry (model, entry) VALUES ($model, $entry)",
-                    ("$model", entry.ModelId.ToArray()), ("$entry", RecordBodies.Entry(entry).ToByteArray()));
+                    ("$model", entry.ModelId.ToArray()), ("$entry", RecordBodies.MapEntry(entry).ToByteArray()));
             });
             _cache = Snapshot.SetItem(entry.ModelId, entry);
         }
@@ -76,13 +76,13 @@ internal sealed class LocalEntryStore
 
     /// <summary>Compares by value; record equality would compare the arrays by reference.</summary>
     internal static bool AreEqual(Entry? left, Entry? right) => ReferenceEquals(left, right)
-        || left is not null && right is not null && RecordBodies.Entry(left).Equals(RecordBodies.Entry(right));
+        || left is not null && right is not null && RecordBodies.MapEntry(left).Equals(RecordBodies.MapEntry(right));
 
     private ImmutableDictionary<Hash256, Entry> Load()
     {
         lock (_lock)
             return _cache ??= _database
-                .Read(session => session.Query("SELECT entry FROM local_entry", row => row.Bytes(0)))
+                .Read(session => session.Query("SELECT entry FROM local_entry", row => row.ReadBytes(0)))
                 .Select(bytes => RecordBodies.ParseEntry(bytes)).OfType<Entry>()
                 .ToImmutableDictionary(entry => entry.ModelId);
     }

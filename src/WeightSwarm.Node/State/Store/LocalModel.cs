@@ -19,7 +19,7 @@ internal sealed record LocalModelKey(Hash256 Model, string Folder);
 /// <param name="Inode">Inode number.</param>
 internal sealed record FileInPlace(string Path, long Bytes, long ModifiedNs, ulong Inode)
 {
-    internal static FileInPlace Of(string path, FileStamp stamp) =>
+    internal static FileInPlace FromStamp(string path, FileStamp stamp) =>
         new(path, stamp.Bytes, stamp.ModifiedNs, stamp.Inode);
 }
 

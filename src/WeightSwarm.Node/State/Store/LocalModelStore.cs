@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.State.Store;
 /// </summary>
 internal sealed class LocalModelStore
 {
-    private const string IdOf = "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)";
+    private const string IdSubquery = "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)";
 
     private const string ModelColumns = "id, model, folder, donation";
     private const string FileColumns = "path, bytes, mtime_ns, inode";
@@ -28,13 +28,13 @@ internal sealed class LocalModelStore
 
     /// <summary>Lists the ids of all local models, from a cache.</summary>
     internal IReadOnlySet<Hash256> ListIds() => _database.Read(session =>
-        _ids ??= [.. session.Query("SELECT model FROM local_model", row => row.Hash(0))]);
+        _ids ??= [.. session.Query("SELECT model FROM local_model", row => row.ReadHash(0))]);
 
     /// <summary>Lists the folders of one model.</summary>
     internal IReadOnlyList<LocalModel> ListFolders(Hash256 model) => _database.Read(session => session
-        .Query($"SELECT {ModelColumns} FROM local_model WHERE model = $model ORDER BY folder", Row,
+        .Query($"SELECT {ModelColumns} FROM local_model WHERE model = $model ORDER BY folder", ReadModelRow,
             ("$model", model.ToArray()))
-        .ConvertAll(row => Model(row, Slices(session, row.Id), Files(session, row.Id))));
+        .ConvertAll(row => ToLocalModel(row, LoadSlices(session, row.Id), LoadFiles(session, row.Id))));
 
     /// <summary>Lists all local models, ordered by model and folder.</summary>
     public IReadOnlyList<LocalModel> List() => _database.Read(session =>
@@ -43,18 +43,20 @@ internal sealed class LocalModelStore
         var slices = session
             .Query("SELECT local_model, slice FROM local_slice", row => (Id: row.GetInt64(0), Slice: row.GetInt32(1)))
             .ToLookup(row => row.Id, row => row.Slice);
-        var files = session.Query($"SELECT {FileColumns}, local_model FROM local_file ORDER BY path", FileAndModel)
+        var files = session.Query(
+            $"SELECT {FileColumns}, local_model FROM local_file ORDER BY path", ReadFileAndModelId)
             .ToLookup(row => row.Model, row => row.File);
-        return session.Query($"SELECT {ModelColumns} FROM local_model ORDER BY model, folder", Row)
-            .ConvertAll(row => Model(row, slices[row.Id], files[row.Id]));
+        return session.Query($"SELECT {ModelColumns} FROM local_model ORDER BY model, folder", ReadModelRow)
+            .ConvertAll(row => ToLocalModel(row, slices[row.Id], files[row.Id]));
     });
 
     /// <summary>Finds a local model; null if it is not recorded in that folder.</summary>
     public LocalModel? Find(LocalModelKey key) => _database.Read(session =>
     {
         var rows = session.Query(
-            $"SELECT {ModelColumns} FROM local_model WHERE model = $model AND folder = $folder", Row, Key(key));
-        return rows is [var row] ? Model(row, Slices(session, row.Id), Files(session, row.Id)) : null;
+            $"SELECT {ModelColumns} FROM local_model WHERE model = $model AND folder = $folder", ReadModelRow,
+            ToKeyParameters(key));
+        return rows is [var row] ? ToLocalModel(row, LoadSlices(session, row.Id), LoadFiles(session, row.Id)) : null;
     });
 
     /// <summary>Adds a model with no verified slices. An existing one keeps its slices and its donation.</summary>
@@ -66,7 +68,7 @@ internal sealed class LocalModelStore
         session.Execute(
             "INSERT INTO local_model (model, folder, donation, resume) VALUES ($model, $folder, $donation, x'') " +
             "ON CONFLICT DO NOTHING",
-            [.. Key(key), ("$donation", donation is { } id ? Columns.Of(id) : null)]);
+            [.. ToKeyParameters(key), ("$donation", donation is { } id ? Columns.ToBlob(id) : null)]);
         _ids = null;
         FolderMarks.Clear(session, key, FolderMark.Delete);
         ReplaceFiles(session, key, files);
@@ -78,14 +80,15 @@ internal sealed class LocalModelStore
     {
         _ids = null;
         foreach (var mark in Enum.GetValues<FolderMark>()) FolderMarks.Clear(session, key, mark);
-        return session.Execute("DELETE FROM local_model WHERE model = $model AND folder = $folder", Key(key));
+        return session.Execute(
+            "DELETE FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key));
     });
 
     /// <summary>Atomically clears the slices of a model's donated folders and marks the folders for deletion.</summary>
-    internal void BeginDeleting(Hash256 model) => _database.Write(session =>
+    internal void MarkForDeletion(Hash256 model) => _database.Write(session =>
     {
         foreach (var row in session.Query(
-            $"SELECT {ModelColumns} FROM local_model WHERE model = $model AND donation IS NOT NULL", Row,
+            $"SELECT {ModelColumns} FROM local_model WHERE model = $model AND donation IS NOT NULL", ReadModelRow,
             ("$model", model.ToArray())))
         {
             ClearSlices(session, row.Id);
@@ -112,17 +115,18 @@ internal sealed class LocalModelStore
             "INSERT INTO local_slice (local_model, slice, verified_ms) " +
             "SELECT id, $slice, $now FROM local_model WHERE model = $model AND folder = $folder " +
             "ON CONFLICT DO UPDATE SET verified_ms = excluded.verified_ms",
-            [.. Key(key), ("$slice", slice), ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds())]);
-        if (changed == 0) throw Unknown(key);
+            [.. ToKeyParameters(key), ("$slice", slice), ("$now", _time.GetUtcNow().ToUnixTimeMilliseconds())]);
+        if (changed == 0) throw CreateUnknownModelError(key);
     }
 
     /// <summary>Withdraws a slice. Does nothing if it was not held.</summary>
     public void WithdrawSlice(LocalModelKey key, int slice) => _database.Write(
-        $"DELETE FROM local_slice WHERE local_model = {IdOf} AND slice = $slice", [.. Key(key), ("$slice", slice)]);
+        $"DELETE FROM local_slice WHERE local_model = {IdSubquery} AND slice = $slice",
+        [.. ToKeyParameters(key), ("$slice", slice)]);
 
     /// <summary>Withdraws all slices in a folder whose files have changed or disappeared.</summary>
     public void WithdrawAll(LocalModelKey key) =>
-        _database.Write($"DELETE FROM local_slice WHERE local_model = {IdOf}", Key(key));
+        _database.Write($"DELETE FROM local_slice WHERE local_model = {IdSubquery}", ToKeyParameters(key));
 
     /// <summary>Replaces the stamps of the in-place files.</summary>
     /// <exception cref="InvalidOperationException">The model is not in this folder.</exception>
@@ -138,36 +142,39 @@ internal sealed class LocalModelStore
     {
         var changed = _database.Write(
             "UPDATE local_model SET resume = $resume WHERE model = $model AND folder = $folder",
-            [.. Key(key), ("$resume", resume.ToArray())]);
-        if (changed == 0) throw Unknown(key);
+            [.. ToKeyParameters(key), ("$resume", resume.ToArray())]);
+        if (changed == 0) throw CreateUnknownModelError(key);
     }
 
     /// <summary>Loads the engine's resume data; empty if there is none.</summary>
     public byte[] LoadResume(LocalModelKey key) => _database.Read(session => session.QueryOne(
         "SELECT resume FROM local_model WHERE model = $model AND folder = $folder",
-        row => row.Bytes(0), Key(key))) ?? [];
+        row => row.ReadBytes(0), ToKeyParameters(key))) ?? [];
 
-    private static ModelRow Row(SqliteDataReader row) => new(
-        row.GetInt64(0), new LocalModelKey(row.Hash(1), row.GetString(2)), row.IsDBNull(3) ? null : row.Id(3));
+    private static ModelRow ReadModelRow(SqliteDataReader row) => new(
+        row.GetInt64(0), new LocalModelKey(row.ReadHash(1), row.GetString(2)), row.IsDBNull(3)
+            ? null : row.ReadGuid(3));
 
-    private static LocalModel Model(ModelRow row, IEnumerable<int> slices, IEnumerable<FileInPlace> files) =>
-        new(row.Key, row.Donation, SliceSet.Of(slices), [.. files]);
+    private static LocalModel ToLocalModel(ModelRow row, IEnumerable<int> slices, IEnumerable<FileInPlace> files) =>
+        new(row.Key, row.Donation, SliceSet.Create(slices), [.. files]);
 
-    private static List<int> Slices(SqlSession session, long id) =>
+    private static List<int> LoadSlices(SqlSession session, long id) =>
         session.Query("SELECT slice FROM local_slice WHERE local_model = $id", row => row.GetInt32(0), ("$id", id));
 
-    private static List<FileInPlace> Files(SqlSession session, long id) => session.Query(
-        $"SELECT {FileColumns} FROM local_file WHERE local_model = $id ORDER BY path", File, ("$id", id));
+    private static List<FileInPlace> LoadFiles(SqlSession session, long id) => session.Query(
+        $"SELECT {FileColumns} FROM local_file WHERE local_model = $id ORDER BY path", ReadFile, ("$id", id));
 
-    private static FileInPlace File(SqliteDataReader row) =>
-        new(row.GetString(0), row.GetInt64(1), row.GetInt64(2), row.Unsigned(3));
+    private static FileInPlace ReadFile(SqliteDataReader row) =>
+        new(row.GetString(0), row.GetInt64(1), row.GetInt64(2), row.ReadUnsigned(3));
 
-    private static (long Model, FileInPlace File) FileAndModel(SqliteDataReader row) => (row.GetInt64(4), File(row));
+    private static (long Model, FileInPlace File) ReadFileAndModelId(SqliteDataReader row) =>
+        (row.GetInt64(4), ReadFile(row));
 
     private static void ReplaceFiles(SqlSession session, LocalModelKey key, IEnumerable<FileInPlace> files)
     {
-        var id = session.Scalar("SELECT id FROM local_model WHERE model = $model AND folder = $folder", Key(key))
-            ?? throw Unknown(key);
+        var id = session.Scalar(
+            "SELECT id FROM local_model WHERE model = $model AND folder = $folder", ToKeyParameters(key))
+            ?? throw CreateUnknownModelError(key);
         session.Execute("DELETE FROM local_file WHERE local_model = $id", ("$id", id));
         session.ExecuteEach(
             "INSERT INTO local_file (local_model, path, bytes, mtime_ns, inode) " +
@@ -175,12 +182,12 @@ internal sealed class LocalModelStore
             files,
             file => [
                 ("$id", id), ("$path", file.Path), ("$bytes", file.Bytes), ("$ns", file.ModifiedNs),
-                ("$inode", Columns.Signed(file.Inode))]);
+                ("$inode", Columns.ToSigned(file.Inode))]);
     }
 
-    private static (string Name, object? Value)[] Key(LocalModelKey key) =>
+    private static (string Name, object? Value)[] ToKeyParameters(LocalModelKey key) =>
         [("$model", key.Model.ToArray()), ("$folder", key.Folder)];
 
-    private static InvalidOperationException Unknown(LocalModelKey key) =>
+    private static InvalidOperationException CreateUnknownModelError(LocalModelKey key) =>
         new($"the model {key.Model} is not recorded in {key.Folder}");
 }

@@ -23,7 +23,7 @@ internal sealed class MembershipStore
 {
     private const string RecordColumns = "author, kind, subject, seq, expires_ms, envelope";
 
-    private static readonly string[] NetworkTables =
+    private static readonly string[] _networkTables =
     [
         "membership", "invite_peer", "record", "peer", "anchor", "acquaintance", "reached_peer", "ban", "peer_score",
         "audit_copy", "audit_evidence", "drain", "offer", "offer_restriction",
@@ -39,10 +39,11 @@ internal sealed class MembershipStore
     {
         var peers = session.Query(
             "SELECT endpoint, node FROM invite_peer ORDER BY endpoint",
-            row => new InvitePeer(row.EndPoint(0), row.IsDBNull(1) ? null : row.Node(1)));
+            row => new InvitePeer(row.ReadEndPoint(0), row.IsDBNull(1) ? null : row.ReadNodeId(1)));
         return session.QueryOne(
             "SELECT network, charter, joined_ms FROM membership",
-            row => new NetworkMembership(new NetworkId(row.Hash(0)), row.Bytes(1), [.. peers], row.GetInt64(2)));
+            row => new NetworkMembership(
+                new NetworkId(row.ReadHash(0)), row.ReadBytes(1), [.. peers], row.GetInt64(2)));
     });
 
     /// <summary>
@@ -53,7 +54,7 @@ internal sealed class MembershipStore
     public void Join(NetworkId network, ReadOnlyMemory<byte> charter, IEnumerable<InvitePeer> peers) => _database.Write(
         session =>
         {
-            var known = session.QueryOne("SELECT network FROM membership", row => row.Bytes(0));
+            var known = session.QueryOne("SELECT network FROM membership", row => row.ReadBytes(0));
             if (known is not null && !known.AsSpan().SequenceEqual(network.Hash.ToArray()))
                 throw new InvalidOperationException($"this node belongs to a network other than {network}");
             Insert(session, network, charter, peers);
@@ -71,7 +72,7 @@ internal sealed class MembershipStore
             $"SELECT network, {RecordColumns} FROM membership, record WHERE kind IN ($charter, $entry)",
             ("$charter", (int)RecordKind.Charter), ("$entry", (int)RecordKind.Entry));
         // Without a WHERE clause SQLite does not call the hook that refreshes the database's backup.
-        foreach (var table in NetworkTables) session.Execute($"DELETE FROM {table} WHERE true");
+        foreach (var table in _networkTables) session.Execute($"DELETE FROM {table} WHERE true");
         session.Execute(
             "UPDATE departure SET nodes = 0, departed = 0, watched_ms = 0, first_ms = $none", ("$none", long.MaxValue));
         OfferStore.Restrict(session, change.Restrictions);
@@ -97,7 +98,8 @@ internal sealed class MembershipStore
         RecordStore.Upsert(session, change.Records.Select(r => new StoredRecord(
             new RecordRegister(r.Author, (uint)r.Kind, r.Subject.ToArray()), r.Seq, r.IssuedMs + r.TtlMs, r.Bytes)));
         var charter = session.QueryOne(
-            "SELECT envelope FROM record WHERE kind = $kind", row => row.Bytes(0), ("$kind", (int)RecordKind.Charter));
+            "SELECT envelope FROM record WHERE kind = $kind", row => row.ReadBytes(0),
+            ("$kind", (int)RecordKind.Charter));
         Insert(session, network, charter, change.Peers);
         OfferStore.Save(session, change.Offers);
     }

@@ -14,7 +14,7 @@ internal sealed class NodeKey : ISigner, IDisposable
 {
     private const string P256 = "1.2.840.10045.3.1.7";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode Others = (UnixFileMode)0b000_111_111;
+    private const UnixFileMode GroupAndOther = (UnixFileMode)0b000_111_111;
 
     private readonly ECDsa _key;
     private readonly Lock _lock = new();
@@ -23,7 +23,7 @@ internal sealed class NodeKey : ISigner, IDisposable
     {
         _key = key;
         PublicKey = key.ExportSubjectPublicKeyInfo();
-        Id = NodeId.Of(PublicKey);
+        Id = NodeId.FromPublicKey(PublicKey);
     }
 
     /// <inheritdoc/>
@@ -39,7 +39,7 @@ internal sealed class NodeKey : ISigner, IDisposable
     /// <exception cref="SetupException">See <see cref="Load"/>.</exception>
     public static NodeKey LoadOrCreate(string path)
     {
-        if (FileFacts.Of(path) is not null) return Load(path);
+        if (FileMetadata.Read(path) is not null) return Load(path);
         var key = Generate();
         key.Save(path);
         return key;
@@ -50,7 +50,7 @@ internal sealed class NodeKey : ISigner, IDisposable
     /// key.</exception>
     public static NodeKey Load(string path)
     {
-        RefuseOpenMode(path);
+        EnsureOwnerOnly(path);
         var key = ECDsa.Create();
         try
         {
@@ -97,7 +97,7 @@ internal sealed class NodeKey : ISigner, IDisposable
     /// <summary>Releases the in-memory key.</summary>
     public void Dispose() => _key.Dispose();
 
-    private static void RefuseOpenMode(string path)
+    private static void EnsureOwnerOnly(string path)
     {
         UnixFileMode mode;
         try
@@ -108,10 +108,11 @@ internal sealed class NodeKey : ISigner, IDisposable
         {
             throw new SetupException($"the key {path} cannot be read: {e.Message}", e);
         }
-        if ((mode & Others) == 0) return;
+        if ((mode & GroupAndOther) == 0) return;
         var octal = Convert.ToString((int)mode, 8).PadLeft(4, '0');
         throw new SetupException(
-            $"the key {path} has mode {octal}: other users can access it. Run: chmod 600 {ShellText.Word(path)} (and " +
+            $"the key {path} has mode {octal}: other users can access it. Run: chmod 600 {ShellText.Quote(path)} " +
+            $"(and " +
             $"if others may have read it, start with a new key)");
     }
 }

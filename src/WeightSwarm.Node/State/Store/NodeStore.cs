@@ -13,17 +13,17 @@ internal sealed class NodeStore : IDisposable
     internal const string CleanKey = "closed_cleanly";
 
     /// <summary>Tables whose data cannot be restored from the disks or from other nodes.</summary>
-    private static readonly HashSet<string> OwnersTables =
+    private static readonly HashSet<string> _irreplaceableTables =
     [
         "membership", "invite_peer", "donation", "donation_deadline", "drain", "label", "limit_rule", "decline_rule",
         "local_model", "local_entry", "offer", "offer_restriction", "receiver",
     ];
 
     private readonly Database _database;
-    private readonly SemaphoreSlim _ownersChange = new(1);
+    private readonly SemaphoreSlim _irreplaceableChanged = new(1);
     private bool _disposed;
 
-    private NodeStore(Database database, string folder, TimeProvider time, string boot, bool rescued)
+    private NodeStore(Database database, string folder, TimeProvider time, string bootId, bool rescued)
     {
         _database = database;
         Membership = new MembershipStore(database, time);
@@ -45,7 +45,7 @@ internal sealed class NodeStore : IDisposable
         Trash = new TrashStore(database, time, Deadlines);
         Drain = new DrainStore(database);
         Pause = new PauseStore(database);
-        Given = new GivenStore(database);
+        UploadTotal = new UploadTotalStore(database);
         Shortages = new ShortageStore(database);
         Declines = new DeclineStore(database);
         Lifetimes = new LifetimeStore(database);
@@ -57,25 +57,26 @@ internal sealed class NodeStore : IDisposable
         ClosedCleanly = database.Read(
             session => session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", CleanKey))) != 0;
         Rescue = DatabaseRescue.Read(database);
-        IsAnew = rescued && Rescue is { CopyMs: null };
-        database.OnChange(Changed);
+        WasRebuilt = rescued && Rescue is { CopyMs: null };
+        database.SetChangeCallback(OnRowChanged);
         MarkClean(0);
-        InDoubt = PowerCut.Consider(database, ClosedCleanly, boot, time.GetUtcNow().ToUnixTimeMilliseconds());
+        SuspectSliceCount =
+            PowerCutRecovery.Run(database, ClosedCleanly, bootId, time.GetUtcNow().ToUnixTimeMilliseconds());
     }
 
     /// <summary>Opens or creates the store in the state folder, which must exist.</summary>
     /// <remarks>A corrupt database is set aside and replaced with its backup; see <see cref="Rescue"/>.</remarks>
     /// <exception cref="StoreCorruptException">The database is corrupt and cannot be set aside.</exception>
     /// <exception cref="StoreException">The database cannot be opened, or has a newer version.</exception>
-    public static NodeStore Open(string folder, TimeProvider time) => Open(folder, time, PowerCut.BootOfSystem());
+    public static NodeStore Open(string folder, TimeProvider time) => Open(folder, time, PowerCutRecovery.ReadBootId());
 
     /// <summary>Opens or creates the store with an explicit boot id.</summary>
-    internal static NodeStore Open(string folder, TimeProvider time, string boot)
+    internal static NodeStore Open(string folder, TimeProvider time, string bootId)
     {
         var (database, rescued) = OpenOrRescue(Path.Combine(folder, DatabaseName), time);
         try
         {
-            return new NodeStore(database, folder, time, boot, rescued);
+            return new NodeStore(database, folder, time, bootId, rescued);
         }
         catch
         {
@@ -91,12 +92,12 @@ internal sealed class NodeStore : IDisposable
     /// Number of slices withdrawn at startup for re-verification, because power may have failed soon after they were
     /// verified.
     /// </summary>
-    public int InDoubt { get; }
+    public int SuspectSliceCount { get; }
 
     /// <summary>
     /// Whether this start rebuilt the database without a backup, so that the disks must be rescanned.
     /// </summary>
-    public bool IsAnew { get; }
+    public bool WasRebuilt { get; }
 
     /// <summary>Details of the last recovery from corruption; null if there was none or it has been cleared.</summary>
     public StoreRescue? Rescue { get; private set; }
@@ -146,7 +147,7 @@ internal sealed class NodeStore : IDisposable
     public PauseStore Pause { get; }
 
     /// <summary>The node's upload total.</summary>
-    public GivenStore Given { get; }
+    public UploadTotalStore UploadTotal { get; }
     /// <summary>The duration of free space shortages on the owner's volumes.</summary>
     public ShortageStore Shortages { get; }
     /// <summary>The owner's rules for declining models.</summary>
@@ -162,24 +163,24 @@ internal sealed class NodeStore : IDisposable
 
     /// <summary>
     /// Waits until irreplaceable data has changed since the last successful wait. Returns false after
-    /// <paramref name="most"/>.
+    /// <paramref name="timeout"/>.
     /// </summary>
-    public Task<bool> OwnersChangeAsync(TimeSpan most, CancellationToken cancellation) =>
-        _ownersChange.WaitAsync(most, cancellation);
+    public Task<bool> WaitForIrreplaceableChangeAsync(TimeSpan timeout, CancellationToken cancellation) =>
+        _irreplaceableChanged.WaitAsync(timeout, cancellation);
 
     /// <summary>
     /// Replaces the database backup with a new one, if that is intact. Reads and writes continue meanwhile.
     /// </summary>
     /// <exception cref="StoreCorruptException">The database is corrupt.</exception>
     /// <exception cref="StoreException">There is not enough free space, or the write failed.</exception>
-    public void SaveCopy(CancellationToken cancellation) => DatabaseCopy.Save(_database, cancellation);
+    public void SaveBackup(CancellationToken cancellation) => DatabaseBackup.Save(_database, cancellation);
 
     /// <summary>
     /// Clears the rescue notice and deletes the corrupt file, once it has been reported for long enough.
     /// </summary>
-    public void EndRescue()
+    public void ClearRescue()
     {
-        DatabaseRescue.Forget(_database);
+        DatabaseRescue.Clear(_database);
         Rescue = null;
     }
 
@@ -200,7 +201,7 @@ internal sealed class NodeStore : IDisposable
         finally
         {
             _database.Dispose();
-            _ownersChange.Dispose();
+            _irreplaceableChanged.Dispose();
         }
     }
 
@@ -219,10 +220,10 @@ internal sealed class NodeStore : IDisposable
     }
 
     // Ignore updates to local_model rows, where the engine frequently saves its resume data.
-    private void Changed(string table, RowChange change)
+    private void OnRowChanged(string table, RowChange change)
     {
-        if (!OwnersTables.Contains(table) || table == "local_model" && change == RowChange.Changed) return;
-        if (_ownersChange.CurrentCount == 0) _ownersChange.Release();
+        if (!_irreplaceableTables.Contains(table) || table == "local_model" && change == RowChange.Changed) return;
+        if (_irreplaceableChanged.CurrentCount == 0) _irreplaceableChanged.Release();
     }
 
     private void MarkClean(int clean) => _database.Write(

@@ -6,19 +6,20 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="Name">The problem's name.</param>
 /// <param name="About">The affected folder, model or node; empty for this node.</param>
 /// <param name="Text">The description, reused in the message that reports it resolved.</param>
-/// <param name="ToldMs">The time of the last message that mentioned it, Unix milliseconds.</param>
-/// <param name="Times">Number of occurrences reported, including the first.</param>
-/// <param name="OverMs">The time it was reported resolved, Unix milliseconds; 0 if unresolved.</param>
-internal sealed record ToldTrouble(string Name, string About, string Text, long ToldMs, int Times, long OverMs);
+/// <param name="NotifiedMs">The time of the last message that mentioned it, Unix milliseconds.</param>
+/// <param name="Occurrences">Number of occurrences reported, including the first.</param>
+/// <param name="ResolvedMs">The time it was reported resolved, Unix milliseconds; 0 if unresolved.</param>
+internal sealed record NotifiedProblem(
+    string Name, string About, string Text, long NotifiedMs, int Occurrences, long ResolvedMs);
 
 /// <summary>The notification history of one recipient.</summary>
 /// <param name="SentMs">The time of the last delivered message, Unix milliseconds; 0 if there was none.</param>
 /// <param name="GapMs">Minimum delay before the next message.</param>
-/// <param name="Troubles">The reported problems that are open or were resolved in the last few days.</param>
-internal sealed record Told(long SentMs, long GapMs, ImmutableArray<ToldTrouble> Troubles)
+/// <param name="Diagnostics">The reported problems that are open or were resolved in the last few days.</param>
+internal sealed record NotificationHistory(long SentMs, long GapMs, ImmutableArray<NotifiedProblem> Diagnostics)
 {
     /// <summary>An empty history.</summary>
-    public static Told Nothing { get; } = new(0, 0, []);
+    public static NotificationHistory Empty { get; } = new(0, 0, []);
 }
 
 /// <summary>Stores notification recipients and their histories. Thread-safe.</summary>
@@ -32,7 +33,7 @@ internal sealed class NoticeStore
     internal NoticeStore(Database database) => _database = database;
 
     /// <summary>Lists the recipients added by command, ordered by address.</summary>
-    public IReadOnlyList<Receiver> Receivers() => _database.Read(session => session.Query(
+    public IReadOnlyList<Receiver> ListReceivers() => _database.Read(session => session.Query(
         "SELECT address, is_for_life FROM receiver ORDER BY address",
         row => new Receiver(row.GetString(0), row.GetInt64(1) != 0)));
 
@@ -40,7 +41,7 @@ internal sealed class NoticeStore
     public void Add(Receiver receiver) => _database.Write(
         "INSERT INTO receiver (address, is_for_life) VALUES ($address, $life) " +
         "ON CONFLICT DO UPDATE SET is_for_life = excluded.is_for_life",
-        ("$address", receiver.Address), ("$life", receiver.IsForLife ? 1 : 0));
+        ("$address", receiver.Address), ("$life", receiver.IsHeartbeat ? 1 : 0));
 
     /// <summary>Removes a recipient and its history.</summary>
     public void Remove(string address) => _database.Write(session =>
@@ -51,34 +52,35 @@ internal sealed class NoticeStore
     });
 
     /// <summary>Returns a recipient's notification history.</summary>
-    public Told ToldTo(string address) => _database.Read(session =>
+    public NotificationHistory GetHistory(string address) => _database.Read(session =>
     {
-        var troubles = session.Query(
+        var diagnostics = session.Query(
             "SELECT name, about, text, told_ms, times, over_ms FROM told_trouble WHERE address = $address",
-            row => new ToldTrouble(
+            row => new NotifiedProblem(
                 row.GetString(0), row.GetString(1), row.GetString(2), row.GetInt64(3), row.GetInt32(4),
                 row.GetInt64(5)),
             ("$address", address));
         return session.Query(
             "SELECT sent_ms, gap_ms FROM notice WHERE address = $address",
-            row => new Told(row.GetInt64(0), row.GetInt64(1), [.. troubles]), ("$address", address))
-            .FirstOrDefault(Told.Nothing);
+            row => new NotificationHistory(row.GetInt64(0), row.GetInt64(1), [.. diagnostics]), ("$address", address))
+            .FirstOrDefault(NotificationHistory.Empty);
     });
 
     /// <summary>Durably replaces a recipient's notification history.</summary>
-    public void Save(string address, Told told) => _database.Write(session =>
+    public void Save(string address, NotificationHistory history) => _database.Write(session =>
     {
         session.Execute(
             "INSERT OR REPLACE INTO notice (address, sent_ms, gap_ms) VALUES ($address, $sent, $gap)",
-            ("$address", address), ("$sent", told.SentMs), ("$gap", told.GapMs));
+            ("$address", address), ("$sent", history.SentMs), ("$gap", history.GapMs));
         session.Execute("DELETE FROM told_trouble WHERE address = $address", ("$address", address));
         session.ExecuteEach(
             "INSERT INTO told_trouble (address, name, about, text, told_ms, times, over_ms) " +
             "VALUES ($address, $name, $about, $text, $told, $times, $over)",
-            told.Troubles, trouble =>
+            history.Diagnostics, diagnostic =>
             [
-                ("$address", address), ("$name", trouble.Name), ("$about", trouble.About), ("$text", trouble.Text),
-                ("$told", trouble.ToldMs), ("$times", trouble.Times), ("$over", trouble.OverMs),
+                ("$address", address), ("$name", diagnostic.Name), ("$about", diagnostic.About),
+                ("$text", diagnostic.Text),
+                ("$told", diagnostic.NotifiedMs), ("$times", diagnostic.Occurrences), ("$over", diagnostic.ResolvedMs),
             ]);
         return true;
     });

@@ -31,14 +31,14 @@ internal sealed class OfferStore
     [
         .. _database.Read(session => session.Query(
             "SELECT entry, offered_ms, overrides_ms, refusal FROM offer ORDER BY position",
-            row => RecordBodies.ParseEntry(row.Bytes(0)) is { } entry
+            row => RecordBodies.ParseEntry(row.ReadBytes(0)) is { } entry
                 ? new Offer(entry, row.GetInt64(1), row.GetInt64(2), row.IsDBNull(3) ? null : row.GetString(3))
                 : null)).OfType<Offer>(),
     ];
 
     /// <summary>Lists the offered models that still have files on this node.</summary>
     public IReadOnlyList<Hash256> ListHeld() => _database.Read(session => session.Query(
-        "SELECT model FROM offer WHERE model IN (SELECT model FROM local_model)", row => row.Hash(0)));
+        "SELECT model FROM offer WHERE model IN (SELECT model FROM local_model)", row => row.ReadHash(0)));
 
     /// <summary>
     /// Appends offers. An offer for a model that is already queued replaces the old one and keeps its position.
@@ -58,7 +58,8 @@ internal sealed class OfferStore
 
     /// <summary>Returns the restrictions by model.</summary>
     public IReadOnlyDictionary<Hash256, OfferRestriction> GetRestrictions() => _database.Read(session => session.Query(
-        "SELECT model, restriction FROM offer_restriction", row => (row.Hash(0), (OfferRestriction)row.GetInt32(1))))
+        "SELECT model, restriction FROM offer_restriction",
+        row => (row.ReadHash(0), (OfferRestriction)row.GetInt32(1))))
         .ToDictionary();
 
     /// <summary>Sets the restriction of one model.</summary>
@@ -79,6 +80,6 @@ internal sealed class OfferStore
         "offered_ms = excluded.offered_ms, overrides_ms = excluded.overrides_ms, refusal = excluded.refusal",
         offers,
         offer => [
-            ("$model", offer.Entry.ModelId.ToArray()), ("$entry", RecordBodies.Entry(offer.Entry).ToByteArray()),
-            ("$offered", offer.OfferedMs), ("$overrides", offer.OverridesMs), ("$refusal", offer.Refusal)]);
+            ("$model", offer.Entry.ModelId.ToArray()), ("$entry", RecordBodies.MapEntry(offer.Entry).ToByteArray()),
+            ("$offered", offer.OfferedMs), ("$overrides", offer.OverridesMs), ("$refusal", offer.RejectionReason)]);
 }

@@ -3,7 +3,7 @@ namespace WeightSwarm.Node.State.Store;
 /// <summary>The owner's request to pause the node.</summary>
 /// <param name="UntilMs">The end of the pause, Unix milliseconds; null until the owner resumes.</param>
 /// <param name="DurationMs">The requested duration; null if unlimited or unknown.</param>
-internal sealed record PauseOrder(long? UntilMs, long? DurationMs = null);
+internal sealed record NodePauseRequest(long? UntilMs, long? DurationMs = null);
 
 /// <summary>Stores whether the owner has paused the node. Thread-safe.</summary>
 internal sealed class PauseStore
@@ -15,13 +15,13 @@ internal sealed class PauseStore
     internal PauseStore(Database database) => _database = database;
 
     /// <summary>Returns the request, even if it has expired; null if there is none.</summary>
-    public PauseOrder? Get() => _database.Read(session => session.GetMeta(Key) is not { } until ? null
-        : new PauseOrder(until == long.MaxValue ? null : until, session.GetMeta(DurationKey)));
+    public NodePauseRequest? Get() => _database.Read(session => session.GetMeta(Key) is not { } until ? null
+        : new NodePauseRequest(until == long.MaxValue ? null : until, session.GetMeta(DurationKey)));
 
     /// <summary>Durably replaces the request; null ends the pause.</summary>
-    public void Save(PauseOrder? order) => _database.Write(session =>
+    public void Save(NodePauseRequest? request) => _database.Write(session =>
     {
-        session.SetMeta(Key, order is null ? null : order.UntilMs ?? long.MaxValue);
-        return session.SetMeta(DurationKey, order?.DurationMs);
+        session.SetMeta(Key, request is null ? null : request.UntilMs ?? long.MaxValue);
+        return session.SetMeta(DurationKey, request?.DurationMs);
     });
 }

@@ -38,7 +38,7 @@ internal sealed class PeerStore
     /// <summary>
     /// Updates the last contact time of peers whose addresses are unchanged. Unknown peers are ignored.
     /// </summary>
-    public void Seen(IEnumerable<NodeId> nodes, long unixMs) => _database.Write(session =>
+    public void MarkSeen(IEnumerable<NodeId> nodes, long unixMs) => _database.Write(session =>
     {
         session.ExecuteEach(
             "UPDATE peer SET last_success_ms = $ms WHERE node = $node", nodes,
@@ -56,7 +56,7 @@ internal sealed class PeerStore
         session.Execute($"DELETE FROM peer WHERE node NOT IN (SELECT node {latest})", ("$limit", MaxPeers));
         return session.Query(
             $"SELECT node, endpoint, last_success_ms {latest}",
-            row => new KnownPeer(row.Node(0), row.EndPoint(1), row.GetInt64(2)), ("$limit", limit));
+            row => new KnownPeer(row.ReadNodeId(0), row.ReadEndPoint(1), row.GetInt64(2)), ("$limit", limit));
     });
 
     /// <summary>Replaces the anchors, which are ordered best first.</summary>
@@ -71,5 +71,5 @@ internal sealed class PeerStore
 
     /// <summary>Loads the anchors, best first.</summary>
     public IReadOnlyList<Anchor> LoadAnchors() => _database.Read(session => session.Query(
-        "SELECT node, endpoint FROM anchor ORDER BY rank", row => new Anchor(row.Node(0), row.EndPoint(1))));
+        "SELECT node, endpoint FROM anchor ORDER BY rank", row => new Anchor(row.ReadNodeId(0), row.ReadEndPoint(1))));
 }

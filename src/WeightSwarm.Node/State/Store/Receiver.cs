@@ -15,9 +15,9 @@ public enum ReceiverKind
 
 /// <summary>A recipient of problem notifications.</summary>
 /// <param name="Address">A program's path, an http:// or https:// URL, or a mail address.</param>
-/// <param name="IsForLife">Whether it receives a heartbeat every few minutes instead of problems. A missed heartbeat
+/// <param name="IsHeartbeat">Whether it receives a heartbeat every few minutes instead of problems. A missed heartbeat
 /// shows that the node is down.</param>
-internal sealed record Receiver(string Address, bool IsForLife = false)
+internal sealed record Receiver(string Address, bool IsHeartbeat = false)
 {
     private const int MaxLength = 2000;
 
@@ -30,17 +30,17 @@ internal sealed record Receiver(string Address, bool IsForLife = false)
         ? $"{url.Scheme}://{url.Authority}/…" : Address;
 
     /// <summary>Parses an address; returns null if it is invalid.</summary>
-    public static Receiver? Parse(string text, bool isForLife = false)
+    public static Receiver? Parse(string text, bool isHeartbeat = false)
     {
-        var receiver = new Receiver(text.Trim(), isForLife);
+        var receiver = new Receiver(text.Trim(), isHeartbeat);
         if (receiver.Address.Length > MaxLength || receiver.Address.Any(char.IsControl)) return null;
-        var isOne = receiver.Kind switch
+        var isValid = receiver.Kind switch
         {
             ReceiverKind.Command => receiver.Address.Length > 1,
             ReceiverKind.Webhook => Uri.TryCreate(receiver.Address, UriKind.Absolute, out var url)
                 && url.Scheme is "http" or "https" && url.Host.Length > 0,
             _ => MailAddress.TryCreate(receiver.Address, out var mail) && mail.Address == receiver.Address,
         };
-        return isOne ? receiver : null;
+        return isValid ? receiver : null;
     }
 }

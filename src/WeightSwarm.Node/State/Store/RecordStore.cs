@@ -43,21 +43,21 @@ internal sealed class RecordStore
             "seq = excluded.seq, expires_ms = excluded.expires_ms, envelope = excluded.envelope",
             records,
             record => [
-                .. Key(record.Register), ("$seq", Columns.Signed(record.Seq)), ("$expires", record.ExpiresMs),
-                ("$envelope", record.Envelope.ToArray())]);
+                .. ToKeyParameters(record.Register), ("$seq", Columns.ToSigned(record.Seq)),
+                ("$expires", record.ExpiresMs), ("$envelope", record.Envelope.ToArray())]);
 
     /// <summary>Loads all records, ordered by register.</summary>
     public IReadOnlyList<StoredRecord> LoadAll() => _database.Read(session => session.Query(
         "SELECT author, kind, subject, seq, expires_ms, envelope FROM record ORDER BY author, kind, subject",
         row => new StoredRecord(
-            new RecordRegister(row.Node(0), (uint)row.GetInt64(1), row.Bytes(2)),
-            row.Unsigned(3), row.GetInt64(4), row.Bytes(5))));
+            new RecordRegister(row.ReadNodeId(0), (uint)row.GetInt64(1), row.ReadBytes(2)),
+            row.ReadUnsigned(3), row.GetInt64(4), row.ReadBytes(5))));
 
     /// <summary>
     /// Loads the envelopes of one kind, including those whose lease expired while the daemon was stopped.
     /// </summary>
     public IReadOnlyList<byte[]> LoadEnvelopes(RecordKind kind) => _database.Read(session => session.Query(
-        "SELECT envelope FROM record WHERE kind = $kind ORDER BY seq", row => row.Bytes(0), ("$kind", (int)kind)));
+        "SELECT envelope FROM record WHERE kind = $kind ORDER BY seq", row => row.ReadBytes(0), ("$kind", (int)kind)));
 
     public long Count() => _database.Read(session => session.Scalar("SELECT count(*) FROM record")) ?? 0;
 
@@ -65,11 +65,12 @@ internal sealed class RecordStore
     public void Delete(IEnumerable<RecordRegister> registers) => _database.Write(session =>
     {
         session.ExecuteEach(
-            "DELETE FROM record WHERE author = $author AND kind = $kind AND subject = $subject", registers, Key);
+            "DELETE FROM record WHERE author = $author AND kind = $kind AND subject = $subject", registers,
+            ToKeyParameters);
         return true;
     });
 
-    private static (string Name, object? Value)[] Key(RecordRegister register) => [
+    private static (string Name, object? Value)[] ToKeyParameters(RecordRegister register) => [
         ("$author", register.Author.Hash.ToArray()), ("$kind", (long)register.Kind),
         ("$subject", register.Subject.ToArray())];
 }

@@ -12,7 +12,7 @@ namespace WeightSwarm.Node.State.Store;
 internal sealed class ReputationStore
 {
     private const int MaxReached = 256;
-    private const long BansRememberedMs = 86_400_000, FadeMs = 60_000, MaxFades = 256;
+    private const long BanRetentionMs = 86_400_000, DecayIntervalMs = 60_000, MaxDecaySteps = 256;
 
     // 2025-01-01, before any network existed: an earlier time comes from a clock that has not been set.
     private const long EarliestMs = 1_735_689_600_000;
@@ -24,19 +24,19 @@ internal sealed class ReputationStore
     /// <summary>Notes that records from these nodes have arrived.</summary>
     /// <param name="nodes">The records' authors.</param>
     /// <param name="unixMs">The arrival time, which is also the first contact time of a new node.</param>
-    public void Met(IEnumerable<NodeId> nodes, long unixMs) => WriteEach(
+    public void RecordContact(IEnumerable<NodeId> nodes, long unixMs) => WriteEach(
         "INSERT INTO acquaintance (node, first_ms, last_ms) VALUES ($node, $ms, $ms) " +
         "ON CONFLICT DO UPDATE SET first_ms = min(first_ms, $ms), last_ms = $ms",
         unixMs < EarliestMs ? [] : nodes, node => [("$node", node.Hash.ToArray()), ("$ms", unixMs)]);
 
     /// <summary>Records that these nodes were dialled successfully.</summary>
-    public void Reached(IEnumerable<Anchor> peers, long unixMs) => WriteEach(
+    public void RecordReached(IEnumerable<Anchor> peers, long unixMs) => WriteEach(
         "INSERT OR REPLACE INTO reached_peer (node, endpoint, reached_ms) VALUES ($node, $endpoint, $ms)",
         peers, peer => [
             ("$node", peer.Node.Hash.ToArray()), ("$endpoint", peer.EndPoint.ToString()), ("$ms", unixMs)]);
 
     /// <summary>Saves a ban.</summary>
-    public void Banned(Ban ban, Instant now) => WriteEach(
+    public void SaveBan(Ban ban, Instant now) => WriteEach(
         "INSERT OR REPLACE INTO ban (node, address, until_ms, times, reason) " +
         "VALUES ($node, $address, $until, $times, $reason)",
         [ban], b => [
@@ -44,7 +44,7 @@ internal sealed class ReputationStore
             ("$until", b.UntilMs - now.MonotonicMs + now.UnixMs), ("$times", b.Times), ("$reason", b.Reason)]);
 
     /// <summary>Replaces the stored scores with a snapshot taken at the given time.</summary>
-    public void KeepScores(IReadOnlyCollection<(NodeId Peer, int Points)> scores, long unixMs)
+    public void SaveScores(IReadOnlyCollection<(NodeId Peer, int Points)> scores, long unixMs)
     {
         var none = _database.Read(session => session.Scalar("SELECT count(*) FROM peer_score")) == 0;
         if (none && scores.Count == 0) return;
@@ -62,50 +62,51 @@ internal sealed class ReputationStore
     /// <summary>Deletes expired rows and loads the state that the core needs at startup.</summary>
     /// <param name="anchors">The previous run's anchors.</param>
     /// <param name="now">The start of the run.</param>
-    public EarlierRun Load(IEnumerable<Anchor> anchors, Instant now)
+    public SavedPeerState Load(IEnumerable<Anchor> anchors, Instant now)
     {
-        LifetimeStore.Forget(_database, now.UnixMs);
+        LifetimeStore.Prune(_database, now.UnixMs);
         // No ban lasts a day, so a later end comes from a wrong clock.
         _database.Write(
-            "DELETE FROM ban WHERE abs(until_ms - $now) > $day", ("$now", now.UnixMs), ("$day", BansRememberedMs));
+            "DELETE FROM ban WHERE abs(until_ms - $now) > $day", ("$now", now.UnixMs), ("$day", BanRetentionMs));
         _database.Write(
             "DELETE FROM reached_peer WHERE node NOT IN " +
             "(SELECT node FROM reached_peer ORDER BY reached_ms DESC, node LIMIT $most)", ("$most", MaxReached));
-        return _database.Read(session => new EarlierRun
+        return _database.Read(session => new SavedPeerState
         {
             Known = [.. session.Query(
                 "SELECT node, first_ms FROM acquaintance ORDER BY first_ms, node",
-                row => (row.Node(0), row.GetInt64(1)))],
+                row => (row.ReadNodeId(0), row.GetInt64(1)))],
             Anchors = [.. anchors],
             Reached = [.. session.Query(
                 "SELECT node, endpoint FROM reached_peer ORDER BY reached_ms DESC, node",
-                row => new Anchor(row.Node(0), row.EndPoint(1)))],
+                row => new Anchor(row.ReadNodeId(0), row.ReadEndPoint(1)))],
             Bans = [.. session.Query(
                 "SELECT node, address, until_ms, times, reason FROM ban ORDER BY until_ms, node",
-                row => new Ban(row.Node(0), new IPAddress(row.Bytes(1)),
+                row => new Ban(row.ReadNodeId(0), new IPAddress(row.ReadBytes(1)),
                     row.GetInt64(2) - now.UnixMs + now.MonotonicMs, row.GetInt32(3), row.GetString(4)))],
             Scores = [.. session.Query(
                 "SELECT node, points, at_ms FROM peer_score ORDER BY node",
-                row => (row.Node(0), Faded(row.GetInt32(1), now.UnixMs - row.GetInt64(2))))
+                row => (row.ReadNodeId(0), Decay(row.GetInt32(1), now.UnixMs - row.GetInt64(2))))
                 .Where(score => score.Item2 < 0)],
         });
     }
 
     /// <summary>Decays a score for the time this node was stopped, at the same rate as while it runs.</summary>
-    private static int Faded(int points, long afterMs)
+    private static int Decay(int points, long afterMs)
     {
-        for (var steps = Math.Min(afterMs / FadeMs, MaxFades); steps > 0; steps--) points = points * 15 / 16;
+        for (var steps = Math.Min(afterMs / DecayIntervalMs, MaxDecaySteps); steps > 0; steps--)
+            points = points * 15 / 16;
         return points;
     }
 
     private void WriteEach<T>(
-        string sql, IEnumerable<T> items, Func<T, (string Name, object? Value)[]> valuesOf)
+        string sql, IEnumerable<T> items, Func<T, (string Name, object? Value)[]> getParameters)
     {
         var all = items.ToList();
         if (all.Count == 0) return;
         _database.Write(session =>
         {
-            session.ExecuteEach(sql, all, valuesOf);
+            session.ExecuteEach(sql, all, getParameters);
             return true;
         });
     }

@@ -19,13 +19,14 @@ internal sealed record ScrubCursor(LocalModelKey Key, int Slice, int Piece, long
 /// <param name="Folder">The donation folder, or a folder of the owner's own files.</param>
 /// <param name="AtMs">Unix milliseconds.</param>
 /// <param name="BadPieces">The number of bad pieces it counts as.</param>
-/// <param name="What">A description of the fault.</param>
-internal sealed record DiskFault(string Folder, long AtMs, int BadPieces, string What);
+/// <param name="Description">A description of the fault.</param>
+internal sealed record DiskFault(string Folder, long AtMs, int BadPieces, string Description);
 
 /// <summary>Stores scrub times and progress, suspect slices and disk faults. Thread-safe.</summary>
 internal sealed class ScrubStore
 {
-    private const string Each = "SELECT id, $slice, $value FROM local_model WHERE model = $model AND folder = $folder";
+    private const string SelectModelRow =
+        "SELECT id, $slice, $value FROM local_model WHERE model = $model AND folder = $folder";
 
     private readonly Database _database;
     private readonly TimeProvider _time;
@@ -33,21 +34,21 @@ internal sealed class ScrubStore
     internal ScrubStore(Database database, TimeProvider time) => (_database, _time) = (database, time);
 
     /// <summary>Lists every verified slice with the time it was last scrubbed.</summary>
-    public IReadOnlyList<SliceReadTime> Reads() => _database.Read(session => session.Query(
+    public IReadOnlyList<SliceReadTime> ListReadTimes() => _database.Read(session => session.Query(
         "SELECT m.model, m.folder, s.slice, s.verified_ms, r.read_ms FROM local_slice s " +
         "JOIN local_model m ON m.id = s.local_model " +
         "LEFT JOIN scrub_read r ON r.local_model = s.local_model AND r.slice = s.slice " +
         "ORDER BY m.model, m.folder, s.slice",
         row => new SliceReadTime(
-            new LocalModelKey(row.Hash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
+            new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
             row.IsDBNull(4) ? null : row.GetInt64(4))));
 
     /// <summary>Lists the cursors of all unfinished scrubs.</summary>
-    public IReadOnlyList<ScrubCursor> Cursors() => _database.Read(session => session.Query(
+    public IReadOnlyList<ScrubCursor> ListCursors() => _database.Read(session => session.Query(
         "SELECT m.model, m.folder, c.slice, c.piece, c.started_ms FROM scrub_cursor c " +
         "JOIN local_model m ON m.id = c.local_model ORDER BY m.model, m.folder",
         row => new ScrubCursor(
-            new LocalModelKey(row.Hash(0), row.GetString(1)), row.GetInt32(2), row.GetInt32(3), row.GetInt64(4))));
+            new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt32(3), row.GetInt64(4))));
 
     /// <summary>Records finished scrubs and the progress of unfinished ones. Removed models are skipped.</summary>
     /// <param name="reads">Model, slice and Unix milliseconds.</param>
@@ -57,15 +58,15 @@ internal sealed class ScrubStore
         IReadOnlyCollection<ScrubCursor> cursors) => _database.Write(session =>
     {
         session.ExecuteEach(
-            $"INSERT INTO scrub_read (local_model, slice, read_ms) {Each} " +
+            $"INSERT INTO scrub_read (local_model, slice, read_ms) {SelectModelRow} " +
             "ON CONFLICT DO UPDATE SET read_ms = excluded.read_ms",
-            reads, read => Values(read.Key, read.Slice, read.ReadMs));
+            reads, read => ToParameters(read.Key, read.Slice, read.ReadMs));
         session.Execute("DELETE FROM scrub_cursor");
         session.ExecuteEach(
             "INSERT INTO scrub_cursor (local_model, slice, piece, started_ms) " +
             "SELECT id, $slice, $value, $started FROM local_model WHERE model = $model AND folder = $folder",
             cursors, cursor =>
-                [.. Values(cursor.Key, cursor.Slice, cursor.Piece), ("$started", cursor.StartedMs)]);
+                [.. ToParameters(cursor.Key, cursor.Slice, cursor.Piece), ("$started", cursor.StartedMs)]);
         return true;
     });
 
@@ -73,40 +74,41 @@ internal sealed class ScrubStore
     /// Marks a slice as suspect: no longer trusted, though probably mostly intact. It will be re-verified and repaired,
     /// and scrubbed first once it is held again.
     /// </summary>
-    public void Doubt(LocalModelKey key, int slice) => _database.Write(session =>
+    public void MarkSuspect(LocalModelKey key, int slice) => _database.Write(session =>
     {
         var now = _time.GetUtcNow().ToUnixTimeMilliseconds();
         session.Execute(
-            $"INSERT INTO doubted_slice (local_model, slice, since_ms) {Each} ON CONFLICT DO NOTHING",
-            Values(key, slice, now));
+            $"INSERT INTO doubted_slice (local_model, slice, since_ms) {SelectModelRow} ON CONFLICT DO NOTHING",
+            ToParameters(key, slice, now));
         return session.Execute(
-            $"INSERT INTO scrub_read (local_model, slice, read_ms) {Each} " +
+            $"INSERT INTO scrub_read (local_model, slice, read_ms) {SelectModelRow} " +
             "ON CONFLICT DO UPDATE SET read_ms = excluded.read_ms",
-            Values(key, slice, 0));
+            ToParameters(key, slice, 0));
     });
 
     /// <summary>Clears the suspect mark of a slice that is held again.</summary>
-    public void EndDoubt(LocalModelKey key, int slice) => _database.Write(
+    public void ClearSuspect(LocalModelKey key, int slice) => _database.Write(
         "DELETE FROM doubted_slice WHERE slice = $slice AND local_model = " +
         "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)",
-        [.. Key(key), ("$slice", slice)]);
+        [.. ToKeyParameters(key), ("$slice", slice)]);
 
     /// <summary>Lists a model's suspect slices.</summary>
-    public IReadOnlyList<int> Doubted(LocalModelKey key) => _database.Read(session => session.Query(
+    public IReadOnlyList<int> ListSuspect(LocalModelKey key) => _database.Read(session => session.Query(
         "SELECT d.slice FROM doubted_slice d JOIN local_model m ON m.id = d.local_model " +
-        "WHERE m.model = $model AND m.folder = $folder ORDER BY d.slice", row => row.GetInt32(0), Key(key)));
+        "WHERE m.model = $model AND m.folder = $folder ORDER BY d.slice", row => row.GetInt32(0),
+        ToKeyParameters(key)));
 
     /// <summary>Counts the suspect slices of all models.</summary>
-    public long CountDoubted() =>
+    public long CountSuspect() =>
         _database.Read(session => session.Scalar("SELECT count(*) FROM doubted_slice")) ?? 0;
 
     /// <summary>Records a disk fault.</summary>
     public void AddFault(DiskFault fault) => _database.Write(
         "INSERT INTO disk_fault (folder, at_ms, bad_pieces, what) VALUES ($folder, $at, $pieces, $what)",
-        ("$folder", fault.Folder), ("$at", fault.AtMs), ("$pieces", fault.BadPieces), ("$what", fault.What));
+        ("$folder", fault.Folder), ("$at", fault.AtMs), ("$pieces", fault.BadPieces), ("$what", fault.Description));
 
     /// <summary>Deletes faults before the given time and returns the rest, oldest first.</summary>
-    public IReadOnlyList<DiskFault> FaultsSince(long unixMs) => _database.Write(session =>
+    public IReadOnlyList<DiskFault> GetFaultsSince(long unixMs) => _database.Write(session =>
     {
         session.Execute("DELETE FROM disk_fault WHERE at_ms < $ms", ("$ms", unixMs));
         // A fault dated in the future by a wrong clock would count as recent until that date.
@@ -118,9 +120,9 @@ internal sealed class ScrubStore
             row => new DiskFault(row.GetString(0), row.GetInt64(1), row.GetInt32(2), row.GetString(3)));
     });
 
-    private static (string Name, object? Value)[] Values(LocalModelKey key, int slice, long value) =>
-        [.. Key(key), ("$slice", slice), ("$value", value)];
+    private static (string Name, object? Value)[] ToParameters(LocalModelKey key, int slice, long value) =>
+        [.. ToKeyParameters(key), ("$slice", slice), ("$value", value)];
 
-    private static (string Name, object? Value)[] Key(LocalModelKey key) =>
+    private static (string Name, object? Value)[] ToKeyParameters(LocalModelKey key) =>
         [("$model", key.Model.ToArray()), ("$folder", key.Folder)];
 }

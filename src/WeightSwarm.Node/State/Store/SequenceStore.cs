@@ -13,7 +13,7 @@ internal sealed class SequenceStore : ISequence
     /// Numbers reserved per write. Numbers follow the clock in milliseconds, so there is at most about one write per
     /// second, and a crash puts them at most about a second ahead of the clock. Other nodes tolerate ten minutes.
     /// </summary>
-    public const int Block = 1024;
+    public const int BlockSize = 1024;
 
     private readonly Database _database;
     private readonly SequenceMark _mark;
@@ -39,7 +39,7 @@ internal sealed class SequenceStore : ISequence
         lock (_lock)
         {
             var next = Math.Max(checked(_last + 1), unixMs);
-            if (next >= _reserved) Reserve(checked(next + Block));
+            if (next >= _reserved) Reserve(checked(next + BlockSize));
             _last = next;
             return (ulong)next;
         }

@@ -41,14 +41,14 @@ internal static class SliceRenumbering
         List<int> partial = [];
         for (var slice = 0; slice < to.Slices; slice++)
         {
-            var (first, count) = to.PiecesOf(slice);
-            var start = from.SliceOf(first);
-            var old = Enumerable.Range(start, from.SliceOf(first + count - 1) - start + 1).ToList();
+            var (first, count) = to.GetPieceRange(slice);
+            var start = from.GetSliceIndex(first);
+            var old = Enumerable.Range(start, from.GetSliceIndex(first + count - 1) - start + 1).ToList();
             if (old.All(verified.Contains)) Insert("local_slice", "verified_ms", slice, old, verified);
             else if (old.All(IsPresent)) Insert("doubted_slice", "since_ms", slice, old, suspect);
             else if (old.Any(IsPresent) || old.Any(oldPartial.Contains)) partial.Add(slice);
         }
-        return SliceSet.Of(partial);
+        return SliceSet.Create(partial);
 
         bool IsPresent(int slice) => verified.Contains(slice) || suspect.Contains(slice);
 

@@ -10,7 +10,7 @@ namespace WeightSwarm.Node.State.Store;
 public sealed class StateFolder : IDisposable
 {
     /// <summary>The system service's state folder.</summary>
-    public const string OfSystem = "/var/lib/weightswarm";
+    public const string SystemPath = "/var/lib/weightswarm";
 
     /// <summary>The user and group that own the system service's state.</summary>
     public const string SystemUser = "weightswarm";
@@ -18,7 +18,7 @@ public sealed class StateFolder : IDisposable
     /// <summary>
     /// Maximum length of a Unix socket path in bytes (sockaddr_un holds 108, including the terminator).
     /// </summary>
-    public const int LongestSocketPath = 107;
+    public const int MaxSocketPathBytes = 107;
 
     private const UnixFileMode Mode0750 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute |
         UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
@@ -41,20 +41,20 @@ public sealed class StateFolder : IDisposable
     public string DefaultDonationPath => Path.Combine(FolderPath, "donation");
 
     /// <summary>Returns the path of the founder's private key for a network that this node created.</summary>
-    public string FounderKeyPath(NetworkId network) => Path.Combine(FolderPath, $"founder-{network}.key");
+    public string GetFounderKeyPath(NetworkId network) => Path.Combine(FolderPath, $"founder-{network}.key");
 
     /// <summary>
     /// Returns the default state folder: /var/lib/weightswarm for root, otherwise $XDG_STATE_HOME/weightswarm or
     /// ~/.local/state/weightswarm.
     /// </summary>
     /// <exception cref="SetupException">There is no home folder.</exception>
-    public static string DefaultPath() =>
-        DefaultPath(Environment.IsPrivilegedProcess, Environment.GetEnvironmentVariable);
+    public static string GetDefaultPath() =>
+        GetDefaultPath(Environment.IsPrivilegedProcess, Environment.GetEnvironmentVariable);
 
     /// <summary>Returns the default state folder for a given user and environment.</summary>
-    public static string DefaultPath(bool isRoot, Func<string, string?> environment)
+    public static string GetDefaultPath(bool isRoot, Func<string, string?> environment)
     {
-        if (isRoot) return OfSystem;
+        if (isRoot) return SystemPath;
         // The XDG base directory specification requires relative paths to be ignored.
         if (environment("XDG_STATE_HOME") is { } state && Path.IsPathRooted(state))
             return Path.Combine(state, "weightswarm");
@@ -64,14 +64,14 @@ public sealed class StateFolder : IDisposable
 
     /// <summary>Returns the control socket path for the state folder at <paramref name="path"/>.</summary>
     /// <exception cref="SetupException">The path is too long for a Unix socket.</exception>
-    public static string ControlSocketOf(string path)
+    public static string GetControlSocketPath(string path)
     {
         var socket = Path.Combine(Path.GetFullPath(path), "control.sock");
         var bytes = Encoding.UTF8.GetByteCount(socket);
-        if (bytes <= LongestSocketPath) return socket;
+        if (bytes <= MaxSocketPathBytes) return socket;
         throw new SetupException(string.Create(
             CultureInfo.InvariantCulture,
-            $"the control socket {socket} has a path of {bytes} bytes, and Linux allows {LongestSocketPath}: ") +
+            $"the control socket {socket} has a path of {bytes} bytes, and Linux allows {MaxSocketPathBytes}: ") +
             "choose a shorter state folder with --state DIR, or a short symbolic link to it");
     }
 
@@ -81,7 +81,7 @@ public sealed class StateFolder : IDisposable
     public static StateFolder Acquire(string path)
     {
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
-        _ = ControlSocketOf(full);
+        _ = GetControlSocketPath(full);
         try
         {
             if (!Directory.Exists(full)) Directory.CreateDirectory(full, Mode0750);
@@ -90,7 +90,7 @@ public sealed class StateFolder : IDisposable
         {
             throw new SetupException($"the state folder {full} cannot be created: {e.Message}", e);
         }
-        return new StateFolder(full, TakeLock(full));
+        return new StateFolder(full, AcquireLock(full));
     }
 
     /// <summary>
@@ -99,7 +99,7 @@ public sealed class StateFolder : IDisposable
     /// <exception cref="SetupException">The path exists and is not a socket.</exception>
     public void RemoveStaleControlSocket()
     {
-        if (FileFacts.Of(ControlSocketPath) is not { } facts) return;
+        if (FileMetadata.Read(ControlSocketPath) is not { } facts) return;
         if (facts.Kind != FileKind.Socket)
             throw new SetupException(
                 $"{ControlSocketPath} is not a socket: move it away so that the daemon can create one there");
@@ -111,7 +111,7 @@ public sealed class StateFolder : IDisposable
     /// </summary>
     public void Dispose() => _lock.Dispose();
 
-    private static FileStream TakeLock(string folder)
+    private static FileStream AcquireLock(string folder)
     {
         var path = Path.Combine(folder, "daemon.lock");
         try
@@ -127,9 +127,9 @@ public sealed class StateFolder : IDisposable
         {
             throw new SetupException($"the state folder {folder} cannot be written: {e.Message}", e);
         }
-        catch (IOException e) when (FileFacts.Of(path) is not null && IsHeld(e))
+        catch (IOException e) when (FileMetadata.Read(path) is not null && IsHeld(e))
         {
-            throw new SetupException($"a daemon already runs on {folder} (pid {PidIn(path)})", e);
+            throw new SetupException($"a daemon already runs on {folder} (pid {ReadPid(path)})", e);
         }
         catch (IOException e)
         {
@@ -139,7 +139,7 @@ public sealed class StateFolder : IDisposable
 
     private static bool IsHeld(IOException e) => e.HResult == 11; // EWOULDBLOCK of flock(2)
 
-    private static string PidIn(string path)
+    private static string ReadPid(string path)
     {
         var pid = Encoding.ASCII.GetString(Posix.ReadUnlocked(path, 20)).Trim();
         return pid.Length == 0 ? "unknown" : pid;

@@ -13,7 +13,8 @@ public class StoreException : IOException
 /// <summary>The database file is corrupt. It is left unmodified, and the message gives the remedy.</summary>
 public sealed class StoreCorruptException : StoreException
 {
-    private const string Again = "Start the daemon again: it will set the file aside and continue from its backup copy";
+    private const string RestartRemedy =
+        "Start the daemon again: it will set the file aside and continue from its backup copy";
 
     /// <summary>Path of the corrupt file.</summary>
     public string DatabasePath { get; }
@@ -23,7 +24,7 @@ public sealed class StoreCorruptException : StoreException
 
     /// <summary>Creates the exception from the file's path and SQLite's description.</summary>
     public StoreCorruptException(string databasePath, string detail, Exception? inner = null)
-        : this(databasePath, detail, Again, inner) { }
+        : this(databasePath, detail, RestartRemedy, inner) { }
 
     /// <summary>Creates the exception with a remedy other than a restart.</summary>
     internal StoreCorruptException(string databasePath, string detail, string remedy, Exception? inner)

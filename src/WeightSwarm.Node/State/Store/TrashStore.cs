@@ -21,7 +21,7 @@ internal sealed record TrashedSlice(
 /// </summary>
 internal sealed class TrashStore
 {
-    private const string IdOf = "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)";
+    private const string IdSubquery = "(SELECT id FROM local_model WHERE model = $model AND folder = $folder)";
 
     private readonly Database _database;
     private readonly TimeProvider _time;
@@ -35,13 +35,13 @@ internal sealed class TrashStore
         "SELECT model, folder, slice, trashed_ms, reason, copies_left, unproven, emptying FROM local_trash " +
         "JOIN local_model ON local_model.id = local_trash.local_model ORDER BY trashed_ms, model, folder, slice",
         row => new TrashedSlice(
-            new LocalModelKey(row.Hash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
+            new LocalModelKey(row.ReadHash(0), row.GetString(1)), row.GetInt32(2), row.GetInt64(3),
             Enum.Parse<ReleaseReason>(row.GetString(4)), row.GetInt32(5), row.GetBoolean(6), row.GetBoolean(7))));
 
     /// <summary>Returns a model's trashed slices that are still intact.</summary>
-    public SliceSet Of(LocalModelKey key) => _database.Read(session => SliceSet.Of(session.Query(
-        $"SELECT slice FROM local_trash WHERE local_model = {IdOf} AND emptying = 0 ORDER BY slice",
-        row => row.GetInt32(0), Key(key))));
+    public SliceSet GetRestorable(LocalModelKey key) => _database.Read(session => SliceSet.Create(session.Query(
+        $"SELECT slice FROM local_trash WHERE local_model = {IdSubquery} AND emptying = 0 ORDER BY slice",
+        row => row.GetInt32(0), ToKeyParameters(key))));
 
     /// <summary>
     /// Moves a verified slice to the trash. Returns false and changes nothing if it was not verified.
@@ -51,53 +51,54 @@ internal sealed class TrashStore
         var trashedMs = _deadlines.StartTimer();
         return _database.Write(session =>
         {
-            (string, object?)[] which = [.. Key(key), ("$slice", slice)];
+            (string, object?)[] parameters = [.. ToKeyParameters(key), ("$slice", slice)];
             var held = session.Execute(
-                $"DELETE FROM local_slice WHERE local_model = {IdOf} AND slice = $slice", which) > 0;
+                $"DELETE FROM local_slice WHERE local_model = {IdSubquery} AND slice = $slice", parameters) > 0;
             if (held)
                 session.Execute(
                     "INSERT OR REPLACE INTO local_trash " +
                     "(local_model, slice, trashed_ms, reason, copies_left, unproven, emptying) " +
-                    $"VALUES ({IdOf}, $slice, $now, $reason, $left, $unproven, 0)",
-                    [.. which, ("$now", trashedMs), ("$reason", reason.ToString()), ("$left", copiesLeft),
+                    $"VALUES ({IdSubquery}, $slice, $now, $reason, $left, $unproven, 0)",
+                    [.. parameters, ("$now", trashedMs), ("$reason", reason.ToString()), ("$left", copiesLeft),
                         ("$unproven", unproven)]);
             return held;
         });
     }
 
     /// <summary>Restores a trashed slice as verified. Returns false unless it is in the trash and intact.</summary>
-    public bool TakeBack(LocalModelKey key, int slice) => _database.Write(session =>
+    public bool Restore(LocalModelKey key, int slice) => _database.Write(session =>
     {
-        (string, object?)[] which = [.. Key(key), ("$slice", slice)];
+        (string, object?)[] parameters = [.. ToKeyParameters(key), ("$slice", slice)];
         var kept = session.Execute(
-            $"DELETE FROM local_trash WHERE local_model = {IdOf} AND slice = $slice AND emptying = 0", which) > 0;
+            $"DELETE FROM local_trash WHERE local_model = {IdSubquery} AND slice = $slice AND emptying = 0",
+            parameters) > 0;
         if (kept)
             session.Execute(
-                $"INSERT INTO local_slice (local_model, slice, verified_ms) VALUES ({IdOf}, $slice, $now)",
-                [.. which, ("$now", Now)]);
+                $"INSERT INTO local_slice (local_model, slice, verified_ms) VALUES ({IdSubquery}, $slice, $now)",
+                [.. parameters, ("$now", Now)]);
         return kept;
     });
 
     /// <summary>Marks slices whose bytes are about to be deleted.</summary>
-    public void BeginEmptying(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
+    public void MarkEmptying(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
     {
         session.ExecuteEach(
-            $"UPDATE local_trash SET emptying = 1 WHERE local_model = {IdOf} AND slice = $slice", slices,
-            slice => [.. Key(key), ("$slice", slice)]);
+            $"UPDATE local_trash SET emptying = 1 WHERE local_model = {IdSubquery} AND slice = $slice", slices,
+            slice => [.. ToKeyParameters(key), ("$slice", slice)]);
         return true;
     });
 
     /// <summary>Removes slices whose bytes have been deleted.</summary>
-    public void Emptied(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
+    public void RemoveEmptied(LocalModelKey key, IEnumerable<int> slices) => _database.Write(session =>
     {
         session.ExecuteEach(
-            $"DELETE FROM local_trash WHERE local_model = {IdOf} AND slice = $slice AND emptying = 1", slices,
-            slice => [.. Key(key), ("$slice", slice)]);
+            $"DELETE FROM local_trash WHERE local_model = {IdSubquery} AND slice = $slice AND emptying = 1", slices,
+            slice => [.. ToKeyParameters(key), ("$slice", slice)]);
         return true;
     });
 
     private long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private static (string Name, object? Value)[] Key(LocalModelKey key) =>
+    private static (string Name, object? Value)[] ToKeyParameters(LocalModelKey key) =>
         [("$model", key.Model.ToArray()), ("$folder", key.Folder)];
 }

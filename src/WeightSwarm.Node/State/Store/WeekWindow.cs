@@ -11,8 +11,8 @@ namespace WeightSwarm.Node.State.Store;
 /// <param name="To">The exclusive end minute, 1 to 1440; never equal to <paramref name="From"/>.</param>
 internal sealed record WeekWindow(int Days, int From, int To)
 {
-    private const int Day = 24 * 60, EveryDay = 0x7F;
-    private static readonly string[] Names = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+    private const int MinutesPerDay = 24 * 60, EveryDay = 0x7F;
+    private static readonly string[] _dayNames = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
     /// <summary>
     /// Parses "mon-fri 08:00-18:00", "sat,sun" (all day) or "22:00-06:00" (every day), ignoring case. Returns null for
@@ -24,8 +24,8 @@ internal sealed record WeekWindow(int Days, int From, int To)
         if (words.Length is 0 or > 2) return null;
         var hasHours = words[^1].Contains(':', StringComparison.Ordinal);
         if (words.Length == 2 && !hasHours) return null;
-        var days = words.Length == 2 || !hasHours ? ReadDays(words[0]) : EveryDay;
-        var (from, to) = hasHours ? ReadHours(words[^1]) : (0, Day);
+        var days = words.Length == 2 || !hasHours ? ParseDays(words[0]) : EveryDay;
+        var (from, to) = hasHours ? ParseHours(words[^1]) : (0, MinutesPerDay);
         return days == 0 || from == to ? null : new WeekWindow(days, from, to);
     }
 
@@ -34,8 +34,8 @@ internal sealed record WeekWindow(int Days, int From, int To)
     {
         var minute = (int)timeOfDay.TotalMinutes;
         var today = ((int)day + 6) % 7;
-        if (From < To) return Has(today) && minute >= From && minute < To;
-        return (Has(today) && minute >= From) || (Has((today + 6) % 7) && minute < To);
+        if (From < To) return HasDay(today) && minute >= From && minute < To;
+        return (HasDay(today) && minute >= From) || (HasDay((today + 6) % 7) && minute < To);
     }
 
     /// <summary>
@@ -43,39 +43,39 @@ internal sealed record WeekWindow(int Days, int From, int To)
     /// </summary>
     public override string ToString()
     {
-        var hours = (From, To) == (0, Day) ? "" : $"{Clock(From)}-{Clock(To)}";
+        var hours = (From, To) == (0, MinutesPerDay) ? "" : $"{FormatTime(From)}-{FormatTime(To)}";
         if (Days == EveryDay) return hours.Length == 0 ? "mon-sun" : hours;
-        return $"{DaysText()} {hours}".TrimEnd();
+        return $"{FormatDays()} {hours}".TrimEnd();
     }
 
-    private bool Has(int day) => (Days >> day & 1) != 0;
+    private bool HasDay(int day) => (Days >> day & 1) != 0;
 
-    private static string Clock(int minute) =>
+    private static string FormatTime(int minute) =>
         string.Create(CultureInfo.InvariantCulture, $"{minute / 60:00}:{minute % 60:00}");
 
-    private string DaysText()
+    private string FormatDays()
     {
         var parts = new List<string>();
         for (var day = 0; day < 7; day++)
         {
-            if (!Has(day)) continue;
+            if (!HasDay(day)) continue;
             var last = day;
-            while (last < 6 && Has(last + 1)) last++;
-            parts.Add(last == day ? Names[day] : last == day + 1 ? $"{Names[day]},{Names[last]}"
-                : $"{Names[day]}-{Names[last]}");
+            while (last < 6 && HasDay(last + 1)) last++;
+            parts.Add(last == day ? _dayNames[day] : last == day + 1 ? $"{_dayNames[day]},{_dayNames[last]}"
+                : $"{_dayNames[day]}-{_dayNames[last]}");
             day = last;
         }
         return string.Join(',', parts);
     }
 
     /// <summary>Parses a list of days into a bit mask; 0 if it is invalid.</summary>
-    private static int ReadDays(string text)
+    private static int ParseDays(string text)
     {
         var days = 0;
         foreach (var part in text.Split(','))
         {
             var ends = part.Split('-');
-            var (first, last) = (Array.IndexOf(Names, ends[0]), Array.IndexOf(Names, ends[^1]));
+            var (first, last) = (Array.IndexOf(_dayNames, ends[0]), Array.IndexOf(_dayNames, ends[^1]));
             if (ends.Length > 2 || first < 0 || last < 0) return 0;
             for (var day = first; ; day = (day + 1) % 7)
             {
@@ -87,16 +87,16 @@ internal sealed record WeekWindow(int Days, int From, int To)
     }
 
     /// <summary>Parses a time span; returns equal ends if it is invalid.</summary>
-    private static (int From, int To) ReadHours(string text)
+    private static (int From, int To) ParseHours(string text)
     {
         var ends = text.Split('-');
         if (ends.Length != 2) return (0, 0);
-        var (from, to) = (ReadClock(ends[0]), ReadClock(ends[1]));
-        if (to == 0) to = Day;
-        return from is < 0 or >= Day || to < 0 ? (0, 0) : (from, to);
+        var (from, to) = (ParseTime(ends[0]), ParseTime(ends[1]));
+        if (to == 0) to = MinutesPerDay;
+        return from is < 0 or >= MinutesPerDay || to < 0 ? (0, 0) : (from, to);
     }
 
-    private static int ReadClock(string text)
+    private static int ParseTime(string text)
     {
         var parts = text.Split(':');
         if (parts.Length != 2 || parts[0].Length is 0 or > 2 || parts[1].Length != 2) return -1;

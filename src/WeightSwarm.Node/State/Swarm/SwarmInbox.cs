@@ -16,13 +16,14 @@ internal sealed class SwarmInbox
 
     internal sealed record Input(CoreInput Value, Action? Handled) : Work;
 
-    internal sealed record Question(Action<SwarmCore?> Ask) : Work;
+    internal sealed record Query(Action<SwarmCore?> Run) : Work;
 
     internal sealed record Marker(Action Reached) : Work;
 
-    internal sealed record Begin(SwarmCore Core, IReadOnlyList<CoreInput> First, TaskCompletionSource Done) : Work;
+    internal sealed record StartCore(SwarmCore Core, IReadOnlyList<CoreInput> First, TaskCompletionSource Done) : Work;
 
-    internal sealed record End(Func<SwarmCore, IReadOnlyList<Record>> LastRecords, TaskCompletionSource Done) : Work;
+    internal sealed record StopCore(Func<SwarmCore, IReadOnlyList<Record>> LastRecords, TaskCompletionSource Done)
+        : Work;
 
     /// <summary>Increases whenever the core is replaced or accepts a charter, an entry or a refusal.</summary>
     internal long CatalogueVersion { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
@@ -43,62 +44,62 @@ internal sealed class SwarmInbox
     /// <summary>
     /// Queues a callback that runs on the core's thread after all earlier items, without affecting the core.
     /// </summary>
-    public void Mark(Action reached) => _work.Writer.TryWrite(new Marker(reached));
+    public void PostMarker(Action reached) => _work.Writer.TryWrite(new Marker(reached));
 
     /// <summary>
     /// Runs a read-only query on the core's thread, after all earlier items have been handled and persisted. The
     /// query's argument is null while the node has no network.
     /// </summary>
-    public Task<T> AskAsync<T>(Func<SwarmCore?, T> question, CancellationToken cancellation)
+    public Task<T> QueryAsync<T>(Func<SwarmCore?, T> query, CancellationToken cancellation)
     {
-        var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _work.Writer.TryWrite(new Question(core => Answer(answer, question, core)));
-        return answer.Task.WaitAsync(cancellation);
+        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _work.Writer.TryWrite(new Query(core => RunQuery(result, query, core)));
+        return result.Task.WaitAsync(cancellation);
     }
 
     /// <summary>Runs a read-only query that requires a network.</summary>
     /// <exception cref="ControlException">The node has no network.</exception>
-    public Task<T> AskNetworkAsync<T>(Func<SwarmCore, T> question, CancellationToken cancellation) =>
-        AskAsync(core => question(core ?? throw NoNetwork()), cancellation);
+    public Task<T> QueryNetworkAsync<T>(Func<SwarmCore, T> query, CancellationToken cancellation) =>
+        QueryAsync(core => query(core ?? throw NoNetwork()), cancellation);
 
     /// <summary>Whether the network's torrents are private. True until its rules are known.</summary>
     public Task<bool> IsPrivateAsync(CancellationToken cancellation) =>
-        AskAsync(core => core?.Charter?.Policy.IsPrivate ?? true, cancellation);
+        QueryAsync(core => core?.Charter?.Policy.IsPrivate ?? true, cancellation);
 
     /// <summary>Publishes a record; returns once it is on disk.</summary>
     public Task PublishAsync(Record record, CancellationToken cancellation)
     {
         Post(new CoreInput.Publish(record));
-        return AskAsync(_ => true, cancellation);
+        return QueryAsync(_ => true, cancellation);
     }
 
     /// <summary>Hands a core to the loop. Completes when the initial inputs have been handled.</summary>
-    public Task BeginAsync(SwarmCore core, IReadOnlyList<CoreInput> first)
+    public Task StartCoreAsync(SwarmCore core, IReadOnlyList<CoreInput> first)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _work.Writer.TryWrite(new Begin(core, first, done));
+        _work.Writer.TryWrite(new StartCore(core, first, done));
         return done.Task;
     }
 
     /// <summary>Publishes a core's last records and then discards it, with no other input in between.</summary>
     /// <param name="lastRecords">Called on the core's thread.</param>
-    internal Task EndAsync(Func<SwarmCore, IReadOnlyList<Record>> lastRecords)
+    internal Task StopCoreAsync(Func<SwarmCore, IReadOnlyList<Record>> lastRecords)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _work.Writer.TryWrite(new End(lastRecords, done));
+        _work.Writer.TryWrite(new StopCore(lastRecords, done));
         return done.Task;
     }
 
-    private static void Answer<T>(TaskCompletionSource<T> answer, Func<SwarmCore?, T> question, SwarmCore? core)
+    private static void RunQuery<T>(TaskCompletionSource<T> result, Func<SwarmCore?, T> query, SwarmCore? core)
     {
         try
         {
-            answer.SetResult(question(core));
+            result.SetResult(query(core));
         }
         catch (Exception e)
         {
             // Pass the exception to the caller so that the loop keeps running.
-            answer.SetException(e);
+            result.SetException(e);
         }
     }
 }

@@ -12,43 +12,43 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// Caches the leaf layout of models, which is all that an auditor needs. It is derived from the manifest, which is
 /// local or fetched from a holder and verified by its hash. No model data is fetched. Thread-safe.
 /// </summary>
-internal sealed class AuditLayouts(CustodyTable custody, ContentFetcher fetcher, SwarmInbox inbox)
+internal sealed class AuditLayouts(ReplicaTable replica, ContentFetcher fetcher, SwarmInbox inbox)
 {
-    private const int MaxKept = 64;
+    private const int MaxCached = 64;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(Hash256 Model, int PiecesPerSlice), SliceLeaves> _kept = [];
+    private readonly Dictionary<(Hash256 Model, int PiecesPerSlice), SliceLeafMap> _cache = [];
 
     /// <summary>Returns the layout, or null if the manifest is unavailable or does not match the entry.</summary>
-    public async Task<SliceLeaves?> OfAsync(Hash256 model, CancellationToken cancellation)
+    public async Task<SliceLeafMap?> GetAsync(Hash256 model, CancellationToken cancellation)
     {
-        var (entry, holders) = await inbox.AskAsync(core => EntryOf(core, model), cancellation);
+        var (entry, holders) = await inbox.QueryAsync(core => FindEntry(core, model), cancellation);
         if (entry is null) return null;
         lock (_lock)
-            if (_kept.TryGetValue((model, entry.PiecesPerSlice), out var kept))
-                return kept;
-        if (await ManifestOfAsync(entry, holders, cancellation) is not { } manifest) return null;
-        var layout = SliceLeaves.Of(manifest, entry);
+            if (_cache.TryGetValue((model, entry.PiecesPerSlice), out var cached))
+                return cached;
+        if (await GetManifestAsync(entry, holders, cancellation) is not { } manifest) return null;
+        var layout = SliceLeafMap.Create(manifest, entry);
         // Answers cannot be verified if the manifest does not match the entry.
         if (layout.Slices != entry.Slices) return null;
         lock (_lock)
         {
-            if (_kept.Count >= MaxKept) _kept.Clear();
-            _kept[(model, entry.PiecesPerSlice)] = layout;
+            if (_cache.Count >= MaxCached) _cache.Clear();
+            _cache[(model, entry.PiecesPerSlice)] = layout;
         }
         return layout;
     }
 
-    private async Task<Manifest?> ManifestOfAsync(
+    private async Task<Manifest?> GetManifestAsync(
         Entry entry, IReadOnlyList<NodeId> holders, CancellationToken cancellation)
     {
-        if (custody.ContentOf(entry.ModelId) is { } content && content.Entry.ManifestHash == entry.ManifestHash)
+        if (replica.GetContent(entry.ModelId) is { } content && content.Entry.ManifestHash == entry.ManifestHash)
             return content.Manifest;
         var bytes = await fetcher.GetAsync(entry.ManifestHash, Manifest.MaxBytes, holders, cancellation);
         return bytes is null ? null : Manifest.Parse(bytes).Manifest;
     }
 
-    private static (Entry? Entry, IReadOnlyList<NodeId> Holders) EntryOf(SwarmCore? core, Hash256 model) =>
+    private static (Entry? Entry, IReadOnlyList<NodeId> Holders) FindEntry(SwarmCore? core, Hash256 model) =>
         core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model) is { } seen
             ? (seen.Entry, [.. seen.Holders.Select(h => h.Node).Where(n => n != core.Self)])
             : (null, []);

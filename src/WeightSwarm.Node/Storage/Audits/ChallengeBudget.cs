@@ -24,8 +24,8 @@ internal sealed class ChallengeBudget(TimeProvider time)
         {
             var now = time.GetTimestamp();
             var (since, spent) = _peers.GetValueOrDefault(peer, (now, 0));
-            var back = (int)Math.Min(spent, time.GetElapsedTime(since, now) / _refill);
-            if (back > 0) (since, spent) = (now, spent - back);
+            var refilled = (int)Math.Min(spent, time.GetElapsedTime(since, now) / _refill);
+            if (refilled > 0) (since, spent) = (now, spent - refilled);
             if (spent >= Burst) return false;
             if (_peers.Count >= MaxPeers && !_peers.ContainsKey(peer)) _peers.Clear();
             _peers[peer] = (spent == 0 ? now : since, spent + 1);

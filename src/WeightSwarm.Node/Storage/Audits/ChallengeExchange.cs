@@ -11,52 +11,52 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// <summary>Sends challenges to other nodes and matches answers to the waiting callers. Thread-safe.</summary>
 internal sealed class ChallengeExchange(SwarmInbox inbox, SessionTable sessions, Clock clock)
 {
-    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly ConcurrentDictionary<Nonce, TaskCompletionSource<Answer>> _waiting = new();
 
     /// <summary>Delivers an incoming answer. Returns false and drops it if no caller is waiting.</summary>
-    public bool Received(Answer answer) =>
+    public bool TryDeliver(Answer answer) =>
         Nonce.TryRead(answer.Nonce.Span, out var nonce) && _waiting.TryRemove(nonce, out var waiter) &&
         waiter.TrySetResult(answer);
 
     /// <summary>
     /// Sends a challenge and waits for the answer, dialling the peer if there is no stream. The timeout
-    /// <paramref name="within"/> includes dialling.
+    /// <paramref name="timeout"/> includes dialling.
     /// </summary>
     /// <returns>The answer, or null on timeout, and the time elapsed since the challenge was sent.</returns>
-    internal async Task<(Answer? Answer, TimeSpan Took)> AskAsync(
-        NodeId peer, Nonce nonce, Challenge challenge, TimeSpan within, CancellationToken cancellation)
+    internal async Task<(Answer? Answer, TimeSpan Took)> SendAsync(
+        NodeId peer, Nonce nonce, Challenge challenge, TimeSpan timeout, CancellationToken cancellation)
     {
         var started = clock.Time.GetTimestamp();
-        if (!await ReachAsync(peer, within, cancellation)) return (null, within);
-        var left = within - clock.Time.GetElapsedTime(started);
-        if (left <= TimeSpan.Zero) return (null, within);
+        if (!await EnsureConnectedAsync(peer, timeout, cancellation)) return (null, timeout);
+        var remaining = timeout - clock.Time.GetElapsedTime(started);
+        if (remaining <= TimeSpan.Zero) return (null, timeout);
         // Register before sending, because the answer may arrive immediately.
-        var waiting = WaitAsync(nonce, left, cancellation);
+        var waiting = WaitAsync(nonce, remaining, cancellation);
         var sent = clock.Time.GetTimestamp();
         sessions.SendTo(peer, new Frame { Challenge = challenge });
         return (await waiting, clock.Time.GetElapsedTime(sent));
     }
 
     /// <summary>Dials the peer if necessary, and returns whether a stream has completed its handshake.</summary>
-    internal async Task<bool> ReachAsync(NodeId peer, TimeSpan within, CancellationToken cancellation)
+    internal async Task<bool> EnsureConnectedAsync(NodeId peer, TimeSpan timeout, CancellationToken cancellation)
     {
-        if (await IsGreetedAsync(peer, cancellation)) return true;
-        var addresses = await inbox.AskAsync(core => PeerAddresses.Of(core, peer), cancellation);
+        if (await IsConnectedAsync(peer, cancellation)) return true;
+        var addresses = await inbox.QueryAsync(core => PeerAddresses.GetGossipAddresses(core, peer), cancellation);
         if (addresses.Count == 0) return false;
         foreach (var address in addresses) sessions.Dial(address, peer);
-        using var timer = new PeriodicTimer(Look, clock.Time);
-        for (var waited = TimeSpan.Zero; waited < within; waited += Look)
+        using var timer = new PeriodicTimer(_pollInterval, clock.Time);
+        for (var waited = TimeSpan.Zero; waited < timeout; waited += _pollInterval)
         {
             await timer.WaitForNextTickAsync(cancellation);
-            if (await IsGreetedAsync(peer, cancellation)) return true;
+            if (await IsConnectedAsync(peer, cancellation)) return true;
         }
         return false;
     }
 
-    private Task<bool> IsGreetedAsync(NodeId peer, CancellationToken cancellation) =>
-        inbox.AskAsync(core => core is not null && core.Peers.Any(p => p.Peer == peer), cancellation);
+    private Task<bool> IsConnectedAsync(NodeId peer, CancellationToken cancellation) =>
+        inbox.QueryAsync(core => core is not null && core.Peers.Any(p => p.Peer == peer), cancellation);
 
     private async Task<Answer?> WaitAsync(Nonce nonce, TimeSpan wait, CancellationToken cancellation)
     {

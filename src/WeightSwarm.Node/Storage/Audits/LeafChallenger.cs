@@ -13,14 +13,15 @@ internal sealed class LeafChallenger(ChallengeExchange exchange, SwarmInbox inbo
 
     /// <summary>Challenges a holder, dialling it if there is no stream, and verifies its answer.</summary>
     /// <returns>The verdict and the answer, which is null if none arrived.</returns>
-    internal async Task<(ReceiptVerdict Verdict, Answer? Answer)> ChallengeAsync(
-        NodeId holder, ReceiptChallenge challenge, SliceLeaves layout, TimeSpan within, CancellationToken cancellation)
+    internal async Task<(ChallengeVerdict Verdict, Answer? Answer)> ChallengeAsync(
+        NodeId holder, PossessionChallenge challenge, SliceLeafMap layout, TimeSpan timeout,
+        CancellationToken cancellation)
     {
-        var (answer, _) = await exchange.AskAsync(
-            holder, challenge.Nonce, challenge.ToMessage(), within, cancellation);
-        if (answer is null) return (new ReceiptVerdict(ReceiptOutcome.Offline, 0, ""), null);
-        if (await inbox.AskAsync(core => core?.Network, cancellation) is not { } network)
-            return (new ReceiptVerdict(ReceiptOutcome.Offline, 0, ""), null);
-        return (ReceiptAnswer.Judge(answer, holder, network, _verifier, challenge, layout), answer);
+        var (answer, _) = await exchange.SendAsync(
+            holder, challenge.Nonce, challenge.ToMessage(), timeout, cancellation);
+        if (answer is null) return (new ChallengeVerdict(ChallengeOutcome.Offline, 0, ""), null);
+        if (await inbox.QueryAsync(core => core?.Network, cancellation) is not { } network)
+            return (new ChallengeVerdict(ChallengeOutcome.Offline, 0, ""), null);
+        return (PossessionAnswer.Check(answer, holder, network, _verifier, challenge, layout), answer);
     }
 }

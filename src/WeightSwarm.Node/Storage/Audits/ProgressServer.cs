@@ -21,44 +21,46 @@ namespace WeightSwarm.Node.Storage.Audits;
 /// invalid.
 /// </summary>
 internal sealed partial class ProgressServer(
-    CustodyTable custody, EngineHost engine, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock,
-    HostFailure failure, ILogger<ProgressServer> log) : Answerer<ProgressChallenge>(maxQueued: 256, failure)
+    ReplicaTable replica, EngineHost engine, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock,
+    HostFailure failure, ILogger<ProgressServer> log) : ChallengeServer<ProgressChallenge>(maxQueued: 256, failure)
 {
     private readonly ChallengeBudget _budget = new(clock.Time);
 
     /// <inheritdoc/>
-    protected override ProgressChallenge? Read(Challenge message) => ProgressChallenge.Read(message);
+    protected override ProgressChallenge? Parse(Challenge message) => ProgressChallenge.Read(message);
 
     /// <inheritdoc/>
-    protected override bool MayAsk(NodeId peer) => _budget.TryTake(peer);
+    protected override bool TryAdmit(NodeId peer) => _budget.TryTake(peer);
 
     /// <inheritdoc/>
-    protected override void Refused(ProgressChallenge challenge, NodeId peer) => LogBusy(peer.Brief, challenge.Slice);
+    protected override void OnRejected(ProgressChallenge challenge, NodeId peer) =>
+        LogBusy(peer.ShortId, challenge.Slice);
 
     /// <inheritdoc/>
     protected override async Task<Answer?> AnswerAsync(
         ProgressChallenge challenge, NodeId peer, CancellationToken stopping)
     {
-        var network = await inbox.AskAsync(
+        var network = await inbox.QueryAsync(
             core => core?.Nodes.ContainsKey(peer) == true ? core.Network : (NetworkId?)null, stopping);
         if (network is null) return null;
         var (state, proof) = await ProveAsync(challenge, stopping);
-        if (state == AnswerState.Busy) LogBusy(peer.Brief, challenge.Slice);
-        return ProgressAnswer.Make(key, network.Value, challenge, state, proof);
+        if (state == AnswerState.Busy) LogBusy(peer.ShortId, challenge.Slice);
+        return ProgressAnswer.Create(key, network.Value, challenge, state, proof);
     }
 
     private async Task<(AnswerState State, LeafProof? Proof)> ProveAsync(
         ProgressChallenge challenge, CancellationToken stopping)
     {
-        if (custody.ContentOf(challenge.Model) is not { } content) return (AnswerState.NotHeld, null);
-        var layout = SliceLeaves.Of(content.Metainfo, content.Entry.PiecesPerSlice);
-        if (challenge.LeafOf(layout) is not { } place || !custody.HasPiece(challenge.Model, layout.PieceOf(place)))
+        if (replica.GetContent(challenge.Model) is not { } content) return (AnswerState.NotHeld, null);
+        var layout = SliceLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
+        if (challenge.SelectLeaf(layout) is not { } place
+            || !replica.HasPiece(challenge.Model, layout.GetPieceIndex(place)))
             return (AnswerState.NotHeld, null);
         if (gate.IsPaused) return (AnswerState.Busy, null);
         try
         {
             if (TryBuildProof(challenge, content, layout, place) is { } proof) return (AnswerState.Held, proof);
-            await engine.Engine.FlushAsync(custody.KeyOf(challenge.Model), stopping);
+            await engine.Engine.FlushAsync(replica.GetTorrentKey(challenge.Model), stopping);
             proof = TryBuildProof(challenge, content, layout, place);
             return proof is null ? (AnswerState.Busy, null) : (AnswerState.Held, proof);
         }
@@ -71,13 +73,13 @@ internal sealed partial class ProgressServer(
 
     /// <summary>Builds the proof, or returns null if the file does not contain the correct piece yet.</summary>
     private LeafProof? TryBuildProof(
-        ProgressChallenge challenge, ModelContent content, SliceLeaves layout, LeafPlace place)
+        ProgressChallenge challenge, ModelContent content, SliceLeafMap layout, LeafPosition place)
     {
         try
         {
-            var piece = custody.ReadPiece(challenge.Model, layout.PieceOf(place));
+            var piece = replica.ReadPiece(challenge.Model, layout.GetPieceIndex(place));
             var proof = PossessionProof.Prove(content.Metainfo, layout, place, piece);
-            return PossessionProof.Fault(layout, [place], [proof]) is null ? proof : null;
+            return PossessionProof.FindFault(layout, [place], [proof]) is null ? proof : null;
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or EndOfStreamException)
         {

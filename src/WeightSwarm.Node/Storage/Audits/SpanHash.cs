@@ -16,8 +16,8 @@ internal static class SpanHash
     /// <summary>Computes SHA-256 over the nonce and the runs, in order.</summary>
     /// <exception cref="IOException">A file is missing, too short or unreadable.</exception>
     /// <exception cref="UnauthorizedAccessException">Access to a file is denied.</exception>
-    public static Hash256 Of(
-        CustodyTable custody, TimedChallenge challenge, SliceLeaves layout, ImmutableArray<LeafRun> runs,
+    public static Hash256 Compute(
+        ReplicaTable replica, TimedChallenge challenge, SliceLeafMap layout, ImmutableArray<LeafRun> runs,
         CancellationToken cancellation)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -25,15 +25,15 @@ internal static class SpanHash
         var buffer = new byte[BufferBytes];
         foreach (var run in runs)
         {
-            var at = run.FirstLeaf * PieceLength.Leaf;
-            var end = Math.Min(layout.File(run.File).Bytes, (run.FirstLeaf + run.Leaves) * PieceLength.Leaf);
-            while (at < end)
+            var offset = run.FirstLeaf * PieceLength.LeafBytes;
+            var end = Math.Min(layout.GetFile(run.File).Bytes, (run.FirstLeaf + run.Leaves) * PieceLength.LeafBytes);
+            while (offset < end)
             {
                 cancellation.ThrowIfCancellationRequested();
-                var part = buffer.AsSpan(0, (int)Math.Min(BufferBytes, end - at));
-                custody.Read(challenge.Model, run.File, at, part);
+                var part = buffer.AsSpan(0, (int)Math.Min(BufferBytes, end - offset));
+                replica.Read(challenge.Model, run.File, offset, part);
                 hash.AppendData(part);
-                at += part.Length;
+                offset += part.Length;
             }
         }
         return new Hash256(hash.GetHashAndReset());

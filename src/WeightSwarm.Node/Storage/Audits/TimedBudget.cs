@@ -12,14 +12,14 @@ internal sealed class TimedBudget(TimeProvider time)
     public const int Burst = 8;
 
     /// <summary>Maximum burst for all peers together.</summary>
-    public const int BurstOfAll = 32;
+    public const int TotalBurst = 32;
 
     private const int MaxPeers = 4096;
-    private static readonly TimeSpan _refill = TimeSpan.FromMinutes(90), _refillOfAll = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan _refill = TimeSpan.FromMinutes(90), _totalRefill = TimeSpan.FromMinutes(5);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, (long SinceStamp, int Spent)> _peers = [];
-    private (long SinceStamp, int Spent) _all;
+    private (long SinceStamp, int Spent) _total;
 
     /// <summary>
     /// Charges one hash to the peer's budget and the total budget. Returns false if either is used up.
@@ -29,23 +29,23 @@ internal sealed class TimedBudget(TimeProvider time)
         lock (_lock)
         {
             var now = time.GetTimestamp();
-            var all = Back(_all, now, _refillOfAll);
-            var own = Back(_peers.GetValueOrDefault(peer), now, _refill);
-            if (all.Spent >= BurstOfAll || own.Spent >= Burst) return false;
+            var total = Refill(_total, now, _totalRefill);
+            var own = Refill(_peers.GetValueOrDefault(peer), now, _refill);
+            if (total.Spent >= TotalBurst || own.Spent >= Burst) return false;
             // Flooding the table with new keys resets it, but the total budget still applies.
             if (_peers.Count >= MaxPeers && !_peers.ContainsKey(peer)) _peers.Clear();
             _peers[peer] = (own.SinceStamp, own.Spent + 1);
-            _all = (all.SinceStamp, all.Spent + 1);
+            _total = (total.SinceStamp, total.Spent + 1);
             return true;
         }
     }
 
-    private (long SinceStamp, int Spent) Back((long SinceStamp, int Spent) budget, long now, TimeSpan refill)
+    private (long SinceStamp, int Spent) Refill((long SinceStamp, int Spent) budget, long now, TimeSpan refill)
     {
         if (budget.Spent == 0) return (now, 0);
-        var back = (int)Math.Min(budget.Spent, time.GetElapsedTime(budget.SinceStamp, now) / refill);
-        if (back == budget.Spent) return (now, 0);
-        var since = budget.SinceStamp + (long)(back * refill.TotalSeconds * time.TimestampFrequency);
-        return (since, budget.Spent - back);
+        var refilled = (int)Math.Min(budget.Spent, time.GetElapsedTime(budget.SinceStamp, now) / refill);
+        if (refilled == budget.Spent) return (now, 0);
+        var since = budget.SinceStamp + (long)(refilled * refill.TotalSeconds * time.TimestampFrequency);
+        return (since, budget.Spent - refilled);
     }
 }

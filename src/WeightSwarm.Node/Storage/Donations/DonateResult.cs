@@ -37,5 +37,5 @@ internal sealed record DonateResult(DonateOutcome Outcome, Donation? Donation, s
 {
     public bool Accepted => Donation is not null;
 
-    internal static DonateResult Refused(DonateOutcome outcome, string message) => new(outcome, null, message, "");
+    internal static DonateResult Reject(DonateOutcome outcome, string message) => new(outcome, null, message, "");
 }

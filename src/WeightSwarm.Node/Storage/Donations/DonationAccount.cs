@@ -9,8 +9,8 @@ internal sealed class DonationAccount(Guid donation)
     private long _used;
     private long _reserved;
     private long _addedDuringCount;
-    private int _counts;
-    private TimeSpan _pause, _pausedUntil;
+    private int _activeCounts;
+    private TimeSpan _backoff, _backoffUntil;
 
     internal Guid Donation { get; } = donation;
 
@@ -21,7 +21,7 @@ internal sealed class DonationAccount(Guid donation)
     internal ulong? Device { get; private set; }
 
     /// <summary>The on-disk layout of its models; null until detected.</summary>
-    internal FileForm? Form { get; set; }
+    internal DonationLayout? Form { get; set; }
 
     /// <summary>See <see cref="DonationStatus.MetadataBacklogBytes"/>.</summary>
     internal long MetadataBacklogBytes { get; set; }
@@ -40,40 +40,40 @@ internal sealed class DonationAccount(Guid donation)
     /// Backs off after a failed write, doubling the delay each time. Failures during a backoff come from earlier writes
     /// and are ignored.
     /// </summary>
-    internal void Pause(TimeSpan now, TimeSpan first, TimeSpan longest)
+    internal void BackOff(TimeSpan now, TimeSpan initial, TimeSpan max)
     {
         lock (_lock)
         {
-            if (now < _pausedUntil) return;
-            _pause = _pause == TimeSpan.Zero ? first : _pause * 2 < longest ? _pause * 2 : longest;
-            _pausedUntil = now + _pause;
+            if (now < _backoffUntil) return;
+            _backoff = _backoff == TimeSpan.Zero ? initial : _backoff * 2 < max ? _backoff * 2 : max;
+            _backoffUntil = now + _backoff;
         }
     }
 
     /// <summary>Resets the backoff after a successful write.</summary>
-    internal void EndPause()
+    internal void ResetBackoff()
     {
-        lock (_lock) _pause = _pausedUntil = TimeSpan.Zero;
+        lock (_lock) _backoff = _backoffUntil = TimeSpan.Zero;
     }
 
     /// <summary>Returns the remaining backoff; zero or negative if there is none.</summary>
-    internal TimeSpan PauseLeft(TimeSpan now)
+    internal TimeSpan GetRemainingBackoff(TimeSpan now)
     {
-        lock (_lock) return _pausedUntil - now;
+        lock (_lock) return _backoffUntil - now;
     }
 
-    internal void Move(long used, long reserved)
+    internal void Adjust(long used, long reserved)
     {
         lock (_lock)
         {
             _used += used;
             _reserved += reserved;
-            if (_counts > 0) _addedDuringCount += Math.Max(0, used);
+            if (_activeCounts > 0) _addedDuringCount += Math.Max(0, used);
         }
     }
 
     /// <summary>Records the donation's current device. A change of device forces a recount.</summary>
-    internal void MoveTo(ulong device)
+    internal void SetDevice(ulong device)
     {
         lock (_lock)
         {
@@ -83,7 +83,7 @@ internal sealed class DonationAccount(Guid donation)
     }
 
     /// <summary>Forces a recount before the next use. Called when the donation is unavailable.</summary>
-    internal void Distrust()
+    internal void Invalidate()
     {
         lock (_lock) (Counted, Form) = (false, null);
     }
@@ -95,7 +95,7 @@ internal sealed class DonationAccount(Guid donation)
     internal long Recount(string path, CancellationToken cancellation)
     {
         lock (_lock)
-            if (_counts++ == 0)
+            if (_activeCounts++ == 0)
                 _addedDuringCount = 0;
         long? counted = null;
         try
@@ -106,7 +106,7 @@ internal sealed class DonationAccount(Guid donation)
         {
             lock (_lock)
             {
-                _counts--;
+                _activeCounts--;
                 if (counted is { } bytes)
                 {
                     _used = bytes + _addedDuringCount;

@@ -14,16 +14,16 @@ internal enum DonationCause
     /// <summary>Its disk is failing and is being drained.</summary>
     Failing,
     /// <summary>Backing off after a failed write.</summary>
-    Resting,
+    BackingOff,
     /// <summary>The file system does not support sparse files.</summary>
-    Unsuited,
+    NoSparseFiles,
 }
 
 /// <summary>A problem that prevents normal use of a donation.</summary>
 /// <param name="Cause">The kind of problem.</param>
-/// <param name="What">The description, phrased to follow a colon.</param>
+/// <param name="Description">The description, phrased to follow a colon.</param>
 /// <param name="Remedy">The fix, phrased the same way, with commands in backticks; empty if there is none.</param>
-internal sealed record DonationFault(DonationCause Cause, string What, string Remedy)
+internal sealed record DonationFault(DonationCause Cause, string Description, string Remedy)
 {
-    public override string ToString() => Remedy.Length == 0 ? What : $"{What}: {Remedy}";
+    public override string ToString() => Remedy.Length == 0 ? Description : $"{Description}: {Remedy}";
 }

@@ -10,11 +10,11 @@ public static class DonationFolder
     internal const string TorrentFile = "model.torrent";
 
     /// <summary>Returns a model's save folder: DONATION/models/MODEL-ID.</summary>
-    public static string OfModel(string donation, Hash256 model) =>
-        Path.Combine(Models(donation), model.ToString());
+    public static string GetModelFolder(string donation, Hash256 model) =>
+        Path.Combine(GetModelsFolder(donation), model.ToString());
 
     /// <summary>The folder of a model's recovery metadata, next to the folder of its files.</summary>
-    /// <param name="saveFolder">See <see cref="OfModel"/>.</param>
+    /// <param name="saveFolder">See <see cref="GetModelFolder"/>.</param>
     /// <param name="torrentName">The name of the model's data folder, which the result never collides with.</param>
     public static string GetMetadataFolder(string saveFolder, string torrentName) => Path.Combine(
         saveFolder, MetadataNames.First(name => !name.Equals(torrentName, StringComparison.OrdinalIgnoreCase)));
@@ -23,40 +23,40 @@ public static class DonationFolder
     internal static IReadOnlyList<string> MetadataNames { get; } = ["recovery", "recovery-metadata"];
 
     /// <summary>Returns the parent folder of all save folders.</summary>
-    public static string Models(string donation) => Path.Combine(donation, "models");
+    public static string GetModelsFolder(string donation) => Path.Combine(donation, "models");
 
     /// <summary>Returns the folder where released data is kept until it is deleted.</summary>
-    public static string Trash(string donation) => Path.Combine(donation, "trash");
+    public static string GetTrashFolder(string donation) => Path.Combine(donation, "trash");
 
     /// <summary>Returns the folder where corrupt data is kept temporarily.</summary>
-    public static string Quarantine(string donation) => Path.Combine(donation, "quarantine");
+    public static string GetQuarantineFolder(string donation) => Path.Combine(donation, "quarantine");
 
     /// <summary>The recovery instructions. The name is specific because the folder may have the owner's files too.
     /// </summary>
-    internal static string GetReadme(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
+    internal static string GetReadmePath(string donation) => Path.Combine(donation, "README-WeightSwarm.txt");
 
     /// <summary>The folders whose contents count against the quota.</summary>
     internal static string[] ListDataFolders(string donation) =>
-        [Models(donation), Trash(donation), Quarantine(donation)];
+        [GetModelsFolder(donation), GetTrashFolder(donation), GetQuarantineFolder(donation)];
 
     /// <summary>The save folders that exist in a donation.</summary>
     internal static IEnumerable<(Hash256 Model, string Folder)> ListModels(string donation)
     {
-        if (!Directory.Exists(Models(donation))) yield break;
-        foreach (var folder in Directory.GetDirectories(Models(donation)))
+        if (!Directory.Exists(GetModelsFolder(donation))) yield break;
+        foreach (var folder in Directory.GetDirectories(GetModelsFolder(donation)))
             if (Hash256.TryParseHex(Path.GetFileName(folder), out var model))
                 yield return (model, folder);
     }
 
     /// <summary>Whether a folder was donated to any node, even if its marker is damaged or lost.</summary>
     public static bool IsDonation(string folder) =>
-        File.Exists(DonationMarker.PathIn(folder)) || ListModels(folder).Any();
+        File.Exists(DonationMarker.GetPath(folder)) || ListModels(folder).Any();
 
     /// <summary>Whether a folder, under any name, is a save folder with recovery metadata.</summary>
     internal static bool HasMetadata(string folder) =>
         MetadataNames.Any(name => File.Exists(Path.Combine(folder, name, TorrentFile)));
 
-    /// <summary>Whether a file name is slice-NNNNN, as in <see cref="FileForm.Cut"/>.</summary>
+    /// <summary>Whether a file name is slice-NNNNN, as in <see cref="DonationLayout.SliceFiles"/>.</summary>
     internal static bool IsSliceFile(string name) =>
         name.Split('-') is ["slice", { Length: 5 } number] && number.All(char.IsAsciiDigit);
 
@@ -72,19 +72,19 @@ public static class DonationFolder
         while (folders.TryPop(out var folder))
         {
             cancellation.ThrowIfCancellationRequested();
-            if (FileFacts.Of(folder) is not { Kind: FileKind.Folder } own) continue;
-            total += own.BlockBytes;
-            foreach (var path in EntriesOf(folder))
+            if (FileMetadata.Read(folder) is not { Kind: FileKind.Folder } own) continue;
+            total += own.AllocatedBytes;
+            foreach (var path in ListEntries(folder))
             {
-                if (FileFacts.Of(path) is not { } facts) continue;
+                if (FileMetadata.Read(path) is not { } facts) continue;
                 if (facts.Kind == FileKind.Folder) folders.Push(path);
-                else if (facts.Links < 2 || linked.Add((facts.Device, facts.Inode))) total += facts.BlockBytes;
+                else if (facts.Links < 2 || linked.Add((facts.Device, facts.Inode))) total += facts.AllocatedBytes;
             }
         }
         return total;
     }
 
-    private static string[] EntriesOf(string folder)
+    private static string[] ListEntries(string folder)
     {
         try
         {

@@ -12,8 +12,8 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// </summary>
 internal sealed class DonationLedger
 {
-    private static readonly DonationFault _resting = new(
-        DonationCause.Resting, "a write to its volume failed", "downloads to it are paused for a while");
+    private static readonly DonationFault _backoffFault = new(
+        DonationCause.BackingOff, "a write to its volume failed", "downloads to it are paused for a while");
 
     private readonly Lock _lock = new();
     private readonly DonationStore _store;
@@ -51,14 +51,14 @@ internal sealed class DonationLedger
         ArgumentOutOfRangeException.ThrowIfNegative(quotaBytes);
         var wanted = string.IsNullOrEmpty(path) ? _rules.DefaultPath : path;
         if (!Path.IsPathRooted(wanted))
-            return DonateResult.Refused(
+            return DonateResult.Reject(
                 DonateOutcome.BadPath, $"{wanted} is not an absolute path: it must start with /");
         lock (_lock)
         {
             var known = Find(wanted);
             if (quotaBytes == 0) return StartReturn(known, wanted, deadlineMs);
             return known is null
-                ? Create(quotaBytes, ServiceSandbox.OwnFolderIn(DonationPaths.Resolve(wanted)))
+                ? Create(quotaBytes, ServiceSandbox.ResolveServiceFolder(DonationPaths.Resolve(wanted)))
                 : ChangeQuota(known, quotaBytes, deadlineMs);
         }
     }
@@ -76,23 +76,23 @@ internal sealed class DonationLedger
     {
         lock (_lock)
         {
-            if (CheckTakeOver(quotaBytes, folder) is { } refusal) return refusal;
+            if (CheckTakeOver(quotaBytes, folder) is { } rejection) return rejection;
             var known = _donations.FirstOrDefault(d => d.Path == folder.Path);
             var id = known?.Id ?? folder.Marker?.Donation ?? Guid.NewGuid();
-            var marker = DonationMarker.For(_self, id) with
+            var marker = DonationMarker.Create(_self, id) with
             {
                 CutFiles = folder.CutFiles,
                 QuotaBytes = quotaBytes,
                 // A marker that is ahead of the store forces re-verification of everything recorded for this folder.
-                Generation = known is null ? 0 : _store.Generation(id) + 1,
+                Generation = known is null ? 0 : _store.GetGeneration(id) + 1,
             };
             marker.Write(folder.Path);
             var donation = new Donation(
-                id, folder.Path, quotaBytes, _volumes.Of(folder.Path)?.ReserveBytes ?? 0,
+                id, folder.Path, quotaBytes, _volumes.GetVolume(folder.Path)?.ReserveBytes ?? 0,
                 known?.CreatedMs ?? _time.GetUtcNow().ToUnixTimeMilliseconds(), Returning: false);
             _accounts.TryAdd(id, new DonationAccount(id));
             Save(donation);
-            return Done(DonateOutcome.Created, donation, $"took over {folder.Path}");
+            return CreateResult(DonateOutcome.Created, donation, $"took over {folder.Path}");
         }
     }
 
@@ -116,17 +116,18 @@ internal sealed class DonationLedger
     /// folder.
     /// </summary>
     /// <param name="path">As for <see cref="Donate"/>.</param>
-    public long FreeFor(string? path)
+    public long GetMaxQuota(string? path)
     {
         lock (_lock)
         {
             var real = DonationPaths.Resolve(string.IsNullOrEmpty(path) ? _rules.DefaultPath : path);
-            if (_volumes.Of(DonationPaths.NearestExisting(real)) is not { } volume) return 0;
-            var here = _donations.Where(d => _rules.VolumeOf(d.Path)?.Device == volume.Device).Select(Status).ToList();
+            if (_volumes.GetVolume(DonationPaths.FindNearestExisting(real)) is not { } volume) return 0;
+            var here = _donations.Where(d => _rules.GetVolume(d.Path)?.Device == volume.Device).Select(ComputeStatus)
+                .ToList();
             var own = here.FirstOrDefault(
                 s => s.Donation.Path == real || s.Donation.Path == Path.Combine(real, ServiceSandbox.Subfolder));
-            var promised = here.Where(s => s != own).Sum(s => Math.Max(0, s.Donation.QuotaBytes - s.UsedBytes));
-            return Math.Max(0, (own?.UsedBytes ?? 0) + volume.FreeBytes - volume.ReserveBytes - promised);
+            var committed = here.Where(s => s != own).Sum(s => Math.Max(0, s.Donation.QuotaBytes - s.UsedBytes));
+            return Math.Max(0, (own?.UsedBytes ?? 0) + volume.FreeBytes - volume.ReserveBytes - committed);
         }
     }
 
@@ -134,7 +135,7 @@ internal sealed class DonationLedger
     /// Recovers the default donation from its marker after the stored list was lost. If the marker has no quota, the
     /// quota is set to the current usage, so nothing new is stored.
     /// </summary>
-    public void FindDefault()
+    public void RecoverDefault()
     {
         var path = _rules.DefaultPath;
         try
@@ -150,38 +151,38 @@ internal sealed class DonationLedger
     }
 
     /// <summary>Returns the current status of every donation, oldest first.</summary>
-    public ImmutableArray<DonationStatus> Look()
+    public ImmutableArray<DonationStatus> GetStatus()
     {
-        lock (_lock) return [.. _donations.Select(Status)];
+        lock (_lock) return [.. _donations.Select(ComputeStatus)];
     }
 
     /// <summary>Returns the current status of a donation; null if it is unknown.</summary>
-    public DonationStatus? Look(Guid id)
+    public DonationStatus? GetStatus(Guid id)
     {
-        lock (_lock) return _donations.FirstOrDefault(d => d.Id == id) is { } donation ? Status(donation) : null;
+        lock (_lock) return _donations.FirstOrDefault(d => d.Id == id) is { } donation ? ComputeStatus(donation) : null;
     }
 
     /// <summary>Sum of the quotas, excluding donations that are being returned or drained.</summary>
     public long DonatedBytes => _donations.Where(d => !d.Returning && d.Drain is null).Sum(d => d.QuotaBytes);
 
     /// <summary>Returns the most space available in any one donation, which limits the size of a new slice.</summary>
-    public long LargestRoomBytes() => Look().Select(s => s.RoomBytes).DefaultIfEmpty(0).Max();
+    public long GetMaxAvailableBytes() => GetStatus().Select(s => s.AvailableBytes).DefaultIfEmpty(0).Max();
 
     /// <summary>
     /// Chooses a donation with space for a slice: one of <paramref name="preferred"/> (those that already hold the
     /// model) if possible, otherwise the one with the most space. Returns null if the slice fits nowhere.
     /// </summary>
-    public Donation? Choose(long bytes, IReadOnlyCollection<Guid>? preferred = null) => Look()
-        .Where(s => s.State == DonationState.Present && s.RoomBytes >= bytes)
+    public Donation? Choose(long bytes, IReadOnlyCollection<Guid>? preferred = null) => GetStatus()
+        .Where(s => s.State == DonationState.Present && s.AvailableBytes >= bytes)
         .OrderByDescending(s => preferred?.Contains(s.Donation.Id) == true)
-        .ThenByDescending(s => s.RoomBytes)
+        .ThenByDescending(s => s.AvailableBytes)
         .ThenBy(s => s.Donation.Path, StringComparer.Ordinal)
         .FirstOrDefault()?.Donation;
 
-    /// <summary>Whether a donation stores one file per slice: <see cref="FileForm.Cut"/>.</summary>
-    public bool CutsFiles(Guid donation)
+    /// <summary>Whether a donation stores one file per slice: <see cref="DonationLayout.SliceFiles"/>.</summary>
+    public bool UsesSliceFiles(Guid donation)
     {
-        lock (_lock) return _accounts.GetValueOrDefault(donation)?.Form == FileForm.Cut;
+        lock (_lock) return _accounts.GetValueOrDefault(donation)?.Form == DonationLayout.SliceFiles;
     }
 
     /// <summary>Reserves space for a slice that is about to be fetched; null if there is not enough.</summary>
@@ -189,7 +190,7 @@ internal sealed class DonationLedger
     {
         ArgumentOutOfRangeException.ThrowIfNegative(bytes);
         lock (_lock)
-            return Look(donation) is { State: DonationState.Present } status && status.RoomBytes >= bytes
+            return GetStatus(donation) is { State: DonationState.Present } status && status.AvailableBytes >= bytes
                 ? new SpaceReservation(_accounts[donation], bytes)
                 : null;
     }
@@ -198,7 +199,8 @@ internal sealed class DonationLedger
     internal SpaceReservation? TryReserveMetadata(Guid donation, long bytes)
     {
         lock (_lock)
-            return Look(donation) is { State: not DonationState.Away } status && status.MetadataRoomBytes >= bytes
+            return GetStatus(donation) is { State: not DonationState.Away } status
+                && status.MetadataAvailableBytes >= bytes
                 ? new SpaceReservation(_accounts[donation], bytes)
                 : null;
     }
@@ -211,18 +213,18 @@ internal sealed class DonationLedger
 
     /// <summary>
     /// Records a write that failed despite apparent free space (out of inodes, over a system quota, or a broken disk).
-    /// The donation reports no space during a backoff that doubles from <paramref name="first"/> up to
-    /// <paramref name="longest"/>, until <see cref="Accepted"/> resets it.
+    /// The donation reports no space during a backoff that doubles from <paramref name="initialBackoff"/> up to
+    /// <paramref name="maxBackoff"/>, until <see cref="OnWriteSucceeded"/> resets it.
     /// </summary>
-    public void Refused(Guid donation, TimeSpan first, TimeSpan longest)
+    public void OnWriteFailed(Guid donation, TimeSpan initialBackoff, TimeSpan maxBackoff)
     {
-        lock (_lock) _accounts.GetValueOrDefault(donation)?.Pause(Elapsed, first, longest);
+        lock (_lock) _accounts.GetValueOrDefault(donation)?.BackOff(Elapsed, initialBackoff, maxBackoff);
     }
 
     /// <summary>Records that a slice was written durably, which resets the backoff.</summary>
-    public void Accepted(Guid donation)
+    public void OnWriteSucceeded(Guid donation)
     {
-        lock (_lock) _accounts.GetValueOrDefault(donation)?.EndPause();
+        lock (_lock) _accounts.GetValueOrDefault(donation)?.ResetBackoff();
     }
 
     /// <summary>Adjusts a donation's usage after a file was written (positive) or deleted (negative).</summary>
@@ -230,7 +232,7 @@ internal sealed class DonationLedger
     {
         lock (_lock)
             if (_accounts.TryGetValue(donation, out var account))
-                account.Move(deltaBytes, reserved: 0);
+                account.Adjust(deltaBytes, reserved: 0);
     }
 
     /// <summary>
@@ -245,7 +247,7 @@ internal sealed class DonationLedger
             lock (_lock)
             {
                 account = _accounts.GetValueOrDefault(donation);
-                status = Look(donation);
+                status = GetStatus(donation);
             }
             return account is null || status is null or { State: DonationState.Away }
                 ? (long?)null
@@ -265,16 +267,17 @@ internal sealed class DonationLedger
             if (!_store.Delete(id)) return false;
             _donations = _donations.Remove(donation);
             _accounts.Remove(id);
-            if (_rules.WhyNotMarked(donation) is not null) return true;
-            if (Directory.Exists(DonationFolder.Quarantine(donation.Path)))
-                Directory.Delete(DonationFolder.Quarantine(donation.Path), recursive: true);
-            foreach (var folder in new[] { DonationFolder.Models(donation.Path), DonationFolder.Trash(donation.Path) })
+            if (_rules.CheckMarker(donation) is not null) return true;
+            if (Directory.Exists(DonationFolder.GetQuarantineFolder(donation.Path)))
+                Directory.Delete(DonationFolder.GetQuarantineFolder(donation.Path), recursive: true);
+            foreach (var folder in new[] { DonationFolder.GetModelsFolder(donation.Path),
+                DonationFolder.GetTrashFolder(donation.Path) })
                 if (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any())
                     Directory.Delete(folder);
             // Keep the marker so that this node can donate the remaining files again without a take-over.
-            if (Directory.Exists(DonationFolder.Models(donation.Path))) return true;
-            File.Delete(DonationFolder.GetReadme(donation.Path));
-            File.Delete(DonationMarker.PathIn(donation.Path));
+            if (Directory.Exists(DonationFolder.GetModelsFolder(donation.Path))) return true;
+            File.Delete(DonationFolder.GetReadmePath(donation.Path));
+            File.Delete(DonationMarker.GetPath(donation.Path));
             return true;
         }
     }
@@ -305,14 +308,14 @@ internal sealed class DonationLedger
     /// <returns>True if the marker was ahead: the store is a stale copy, and its records of this folder cannot be
     /// trusted.</returns>
     /// <exception cref="IOException">The marker cannot be read or written.</exception>
-    public bool RaiseGeneration(Guid id)
+    public bool IncrementGeneration(Guid id)
     {
         lock (_lock)
         {
             if (_donations.FirstOrDefault(d => d.Id == id) is not { } donation) return false;
-            if (_rules.WhyNotMarked(donation) is { } fault) throw new IOException(fault.ToString());
+            if (_rules.CheckMarker(donation) is { } fault) throw new IOException(fault.ToString());
             var marker = DonationMarker.Read(donation.Path)!;
-            var known = _store.Generation(id);
+            var known = _store.GetGeneration(id);
             var next = Math.Max(known, marker.Generation) + 1;
             _store.SaveGeneration(id, next);
             (marker with { Generation = next, QuotaBytes = donation.QuotaBytes }).Write(donation.Path);
@@ -322,32 +325,32 @@ internal sealed class DonationLedger
 
     private DonateResult Create(long quota, string path)
     {
-        var above = DonationPaths.NearestExisting(path);
-        if (_volumes.Of(above) is not { } volume)
-            return DonateResult.Refused(DonateOutcome.BadPath, $"{above} is not a folder: choose another path");
+        var ancestor = DonationPaths.FindNearestExisting(path);
+        if (_volumes.GetVolume(ancestor) is not { } volume)
+            return DonateResult.Reject(DonateOutcome.BadPath, $"{ancestor} is not a folder: choose another path");
         Guid? ownId = null;
-        var refusal = _rules.CheckOverlap(path, _donations)
+        var rejection = _rules.CheckOverlap(path, _donations)
             ?? _rules.CheckContents(quota, path, _donations, out ownId)
             ?? _rules.CheckSize(quota, path, volume, _donations);
-        if (refusal is not null) return refusal;
+        if (rejection is not null) return rejection;
         var created = _time.GetUtcNow().ToUnixTimeMilliseconds();
         var id = ownId ?? Guid.NewGuid();
         var donation = new Donation(id, path, quota, volume.ReserveBytes, created, Returning: false);
-        if (WhyNotPrepared(donation) is { } reason)
-            return DonateResult.Refused(
+        if (PrepareFolder(donation) is { } reason)
+            return DonateResult.Reject(
                 DonateOutcome.NotWritable,
                 $"{path} is not writable ({reason}): choose a folder that this user can write to");
         _accounts[donation.Id] = new DonationAccount(donation.Id);
         Save(donation);
-        return Done(DonateOutcome.Created, donation, $"donated {ByteSize.Format(quota)} in {path}");
+        return CreateResult(DonateOutcome.Created, donation, $"donated {ByteSize.Format(quota)} in {path}");
     }
 
     private DonateResult ChangeQuota(Donation known, long quota, long? deadlineMs)
     {
         var (_, fault, volume) = _rules.Examine(known);
         if (volume is null)
-            return DonateResult.Refused(DonateOutcome.Away, $"the donation {known.Path} is unavailable: {fault}");
-        if (_rules.CheckSize(quota, known.Path, volume, _donations.Remove(known)) is { } refusal) return refusal;
+            return DonateResult.Reject(DonateOutcome.Away, $"the donation {known.Path} is unavailable: {fault}");
+        if (_rules.CheckSize(quota, known.Path, volume, _donations.Remove(known)) is { } rejection) return rejection;
         var donation = known with
         {
             QuotaBytes = quota,
@@ -357,8 +360,8 @@ internal sealed class DonationLedger
             DeadlineMs = deadlineMs,
         };
         Save(donation);
-        _accounts[donation.Id].EndPause();
-        return Done(
+        _accounts[donation.Id].ResetBackoff();
+        return CreateResult(
             DonateOutcome.QuotaChanged, donation,
             $"changed the donation {known.Path} from {ByteSize.Format(known.QuotaBytes)} to {ByteSize.Format(quota)}");
     }
@@ -366,7 +369,7 @@ internal sealed class DonationLedger
     private DonateResult StartReturn(Donation? known, string path, long? deadlineMs)
     {
         if (known is null)
-            return DonateResult.Refused(
+            return DonateResult.Reject(
                 DonateOutcome.NotFound, $"{path} is not a donation of this node: see `weightswarm donations`");
         var donation = known with { Returning = true, DeadlineMs = deadlineMs };
         Save(donation);
@@ -375,9 +378,9 @@ internal sealed class DonationLedger
             $"giving {known.Path} back: its contents will be handed over to other nodes, then deleted", "");
     }
 
-    private DonateResult Done(DonateOutcome outcome, Donation donation, string message)
+    private DonateResult CreateResult(DonateOutcome outcome, Donation donation, string message)
     {
-        var status = Status(donation);
+        var status = ComputeStatus(donation);
         var missing = donation.QuotaBytes - status.UsedBytes - (status.VolumeFreeBytes - donation.ReserveBytes);
         var warning = "";
         if (status.UsedBytes > donation.QuotaBytes)
@@ -391,16 +394,16 @@ internal sealed class DonationLedger
         return new DonateResult(outcome, donation, message, warning);
     }
 
-    private string? WhyNotPrepared(Donation donation)
+    private string? PrepareFolder(Donation donation)
     {
         try
         {
             Directory.CreateDirectory(donation.Path);
-            if (_volumes.Of(donation.Path) is { WhyNotWritable: { } reason }) return reason;
-            var isCut = DonationMarker.Read(donation.Path)?.CutFiles ?? !_volumes.KeepsHoles(donation.Path);
-            (DonationMarker.For(_self, donation.Id) with { CutFiles = isCut }).Write(donation.Path);
-            Directory.CreateDirectory(DonationFolder.Models(donation.Path));
-            Directory.CreateDirectory(DonationFolder.Trash(donation.Path));
+            if (_volumes.GetVolume(donation.Path) is { NotWritableReason: { } reason }) return reason;
+            var isCut = DonationMarker.Read(donation.Path)?.CutFiles ?? !_volumes.SupportsSparseFiles(donation.Path);
+            (DonationMarker.Create(_self, donation.Id) with { CutFiles = isCut }).Write(donation.Path);
+            Directory.CreateDirectory(DonationFolder.GetModelsFolder(donation.Path));
+            Directory.CreateDirectory(DonationFolder.GetTrashFolder(donation.Path));
             Durable.FlushFolder(donation.Path);
             return null;
         }
@@ -417,48 +420,49 @@ internal sealed class DonationLedger
         _donations = older is null ? _donations.Add(donation) : _donations.Replace(older, donation);
     }
 
-    private DonationStatus Status(Donation donation)
+    private DonationStatus ComputeStatus(Donation donation)
     {
         var account = _accounts[donation.Id];
         var (state, fault, volume) = _rules.Examine(donation);
-        if (volume is null) return AwayStatus(account, donation, fault!);
-        account.MoveTo(volume.Device);
+        if (volume is null) return CreateAwayStatus(account, donation, fault!);
+        account.SetDevice(volume.Device);
         try
         {
             if (!account.Counted) account.Recount(donation.Path, CancellationToken.None);
-            account.Form ??= _rules.FormOf(donation.Path);
+            account.Form ??= _rules.DetectLayout(donation.Path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            return AwayStatus(
+            return CreateAwayStatus(
                 account, donation, new DonationFault(DonationCause.Unreadable,
                     $"{donation.Path} cannot be read ({e.Message})", "check its disk, owner and permissions"));
         }
         var onVolume = _accounts.Values.Where(a => a.Device == volume.Device).Sum(a => a.ReservedBytes);
-        var room = Math.Min(
+        var available = Math.Min(
             donation.QuotaBytes - account.UsedBytes - account.ReservedBytes,
             volume.FreeBytes - volume.ReserveBytes - onVolume);
-        var rests = state == DonationState.Present && account.PauseLeft(Elapsed) > TimeSpan.Zero;
-        var isSwollen = state == DonationState.Present && account.Form == FileForm.Swollen;
-        if (isSwollen) fault = DonationRules.WhySwollen(donation.Path);
-        var takesSlices = state == DonationState.Present && !rests && !isSwollen;
+        var isBackingOff = state == DonationState.Present && account.GetRemainingBackoff(Elapsed) > TimeSpan.Zero;
+        var lacksSparseFiles = state == DonationState.Present && account.Form == DonationLayout.FullyAllocated;
+        if (lacksSparseFiles) fault = DonationRules.CreateNoSparseFilesFault(donation.Path);
+        var takesSlices = state == DonationState.Present && !isBackingOff && !lacksSparseFiles;
         return new DonationStatus(
-            donation, state, rests ? _resting : fault, account.UsedBytes, account.ReservedBytes, volume.TotalBytes,
-            volume.FreeBytes, takesSlices ? Math.Max(0, room - account.MetadataBacklogBytes) : 0)
+            donation, state, isBackingOff
+                ? _backoffFault : fault, account.UsedBytes, account.ReservedBytes, volume.TotalBytes,
+            volume.FreeBytes, takesSlices ? Math.Max(0, available - account.MetadataBacklogBytes) : 0)
         {
             MetadataBacklogBytes = account.MetadataBacklogBytes,
-            MetadataRoomBytes = Math.Max(0, room),
-            Rests = rests || isSwollen,
+            MetadataAvailableBytes = Math.Max(0, available),
+            IsSuspended = isBackingOff || lacksSparseFiles,
             Volume = volume.Device,
         };
     }
 
     private TimeSpan Elapsed => _time.GetElapsedTime(_started);
 
-    private static DonationStatus AwayStatus(DonationAccount account, Donation donation, DonationFault fault)
+    private static DonationStatus CreateAwayStatus(DonationAccount account, Donation donation, DonationFault fault)
     {
-        account.Distrust();
+        account.Invalidate();
         return new DonationStatus(
-            donation, DonationState.Away, fault, account.UsedBytes, account.ReservedBytes, 0, 0, RoomBytes: 0);
+            donation, DonationState.Away, fault, account.UsedBytes, account.ReservedBytes, 0, 0, AvailableBytes: 0);
     }
 }

@@ -34,25 +34,25 @@ internal sealed record DonationMarker(
 
     internal const string FileName = ".weightswarm-donation";
 
-    private const int LargestBytes = 4096;
+    private const int MaxBytes = 4096;
     private const UnixFileMode Mode0640 = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
 
-    internal static DonationMarker For(NodeId node, Guid donation) => new(
+    internal static DonationMarker Create(NodeId node, Guid donation) => new(
         node.ToString(), donation,
         "This folder is donated to WeightSwarm. The daemon uses models/, trash/ and quarantine/ in it. " +
         "README-WeightSwarm.txt explains how to recover the models.");
 
-    internal static string PathIn(string folder) => Path.Combine(folder, FileName);
+    internal static string GetPath(string folder) => Path.Combine(folder, FileName);
 
     /// <summary>Reads a folder's marker; null if there is none.</summary>
     /// <exception cref="InvalidDataException">The marker exists but cannot be read.</exception>
     internal static DonationMarker? Read(string folder)
     {
-        var path = PathIn(folder);
+        var path = GetPath(folder);
         try
         {
-            if (FileFacts.Of(path) is not { } facts) return null;
-            if (facts.Kind != FileKind.File || facts.Bytes > LargestBytes)
+            if (FileMetadata.Read(path) is not { } facts) return null;
+            if (facts.Kind != FileKind.File || facts.Bytes > MaxBytes)
                 throw new InvalidDataException($"{path} is not a marker file");
             return JsonSerializer.Deserialize(File.ReadAllBytes(path), MarkerJson.Default.DonationMarker)
                 ?? throw new InvalidDataException($"{path} is empty");
@@ -64,7 +64,7 @@ internal sealed record DonationMarker(
     }
 
     internal void Write(string folder) => AtomicFile.Write(
-        PathIn(folder), JsonSerializer.SerializeToUtf8Bytes(this, MarkerJson.Default.DonationMarker), Mode0640,
+        GetPath(folder), JsonSerializer.SerializeToUtf8Bytes(this, MarkerJson.Default.DonationMarker), Mode0640,
         replace: true);
 }
 

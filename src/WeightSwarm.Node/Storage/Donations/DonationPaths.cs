@@ -9,17 +9,17 @@ internal static class DonationPaths
     internal static string Resolve(string path)
     {
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
-        var existing = NearestExisting(full);
+        var existing = FindNearestExisting(full);
         var rest = Path.GetRelativePath(existing, full);
         return rest == "." ? Posix.RealPath(existing) : Path.Combine(Posix.RealPath(existing), rest);
     }
 
     /// <summary>Returns the path if it exists, otherwise its nearest existing ancestor.</summary>
-    internal static string NearestExisting(string path)
+    internal static string FindNearestExisting(string path)
     {
-        var at = path;
-        while (!Path.Exists(at)) at = Path.GetDirectoryName(at) ?? "/";
-        return at;
+        var current = path;
+        while (!Path.Exists(current)) current = Path.GetDirectoryName(current) ?? "/";
+        return current;
     }
 
     /// <summary>Whether a path is the given folder or is inside it.</summary>

@@ -15,12 +15,12 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
     private const long Megabyte = 1_000_000;
 
     // A sleeping disk takes ten seconds to spin up.
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(12);
 
     private readonly string _state = DonationPaths.Resolve(stateFolder);
-    private readonly PatientLook _look = new(_patience);
+    private readonly TimedFolderProbe _probe = new(_timeout);
 
-    private sealed record Examined((DonationState State, DonationFault? Fault, VolumeFacts? Volume) Found);
+    private sealed record ProbeResult((DonationState State, DonationFault? Fault, VolumeInfo? Volume) Value);
 
     /// <summary>Rejects a path that overlaps another donation or the daemon's own files.</summary>
     internal DonateResult? CheckOverlap(string path, ImmutableArray<Donation> others)
@@ -28,58 +28,61 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         foreach (var other in others)
         {
             if (DonationPaths.IsWithin(path, other.Path))
-                return Overlap($"{path} is inside the donation {other.Path}: change the size of that donation instead");
+                return RejectOverlap(
+                    $"{path} is inside the donation {other.Path}: change the size of that donation instead");
             if (DonationPaths.IsWithin(other.Path, path))
-                return Overlap($"{path} contains the donation {other.Path}, and donations cannot be nested: choose a " +
+                return RejectOverlap(
+                    $"{path} contains the donation {other.Path}, and donations cannot be nested: choose a " +
                     $"folder next to it");
         }
         if (DonationPaths.IsWithin(_state, path))
-            return Overlap($"{path} contains the daemon's state folder {_state}: donate a folder inside it, such " +
+            return RejectOverlap(
+                $"{path} contains the daemon's state folder {_state}: donate a folder inside it, such " +
                 $"as {path}/weightswarm");
         if (DonationPaths.IsWithin(path, _state) && !DonationPaths.IsWithin(path, DefaultPath))
-            return Overlap(
+            return RejectOverlap(
                 $"{path} is inside the daemon's state folder {_state}: donate {DefaultPath}, or a folder elsewhere");
         return null;
     }
 
     /// <summary>Rejects a quota that can never fit on the volume alongside the other donations there.</summary>
-    internal DonateResult? CheckSize(long quotaBytes, string path, VolumeFacts volume, ImmutableArray<Donation> others)
+    internal DonateResult? CheckSize(long quotaBytes, string path, VolumeInfo volume, ImmutableArray<Donation> others)
     {
-        var elsewhere = others.Where(o => VolumeOf(o.Path)?.Device == volume.Device).Sum(o => o.QuotaBytes);
-        var most = Math.Max(0, volume.TotalBytes - volume.ReserveBytes - elsewhere);
-        if (quotaBytes <= most) return null;
-        var beside = elsewhere == 0 ? "" : $" and {ByteSize.Format(elsewhere)} is already donated";
-        return DonateResult.Refused(
+        var elsewhere = others.Where(o => GetVolume(o.Path)?.Device == volume.Device).Sum(o => o.QuotaBytes);
+        var maxQuota = Math.Max(0, volume.TotalBytes - volume.ReserveBytes - elsewhere);
+        if (quotaBytes <= maxQuota) return null;
+        var othersText = elsewhere == 0 ? "" : $" and {ByteSize.Format(elsewhere)} is already donated";
+        return DonateResult.Reject(
             DonateOutcome.TooLargeForVolume,
             $"{ByteSize.Format(quotaBytes)} does not fit on the volume of {path}: its size is " +
             $"{ByteSize.Format(volume.TotalBytes)}, of which {ByteSize.Format(volume.ReserveBytes)} is kept " +
-            $"free{beside}. Donate at most {ByteSize.Format(most)} ({most} bytes)");
+            $"free{othersText}. Donate at most {ByteSize.Format(maxQuota)} ({maxQuota} bytes)");
     }
 
     /// <summary>Detects the file layout of a folder that has a marker.</summary>
     /// <exception cref="InvalidDataException">The marker cannot be read.</exception>
-    internal FileForm FormOf(string path)
+    internal DonationLayout DetectLayout(string path)
     {
-        if (DonationMarker.Read(path) is { CutFiles: true }) return FileForm.Cut;
+        if (DonationMarker.Read(path) is { CutFiles: true }) return DonationLayout.SliceFiles;
         try
         {
-            return volumes.KeepsHoles(path) ? FileForm.Whole : FileForm.Swollen;
+            return volumes.SupportsSparseFiles(path) ? DonationLayout.Sparse : DonationLayout.FullyAllocated;
         }
         catch (IOException e) when (DiskFaults.IsNoSpace(e))
         {
             // The volume is full, so nothing can be stored whatever the layout.
-            return FileForm.Whole;
+            return DonationLayout.Sparse;
         }
     }
 
     /// <summary>
     /// Creates the fault for an older donation that stores unsplit files on a volume without sparse files.
     /// </summary>
-    internal static DonationFault WhySwollen(string path) => new(
-        DonationCause.Unsuited,
+    internal static DonationFault CreateNoSparseFilesFault(string path) => new(
+        DonationCause.NoSparseFiles,
         $"the file system of {path} (exFAT, FAT or similar) does not support sparse files, so nothing new is stored " +
         $"in its current layout",
-        $"give it back with `weightswarm donate 0 {ShellText.Word(path)}`, and donate it again once other nodes " +
+        $"give it back with `weightswarm donate 0 {ShellText.Quote(path)}`, and donate it again once other nodes " +
         "have taken its models");
 
     /// <summary>Rejects a folder that belongs to another node, or has other files where ours would go.</summary>
@@ -87,7 +90,7 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         long quotaBytes, string path, ImmutableArray<Donation> others, out Guid? ownId)
     {
         ownId = null;
-        if (!Directory.Exists(path)) return Path.Exists(path) ? NotAFolder(path) : null;
+        if (!Directory.Exists(path)) return Path.Exists(path) ? RejectNotAFolder(path) : null;
         DonationMarker? marker;
         try
         {
@@ -95,15 +98,16 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         }
         catch (InvalidDataException e)
         {
-            return NotOurs($"{e.Message}. If no other node uses {path}, {SuggestTakeOver(quotaBytes, path)}");
+            return RejectNotOurs($"{e.Message}. If no other node uses {path}, {SuggestTakeOver(quotaBytes, path)}");
         }
         if (marker is null) return CheckUnmarked(quotaBytes, path);
         if (marker.Node != self.ToString())
-            return NotOurs(
+            return RejectNotOurs(
                 $"{path} is donated to the node {marker.Node}, not to this one ({self}), and may hold the last copy " +
                 $"of a model. If that node is gone, {SuggestTakeOver(quotaBytes, path)}");
         if (others.FirstOrDefault(o => o.Id == marker.Donation) is { } same)
-            return Overlap($"{path} is the donation {same.Path} under another name, or a copy of it: change the size " +
+            return RejectOverlap(
+                $"{path} is the donation {same.Path} under another name, or a copy of it: change the size " +
                 $"of that donation instead");
         ownId = marker.Donation;
         return null;
@@ -113,16 +117,17 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
     internal DonateResult? CheckTakeOver(long quotaBytes, TakeOverCandidate folder, ImmutableArray<Donation> all)
     {
         var (path, others) = (folder.Path, all.RemoveAll(donation => donation.Path == folder.Path));
-        if ((CheckOverlap(path, others) ?? folder.Refusal) is { } refusal) return refusal;
-        if (volumes.Of(path) is not { } volume) return NotAFolder(path);
+        if ((CheckOverlap(path, others) ?? folder.Rejection) is { } rejection) return rejection;
+        if (volumes.GetVolume(path) is not { } volume) return RejectNotAFolder(path);
         if (others.FirstOrDefault(other => other.Id == folder.Marker?.Donation) is { } same)
-            return Overlap($"{path} is this node's donation {same.Path}, or a copy of it: mount it at that path");
+            return RejectOverlap($"{path} is this node's donation {same.Path}, or a copy of it: mount it at that path");
         if (folder.Marker is { } marker && all.Any(known => known.Path == path && known.Id != marker.Donation))
-            return Overlap($"this node expects another donated disk at {path}: mount this one at a different path");
+            return RejectOverlap(
+                $"this node expects another donated disk at {path}: mount this one at a different path");
         // Rounded up, with at least a megabyte to spare for recovery metadata.
         var enough = (folder.UsedBytes / Megabyte + 2) * Megabyte;
         if (quotaBytes < folder.UsedBytes)
-            return DonateResult.Refused(
+            return DonateResult.Reject(
                 DonateOutcome.SmallerThanContents,
                 $"{path} holds {ByteSize.Format(folder.UsedBytes)}, more than {ByteSize.Format(quotaBytes)}. Nothing " +
                 $"was changed: {SuggestTakeOver(enough, path)}, and lower the size afterwards if you need to");
@@ -130,48 +135,50 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
     }
 
     /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
-    internal VolumeFacts? VolumeOf(string folder) => _look.Ask(folder, () => volumes.Of(folder));
+    internal VolumeInfo? GetVolume(string folder) => _probe.Run(folder, () => volumes.GetVolume(folder));
 
     /// <summary>Determines a donation's current state, with the fault and remedy if it is unusable.</summary>
-    internal (DonationState State, DonationFault? Fault, VolumeFacts? Volume) Examine(Donation donation) =>
-        _look.Ask(donation.Path, () => new Examined(Look(donation)))?.Found ?? Away(
+    internal (DonationState State, DonationFault? Fault, VolumeInfo? Volume) Examine(Donation donation) =>
+        _probe.Run(donation.Path, () => new ProbeResult(Probe(donation)))?.Value ?? CreateAwayResult(
             $"the volume of {donation.Path} is not responding",
             "check its disk or file server; the donation is served again once it responds");
 
-    private (DonationState State, DonationFault? Fault, VolumeFacts? Volume) Look(Donation donation)
+    private (DonationState State, DonationFault? Fault, VolumeInfo? Volume) Probe(Donation donation)
     {
         var path = donation.Path;
-        if (volumes.Of(path) is not { } volume)
-            return Away(
+        if (volumes.GetVolume(path) is not { } volume)
+            return CreateAwayResult(
                 $"the folder {path} is missing",
                 $"mount its volume, for example with `sudo mount -a`; if it is permanently gone, give the folder " +
-                $"back with `weightswarm donate 0 {ShellText.Word(path)}`");
-        if (WhyNotMarked(donation) is { } why) return (DonationState.Away, why, null);
-        if (volume.WhyNotWritable is { } reason)
-            return (DonationState.Away, NotWritable(path, reason, volume.IsReadOnly), null);
-        UsageProbe.Answer(path);
+                $"back with `weightswarm donate 0 {ShellText.Quote(path)}`");
+        if (CheckMarker(donation) is { } fault) return (DonationState.Away, fault, null);
+        if (volume.NotWritableReason is { } reason)
+            return (DonationState.Away, CreateNotWritableFault(path, reason, volume.IsReadOnly), null);
+        UsageProbe.Respond(path);
         if (donation.Returning) return (DonationState.Returning, null, volume);
         return donation.Drain is { } drain
-            ? (DonationState.Draining, new(DonationCause.Failing, drain.Reason, Remedy(donation)), volume)
+            ? (DonationState.Draining, new(DonationCause.Failing, drain.Reason, FormatDrainRemedy(donation)), volume)
             : (DonationState.Present, null, volume);
     }
 
-    internal static DonationFault NotWritable(string path, string reason, bool isReadOnly)
+    internal static DonationFault CreateNotWritableFault(string path, string reason, bool isReadOnly)
     {
-        var (what, word) = ($"{path} is not writable ({reason})", ShellText.Word(path));
-        var remedy = isReadOnly ? FileSystems.HowToWrite(path)
-            : $"make the daemon's user its owner: `sudo chown -R {Environment.UserName}: {word}`";
+        var (description, quotedPath) = ($"{path} is not writable ({reason})", ShellText.Quote(path));
+        var remedy = isReadOnly ? FileSystems.FormatRemountHint(path)
+            : $"make the daemon's user its owner: `sudo chown -R {Environment.UserName}: {quotedPath}`";
         // Inside the service's sandbox, any folder that it has not been granted appears read-only.
         if (ServiceSandbox.IsService)
-            remedy = $"let the service write there: `sudo weightswarm service install --folder {word}`; or {remedy}";
-        return new(isReadOnly ? DonationCause.ReadOnly : DonationCause.NotPermitted, what, remedy);
+            remedy =
+                $"let the service write there: `sudo weightswarm service install --folder {quotedPath}`; or {remedy}";
+        return new(isReadOnly ? DonationCause.ReadOnly : DonationCause.NotPermitted, description, remedy);
     }
 
     /// <summary>Returns null if the folder has this donation's marker, otherwise the fault.</summary>
-    internal DonationFault? WhyNotMarked(Donation donation)
+    internal DonationFault? CheckMarker(Donation donation)
     {
-        var path = DonationMarker.PathIn(donation.Path);
-        string TakeOver() => $"if this is the right disk, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}";
+        var path = DonationMarker.GetPath(donation.Path);
+        string FormatTakeOverHint() =>
+            $"if this is the right disk, {SuggestTakeOver(donation.QuotaBytes, donation.Path)}";
         try
         {
             var marker = DonationMarker.Read(donation.Path);
@@ -179,8 +186,8 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
                 return new(DonationCause.Away,
                     $"{path} is missing: the volume of {donation.Path} is not mounted, or a different one is mounted " +
                     $"there",
-                    Directory.Exists(DonationFolder.Models(donation.Path))
-                        ? $"mount the right one; {TakeOver()}" : "mount the right one");
+                    Directory.Exists(DonationFolder.GetModelsFolder(donation.Path))
+                        ? $"mount the right one; {FormatTakeOverHint()}" : "mount the right one");
             return marker.Node == self.ToString() && marker.Donation == donation.Id ? null
                 : new(DonationCause.Away, $"{path} belongs to another donation (of node {marker.Node})",
                     $"mount the right volume at {donation.Path}");
@@ -188,41 +195,42 @@ internal sealed class DonationRules(NodeId self, string stateFolder, IVolumes vo
         catch (InvalidDataException e)
         {
             return new(DonationCause.Away, e.Message,
-                $"mount the right volume at {donation.Path}; {TakeOver()}");
+                $"mount the right volume at {donation.Path}; {FormatTakeOverHint()}");
         }
     }
 
-    private static string Remedy(Donation donation)
+    private static string FormatDrainRemedy(Donation donation)
     {
-        var path = ShellText.Word(donation.Path);
+        var path = ShellText.Quote(donation.Path);
         return $"replace the disk, and give the folder back with `weightswarm donate 0 {path}`; or, if the disk is " +
             $"healthy, run `weightswarm donate {donation.QuotaBytes} {path}`";
     }
 
     private static string SuggestTakeOver(long quotaBytes, string path) =>
         "adopt the folder and its models with `weightswarm donate " +
-        $"{(quotaBytes % Megabyte == 0 ? $"{quotaBytes / Megabyte}MB" : $"{quotaBytes}B")} {ShellText.Word(path)} " +
+        $"{(quotaBytes % Megabyte == 0 ? $"{quotaBytes / Megabyte}MB" : $"{quotaBytes}B")} {ShellText.Quote(path)} " +
         "--take-over`";
 
     private static DonateResult? CheckUnmarked(long quotaBytes, string path)
     {
         if (DonationFolder.IsDonation(path))
-            return NotOurs($"{path} holds donated models, but its marker is gone: {SuggestTakeOver(quotaBytes, path)}");
+            return RejectNotOurs(
+                $"{path} holds donated models, but its marker is gone: {SuggestTakeOver(quotaBytes, path)}");
         foreach (var folder in DonationFolder.ListDataFolders(path))
             if (File.Exists(folder) || Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any())
-                return NotOurs(
+                return RejectNotOurs(
                     $"{folder} already exists, and no marker identifies it as this node's: choose another folder, or " +
                     $"move it away");
         return null;
     }
 
-    private static (DonationState, DonationFault?, VolumeFacts?) Away(string what, string remedy) =>
-        (DonationState.Away, new(DonationCause.Away, what, remedy), null);
+    private static (DonationState, DonationFault?, VolumeInfo?) CreateAwayResult(string description, string remedy) =>
+        (DonationState.Away, new(DonationCause.Away, description, remedy), null);
 
-    private static DonateResult Overlap(string message) => DonateResult.Refused(DonateOutcome.Overlaps, message);
+    private static DonateResult RejectOverlap(string message) => DonateResult.Reject(DonateOutcome.Overlaps, message);
 
-    private static DonateResult NotOurs(string message) => DonateResult.Refused(DonateOutcome.NotOurs, message);
+    private static DonateResult RejectNotOurs(string message) => DonateResult.Reject(DonateOutcome.NotOurs, message);
 
-    private static DonateResult NotAFolder(string path) =>
-        DonateResult.Refused(DonateOutcome.BadPath, $"{path} is not a folder: choose another path");
+    private static DonateResult RejectNotAFolder(string path) =>
+        DonateResult.Reject(DonateOutcome.BadPath, $"{path} is not a folder: choose another path");
 }

@@ -23,10 +23,10 @@ internal enum DonationState
 /// <param name="ReservedBytes">Bytes still to be written for slices being fetched.</param>
 /// <param name="VolumeTotalBytes">Size of the volume; 0 while away.</param>
 /// <param name="VolumeFreeBytes">Free space available to this process; 0 while away.</param>
-/// <param name="RoomBytes">Space available for new slices; 0 unless present.</param>
+/// <param name="AvailableBytes">Space available for new slices; 0 unless present.</param>
 internal sealed record DonationStatus(
     Donation Donation, DonationState State, DonationFault? Fault, long UsedBytes, long ReservedBytes,
-    long VolumeTotalBytes, long VolumeFreeBytes, long RoomBytes)
+    long VolumeTotalBytes, long VolumeFreeBytes, long AvailableBytes)
 {
     /// <summary>The fault and its remedy as text; empty if there is none.</summary>
     public string Reason => Fault?.ToString() ?? "";
@@ -35,14 +35,14 @@ internal sealed record DonationStatus(
     /// Whether the donation is present but accepts nothing, however much is freed: a write failed recently, or its
     /// volume has no sparse files.
     /// </summary>
-    public bool Rests { get; init; }
+    public bool IsSuspended { get; init; }
 
     /// <summary>Recovery metadata that did not fit yet, in bytes. It gets free space before any slice does.</summary>
     public long MetadataBacklogBytes { get; init; }
 
     /// <summary>Space for recovery metadata within the quota and reserve, even while slices are not accepted.</summary>
-    public long MetadataRoomBytes { get; init; }
+    public long MetadataAvailableBytes { get; init; }
 
-    /// <summary>The device that holds it (<see cref="VolumeFacts.Device"/>); 0 while away.</summary>
+    /// <summary>The device that holds it (<see cref="VolumeInfo.Device"/>); 0 while away.</summary>
     public ulong Volume { get; init; }
 }

@@ -16,29 +16,30 @@ internal static class ReleaseDemands
     /// <param name="status">The donation's current status.</param>
     /// <param name="spareBytes">Bytes that are deleted first, such as trash, and so count as free.</param>
     /// <param name="drain">The node's drain request, or null.</param>
-    /// <param name="heldIn">Returns the slices held in a donation; called only when there is a demand.</param>
-    public static ReleaseDemand? Of(
-        DonationStatus status, long spareBytes, DrainOrder? drain,
-        Func<Guid, ImmutableSortedDictionary<Hash256, SliceSet>> heldIn)
+    /// <param name="getHeldSlices">Returns the slices held in a donation; called only when there is a demand.</param>
+    public static ReleaseDemand? Compute(
+        DonationStatus status, long spareBytes, NodeDrainRequest? drain,
+        Func<Guid, ImmutableSortedDictionary<Hash256, SliceSet>> getHeldSlices)
     {
-        if (status.State == DonationState.Away || Wanted(status, spareBytes, drain) is not { } wanted) return null;
-        var held = heldIn(status.Donation.Id);
+        if (status.State == DonationState.Away || GetRequiredRelease(status, spareBytes, drain) is not { } wanted)
+            return null;
+        var held = getHeldSlices(status.Donation.Id);
         return held.IsEmpty ? null
             : new ReleaseDemand(status.Donation.Path, wanted.Reason, wanted.Bytes, wanted.DeadlineMs, held);
     }
 
     /// <summary>Returns the excess bytes in a donation, including trash; zero or negative if there are none.</summary>
-    public static long ShortOf(DonationStatus status) => status.State == DonationState.Away ? 0 : Math.Max(
+    public static long GetExcessBytes(DonationStatus status) => status.State == DonationState.Away ? 0 : Math.Max(
         status.Donation.Returning ? 0 : status.UsedBytes - status.Donation.QuotaBytes,
         status.Donation.ReserveBytes - status.VolumeFreeBytes);
 
-    private static (ReleaseReason Reason, long Bytes, long? DeadlineMs)? Wanted(
-        DonationStatus status, long spareBytes, DrainOrder? drain)
+    private static (ReleaseReason Reason, long Bytes, long? DeadlineMs)? GetRequiredRelease(
+        DonationStatus status, long spareBytes, NodeDrainRequest? drain)
     {
         var donation = status.Donation;
         if (donation.Returning || drain is not null)
             return (ReleaseReason.Drain, long.MaxValue,
-                Earlier(donation.Returning ? donation.DeadlineMs : null, drain?.DeadlineMs));
+                GetEarlier(donation.Returning ? donation.DeadlineMs : null, drain?.DeadlineMs));
         if (donation.Drain is not null) return (ReleaseReason.DiskFault, long.MaxValue, null);
         var over = status.UsedBytes - spareBytes - donation.QuotaBytes;
         if (over > 0) return (ReleaseReason.Shrink, over, donation.DeadlineMs);
@@ -46,5 +47,5 @@ internal static class ReleaseDemands
         return low > 0 ? (ReleaseReason.LowSpace, low, null) : null;
     }
 
-    private static long? Earlier(long? a, long? b) => a is null ? b : b is null ? a : Math.Min(a.Value, b.Value);
+    private static long? GetEarlier(long? a, long? b) => a is null ? b : b is null ? a : Math.Min(a.Value, b.Value);
 }

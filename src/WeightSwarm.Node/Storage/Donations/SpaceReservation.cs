@@ -8,13 +8,13 @@ internal sealed class SpaceReservation : IDisposable
     private readonly DonationAccount _account;
     private readonly Lock _lock = new();
     private long _written;
-    private bool _ended;
+    private bool _disposed;
 
     internal SpaceReservation(DonationAccount account, long bytes)
     {
         _account = account;
         Bytes = bytes;
-        account.Move(used: 0, reserved: bytes);
+        account.Adjust(used: 0, reserved: bytes);
     }
 
     public Guid Donation => _account.Donation;
@@ -25,22 +25,22 @@ internal sealed class SpaceReservation : IDisposable
     /// <summary>
     /// Records the total bytes written so far, which only grows and is capped at <see cref="Bytes"/>.
     /// </summary>
-    public void Written(long totalBytes)
+    public void ReportWritten(long totalBytes)
     {
         lock (_lock)
         {
-            if (_ended) return;
+            if (_disposed) return;
             var more = Math.Min(totalBytes, Bytes) - _written;
             if (more <= 0) return;
             _written += more;
-            _account.Move(used: more, reserved: -more);
+            _account.Adjust(used: more, reserved: -more);
         }
     }
 
     /// <summary>Records that all the reserved bytes were written.</summary>
     public void Complete()
     {
-        Written(Bytes);
+        ReportWritten(Bytes);
         Dispose();
     }
 
@@ -49,9 +49,9 @@ internal sealed class SpaceReservation : IDisposable
     {
         lock (_lock)
         {
-            if (_ended) return;
-            _ended = true;
-            _account.Move(used: 0, reserved: _written - Bytes);
+            if (_disposed) return;
+            _disposed = true;
+            _account.Adjust(used: 0, reserved: _written - Bytes);
         }
     }
 }

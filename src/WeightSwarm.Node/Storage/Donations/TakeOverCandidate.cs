@@ -7,9 +7,9 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// <param name="Marker">Null if it is missing or damaged.</param>
 /// <param name="UsedBytes">The size of its contents, by blocks.</param>
 /// <param name="CutFiles">See <see cref="DonationMarker.CutFiles"/>.</param>
-/// <param name="Refusal">The reason that no node could take it over as it is; otherwise null.</param>
+/// <param name="Rejection">The reason that no node could take it over as it is; otherwise null.</param>
 internal sealed record TakeOverCandidate(
-    string Path, DonationMarker? Marker, long UsedBytes, bool CutFiles, DonateResult? Refusal)
+    string Path, DonationMarker? Marker, long UsedBytes, bool CutFiles, DonateResult? Rejection)
 {
     /// <summary>
     /// Finds the donation at a path: the folder itself, or the subfolder that the system service created.
@@ -26,19 +26,19 @@ internal sealed record TakeOverCandidate(
     public static TakeOverCandidate Inspect(string given, CancellationToken cancellation)
     {
         var path = Locate(given);
-        TakeOverCandidate Reject(DonateResult refusal) => new(path, null, 0, false, refusal);
-        if (Directory.Exists(path) && CheckEntry(path, path) is { } closed) return Reject(closed);
+        TakeOverCandidate Reject(DonateResult rejection) => new(path, null, 0, false, rejection);
+        if (Directory.Exists(path) && CheckEntry(path, path) is { } inaccessible) return Reject(inaccessible);
         if (!DonationFolder.IsDonation(path))
-            return Reject(DonateResult.Refused(
+            return Reject(DonateResult.Reject(
                 DonateOutcome.NotFound,
                 $"{path} is not a donated folder, so there is nothing to take over: check that its disk is mounted. " +
-                $"`weightswarm ls --wide --from {ShellText.Word(path)}` finds donations below it"));
+                $"`weightswarm ls --wide --from {ShellText.Quote(path)}` finds donations below it"));
         var hasSliceFiles = false;
         var pending = new Stack<string>(DonationFolder.ListDataFolders(path));
         while (pending.TryPop(out var entry))
         {
             cancellation.ThrowIfCancellationRequested();
-            if (CheckEntry(entry, path) is { } refusal) return Reject(refusal);
+            if (CheckEntry(entry, path) is { } rejection) return Reject(rejection);
             hasSliceFiles |= DonationFolder.IsSliceFile(System.IO.Path.GetFileName(entry));
             if (!Directory.Exists(entry)) continue;
             foreach (var child in Directory.EnumerateFileSystemEntries(entry)) pending.Push(child);
@@ -50,15 +50,15 @@ internal sealed record TakeOverCandidate(
 
     private static DonateResult? CheckEntry(string entry, string donation)
     {
-        if (FileFacts.Of(entry) is not { } facts) return null;
+        if (FileMetadata.Read(entry) is not { } facts) return null;
         // The daemon would write through a link, to wherever the disk's last owner pointed it.
         if (facts.Kind is not (FileKind.File or FileKind.Folder))
-            return DonateResult.Refused(
+            return DonateResult.Reject(
                 DonateOutcome.NotOurs,
                 $"{entry} is a link or a special file, which a donation never contains: move it out of {donation}");
-        if (Posix.WhyNotWritable(entry) is not { } reason) return null;
-        var fault = DonationRules.NotWritable(donation, $"{entry}: {reason}", Posix.IsReadOnly(entry));
-        return DonateResult.Refused(
+        if (Posix.GetWriteError(entry) is not { } reason) return null;
+        var fault = DonationRules.CreateNotWritableFault(donation, $"{entry}: {reason}", Posix.IsReadOnly(entry));
+        return DonateResult.Reject(
             DonateOutcome.Away, $"{fault}. `weightswarm restore --from` works without write access");
     }
 

@@ -9,7 +9,7 @@ internal static class UsageProbe
     private const string FileName = ".weightswarm-probe";
 
     // Owners check their donations every second.
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5), Interval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(5), _interval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Whether a daemon responded within five seconds.</summary>
     /// <exception cref="IOException">The folder is not writable.</exception>
@@ -21,8 +21,8 @@ internal static class UsageProbe
         try
         {
             var started = time.GetTimestamp();
-            while (File.Exists(path) && time.GetElapsedTime(started) < Timeout)
-                await Task.Delay(Interval, time, cancellation);
+            while (File.Exists(path) && time.GetElapsedTime(started) < _timeout)
+                await Task.Delay(_interval, time, cancellation);
             return !File.Exists(path);
         }
         finally
@@ -32,7 +32,7 @@ internal static class UsageProbe
     }
 
     /// <summary>Responds to a probe, if there is one.</summary>
-    public static void Answer(string donation)
+    public static void Respond(string donation)
     {
         var path = Path.Combine(donation, FileName);
         try

@@ -7,8 +7,8 @@ namespace WeightSwarm.Node.Storage.Donations;
 /// <param name="FreeBytes">Free space available to this process; excludes blocks reserved for root.</param>
 /// <param name="Device">Identifies the volume: equal for all folders that share its space. May change after a
 /// remount.</param>
-/// <param name="WhyNotWritable">The reason that the folder is not writable; null if it is.</param>
-internal sealed record VolumeFacts(long TotalBytes, long FreeBytes, ulong Device, string? WhyNotWritable)
+/// <param name="NotWritableReason">The reason that the folder is not writable; null if it is.</param>
+internal sealed record VolumeInfo(long TotalBytes, long FreeBytes, ulong Device, string? NotWritableReason)
 {
     /// <summary>Whether it is mounted read-only, at least for this process.</summary>
     public bool IsReadOnly { get; init; }
@@ -24,25 +24,25 @@ internal sealed record VolumeFacts(long TotalBytes, long FreeBytes, ulong Device
 internal interface IVolumes
 {
     /// <summary>Returns a folder's volume; null if the folder is missing or the volume does not respond.</summary>
-    VolumeFacts? Of(string folder);
+    VolumeInfo? GetVolume(string folder);
 
     /// <summary>Tests whether a folder supports sparse files by writing a small file to it.</summary>
     /// <exception cref="IOException">The test file cannot be written.</exception>
     /// <exception cref="UnauthorizedAccessException">This process has no write permission.</exception>
-    bool KeepsHoles(string folder);
+    bool SupportsSparseFiles(string folder);
 }
 
 /// <summary>Queries this machine's volumes.</summary>
 internal sealed class LinuxVolumes : IVolumes
 {
     /// <inheritdoc/>
-    public VolumeFacts? Of(string folder)
+    public VolumeInfo? GetVolume(string folder)
     {
         try
         {
-            if (FileFacts.Of(folder) is not { Kind: FileKind.Folder }) return null;
-            var (total, free) = Posix.SpaceOf(folder);
-            return new VolumeFacts(total, free, FileSystems.NumberOf(folder), Posix.WhyNotWritable(folder))
+            if (FileMetadata.Read(folder) is not { Kind: FileKind.Folder }) return null;
+            var (total, free) = Posix.GetSpace(folder);
+            return new VolumeInfo(total, free, FileSystems.GetId(folder), Posix.GetWriteError(folder))
             {
                 IsReadOnly = Posix.IsReadOnly(folder),
             };
@@ -53,5 +53,5 @@ internal sealed class LinuxVolumes : IVolumes
         }
     }
     /// <inheritdoc/>
-    public bool KeepsHoles(string folder) => SparseFiles.AreKeptIn(folder);
+    public bool SupportsSparseFiles(string folder) => SparseFiles.AreSupportedIn(folder);
 }

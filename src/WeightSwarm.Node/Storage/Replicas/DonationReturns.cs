@@ -23,37 +23,38 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// withdrawn after the return was requested, the return waits for the owner. </para>
 /// </summary>
 internal sealed partial class DonationReturns(
-    NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, CustodyTable table,
-    CustodyWarnings warnings, HoldingBook holdings, ModelTorrents torrents, LocalModels locals, TrashBin trash,
+    NodeStore store, DonationLedger ledger, SwarmInbox inbox, Clock clock, ReplicaTable table,
+    ReplicaWarnings warnings, HoldingTracker holdings, ModelTorrents torrents, LocalModels locals, TrashBin trash,
     ModelUnsharing unsharing, UnlistedReleases unlisted, ILogger<DonationReturns> log)
 {
-    private const int MaxNamed = 5;
+    private const int MaxListed = 5;
 
     // For each returning donation, the monotonic time (ms) since which it has held only unlisted models.
-    private readonly Dictionary<Guid, long> _onlyDropped = [];
-    private readonly OwnersRoom _room = new(store.Shortages, clock);
-    private ImmutableArray<ReleaseDemand> _demanded = [];
+    private readonly Dictionary<Guid, long> _onlyUnlistedSinceMs = [];
+    private readonly LowSpacePolicy _lowSpace = new(store.Shortages, clock);
+    private ImmutableArray<ReleaseDemand> _lastDemands = [];
 
     /// <summary>Reports to the core what must be released.</summary>
-    public void PublishDemands(ImmutableArray<DonationStatus> donations, Pace pace, bool isClockSuspect)
+    public void PublishDemands(ImmutableArray<DonationStatus> donations, Timings timings, bool isClockSuspect)
     {
         // Without a network there are no peers to drain to.
         var drain = store.Drain.Get() is { } order && store.Membership.Get() is not null ? order : null;
         ImmutableArray<ReleaseDemand> demands = [.. donations
             .SelectMany(status => new[]
             {
-                unsharing.DemandOf(status),
-                _room.Consider(status.Donation.Id, GetDemand(status, drain), pace),
+                unsharing.GetDemand(status),
+                _lowSpace.Apply(status.Donation.Id, GetDemand(status, drain), timings),
             })
             .OfType<ReleaseDemand>()];
         unlisted.Update(demands, isClockSuspect ? null : clock.Now.UnixMs);
         demands = [.. demands.Select(unlisted.KeepCatalogued).Where(demand => !demand.From.IsEmpty)];
-        if (!demands.IsEmpty || !_demanded.IsEmpty) inbox.Post(new CoreInput.ReleaseDemanded(demands));
-        _demanded = demands;
+        if (!demands.IsEmpty || !_lastDemands.IsEmpty) inbox.Post(new CoreInput.ReleaseDemanded(demands));
+        _lastDemands = demands;
     }
 
-    private ReleaseDemand? GetDemand(DonationStatus status, DrainOrder? drain) =>
-        ReleaseDemands.Of(status, table.SpareBytesIn(status.Donation.Id), drain, table.HeldIn) is { } demand
+    private ReleaseDemand? GetDemand(DonationStatus status, NodeDrainRequest? drain) =>
+        ReleaseDemands.Compute(
+            status, table.GetReclaimableBytes(status.Donation.Id), drain, table.GetHeldSlices) is { } demand
             ? demand with { DeadlineUnixMs = store.Deadlines.ToUnixMs(demand.DeadlineUnixMs) } : null;
 
     /// <summary>Updates <see cref="FolderMark.Handover"/>. Call it before listings are reconciled.</summary>
@@ -62,84 +63,86 @@ internal sealed partial class DonationReturns(
         var returning = store.Donations.List().Where(d => d.Returning).Select(d => (Guid?)d.Id).ToHashSet();
         var marks = store.Models.Marks;
         var marked = marks.List(FolderMark.Handover).ToHashSet();
-        foreach (var (_, custody) in table.Models)
+        foreach (var (_, replica) in table.Models)
         {
-            var (key, isReturning) = (custody.LocalKey, returning.Contains(custody.Donation));
+            var (key, isReturning) = (replica.LocalKey, returning.Contains(replica.Donation));
             if (!isReturning && marked.Contains(key)) marks.Clear(key, FolderMark.Handover);
-            if (isReturning && custody.Listing == ListingState.Catalogued && !marked.Contains(key))
+            if (isReturning && replica.Listing == ListingState.Catalogued && !marked.Contains(key))
                 marks.Set(key, FolderMark.Handover);
         }
     }
 
     /// <summary>Removes the returning donations that are empty.</summary>
-    public async Task EndAsync(ImmutableArray<DonationStatus> donations, Pace pace, CancellationToken stopping)
+    public async Task FinishReturnAsync(
+        ImmutableArray<DonationStatus> donations, Timings timings, CancellationToken stopping)
     {
         foreach (var status in donations.Where(s => !s.Donation.Returning))
-            warnings.End(new CustodyWarnings.LeftBehind(status.Donation.Path));
+            warnings.Clear(new ReplicaWarnings.LeftBehind(status.Donation.Path));
         foreach (var status in donations.Where(s => s.State == DonationState.Returning))
-            await EndAsync(status.Donation, pace, stopping);
+            await FinishReturnAsync(status.Donation, timings, stopping);
     }
 
     /// <summary>
     /// Deletes a returning donation's incomplete data immediately, and removes the donation once it is empty.
     /// </summary>
-    private async Task EndAsync(Donation donation, Pace pace, CancellationToken stopping)
+    private async Task FinishReturnAsync(Donation donation, Timings timings, CancellationToken stopping)
     {
-        foreach (var custody in table.Models.Values.Where(c => c.Donation == donation.Id && c.IsShared))
-            if (trash.IsEmpty(custody))
-                await trash.RemoveFolderAsync(custody, stopping);
-        var left = await LeaveBehindAsync(donation, pace, stopping);
+        foreach (var replica in table.Models.Values.Where(c => c.Donation == donation.Id && c.IsShared))
+            if (trash.IsEmpty(replica))
+                await trash.RemoveFolderAsync(replica, stopping);
+        var left = await LeaveBehindAsync(donation, timings, stopping);
         if (table.Models.Values.Any(c => c.Donation == donation.Id) || !ledger.Forget(donation.Id)) return;
         if (left.Count == 0) LogReturned(donation.Path);
-        else WarnOfLeft(donation.Path, left);
+        else WarnOfLeftFiles(donation.Path, left);
     }
 
     /// <summary>
     /// Abandons the models that no peer can take over, once nothing else is in the donation, and returns their
     /// descriptions. The condition must hold for a while, because entries arrive with the first records after startup.
     /// </summary>
-    private async Task<List<string>> LeaveBehindAsync(Donation donation, Pace pace, CancellationToken stopping)
+    private async Task<List<string>> LeaveBehindAsync(Donation donation, Timings timings, CancellationToken stopping)
     {
-        var here = locals.In(donation.Id);
-        if (here.Count == 0 || !await AreDroppedAsync(here, stopping) || here.Any(m => MustWaitFor(donation, m)))
+        var localModels = locals.ListInDonation(donation.Id);
+        if (localModels.Count == 0 || !await AreUnlistedAsync(localModels, stopping)
+            || localModels.Any(m => MustWaitFor(donation, m)))
         {
-            _onlyDropped.Remove(donation.Id);
+            _onlyUnlistedSinceMs.Remove(donation.Id);
             return [];
         }
         var now = clock.Now.MonotonicMs;
-        _onlyDropped.TryAdd(donation.Id, now);
-        if (now - _onlyDropped[donation.Id] < pace.StartupQuietMs) return [];
-        _onlyDropped.Remove(donation.Id);
+        _onlyUnlistedSinceMs.TryAdd(donation.Id, now);
+        if (now - _onlyUnlistedSinceMs[donation.Id] < timings.StartupQuietMs) return [];
+        _onlyUnlistedSinceMs.Remove(donation.Id);
         List<string> left = [];
-        foreach (var local in here) left.Add(await LeaveBehindAsync(local, stopping));
+        foreach (var local in localModels) left.Add(await LeaveBehindAsync(local, stopping));
         return left;
     }
 
-    private Task<bool> AreDroppedAsync(IReadOnlyList<LocalModel> here, CancellationToken stopping)
+    private Task<bool> AreUnlistedAsync(IReadOnlyList<LocalModel> localModels, CancellationToken stopping)
     {
         // Incomplete slices cannot be handed over either.
-        var models = here.Where(m => ServedElsewhere(m) is null)
+        var models = localModels.Where(m => FindServedElsewhere(m) is null)
             .Where(m => !m.Verified.IsEmpty || store.Models.Marks.GetPartial(m.Key).IsEmpty)
             .Select(m => m.Key.Model).ToList();
-        return inbox.AskAsync(core => models.All(model => core?.View?.Find(model) is null), stopping);
+        return inbox.QueryAsync(core => models.All(model => core?.View?.Find(model) is null), stopping);
     }
 
     /// <summary>
     /// Returns this node's replica in another folder if it has all of this folder's slices; otherwise null.
     /// </summary>
-    private ModelCustody? ServedElsewhere(LocalModel local) =>
-        table.Models.TryGetValue(local.Key.Model, out var custody) && custody.LocalKey != local.Key
-        && local.Verified.Slices.All(custody.Held.Contains) ? custody : null;
+    private LocalReplica? FindServedElsewhere(LocalModel local) =>
+        table.Models.TryGetValue(local.Key.Model, out var replica) && replica.LocalKey != local.Key
+        && local.Verified.Slices.All(replica.Held.Contains) ? replica : null;
 
     /// <summary>Whether the return must wait for a model's trash, a deadline, running work or the owner.</summary>
     private bool MustWaitFor(Donation donation, LocalModel local)
     {
         if (store.Models.Marks.Has(local.Key, FolderMark.Delete)) return true;
-        if (!table.Models.TryGetValue(local.Key.Model, out var custody) || custody.LocalKey != local.Key) return false;
-        if (custody.IsBusy || custody.SeeksStrays) return true;
-        if (custody.Held.IsEmpty && custody.Doubted.IsEmpty) return store.Trash.List().Any(t => t.Key == local.Key);
+        if (!table.Models.TryGetValue(local.Key.Model, out var replica) || replica.LocalKey != local.Key) return false;
+        if (replica.IsBusy || replica.IsScanningForStrays) return true;
+        if (replica.Held.IsEmpty && replica.Suspect.IsEmpty) return store.Trash.List().Any(t => t.Key == local.Key);
         return donation.DeadlineMs is not null
-            || custody.Listing != ListingState.Local && store.Models.Marks.Has(local.Key, FolderMark.Handover);
+            || replica.Listing != ListingState.Local && store.Models.Marks.Has(local.Key, FolderMark.Handover);
     }
 
     /// <summary>
@@ -147,37 +150,38 @@ internal sealed partial class DonationReturns(
     /// </summary>
     private async Task<string> LeaveBehindAsync(LocalModel local, CancellationToken stopping)
     {
-        if (ServedElsewhere(local) is { } served)
+        if (FindServedElsewhere(local) is { } served)
         {
             locals.Forget(local.Key);
             return $"{served.Entry.Model} in {local.Key.Folder} (served from {served.LocalKey.Folder})";
         }
         var name = local.Key.Model.ToString();
         holdings.PublishDropped(local.Key.Model);
-        if (table.Models.TryGetValue(local.Key.Model, out var custody) && custody.LocalKey == local.Key)
+        if (table.Models.TryGetValue(local.Key.Model, out var replica) && replica.LocalKey == local.Key)
         {
-            name = custody.Entry.Model;
-            await torrents.LeaveAsync(custody, stopping);
+            name = replica.Entry.Model;
+            await torrents.UnloadAsync(replica, stopping);
         }
         locals.Forget(local.Key);
         return $"{name} in {local.Key.Folder} (no longer in the catalogue)";
     }
 
-    private void WarnOfLeft(string path, List<string> left)
+    private void WarnOfLeftFiles(string path, List<string> left)
     {
-        var more = left.Count > MaxNamed ? $", and {left.Count - MaxNamed} more" : "";
-        var named = string.Join(", ", left.Take(MaxNamed)) + more;
-        warnings.Set(new CustodyWarnings.LeftBehind(path),
+        var more = left.Count > MaxListed ? $", and {left.Count - MaxListed} more" : "";
+        var listed = string.Join(", ", left.Take(MaxListed)) + more;
+        warnings.Set(new ReplicaWarnings.LeftBehind(path),
             $"{path} was given back, but it has files that no other node can take over, so they were not deleted: " +
-            $"{named}",
-            $"They may be the last copy: `weightswarm ls --from {ShellText.Word(path)}` lists them, and `weightswarm " +
-            $"donate SIZE {ShellText.Word(path)}` makes this node manage them again");
-        LogLeft(path, named);
+            $"{listed}",
+            $"They may be the last copy: `weightswarm ls --from {ShellText.Quote(path)}` lists them, and " +
+            $"`weightswarm " +
+            $"donate SIZE {ShellText.Quote(path)}` makes this node manage them again");
+        LogFilesLeft(path, listed);
     }
 
     [LoggerMessage(2080, LogLevel.Information, "{Path} is given back: this node no longer stores anything there")]
     private partial void LogReturned(string path);
 
     [LoggerMessage(2081, LogLevel.Warning, "{Path} is given back; these files remain there: {Models}")]
-    private partial void LogLeft(string path, string models);
+    private partial void LogFilesLeft(string path, string models);
 }

@@ -11,7 +11,7 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>Chooses the entry, manifest and .torrent that a local model is kept under.</summary>
 internal sealed partial class EntryResolver(
-    NodeStore store, CustodyTable table, SwarmInbox inbox, FetchQueue queue, ModelContents contents,
+    NodeStore store, ReplicaTable table, SwarmInbox inbox, FetchQueue queue, ModelContentProvider contents,
     ILogger<EntryResolver> log)
 {
     private readonly ConcurrentDictionary<Hash256, bool> _fetching = [];
@@ -32,7 +32,8 @@ internal sealed partial class EntryResolver(
         var (content, problem) = Read(wanted);
         if (content is not null) return (content, true);
         LogUnusable(wanted.Model, problem);
-        if (listing.IsSeeded && _fetching.TryAdd(model, true)) queue.Begin(() => FetchAsync(wanted, stopping));
+        if (listing.IsSeeded && _fetching.TryAdd(model, true))
+            queue.RunInBackground(() => FetchAsync(wanted, stopping));
         if (stored is null) return (null, false);
         // The info-hash fixes every piece, so the old .torrent serves until the new one arrives.
         var provisional = wanted with
@@ -45,16 +46,16 @@ internal sealed partial class EntryResolver(
     }
 
     private (ModelContent? Content, string Problem) Read(Entry entry) =>
-        table.ContentOf(entry.ModelId) is { } loaded && loaded.Entry.MetainfoHash == entry.MetainfoHash
-        && EntryCheck.Fault(entry, loaded.Metainfo, loaded.Manifest) is null
+        table.GetContent(entry.ModelId) is { } loaded && loaded.Entry.MetainfoHash == entry.MetainfoHash
+        && EntryValidator.Validate(entry, loaded.Metainfo, loaded.Manifest) is null
             ? (LocalEntryStore.AreEqual(loaded.Entry, entry) ? loaded : loaded with { Entry = entry }, "")
-            : ModelContents.Read(store.Content, entry);
+            : ModelContentProvider.Read(store.Content, entry);
 
     private async Task<FetchQueue.Work?> FetchAsync(Entry entry, CancellationToken stopping)
     {
         try
         {
-            var holders = await inbox.AskAsync(core => SourcePeers.Holders(core, entry.ModelId), stopping);
+            var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), stopping);
             await contents.GetAsync(entry, holders, stopping);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)

@@ -18,8 +18,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// and missing data is never advertised. Files are only unlinked, so other hard links keep their data.
 /// </summary>
 internal sealed partial class ModelDeletion(
-    NodeStore store, DonationLedger ledger, CustodyTable table, CustodyWarnings warnings, HoldingBook holdings,
-    IdenticalFiles identical, LocalModels locals, DonationVolumes volumes, ModelLoader loader, Clock clock,
+    NodeStore store, DonationLedger ledger, ReplicaTable table, ReplicaWarnings warnings, HoldingTracker holdings,
+    IdenticalFiles identical, LocalModels locals, DonationVolumeMonitor volumes, ModelLoader loader, Clock clock,
     SliceImporter importer, ILogger<ModelDeletion> log)
 {
     private const long RetryMs = 60_000;
@@ -29,20 +29,20 @@ internal sealed partial class ModelDeletion(
     /// <summary>Deletes a model. Folders that cannot be deleted now keep <see cref="FolderMark.Delete"/>.</summary>
     public async Task DeleteAsync(Hash256 model, CancellationToken stopping)
     {
-        var linked = table.Models.TryGetValue(model, out var custody)
-            ? DonatedFile.Of(custody).SelectMany(identical.OtherNamesOf).ToList() : [];
+        var linked = table.Models.TryGetValue(model, out var replica)
+            ? DonatedFile.List(replica).SelectMany(identical.FindHardLinks).ToList() : [];
         // The store does not list a second copy on a disk that was taken over.
-        foreach (var donation in ledger.Look().Where(d => d.State != DonationState.Away).Select(d => d.Donation))
-            if (DonationFolder.OfModel(donation.Path, model) is var folder && Directory.Exists(folder))
+        foreach (var donation in ledger.GetStatus().Where(d => d.State != DonationState.Away).Select(d => d.Donation))
+            if (DonationFolder.GetModelFolder(donation.Path, model) is var folder && Directory.Exists(folder))
                 store.Models.Add(new LocalModelKey(model, folder), donation.Id, []);
-        holdings.PublishRoom();
+        holdings.PublishCapacity();
         await loader.UnloadAsync(model, stopping);
-        store.Models.BeginDeleting(model);
+        store.Models.MarkForDeletion(model);
         foreach (var local in store.Models.ListFolders(model)) await EraseAsync(local, stopping);
         store.Entries.Remove(model);
-        IdenticalFiles.NoteUnlinked(linked);
-        await holdings.CountEndedAsync(stopping);
-        holdings.PublishRoom();
+        IdenticalFiles.OnUnlinked(linked);
+        await holdings.SettleReservationsAsync(stopping);
+        holdings.PublishCapacity();
     }
 
     /// <summary>Resumes unfinished deletions.</summary>
@@ -56,24 +56,25 @@ internal sealed partial class ModelDeletion(
 
     private async Task EraseAsync(LocalModel local, CancellationToken stopping)
     {
-        if (local.Donation is not { } id || ledger.Look(id) is not { State: not DonationState.Away } status) return;
-        var (key, about) = (local.Key, new CustodyWarnings.Files(local.Key.Folder));
+        if (local.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonationState.Away } status)
+            return;
+        var (key, subject) = (local.Key, new ReplicaWarnings.Files(local.Key.Folder));
         try
         {
             await locals.OnDeletingAsync(id, stopping);
             await Task.Run(() => EraseFiles(local, status.Donation.Path), stopping);
             // An older backup of the store must not claim these files. This comes last because it needs free space.
-            volumes.MakeCurrent(id);
-            ledger.RaiseGeneration(id);
+            volumes.SyncGeneration(id);
+            ledger.IncrementGeneration(id);
             locals.Forget(key);
-            warnings.End(about);
+            warnings.Clear(subject);
             LogDeleted(key.Folder);
         }
         catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
         {
             _retryAtMs = clock.Now.MonotonicMs + RetryMs;
-            warnings.Set(about, $"{key.Folder} cannot be deleted: {e.Message}",
-                $"This is retried every minute. Check who owns the files: `ls -lR {ShellText.Word(key.Folder)}`");
+            warnings.Set(subject, $"{key.Folder} cannot be deleted: {e.Message}",
+                $"This is retried every minute. Check who owns the files: `ls -lR {ShellText.Quote(key.Folder)}`");
         }
         await ledger.RecountAsync(id, stopping);
     }
@@ -82,16 +83,17 @@ internal sealed partial class ModelDeletion(
     {
         importer.WaitForWrite();
         var (model, folder) = local.Key;
-        var quarantine = DonationFolder.Quarantine(donation);
+        var quarantine = DonationFolder.GetQuarantineFolder(donation);
         if (Directory.Exists(quarantine))
             foreach (var piece in Directory.GetFiles(quarantine, $"*-{model.ToString()[..16]}-*"))
                 File.Delete(piece);
         if (!Directory.Exists(folder)) return;
-        if (store.Entries.Get(model) is { } entry && ModelContents.Read(store.Content, entry).Content is { } content)
+        if (store.Entries.Get(model) is { } entry
+            && ModelContentProvider.Read(store.Content, entry).Content is { } content)
             SliceEraser.EraseAll(content, locals.OpenFiles(content, local.Key, local.Donation), folder);
         else
             Directory.Delete(folder, recursive: true);
-        Durable.FlushFolder(DonationFolder.Models(donation));
+        Durable.FlushFolder(DonationFolder.GetModelsFolder(donation));
     }
 
     [LoggerMessage(2035, LogLevel.Information, "Deleted the model in {Folder} at the owner's request")]

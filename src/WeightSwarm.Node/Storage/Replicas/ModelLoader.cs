@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 
 /// <summary>Loads local replicas from the store, and unloads them. No weights are modified.</summary>
 internal sealed partial class ModelLoader(
-    NodeStore store, SwarmInbox inbox, FetchQueue queue, CustodyTable table, HoldingBook holdings,
-    ModelTorrents torrents, ModelOpener opener, FilesInPlace inPlace, DonationVolumes volumes,
+    NodeStore store, SwarmInbox inbox, FetchQueue queue, ReplicaTable table, HoldingTracker holdings,
+    ModelTorrents torrents, ModelOpener opener, FilesInPlace inPlace, DonationVolumeMonitor volumes,
     ILogger<ModelLoader> log)
 {
     /// <summary>
@@ -26,7 +26,7 @@ internal sealed partial class ModelLoader(
     {
         var failed = false;
         foreach (var local in store.Models.ListFolders(content.Entry.ModelId).OrderByDescending(m => m.Verified.Count)
-            .ThenBy(m => InPlaceFolder.Changes(m.Key.Folder, m.Files).Length))
+            .ThenBy(m => InPlaceFolder.FindChanges(m.Key.Folder, m.Files).Length))
         {
             try
             {
@@ -46,16 +46,16 @@ internal sealed partial class ModelLoader(
     public async Task UnloadAsync(Hash256 model, CancellationToken stopping)
     {
         holdings.PublishDropped(model);
-        await CancelOrdersAsync(model, stopping);
-        if (table.Models.TryGetValue(model, out var custody)) await torrents.GiveWayAsync(custody, stopping);
+        await CancelQueuedAsync(model, stopping);
+        if (table.Models.TryGetValue(model, out var replica)) await torrents.CancelAndUnloadAsync(replica, stopping);
     }
 
     /// <summary>Cancels the fetches and releases of a model (null: of any) that have not started.</summary>
-    public async Task CancelOrdersAsync(Hash256? model, CancellationToken stopping)
+    public async Task CancelQueuedAsync(Hash256? model, CancellationToken stopping)
     {
         // After this round trip, every request that the core based on earlier reports is in the queue.
-        await inbox.AskAsync(_ => true, stopping);
-        queue.DiscardOrders(model);
+        await inbox.QueryAsync(_ => true, stopping);
+        queue.DiscardQueued(model);
         foreach (var (id, slice) in opener.Cancel(model)) holdings.PublishFailed(id, slice);
     }
 

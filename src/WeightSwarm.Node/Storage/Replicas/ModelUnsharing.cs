@@ -14,29 +14,29 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// slices are released as usual, once peers have proved that they hold them, unless the owner requests deletion.
 /// </summary>
 internal sealed class ModelUnsharing(
-    NodeStore store, CustodyTable table, CustodyWarnings warnings, SliceFetcher fetcher, FilesInPlace inPlace,
-    TrashBin trash, ModelDeletion deletion, CustodyReconciler reconciler)
+    NodeStore store, ReplicaTable table, ReplicaWarnings warnings, SliceFetcher fetcher, FilesInPlace inPlace,
+    TrashBin trash, ModelDeletion deletion, ReplicaReconciler reconciler)
 {
     /// <summary>Immediately stops serving in-place files, cancels fetches and clears the model's warnings.</summary>
-    public async Task EndAsync(Hash256 model, bool deletes, CancellationToken stopping)
+    public async Task UnshareAsync(Hash256 model, bool deleteFiles, CancellationToken stopping)
     {
         await inPlace.ForgetAsync(model, stopping);
-        if (deletes) await deletion.DeleteAsync(model, stopping);
+        if (deleteFiles) await deletion.DeleteAsync(model, stopping);
         else await reconciler.RefreshAsync(model, stopping);
-        if (table.Models.TryGetValue(model, out var custody))
+        if (table.Models.TryGetValue(model, out var replica))
         {
-            await fetcher.GiveUpAllAsync(custody, stopping);
-            if (custody.IsShared && trash.IsEmpty(custody)) await trash.RemoveFolderAsync(custody, stopping);
+            await fetcher.CancelAllAsync(replica, stopping);
+            if (replica.IsShared && trash.IsEmpty(replica)) await trash.RemoveFolderAsync(replica, stopping);
         }
-        warnings.EndOf(model);
+        warnings.ClearModel(model);
     }
 
     /// <summary>Returns the demand to release a donation's unshared models; null if there are none.</summary>
-    public ReleaseDemand? DemandOf(DonationStatus status)
+    public ReleaseDemand? GetDemand(DonationStatus status)
     {
         var unshared = store.Unshared.List();
         if (unshared.Count == 0 || status.State == DonationState.Away) return null;
-        var held = table.HeldIn(status.Donation.Id).Where(model => unshared.Contains(model.Key))
+        var held = table.GetHeldSlices(status.Donation.Id).Where(model => unshared.Contains(model.Key))
             .ToImmutableSortedDictionary(model => model.Key, model => model.Value);
         return held.IsEmpty ? null
             : new ReleaseDemand(status.Donation.Path, ReleaseReason.Drain, long.MaxValue, DeadlineUnixMs: null, held);

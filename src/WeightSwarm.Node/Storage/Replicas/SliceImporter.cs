@@ -14,8 +14,8 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// verified and adopted by a scan. The source folder is only read.
 /// </summary>
 internal sealed class SliceImporter(
-    NodeStore store, DonationLedger ledger, FetchQueue queue, CustodyTable table, CustodyWarnings warnings,
-    StrayReader strays)
+    NodeStore store, DonationLedger ledger, FetchQueue queue, ReplicaTable table, ReplicaWarnings warnings,
+    StraySliceScanner strays)
 {
     private const long Never = long.MaxValue;
 
@@ -23,30 +23,31 @@ internal sealed class SliceImporter(
     private bool _isCopying;
 
     /// <summary>Starts the next import of a model, if one is due and no other is running.</summary>
-    public void Update(ModelCustody custody, CancellationToken stopping)
+    public void Update(LocalReplica replica, CancellationToken stopping)
     {
-        if (_isCopying || custody.Imports.Count == 0 || custody.SeeksStrays || custody.IsBusy) return;
-        foreach (var (source, neededBytes) in custody.Imports)
+        if (_isCopying || replica.Imports.Count == 0 || replica.IsScanningForStrays || replica.IsBusy) return;
+        foreach (var (source, neededBytes) in replica.Imports)
         {
             if (neededBytes == Never
-                || ledger.Look(custody.Donation!.Value) is not { State: DonationState.Present } status
-                || status.RoomBytes < neededBytes || store.Unshared.List().Contains(custody.Entry.ModelId)) continue;
-            store.Models.Marks.Set(custody.LocalKey, FolderMark.Scan);
-            _isCopying = custody.NeedsScan = custody.SeeksStrays = true;
-            queue.Begin(() => Task.Run<FetchQueue.Work?>(
-                () => new FetchQueue.Imported(custody, source, Copy(custody, source, status.Donation, stopping))));
+                || ledger.GetStatus(replica.Donation!.Value) is not { State: DonationState.Present } status
+                || status.AvailableBytes < neededBytes || store.Unshared.List().Contains(replica.Entry.ModelId))
+                continue;
+            store.Models.Marks.Set(replica.LocalKey, FolderMark.Scan);
+            _isCopying = replica.NeedsScan = replica.IsScanningForStrays = true;
+            queue.RunInBackground(() => Task.Run<FetchQueue.Work?>(
+                () => new FetchQueue.Imported(replica, source, Copy(replica, source, status.Donation, stopping))));
             return;
         }
     }
 
     public async Task OnImportedAsync(FetchQueue.Imported imported, CancellationToken stopping)
     {
-        var custody = imported.Custody;
-        _isCopying = custody.SeeksStrays = false;
-        custody.Imports[imported.Source] = imported.NeededBytes;
-        custody.Unread = SliceSet.All(custody.Entry.Slices);
-        if (table.Has(custody)) strays.Begin(custody, stopping);
-        await ledger.RecountAsync(custody.Donation!.Value, stopping);
+        var replica = imported.Replica;
+        _isCopying = replica.IsScanningForStrays = false;
+        replica.Imports[imported.Source] = imported.NeededBytes;
+        replica.Unscanned = SliceSet.All(replica.Entry.Slices);
+        if (table.IsCurrent(replica)) strays.StartScan(replica, stopping);
+        await ledger.RecountAsync(replica.Donation!.Value, stopping);
     }
 
     /// <summary>
@@ -55,65 +56,67 @@ internal sealed class SliceImporter(
     public void WaitForWrite() => _writing.EnterScope().Dispose();
 
     /// <summary>Copies the missing slices, and returns the free bytes needed before a retry is worthwhile.</summary>
-    private long Copy(ModelCustody custody, ImportSource source, Donation target, CancellationToken stopping)
+    private long Copy(LocalReplica replica, ImportSource source, Donation target, CancellationToken stopping)
     {
-        var (entry, about) = (custody.Entry, new CustodyWarnings.Files(source.Folder));
+        var (entry, subject) = (replica.Entry, new ReplicaWarnings.Files(source.Folder));
         var problem = $"{entry.Model}: parts in {source.Folder} are not shared, because they cannot be copied to the "
             + $"rest of the model in {target.Path}";
         try
         {
-            var neededBytes = CopySlices(custody, source, stopping);
-            if (neededBytes == Never) warnings.End(about);
+            var neededBytes = CopySlices(replica, source, stopping);
+            if (neededBytes == Never) warnings.Clear(subject);
             else
-                warnings.Set(about, $"{problem}: that donation is full",
-                    $"Enlarge it with `weightswarm donate SIZE {ShellText.Word(target.Path)}`", entry.ModelId);
+                warnings.Set(subject, $"{problem}: that donation is full",
+                    $"Enlarge it with `weightswarm donate SIZE {ShellText.Quote(target.Path)}`", entry.ModelId);
             return neededBytes;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            warnings.Set(about, $"{problem}: {e.Message}", "Check both disks, then restart the daemon", entry.ModelId);
+            warnings.Set(
+                subject, $"{problem}: {e.Message}", "Check both disks, then restart the daemon", entry.ModelId);
             return Never;
         }
     }
 
-    private long CopySlices(ModelCustody custody, ImportSource source, CancellationToken stopping)
+    private long CopySlices(LocalReplica replica, ImportSource source, CancellationToken stopping)
     {
-        var (entry, metainfo) = (custody.Entry, custody.Content.Metainfo);
+        var (entry, metainfo) = (replica.Entry, replica.Content.Metainfo);
         var folder = new PieceFolder(
             Path.Combine(source.Folder, metainfo.Name),
-            DiskFiles.Open(custody.Content, ledger.CutsFiles(source.Donation), source.Folder));
+            DiskFiles.Open(replica.Content, ledger.UsesSliceFiles(source.Donation), source.Folder));
         var buffer = new byte[metainfo.PieceLength];
-        foreach (var slice in Enumerable.Range(0, entry.Slices).Where(slice => custody[slice] == SliceState.Missing))
+        foreach (var slice in Enumerable.Range(0, entry.Slices).Where(slice => replica[slice] == SliceState.Missing))
         {
-            var (first, count) = entry.PiecesOf(slice);
+            var (first, count) = entry.GetPieceRange(slice);
             var pieces = Enumerable.Range(first, count).ToList();
             if (!pieces.TrueForAll(TryRead)) continue;
-            using var reservation = ledger.TryReserve(custody.Donation!.Value, entry.SliceBytes(slice));
-            if (reservation is null) return entry.SliceBytes(slice);
-            foreach (var piece in pieces.TakeWhile(TryRead)) Write(custody, piece, GetBytes(piece));
+            using var reservation = ledger.TryReserve(replica.Donation!.Value, entry.GetSliceBytes(slice));
+            if (reservation is null) return entry.GetSliceBytes(slice);
+            foreach (var piece in pieces.TakeWhile(TryRead)) Write(replica, piece, GetBytes(piece));
             reservation.Complete();
         }
         return Never;
 
-        Span<byte> GetBytes(int piece) => buffer.AsSpan(0, (int)metainfo.PieceBytes(piece));
+        Span<byte> GetBytes(int piece) => buffer.AsSpan(0, (int)metainfo.GetPieceBytes(piece));
 
         bool TryRead(int piece) =>
-            !stopping.IsCancellationRequested && table.Has(custody) && folder.TryRead(metainfo, piece, GetBytes(piece));
+            !stopping.IsCancellationRequested && table.IsCurrent(replica)
+            && folder.TryRead(metainfo, piece, GetBytes(piece));
     }
 
     // The bytes are verified, so writing them harms neither a concurrent fetch nor a model that shares the file.
-    private void Write(ModelCustody custody, int piece, ReadOnlySpan<byte> bytes)
+    private void Write(LocalReplica replica, int piece, ReadOnlySpan<byte> bytes)
     {
-        var file = custody.DiskFiles.Of(piece);
-        var path = Path.Combine(custody.OnDisk().Root, file.Path);
+        var file = replica.DiskFiles.Of(piece);
+        var path = Path.Combine(replica.ToHeldModel().Root, file.Path);
         lock (_writing)
         {
-            if (!table.Has(custody) || !Directory.Exists(custody.SaveFolder)) return;
+            if (!table.IsCurrent(replica) || !Directory.Exists(replica.SaveFolder)) return;
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            WriteProtection.TryLift(path);
+            WriteProtection.TryClear(path);
             using var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite);
             if (RandomAccess.GetLength(handle) < file.Bytes) RandomAccess.SetLength(handle, file.Bytes);
-            RandomAccess.Write(handle, bytes, (piece - file.FirstPiece) * custody.Entry.PieceLength);
+            RandomAccess.Write(handle, bytes, (piece - file.FirstPiece) * replica.Entry.PieceLength);
         }
     }
 }

@@ -11,27 +11,27 @@ namespace WeightSwarm.Node.Storage.Replicas;
 /// Handles release demands for models that are not in the catalogue. No node copies those, so the release rule cannot
 /// apply: they stay until the owner deletes them or the owner's deadline passes.
 /// </summary>
-internal sealed class UnlistedReleases(CustodyTable table, HoldingBook holdings, TrashBin trash)
+internal sealed class UnlistedReleases(ReplicaTable table, HoldingTracker holdings, TrashBin trash)
 {
     /// <summary>Returns the demand without the unlisted models.</summary>
     public ReleaseDemand KeepCatalogued(ReleaseDemand demand) =>
         demand with { From = demand.From.RemoveRange(demand.From.Keys.Where(IsUnlisted)) };
 
-    /// <summary>Sets every <see cref="ModelCustody.BlockedRelease"/>, and moves overdue slices to the trash.</summary>
+    /// <summary>Sets every <see cref="LocalReplica.BlockedRelease"/>, and moves overdue slices to the trash.</summary>
     /// <param name="demands">All current demands.</param>
     /// <param name="nowMs">Unix milliseconds; null if the clock is suspect.</param>
     public void Update(IEnumerable<ReleaseDemand> demands, long? nowMs)
     {
-        Dictionary<ModelCustody, BlockedRelease> blocked = [];
+        Dictionary<LocalReplica, BlockedRelease> blocked = [];
         foreach (var demand in demands.Where(demand => demand.From.Keys.Any(IsUnlisted)))
         {
             // A low-space deadline is automatic, not set by the owner.
             var isOverdue = demand.Reason != ReleaseReason.LowSpace && nowMs >= demand.DeadlineUnixMs;
             foreach (var slices in Choose(demand).GroupBy(chosen => chosen.Custody, chosen => chosen.Slice))
                 if (isOverdue) Release(slices.Key, slices, demand.Reason);
-                else blocked.TryAdd(slices.Key, new BlockedRelease(demand.Reason, SliceSet.Of(slices)));
+                else blocked.TryAdd(slices.Key, new BlockedRelease(demand.Reason, SliceSet.Create(slices)));
         }
-        foreach (var (_, custody) in table.Models) custody.BlockedRelease = blocked.GetValueOrDefault(custody);
+        foreach (var (_, replica) in table.Models) replica.BlockedRelease = blocked.GetValueOrDefault(replica);
     }
 
     private bool IsUnlisted(Hash256 model) => table.Models[model].Listing != ListingState.Catalogued;
@@ -39,25 +39,25 @@ internal sealed class UnlistedReleases(CustodyTable table, HoldingBook holdings,
     /// <summary>
     /// Selects the unlisted slices to release. Catalogued models count first, since other nodes can take them over.
     /// </summary>
-    private IEnumerable<(ModelCustody Custody, int Slice)> Choose(ReleaseDemand demand)
+    private IEnumerable<(LocalReplica Custody, int Slice)> Choose(ReleaseDemand demand)
     {
         var wanted = demand.Bytes;
         foreach (var (model, slices) in demand.From.OrderBy(held => IsUnlisted(held.Key)))
             foreach (var slice in slices.Slices)
             {
                 if (wanted <= 0) yield break;
-                wanted -= table.Models[model].Entry.SliceBytes(slice);
+                wanted -= table.Models[model].Entry.GetSliceBytes(slice);
                 if (IsUnlisted(model)) yield return (table.Models[model], slice);
             }
     }
 
-    private void Release(ModelCustody custody, IEnumerable<int> slices, ReleaseReason reason)
+    private void Release(LocalReplica replica, IEnumerable<int> slices, ReleaseReason reason)
     {
-        var model = custody.Entry.ModelId;
+        var model = replica.Entry.ModelId;
         holdings.PublishDropped(model);
         foreach (var slice in slices)
             trash.Put(new CoreOutput.MoveToTrash(model, slice, reason, CopiesLeft: 0, Unproven: true));
-        holdings.PublishHeld(custody);
-        holdings.PublishTrash(custody);
+        holdings.PublishHeld(replica);
+        holdings.PublishTrash(replica);
     }
 }

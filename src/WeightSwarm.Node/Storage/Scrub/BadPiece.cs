@@ -7,11 +7,11 @@ namespace WeightSwarm.Node.Storage.Scrub;
 public enum PieceFault
 {
     /// <summary>The data is present but does not match its hash.</summary>
-    Wrong,
+    HashMismatch,
     /// <summary>All zeros where data should be: a hole.</summary>
     Hole,
     /// <summary>The file ends before the piece does.</summary>
-    Cut,
+    Truncated,
     /// <summary>The file is missing.</summary>
     Missing,
     /// <summary>The path is not a regular file.</summary>
@@ -19,7 +19,7 @@ public enum PieceFault
     /// <summary>A read failed with EIO or a file system error.</summary>
     Unreadable,
     /// <summary>Read access is denied.</summary>
-    Refused,
+    AccessDenied,
 }
 
 /// <summary>A piece that failed verification.</summary>
@@ -33,7 +33,7 @@ internal sealed record BadPiece(int Piece, PieceFault Fault, string Path, string
 /// The result of verifying a slice. <c>Bad</c> lists the bad pieces found so far, in order. If <c>IsWhole</c> is set,
 /// the entire slice was read and every other piece is intact.
 /// </summary>
-internal sealed record SliceFinding(LocalModelKey Key, int Slice, ImmutableArray<BadPiece> Bad, bool IsWhole)
+internal sealed record SliceFinding(LocalModelKey Key, int Slice, ImmutableArray<BadPiece> Bad, bool IsComplete)
 {
     /// <summary>
     /// The value of <see cref="HeldModel.Repairs"/> before the read started; null if the finding is current.

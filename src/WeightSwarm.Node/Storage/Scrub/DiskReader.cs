@@ -25,7 +25,7 @@ internal sealed class DiskReader : IScrubReader
     }
 
     /// <inheritdoc/>
-    public (PathContent Content, long Bytes) Look(string path, bool followLinks)
+    public (PathContent Content, long Bytes) Stat(string path, bool followLinks)
     {
         if (LinuxFiles.Stat(path, followLinks, out var error) is { } stamp)
             return (stamp.Kind == FileKind.File ? PathContent.File : PathContent.Other, stamp.Bytes);
@@ -37,9 +37,9 @@ internal sealed class DiskReader : IScrubReader
     /// <inheritdoc/>
     public IScrubFile Open(string path, bool followLinks)
     {
-        var direct = ScrubCalls.Open(path, followLinks, pastCache: true, out var error);
+        var direct = ScrubSyscalls.Open(path, followLinks, bypassCache: true, out var error);
         if (direct is not null) return new DirectFile(this, direct, isDirect: true);
-        if (error == LinuxFiles.Invalid && ScrubCalls.Open(path, followLinks, false, out error) is { } cached)
+        if (error == LinuxFiles.Invalid && ScrubSyscalls.Open(path, followLinks, false, out error) is { } cached)
             return new DirectFile(this, cached, isDirect: false);
         throw new IOException($"'{path}' cannot be opened: {LinuxFiles.Describe(error)}", error);
     }
@@ -51,8 +51,8 @@ internal sealed class DiskReader : IScrubReader
             ArgumentOutOfRangeException.ThrowIfGreaterThan(max, BlockBytes);
             if (!isDirect) LinuxFiles.DropCached(handle, offset, max);
             // Direct I/O reads complete disk blocks only.
-            var whole = (max + Alignment - 1) / Alignment * Alignment;
-            var read = Fill(offset, whole);
+            var alignedBytes = (max + Alignment - 1) / Alignment * Alignment;
+            var read = Fill(offset, alignedBytes);
             if (!isDirect) LinuxFiles.DropCached(handle, offset, max);
             return reader._buffer.AsSpan(reader._start, Math.Min(read, max));
         }

@@ -11,17 +11,17 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// <param name="Files">Its on-disk files.</param>
 /// <param name="Root">The folder that their paths are relative to.</param>
 /// <param name="Held">The verified, advertised slices.</param>
-/// <param name="Doubted">Formerly held slices awaiting re-verification.</param>
+/// <param name="Suspect">Formerly held slices awaiting re-verification.</param>
 /// <param name="Mending">Formerly held slices whose bad pieces are being fetched.</param>
 internal sealed record HeldModel(
     LocalModelKey Key, ModelContent Content, Guid? Donation, DiskFiles Files, string Root, SliceSet Held,
-    SliceSet Doubted, SliceSet Mending)
+    SliceSet Suspect, SliceSet Mending)
 {
     /// <summary>The number of slice repairs so far, used to detect findings that predate a repair.</summary>
     public int Repairs { get; init; }
 
     /// <summary>Whether no slice is held, suspect or being repaired.</summary>
-    public bool IsEmpty => Held.IsEmpty && Doubted.IsEmpty && Mending.IsEmpty;
+    public bool IsEmpty => Held.IsEmpty && Suspect.IsEmpty && Mending.IsEmpty;
 
     /// <summary>Whether these are the owner's own files, which are never written to.</summary>
     public bool InPlace => Donation is null;
@@ -31,11 +31,11 @@ internal sealed record HeldModel(
 internal interface IHeldModels
 {
     /// <summary>Returns the models currently on disk.</summary>
-    IReadOnlyList<HeldModel> Held();
+    IReadOnlyList<HeldModel> List();
 
     /// <summary>
     /// Reports a finding. Completes once a corrupt slice has been withdrawn from the network and the engine has dropped
     /// its bad pieces.
     /// </summary>
-    Task FoundAsync(SliceFinding finding);
+    Task ReportFindingAsync(SliceFinding finding);
 }

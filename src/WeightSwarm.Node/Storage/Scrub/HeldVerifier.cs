@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Scrub;
 internal sealed record VerifiedHolding(HeldModel Model, long Bytes, IReadOnlyList<BadPiece> Bad);
 
 /// <summary>Progress of a verification: the current model's name, the bytes read and the total to read.</summary>
-internal sealed record VerifyStep(string Model, long Bytes, long TotalBytes);
+internal sealed record VerificationProgress(string Model, long Bytes, long TotalBytes);
 
 /// <summary>
 /// Verifies held data on demand, as fast as the disk allows but at lower priority than other I/O. Corruption is handled
@@ -20,21 +20,21 @@ internal sealed class HeldVerifier(
 {
     // Corruption often continues into the next slice, and dropping more bad pieces also makes the engine discard
     // in-flight ones. Repairs therefore wait for an intact slice, or for this many corrupt ones.
-    private const int MaxUnmended = 8;
+    private const int MaxPendingRepairs = 8;
 
     /// <summary>
     /// Verifies one model, or all if <paramref name="only"/> is null, skipping unavailable volumes. Progress is
     /// reported and cancellation checked after every piece.
     /// </summary>
     public async Task<IReadOnlyList<VerifiedHolding>> RunAsync(
-        Hash256? only, Action<VerifyStep> report, CancellationToken cancellation)
+        Hash256? only, Action<VerificationProgress> report, CancellationToken cancellation)
     {
         using var thread = new ReadingThread("verify", idle: false);
         var reader = readers();
-        var models = held.Held().Where(model => only is null || model.Key.Model == only)
-            .Where(model => !model.IsEmpty && IsThere(model))
+        var models = held.List().Where(model => only is null || model.Key.Model == only)
+            .Where(model => !model.IsEmpty && IsAvailable(model))
             .OrderBy(model => model.Content.Entry.Model, StringComparer.Ordinal).ToList();
-        var total = models.Sum(model => model.Held.Slices.Sum(model.Content.Entry.SliceBytes));
+        var total = models.Sum(model => model.Held.Slices.Sum(model.Content.Entry.GetSliceBytes));
         var (done, results) = (0L, new List<VerifiedHolding>());
         foreach (var model in models)
         {
@@ -44,48 +44,48 @@ internal sealed class HeldVerifier(
             {
                 foreach (var slice in model.Held.Slices)
                 {
-                    var reading = SliceReading.From(model, slice, cursor: null, reader, clock.Now.UnixMs);
+                    var reading = SliceVerifier.Resume(model, slice, cursor: null, reader, clock.Now.UnixMs);
                     while (!reading.IsDone)
                     {
                         cancellation.ThrowIfCancellationRequested();
-                        bytes += await StepAsync(thread, reading);
-                        report(new VerifyStep(model.Content.Entry.Model, done + bytes, total));
+                        bytes += await ReadNextPieceAsync(thread, reading);
+                        report(new VerificationProgress(model.Content.Entry.Model, done + bytes, total));
                     }
                     bad.AddRange(reading.Finding.Bad);
                     if (!reading.Finding.Bad.IsEmpty) damaged.Enqueue(reading.Finding);
-                    if (reading.Finding.Bad.IsEmpty || damaged.Count == MaxUnmended) await MendAsync(damaged);
+                    if (reading.Finding.Bad.IsEmpty || damaged.Count == MaxPendingRepairs) await RepairAsync(damaged);
                 }
             }
             finally
             {
-                await MendAsync(damaged);
+                await RepairAsync(damaged);
             }
             done += bytes;
             results.Add(new VerifiedHolding(model, bytes, bad));
         }
-        progress.Save(now: true);
+        progress.Save(force: true);
         return results;
     }
 
     /// <summary>Requests repair of slices that have been read in full.</summary>
-    private async Task MendAsync(Queue<SliceFinding> damaged)
+    private async Task RepairAsync(Queue<SliceFinding> damaged)
     {
-        while (damaged.TryDequeue(out var finding)) await held.FoundAsync(finding);
+        while (damaged.TryDequeue(out var finding)) await held.ReportFindingAsync(finding);
     }
 
-    private bool IsThere(HeldModel model) =>
-        model.Donation is not { } id || ledger.Look(id) is { State: not DonationState.Away };
+    private bool IsAvailable(HeldModel model) =>
+        model.Donation is not { } id || ledger.GetStatus(id) is { State: not DonationState.Away };
 
-    private async Task<long> StepAsync(ReadingThread thread, SliceReading reading)
+    private async Task<long> ReadNextPieceAsync(ReadingThread thread, SliceVerifier reading)
     {
         var started = clock.Now;
-        var (bytes, bad) = await thread.RunAsync(reading.Next);
+        var (bytes, bad) = await thread.RunAsync(reading.VerifyNextPiece);
         speed.Add(reading.Model, bytes, clock.Now.Since(started));
         var finding = reading.Finding;
         if (reading.IsDone)
-            progress.Ended(reading.Model.Key, reading.Slice, finding.Bad.IsEmpty ? reading.StartedMs : null);
+            progress.RecordFinished(reading.Model.Key, reading.Slice, finding.Bad.IsEmpty ? reading.StartedMs : null);
         if (!finding.Bad.IsEmpty && (reading.IsDone || bad is not null && finding.Bad.Length == 1))
-            await held.FoundAsync(finding with { IsWhole = false });
+            await held.ReportFindingAsync(finding with { IsComplete = false });
         return bytes;
     }
 }

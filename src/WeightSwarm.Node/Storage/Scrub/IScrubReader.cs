@@ -19,7 +19,7 @@ internal interface IScrubReader
     /// Returns the kind and length of the entry at an absolute path. <paramref name="followLinks"/> is for the owner's
     /// files, which may be symbolic links.
     /// </summary>
-    (PathContent Content, long Bytes) Look(string path, bool followLinks);
+    (PathContent Content, long Bytes) Stat(string path, bool followLinks);
 
     /// <summary>Opens a file for reading.</summary>
     IScrubFile Open(string path, bool followLinks);

@@ -31,19 +31,19 @@ internal sealed class LoadGauge : ILoadGauge
         (_pressure, _loads, _processors) = (pressure, loads, processors);
 
     /// <inheritdoc/>
-    public bool IsBusy => Stalled() is { } percent
+    public bool IsBusy => ReadStallPercent() is { } percent
         ? percent > MaxStalled
-        : Number(FirstLine(_loads), 0) > MaxPerProcessor * _processors;
+        : ParseNumber(ReadFirstLine(_loads), 0) > MaxPerProcessor * _processors;
 
     // Parses "some avg10=0.13 avg60=…". With measurement disabled, the file exists but cannot be read.
-    private double? Stalled()
+    private double? ReadStallPercent()
     {
-        const string before = "some avg10=";
-        var line = FirstLine(_pressure);
-        return line.StartsWith(before, StringComparison.Ordinal) ? Number(line, before.Length) : null;
+        const string prefix = "some avg10=";
+        var line = ReadFirstLine(_pressure);
+        return line.StartsWith(prefix, StringComparison.Ordinal) ? ParseNumber(line, prefix.Length) : null;
     }
 
-    private static string FirstLine(string path)
+    private static string ReadFirstLine(string path)
     {
         try
         {
@@ -55,7 +55,7 @@ internal sealed class LoadGauge : ILoadGauge
         }
     }
 
-    private static double? Number(string line, int from)
+    private static double? ParseNumber(string line, int from)
     {
         var end = line.IndexOf(' ', from);
         var text = end < 0 ? line.AsSpan(from) : line.AsSpan(from, end - from);

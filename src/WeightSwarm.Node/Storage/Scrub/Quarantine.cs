@@ -17,22 +17,23 @@ internal sealed partial class Quarantine(DonationLedger ledger, TimeProvider tim
     /// <summary>
     /// Copies corrupt bytes to the quarantine folder, and moves there any entry that is not a regular file.
     /// </summary>
-    public void Keep(HeldModel model, IEnumerable<BadPiece> bad)
+    public void Add(HeldModel model, IEnumerable<BadPiece> bad)
     {
-        if (model.Donation is not { } id || ledger.Look(id) is not { State: not DonationState.Away } status) return;
-        var folder = DonationFolder.Quarantine(status.Donation.Path);
+        if (model.Donation is not { } id || ledger.GetStatus(id) is not { State: not DonationState.Away } status)
+            return;
+        var folder = DonationFolder.GetQuarantineFolder(status.Donation.Path);
         foreach (var piece in bad)
             try
             {
-                Keep(model, piece, status, folder);
+                Add(model, piece, status, folder);
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                LogNotKept(piece.Detail, e.Message);
+                LogNotQuarantined(piece.Detail, e.Message);
             }
     }
 
-    private void Keep(HeldModel model, BadPiece bad, DonationStatus status, string folder)
+    private void Add(HeldModel model, BadPiece bad, DonationStatus status, string folder)
     {
         var path = Path.Combine(model.Root, bad.Path);
         var stamp = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -45,14 +46,14 @@ internal sealed partial class Quarantine(DonationLedger ledger, TimeProvider tim
             return;
         }
         // Holes and missing or unreadable pieces have no bytes to keep.
-        if (bad.Fault is not (PieceFault.Wrong or PieceFault.Cut)) return;
+        if (bad.Fault is not (PieceFault.HashMismatch or PieceFault.Truncated)) return;
         using var source = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         var metainfo = model.Content.Metainfo;
         var offset = (bad.Piece - model.Files.Of(bad.Piece).FirstPiece) * metainfo.PieceLength;
-        var bytes = Math.Min(metainfo.PieceBytes(bad.Piece), RandomAccess.GetLength(source) - offset);
+        var bytes = Math.Min(metainfo.GetPieceBytes(bad.Piece), RandomAccess.GetLength(source) - offset);
         // The engine pads a truncated file with zeros when it opens it.
-        if (bytes <= 0 || IsEmpty(source, offset, bytes)) return;
-        if (!MakeRoom(folder, bytes, status)) throw new IOException("the donation has no space for it");
+        if (bytes <= 0 || IsAllZeros(source, offset, bytes)) return;
+        if (!FreeSpace(folder, bytes, status)) throw new IOException("the donation has no space for it");
         using (var target = File.OpenHandle(kept, FileMode.Create, FileAccess.Write))
             ForEachBlock(source, offset, bytes, (block, at) =>
             {
@@ -62,7 +63,7 @@ internal sealed partial class Quarantine(DonationLedger ledger, TimeProvider tim
         ledger.AddUsed(status.Donation.Id, bytes);
     }
 
-    private bool MakeRoom(string folder, long bytes, DonationStatus status)
+    private bool FreeSpace(string folder, long bytes, DonationStatus status)
     {
         var max = Math.Min(MaxBytes, status.Donation.QuotaBytes / 10);
         var kept = new Queue<FileInfo>(new DirectoryInfo(folder).EnumerateFiles()
@@ -75,33 +76,33 @@ internal sealed partial class Quarantine(DonationLedger ledger, TimeProvider tim
             ledger.AddUsed(status.Donation.Id, -freed);
             used -= freed;
         }
-        var now = ledger.Look(status.Donation.Id) ?? status;
+        var now = ledger.GetStatus(status.Donation.Id) ?? status;
         return used + bytes <= max
             && now.UsedBytes + now.ReservedBytes + bytes <= now.Donation.QuotaBytes
             && now.VolumeFreeBytes - now.Donation.ReserveBytes >= bytes;
     }
 
-    private static bool IsEmpty(SafeFileHandle source, long offset, long bytes)
+    private static bool IsAllZeros(SafeFileHandle source, long offset, long bytes)
     {
         var empty = true;
         ForEachBlock(source, offset, bytes, (block, _) => empty = !block.ContainsAnyExcept((byte)0));
         return empty;
     }
 
-    private static void ForEachBlock(SafeFileHandle source, long offset, long bytes, BlockSeen seen)
+    private static void ForEachBlock(SafeFileHandle source, long offset, long bytes, BlockVisitor visit)
     {
         var block = new byte[Math.Min(bytes, 1 << 20)];
         for (var end = offset + bytes; offset < end;)
         {
             var read = RandomAccess.Read(source, block.AsSpan(0, (int)Math.Min(end - offset, block.Length)), offset);
-            if (read == 0 || !seen(block.AsSpan(0, read), offset)) return;
+            if (read == 0 || !visit(block.AsSpan(0, read), offset)) return;
             offset += read;
         }
     }
 
     // Returns whether to continue.
-    private delegate bool BlockSeen(ReadOnlySpan<byte> block, long offset);
+    private delegate bool BlockVisitor(ReadOnlySpan<byte> block, long offset);
 
     [LoggerMessage(2060, LogLevel.Warning, "Cannot quarantine a bad piece ({What}): {Problem}")]
-    private partial void LogNotKept(string what, string problem);
+    private partial void LogNotQuarantined(string what, string problem);
 }

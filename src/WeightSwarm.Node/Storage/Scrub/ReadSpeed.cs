@@ -9,12 +9,13 @@ namespace WeightSwarm.Node.Storage.Scrub;
 internal sealed class ReadSpeed
 {
     // Small pieces are ignored because they measure seek time. Old samples decay.
-    private const long LeastBytes = 1 << 20, EnoughBytes = 16 << 20, FadeBytes = 256 << 20;
+    private const long MinSampleBytes = 1 << 20, MinTotalBytes = 16 << 20, DecayBytes = 256 << 20;
 
     private readonly ConcurrentDictionary<string, (long Bytes, long Ms)> _read = new(StringComparer.Ordinal);
 
     /// <summary>The speed of each donation or owner's folder that has enough samples.</summary>
-    public IEnumerable<(string Folder, long BytesPerSecond)> All => _read.Where(read => read.Value.Bytes >= EnoughBytes)
+    public IEnumerable<(string Folder, long BytesPerSecond)> All =>
+        _read.Where(read => read.Value.Bytes >= MinTotalBytes)
         .Select(read => (read.Key, read.Value.Bytes * 1000 / Math.Max(1, read.Value.Ms)));
 
     /// <summary>Records the size and duration of a piece read.</summary>
@@ -28,8 +29,8 @@ internal sealed class ReadSpeed
     /// <summary>Records the size and duration of a read in a folder.</summary>
     internal void Add(string folder, long bytes, long ms)
     {
-        if (bytes < LeastBytes) return;
-        _read.AddOrUpdate(folder, (bytes, ms), (_, sum) => sum.Bytes < FadeBytes
+        if (bytes < MinSampleBytes) return;
+        _read.AddOrUpdate(folder, (bytes, ms), (_, sum) => sum.Bytes < DecayBytes
             ? (sum.Bytes + bytes, sum.Ms + ms) : (sum.Bytes / 2 + bytes, sum.Ms / 2 + ms));
     }
 }

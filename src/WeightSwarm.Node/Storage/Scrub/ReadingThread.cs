@@ -14,7 +14,7 @@ internal sealed class ReadingThread : IDisposable
     /// </summary>
     public ReadingThread(string name, bool idle) => new Thread(() =>
     {
-        ScrubCalls.BeModest(idle);
+        ScrubSyscalls.LowerPriority(idle);
         foreach (var work in _work.GetConsumingEnumerable()) work();
         _work.Dispose();
     })

@@ -14,7 +14,7 @@ internal sealed class ScrubLane
     /// <summary>Whether the volume had faults recently.</summary>
     public bool IsSuspect { get; set; }
 
-    public SliceReading? Reading { get; set; }
+    public SliceVerifier? Reading { get; set; }
 
     /// <summary>When the current slice was due, in Unix milliseconds.</summary>
     public long DueMs { get; set; }
@@ -26,23 +26,23 @@ internal sealed class ScrubLane
     {
         Models[(model.Key, slice)] = model;
         Items.Add(new ScrubItem(
-            model.Key, slice, model.Content.Entry.SliceBytes(slice), read?.VerifiedMs ?? 0,
-            model.Doubted.Contains(slice) ? 0 : read?.ReadMs));
+            model.Key, slice, model.Content.Entry.GetSliceBytes(slice), read?.VerifiedMs ?? 0,
+            model.Suspect.Contains(slice) ? 0 : read?.ReadMs));
     }
 
     /// <summary>
     /// Drops the current read if its slice is gone or has since become suspect. Returns false if the lane is empty.
     /// </summary>
-    public bool Tidy()
+    public bool Prune()
     {
         if (Reading is { } at && (!Models.TryGetValue((at.Model.Key, at.Slice), out var now)
-            || now.Doubted.Contains(at.Slice) && !at.Model.Doubted.Contains(at.Slice) && at.Finding.Bad.IsEmpty))
+            || now.Suspect.Contains(at.Slice) && !at.Model.Suspect.Contains(at.Slice) && at.Finding.Bad.IsEmpty))
             Reading = null;
         return Items.Count > 0;
     }
 
     /// <summary>Records that a slice was read in full and is intact.</summary>
-    public void Right(SliceReading reading)
+    public void MarkIntact(SliceVerifier reading)
     {
         var at = Items.FindIndex(item => item.Key == reading.Model.Key && item.Slice == reading.Slice);
         if (at >= 0) Items[at] = Items[at] with { ReadMs = reading.StartedMs };

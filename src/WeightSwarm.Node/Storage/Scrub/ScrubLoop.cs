@@ -9,7 +9,7 @@ using WeightSwarm.Node.Storage.Donations;
 namespace WeightSwarm.Node.Storage.Scrub;
 
 /// <summary>Returns the network's timings; null while they are unknown or scrubbing is not allowed.</summary>
-internal delegate Task<Pace?> ScrubPace(CancellationToken cancellation);
+internal delegate Task<Timings?> ScrubTimingsProvider(CancellationToken cancellation);
 
 /// <summary>
 /// Periodically re-reads all held data on schedule, one piece at a time, and reports corruption. A single thread reads
@@ -17,7 +17,8 @@ internal delegate Task<Pace?> ScrubPace(CancellationToken cancellation);
 /// </summary>
 internal sealed partial class ScrubLoop(
     IHeldModels held, Func<IScrubReader> readers, ILoadGauge load, ScrubProgress progress, ReadSpeed speed,
-    ScrubStore store, DonationLedger ledger, ScrubPace paces, Clock clock, HostFailure failure, ILogger<ScrubLoop> log)
+    ScrubStore store, DonationLedger ledger, ScrubTimingsProvider getTimings, Clock clock, HostFailure failure,
+    ILogger<ScrubLoop> log)
     : BackgroundLoop(failure)
 {
     private const long PauseMs = 5_000;
@@ -34,57 +35,59 @@ internal sealed partial class ScrubLoop(
         {
             while (true)
             {
-                var pace = await paces(stopping);
-                await (pace is null ? WaitAsync(Pace.Drill.PlanMs, stopping) : TurnAsync(thread, pace, stopping));
-                progress.Save(now: false);
+                var timings = await getTimings(stopping);
+                await (timings is null ? WaitAsync(Timings.Drill.PlanMs, stopping)
+                    : RunIterationAsync(thread, timings, stopping));
+                progress.Save(force: false);
             }
         }
         finally
         {
-            progress.Save(now: true);
+            progress.Save(force: true);
         }
     }
 
     private Task WaitAsync(long ms, CancellationToken stopping) =>
         Task.Delay(TimeSpan.FromMilliseconds(ms), clock.Time, stopping);
 
-    private async Task TurnAsync(ReadingThread thread, Pace pace, CancellationToken stopping)
+    private async Task RunIterationAsync(ReadingThread thread, Timings timings, CancellationToken stopping)
     {
         var now = clock.Now.MonotonicMs;
-        if (_surveyedMs is not { } surveyed || now - surveyed >= pace.PlanMs)
+        if (_surveyedMs is not { } surveyed || now - surveyed >= timings.PlanMs)
         {
-            await SurveyAsync(thread, pace);
+            await SurveyAsync(thread, timings);
             _surveyedMs = surveyed = clock.Now.MonotonicMs;
         }
-        var lane = _lanes.Values.Where(l => Begin(l, pace)).MinBy(l => l.NotBeforeMs);
-        var wait = Math.Min(lane?.NotBeforeMs ?? long.MaxValue, surveyed + pace.PlanMs) - clock.Now.MonotonicMs;
+        var lane = _lanes.Values.Where(l => TryStartReading(l, timings)).MinBy(l => l.NotBeforeMs);
+        var wait = Math.Min(lane?.NotBeforeMs ?? long.MaxValue, surveyed + timings.PlanMs) - clock.Now.MonotonicMs;
         if (wait > 0) await WaitAsync(wait, stopping);
-        else if (lane is not null) await StepAsync(thread, lane, pace);
+        else if (lane is not null) await ReadNextPieceAsync(thread, lane, timings);
     }
 
     /// <summary>
     /// Refreshes the list of slices. Missing and truncated files are reported immediately, since that needs no reads.
     /// </summary>
-    private async Task SurveyAsync(ReadingThread thread, Pace pace)
+    private async Task SurveyAsync(ReadingThread thread, Timings timings)
     {
-        var models = await thread.RunAsync(Present);
-        var absent = await thread.RunAsync(() => models.SelectMany(m => FileLook.Absent(m.Model, _reader)).ToList());
+        var models = await thread.RunAsync(ListAvailableModels);
+        var absent = await thread.RunAsync(
+            () => models.SelectMany(m => FileSizeCheck.FindAbsent(m.Model, _reader)).ToList());
         foreach (var finding in absent)
         {
             LogBad(finding.Slice, finding.Bad[0].Detail);
-            await held.FoundAsync(finding);
+            await held.ReportFindingAsync(finding);
         }
-        if (absent.Count > 0) models = await thread.RunAsync(Present);
-        Sort(models, pace);
+        if (absent.Count > 0) models = await thread.RunAsync(ListAvailableModels);
+        RebuildLanes(models, timings);
     }
 
     /// <summary>Lists the models on available volumes. Nothing is known or reported about the others.</summary>
-    private List<(HeldModel Model, string Folder, string Volume)> Present()
+    private List<(HeldModel Model, string Folder, string Volume)> ListAvailableModels()
     {
-        var donations = ledger.Look().Where(d => d.State != DonationState.Away)
+        var donations = ledger.GetStatus().Where(d => d.State != DonationState.Away)
             .ToDictionary(d => d.Donation.Id, d => d.Donation.Path);
         var models = new List<(HeldModel, string, string)>();
-        foreach (var model in held.Held())
+        foreach (var model in held.List())
         {
             var folder = model.Root;
             if (model.Donation is { } id && !donations.TryGetValue(id, out folder)) continue;
@@ -94,79 +97,81 @@ internal sealed partial class ScrubLoop(
         return models;
     }
 
-    private void Sort(List<(HeldModel Model, string Folder, string Volume)> models, Pace pace)
+    private void RebuildLanes(List<(HeldModel Model, string Folder, string Volume)> models, Timings timings)
     {
         foreach (var lane in _lanes.Values) lane.Clear();
-        var reads = progress.Reads().ToDictionary(read => (read.Key, read.Slice));
-        var suspect = store.FaultsSince(clock.Now.UnixMs - ScrubSchedule.SuspicionMs(pace.ScrubMs))
+        var reads = progress.GetReadTimes().ToDictionary(read => (read.Key, read.Slice));
+        var suspect = store.GetFaultsSince(clock.Now.UnixMs - ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs))
             .Select(fault => fault.Folder).ToHashSet(StringComparer.Ordinal);
         foreach (var (model, folder, volume) in models)
         {
             if (!_lanes.TryGetValue(volume, out var lane)) _lanes[volume] = lane = new ScrubLane();
             lane.IsSuspect |= suspect.Contains(folder);
-            foreach (var slice in model.Held.Slices.Concat(model.Doubted.Slices))
+            foreach (var slice in model.Held.Slices.Concat(model.Suspect.Slices))
                 lane.Add(model, slice, reads.GetValueOrDefault((model.Key, slice)));
         }
         foreach (var (volume, lane) in _lanes.ToList())
-            if (!lane.Tidy())
+            if (!lane.Prune())
                 _lanes.Remove(volume);
     }
 
     /// <summary>Starts the lane's next due slice if necessary. Returns whether there is something to read.</summary>
-    private bool Begin(ScrubLane lane, Pace pace)
+    private bool TryStartReading(ScrubLane lane, Timings timings)
     {
         if (lane.Reading is not null) return true;
         var now = clock.Now.UnixMs;
-        if (ScrubSchedule.First(lane.Items, pace.ScrubMs, now, lane.IsSuspect) is not var (item, due) || due > now)
+        if (ScrubSchedule.FindFirstDue(lane.Items, timings.ScrubMs, now, lane.IsSuspect) is not var (item, due)
+            || due > now)
             return false;
-        var cursor = item.ReadMs == 0 ? null : progress.CursorOf(item.Key, item.Slice);
-        lane.Reading = SliceReading.From(lane.Models[(item.Key, item.Slice)], item.Slice, cursor, _reader, now);
+        var cursor = item.ReadMs == 0 ? null : progress.GetCursor(item.Key, item.Slice);
+        lane.Reading = SliceVerifier.Resume(lane.Models[(item.Key, item.Slice)], item.Slice, cursor, _reader, now);
         lane.DueMs = due;
         return true;
     }
 
-    private async Task StepAsync(ReadingThread thread, ScrubLane lane, Pace pace)
+    private async Task ReadNextPieceAsync(ReadingThread thread, ScrubLane lane, Timings timings)
     {
-        var isLate = ScrubSchedule.IsLate(lane.DueMs, pace.ScrubMs, clock.Now.UnixMs);
+        var isLate = ScrubSchedule.IsLate(lane.DueMs, timings.ScrubMs, clock.Now.UnixMs);
         var isUrgent = lane.DueMs == 0;
         if (load.IsBusy && !isLate && !isUrgent)
         {
-            lane.NotBeforeMs = clock.Now.MonotonicMs + Math.Min(PauseMs, pace.PlanMs);
+            lane.NotBeforeMs = clock.Now.MonotonicMs + Math.Min(PauseMs, timings.PlanMs);
             return;
         }
         var reading = lane.Reading!;
         var started = clock.Now;
-        var (bytes, bad) = await thread.RunAsync(reading.Next);
+        var (bytes, bad) = await thread.RunAsync(reading.VerifyNextPiece);
         var ended = clock.Now;
         // Withdrawn slices are not rate-limited; only the pause after each read applies.
-        var rate = isUrgent ? long.MaxValue : ScrubSchedule.Rate(lane.Bytes, pace.ScrubMs, isLate || lane.IsSuspect);
+        var rate = isUrgent
+            ? long.MaxValue : ScrubSchedule.GetRate(lane.Bytes, timings.ScrubMs, isLate || lane.IsSuspect);
         // Round reads up to one millisecond, so that many fast ones cannot exceed a fifth of the disk's time.
         var busy = Math.Max(1, ended.Since(started));
-        lane.NotBeforeMs = ended.MonotonicMs + ScrubSchedule.RestMs(bytes, busy, rate);
+        lane.NotBeforeMs = ended.MonotonicMs + ScrubSchedule.GetPauseMs(bytes, busy, rate);
         speed.Add(reading.Model, bytes, busy);
         if (bad is not null) LogBad(reading.Slice, bad.Detail);
-        if (reading.IsDone) await EndAsync(lane, reading);
-        else await GoOnAsync(reading, isFirst: bad is not null && reading.Finding.Bad.Length == 1);
+        if (reading.IsDone) await FinishSliceAsync(lane, reading);
+        else await ReportProgressAsync(reading, isFirstBadPiece: bad is not null && reading.Finding.Bad.Length == 1);
     }
 
-    private async Task GoOnAsync(SliceReading reading, bool isFirst)
+    private async Task ReportProgressAsync(SliceVerifier reading, bool isFirstBadPiece)
     {
-        progress.At(new ScrubCursor(reading.Model.Key, reading.Slice, reading.Piece, reading.StartedMs));
+        progress.SetCursor(new ScrubCursor(reading.Model.Key, reading.Slice, reading.Piece, reading.StartedMs));
         // Withdraw the slice immediately. Any further bad pieces are reported when it has been read in full.
-        if (isFirst) await held.FoundAsync(reading.Finding);
+        if (isFirstBadPiece) await held.ReportFindingAsync(reading.Finding);
     }
 
-    private async Task EndAsync(ScrubLane lane, SliceReading reading)
+    private async Task FinishSliceAsync(ScrubLane lane, SliceVerifier reading)
     {
         lane.Reading = null;
         var finding = reading.Finding;
-        progress.Ended(reading.Model.Key, reading.Slice, finding.Bad.IsEmpty ? reading.StartedMs : null);
-        if (finding.Bad.IsEmpty && !reading.Model.Doubted.Contains(reading.Slice))
+        progress.RecordFinished(reading.Model.Key, reading.Slice, finding.Bad.IsEmpty ? reading.StartedMs : null);
+        if (finding.Bad.IsEmpty && !reading.Model.Suspect.Contains(reading.Slice))
         {
-            lane.Right(reading);
+            lane.MarkIntact(reading);
             return;
         }
-        await held.FoundAsync(finding);
+        await held.ReportFindingAsync(finding);
         _surveyedMs = null;
     }
 

@@ -8,34 +8,34 @@ namespace WeightSwarm.Node.Storage.Scrub;
 /// </summary>
 internal sealed class ScrubProgress(ScrubStore store, TimeProvider time)
 {
-    private static readonly TimeSpan SaveEvery = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _saveInterval = TimeSpan.FromSeconds(60);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(LocalModelKey Key, int Slice), long> _ended = [];
+    private readonly Dictionary<(LocalModelKey Key, int Slice), long> _finished = [];
     private readonly Dictionary<LocalModelKey, ScrubCursor> _cursors =
-        store.Cursors().ToDictionary(cursor => cursor.Key);
+        store.ListCursors().ToDictionary(cursor => cursor.Key);
     private long _saved = time.GetTimestamp();
     private bool _changed;
 
     /// <summary>Returns every verified slice with the time of its last read.</summary>
-    public IReadOnlyList<SliceReadTime> Reads()
+    public IReadOnlyList<SliceReadTime> GetReadTimes()
     {
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         lock (_lock)
-            return [.. store.Reads().Select(read =>
-                _ended.TryGetValue((read.Key, read.Slice), out var ms)
+            return [.. store.ListReadTimes().Select(read =>
+                _finished.TryGetValue((read.Key, read.Slice), out var ms)
                 && (ms > (read.ReadMs ?? 0) || read.ReadMs > nowMs)
                     ? read with { ReadMs = ms } : read)];
     }
 
     /// <summary>Returns where an earlier read of the slice stopped; null to start from its beginning.</summary>
-    public ScrubCursor? CursorOf(LocalModelKey key, int slice)
+    public ScrubCursor? GetCursor(LocalModelKey key, int slice)
     {
         lock (_lock) return _cursors.GetValueOrDefault(key) is { } cursor && cursor.Slice == slice ? cursor : null;
     }
 
     /// <summary>Records the position of a read.</summary>
-    public void At(ScrubCursor cursor)
+    public void SetCursor(ScrubCursor cursor)
     {
         lock (_lock)
         {
@@ -48,25 +48,25 @@ internal sealed class ScrubProgress(ScrubStore store, TimeProvider time)
     /// Records that a slice was read in full. <paramref name="startedMs"/> is when its first piece was read, or null if
     /// it was corrupt and the read does not count.
     /// </summary>
-    public void Ended(LocalModelKey key, int slice, long? startedMs)
+    public void RecordFinished(LocalModelKey key, int slice, long? startedMs)
     {
         lock (_lock)
         {
             if (_cursors.GetValueOrDefault(key)?.Slice == slice) _cursors.Remove(key);
-            if (startedMs is { } ms) _ended[(key, slice)] = ms;
-            else _ended.Remove((key, slice));
+            if (startedMs is { } ms) _finished[(key, slice)] = ms;
+            else _finished.Remove((key, slice));
             _changed = true;
         }
     }
 
-    /// <summary>Saves changes if the save interval has elapsed, or if <paramref name="now"/> is set.</summary>
-    public void Save(bool now)
+    /// <summary>Saves changes if the save interval has elapsed, or if <paramref name="force"/> is set.</summary>
+    public void Save(bool force)
     {
         lock (_lock)
         {
-            if (!_changed || !now && time.GetElapsedTime(_saved) < SaveEvery) return;
-            store.Save([.. _ended.Select(e => (e.Key.Key, e.Key.Slice, e.Value))], _cursors.Values);
-            _ended.Clear();
+            if (!_changed || !force && time.GetElapsedTime(_saved) < _saveInterval) return;
+            store.Save([.. _finished.Select(e => (e.Key.Key, e.Key.Slice, e.Value))], _cursors.Values);
+            _finished.Clear();
             (_changed, _saved) = (false, time.GetTimestamp());
         }
     }

@@ -11,48 +11,48 @@ namespace WeightSwarm.Node.Storage.Scrub;
 internal static class ScrubSchedule
 {
     /// <summary>Minimum read rate while a slice is due, in bytes per second.</summary>
-    public const long LeastRate = 1_000_000;
+    public const long MinRate = 1_000_000;
 
     /// <summary>The pause after a read, as a multiple of its duration.</summary>
-    public const int RestPerRead = 4;
+    public const int PauseFactor = 4;
 
     /// <summary>The factor by which a volume with faults is read faster and more often.</summary>
     public const int SuspectFactor = 4;
 
     /// <summary>Returns the minimum time between two reads of a slice, in milliseconds.</summary>
-    public static long EarliestMs(long periodMs) => periodMs / 6 * 5;
+    public static long GetMinIntervalMs(long periodMs) => periodMs / 6 * 5;
 
     /// <summary>Returns the maximum time between two reads of a slice if the disk keeps up, in milliseconds.</summary>
-    public static long LatestMs(long periodMs) => periodMs / 6 * 7;
+    public static long GetMaxIntervalMs(long periodMs) => periodMs / 6 * 7;
 
     /// <summary>
     /// Returns how long a volume with faults is read faster, in milliseconds: one day of a 30-day period.
     /// </summary>
-    public static long SuspicionMs(long periodMs) => periodMs / 30;
+    public static long GetSuspectPeriodMs(long periodMs) => periodMs / 30;
 
     /// <summary>
     /// Returns when a slice is due, in Unix milliseconds. A slice last read after <paramref name="nowMs"/> has an
     /// unknown age and is due now. <paramref name="suspect"/> means that its volume had faults recently.
     /// </summary>
-    public static long DueMs(ScrubItem item, long periodMs, long nowMs, bool suspect)
+    public static long GetDueMs(ScrubItem item, long periodMs, long nowMs, bool suspect)
     {
         if (item.ReadMs == 0) return 0;
         if ((item.ReadMs ?? item.VerifiedMs) > nowMs) return nowMs;
         var last = item.VerifiedMs > nowMs ? item.ReadMs!.Value : item.LastMs;
         // The first read falls anywhere in the period; later ones preserve that spread.
-        var (from, width) = item.ReadMs is null ? (0, periodMs) : (EarliestMs(periodMs), periodMs / 4);
-        var wait = from + Draw(item, width);
+        var (from, width) = item.ReadMs is null ? (0, periodMs) : (GetMinIntervalMs(periodMs), periodMs / 4);
+        var wait = from + GetJitter(item, width);
         return last + (suspect ? wait / SuspectFactor : wait);
     }
 
     /// <summary>Returns the slice that is due first, and its due time; null if there are no slices.</summary>
-    public static (ScrubItem Item, long DueMs)? First(
+    public static (ScrubItem Item, long DueMs)? FindFirstDue(
         IEnumerable<ScrubItem> items, long periodMs, long nowMs, bool suspect)
     {
         (ScrubItem Item, long DueMs)? first = null;
         foreach (var item in items)
         {
-            var due = DueMs(item, periodMs, nowMs, suspect);
+            var due = GetDueMs(item, periodMs, nowMs, suspect);
             if (first is null || due < first.Value.DueMs) first = (item, due);
         }
         return first;
@@ -62,20 +62,20 @@ internal static class ScrubSchedule
     public static bool IsLate(long dueMs, long periodMs, long nowMs) => dueMs > 0 && nowMs - dueMs > periodMs / 24;
 
     /// <summary>Returns the read rate for a volume of the given size, in bytes per second.</summary>
-    public static long Rate(long volumeBytes, long periodMs, bool hurried)
+    public static long GetRate(long volumeBytes, long periodMs, bool accelerated)
     {
-        var needed = (long)((Int128)volumeBytes * 1000 / Math.Max(1, EarliestMs(periodMs)));
-        return Math.Max(LeastRate, needed) * (hurried ? SuspectFactor : 1);
+        var needed = (long)((Int128)volumeBytes * 1000 / Math.Max(1, GetMinIntervalMs(periodMs)));
+        return Math.Max(MinRate, needed) * (accelerated ? SuspectFactor : 1);
     }
 
     /// <summary>
     /// Returns the pause in milliseconds after a read of <paramref name="bytes"/> that took <paramref name="busyMs"/>,
     /// for a <paramref name="rate"/> in bytes per second.
     /// </summary>
-    public static long RestMs(long bytes, long busyMs, long rate) =>
-        Math.Max(busyMs * RestPerRead, bytes * 1000 / rate - busyMs);
+    public static long GetPauseMs(long bytes, long busyMs, long rate) =>
+        Math.Max(busyMs * PauseFactor, bytes * 1000 / rate - busyMs);
 
-    private static long Draw(ScrubItem item, long width) => new SplitMix64(
+    private static long GetJitter(ScrubItem item, long width) => new SplitMix64(
         item.Key.Model.Prefix ^ SplitMix64.Mix((ulong)item.Slice + 1) ^ SplitMix64.Mix((ulong)item.LastMs))
-        .Below(Math.Max(1, width));
+        .NextBelow(Math.Max(1, width));
 }

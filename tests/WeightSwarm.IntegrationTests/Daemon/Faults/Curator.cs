@@ -14,16 +14,16 @@ internal static class Curator
     public static async Task SayAsync(DaemonProcess founder, InProcessDaemon through, string model, bool active)
     {
         var inbox = await through.InboxAsync();
-        var (entry, network) = await inbox.AskAsync(
-            core => (core!.Records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodies.Entry)
+        var (entry, network) = await inbox.QueryAsync(
+            core => (core!.Records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodies.MapEntry)
                 .Single(e => e.Model == model), core.Network), CancellationToken.None);
         using var key = NodeKey.Load(Directory.EnumerateFiles(founder.State, "founder-*.key").Single());
         // Numbered by the clock, which is above the numbers that the founder's node has used.
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         var record = EnvelopeCodec.Write(
-            key, network, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.Entry(entry with { Active = active }),
-            (ulong)nowMs, nowMs, EntryTtlMs);
+            key, network, RecordKind.Entry, entry.ModelId.ToArray(),
+            RecordBodies.MapEntry(entry with { Active = active }), (ulong)nowMs, nowMs, EntryTtlMs);
         await inbox.PublishAsync(record, CancellationToken.None);
-        Assert.True(await inbox.AskAsync(core => core!.Records.Any(r => r.Id == record.Id), CancellationToken.None));
+        Assert.True(await inbox.QueryAsync(core => core!.Records.Any(r => r.Id == record.Id), CancellationToken.None));
     }
 }

@@ -43,12 +43,12 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
             if (IsStopped(piece)) continue;
             // What comes late, of a torrent that was removed meanwhile, is not a write any more.
             if (faults.Write == WriteFault.None || !_torrents.TryGetValue(piece.Key, out var torrent)
-                || torrent.Addition != piece.Addition)
+                || torrent.Addition != piece.AdditionId)
             {
                 yield return happened;
                 continue;
             }
-            _stopped[piece.Key] = piece.Addition;
+            _stopped[piece.Key] = piece.AdditionId;
             faults.CountWrite();
             yield return ErrorOf(piece, torrent);
         }
@@ -72,7 +72,7 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
     {
         var key = await engine.AddAsync(spec, cancellation);
         if (Metainfo.Parse(spec.Metainfo.ToArray()).Metainfo is { } metainfo)
-            _torrents[key] = new Added(metainfo, spec.SaveFolder, spec.Addition);
+            _torrents[key] = new Added(metainfo, spec.SaveFolder, spec.AdditionId);
         return key;
     }
 
@@ -138,7 +138,7 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
 
     public Task<byte[]> SaveStateAsync(CancellationToken cancellation) => engine.SaveStateAsync(cancellation);
 
-    public Task EnterDhtAsync(CancellationToken cancellation) => engine.EnterDhtAsync(cancellation);
+    public Task BootstrapDhtAsync(CancellationToken cancellation) => engine.BootstrapDhtAsync(cancellation);
 
     public Task DhtAnnounceAsync(ReadOnlyMemory<byte> key, int port, CancellationToken cancellation) =>
         engine.DhtAnnounceAsync(key, port, cancellation);
@@ -152,22 +152,22 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
     public Task MapPortAsync(int localPort, CancellationToken cancellation) =>
         engine.MapPortAsync(localPort, cancellation);
 
-    public int? OutsidePortOf(int localPort) => engine.OutsidePortOf(localPort);
+    public int? GetExternalPort(int localPort) => engine.GetExternalPort(localPort);
 
     public ValueTask DisposeAsync() => engine.DisposeAsync();
 
     private bool IsStopped(PieceVerified piece) =>
-        _stopped.TryGetValue(piece.Key, out var addition) && addition == piece.Addition;
+        _stopped.TryGetValue(piece.Key, out var addition) && addition == piece.AdditionId;
 
     private TorrentFileError ErrorOf(PieceVerified piece, Added torrent)
     {
         var metainfo = torrent.Metainfo;
-        var file = Path.Combine(torrent.Folder, metainfo.Name, metainfo.Files[metainfo.FileOf(piece.Piece)].Path);
+        var file = Path.Combine(torrent.Folder, metainfo.Name, metainfo.Files[metainfo.GetFileIndex(piece.Piece)].Path);
         var isFull = faults.Write == WriteFault.NoSpace;
         return new TorrentFileError(
             piece.Key, file, isFull ? "No space left on device" : "Input/output error", isFull)
         {
-            Addition = piece.Addition,
+            AdditionId = piece.AdditionId,
             IsDiskError = !isFull,
         };
     }

@@ -9,7 +9,7 @@ internal sealed class FaultyReader(Faults faults) : IScrubReader
 
     private readonly DiskReader _disk = new();
 
-    public (PathContent Content, long Bytes) Look(string path, bool followLinks) => _disk.Look(path, followLinks);
+    public (PathContent Content, long Bytes) Stat(string path, bool followLinks) => _disk.Stat(path, followLinks);
 
     public IScrubFile Open(string path, bool followLinks) =>
         new FaultyFile(_disk.Open(path, followLinks), path, faults);

@@ -20,7 +20,7 @@ namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 /// <summary>A whole daemon inside the test, whose disk can be made to fail, and the CLI that talks to it.</summary>
 internal sealed class InProcessDaemon : IAsyncDisposable
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly LogLines _log = new();
@@ -39,7 +39,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
                 GossipPort = 0,
                 TorrentPort = 0,
                 HttpPort = 0,
-            }, NodeSettings.Read(SettingInput.Nothing), Replace, _stop.Token));
+            }, NodeSettings.Read(SettingInput.Empty), Replace, _stop.Token));
     }
 
     /// <summary>The state folder.</summary>
@@ -59,8 +59,9 @@ internal sealed class InProcessDaemon : IAsyncDisposable
         var daemon = new InProcessDaemon(state, time ?? TimeProvider.System);
         await Eventually.True(
             async () => daemon._running.IsCompleted
-                || File.Exists(StateFolder.ControlSocketOf(state)) && (await daemon.RunAsync("status")).ExitCode == 0,
-            _patience, () => $"the daemon on {state} does not answer\n{daemon.Log}");
+                || File.Exists(StateFolder.GetControlSocketPath(state))
+                && (await daemon.RunAsync("status")).ExitCode == 0,
+            _timeout, () => $"the daemon on {state} does not answer\n{daemon.Log}");
         if (daemon._running.IsCompleted) await daemon._running;
         return daemon;
     }
@@ -76,13 +77,13 @@ internal sealed class InProcessDaemon : IAsyncDisposable
     public Task<SwarmInbox> InboxAsync() => _inbox.Task;
 
     /// <summary>Returns when it has ended by itself, with its exit code.</summary>
-    public Task<int> EndAsync() => Eventually.Ends(_running, _patience, () => $"it still runs\n{Log}");
+    public Task<int> EndAsync() => Eventually.Ends(_running, _timeout, () => $"it still runs\n{Log}");
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await Eventually.Ends(_running, _patience, () => $"it does not stop\n{Log}");
+        await Eventually.Ends(_running, _timeout, () => $"it does not stop\n{Log}");
         _stop.Dispose();
     }
 

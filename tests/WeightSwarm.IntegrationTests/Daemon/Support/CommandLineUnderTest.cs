@@ -33,7 +33,7 @@ internal static class CommandLineUnderTest
         using var late = new CancellationTokenSource(_deadline);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, interrupt);
         var code = await Task.Run(
-            () => new CommandLine(terminal, Machine.This, DaemonHost.RunAsync).RunAsync(arguments, either.Token));
+            () => new CommandLine(terminal, Machine.Current, DaemonHost.RunAsync).RunAsync(arguments, either.Token));
         var result = new RunResult(
             $"weightswarm {string.Join(' ', arguments)}", code, output.ToString(), error.ToString());
         Assert.False(late.IsCancellationRequested, $"it has not ended after {_deadline.TotalSeconds:0} s: {result}");

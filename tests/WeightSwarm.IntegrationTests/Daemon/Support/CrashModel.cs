@@ -45,11 +45,11 @@ internal sealed class CrashModel
     }
 
     /// <summary>File bytes of one slice.</summary>
-    public long BytesOf(int slice) => PiecesOf(slice).Sum(_metainfo.PieceBytes);
+    public long BytesOf(int slice) => PiecesOf(slice).Sum(_metainfo.GetPieceBytes);
 
     /// <summary>Bytes of those of a slice's pieces that are right in the save folder.</summary>
     public long RightBytes(string saveFolder, int slice) =>
-        PiecesOf(slice).Where(piece => IsRight(saveFolder, piece)).Sum(_metainfo.PieceBytes);
+        PiecesOf(slice).Where(piece => IsRight(saveFolder, piece)).Sum(_metainfo.GetPieceBytes);
 
     /// <summary>Whether every byte of a slice is right in the save folder.</summary>
     public bool IsSliceRight(string saveFolder, int slice) =>
@@ -77,8 +77,8 @@ internal sealed class CrashModel
 
     private (string Path, long At, int Bytes) Where(int piece)
     {
-        var file = _metainfo.Files[_metainfo.FileOf(piece)];
-        return (file.Path, (piece - file.FirstPiece) * _metainfo.PieceLength, (int)_metainfo.PieceBytes(piece));
+        var file = _metainfo.Files[_metainfo.GetFileIndex(piece)];
+        return (file.Path, (piece - file.FirstPiece) * _metainfo.PieceLength, (int)_metainfo.GetPieceBytes(piece));
     }
 
     private bool IsRight(string saveFolder, int piece)

@@ -78,7 +78,7 @@ internal sealed class CrashRound : IAsyncDisposable
         _output.WriteLine(
             $"kill {number}: {operation}, {moment}; verified {down.Verified.Count}, trash {down.Trash.Count}, " +
             $"in doubt {down.Doubted.Count}; {unrecorded} bytes of unfinished slices, {again} bytes too many");
-        await MendAsync();
+        await RepairAsync();
     }
 
     /// <summary>The seeder goes for good, and the originals come out of what the two donors have.</summary>
@@ -115,7 +115,7 @@ internal sealed class CrashRound : IAsyncDisposable
         var model = _models[slice.Model];
         _spoiled.Add(slice);
         model.Flip(
-            Node.Storage.Donations.DonationFolder.OfModel(Swarm.DonationOf(1), model.Id), slice.Slice, _random);
+            Node.Storage.Donations.DonationFolder.GetModelFolder(Swarm.DonationOf(1), model.Id), slice.Slice, _random);
     }
 
     /// <summary>The victim takes slices again, whatever it was told before.</summary>
@@ -203,14 +203,14 @@ internal sealed class CrashRound : IAsyncDisposable
         return again;
     }
 
-    private bool IsMended(SliceName slice) =>
+    private bool IsRepaired(SliceName slice) =>
         NodeOnDisk.IsRight(Swarm.DonationOf(1), _models[slice.Model], slice.Slice);
 
     private bool IsGivenUp(SliceName slice, int from) => Victim.Log.IndexOf(
         $"{slice.Model}: slice {slice.Slice} is given up", from, StringComparison.Ordinal) >= 0;
 
     /// <summary>What the test has spoiled is found and mended before the next kill but one of two.</summary>
-    private async Task MendAsync()
+    private async Task RepairAsync()
     {
         if (_spoiled.Count == 0 || _random.Next(3) == 0) return;
         await Swarm.UntilAsync(
@@ -220,10 +220,10 @@ internal sealed class CrashRound : IAsyncDisposable
                 Assert.True(verified.ExitCode is 0 or 6, verified.ToString());
                 // What was handed over before it was found stays as it is until it is deleted.
                 var elsewhere = await HeldAsync(Donor);
-                return _spoiled.All(slice => elsewhere.Contains(slice) || IsMended(slice));
+                return _spoiled.All(slice => elsewhere.Contains(slice) || IsRepaired(slice));
             },
             $"{_spoiled.Text()} to be mended", _spoiled.First().Model);
-        _spoiled.RemoveWhere(IsMended);
+        _spoiled.RemoveWhere(IsRepaired);
         // Three bad pieces in a day have drained the donation.
         await Swarm.DonateAsync(1, "400MB");
     }

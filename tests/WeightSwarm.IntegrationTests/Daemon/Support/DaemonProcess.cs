@@ -41,7 +41,7 @@ internal sealed record DaemonStart
 /// <summary>One real daemon on loopback, and the CLI that talks to it. Always ended by its pid.</summary>
 internal sealed partial class DaemonProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentQueue<string> _log = new();
     private DaemonStart _start;
@@ -109,13 +109,13 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
 
     /// <summary>Returns when it has logged the words: a line is read some time after what it tells of.</summary>
     public Task LogsAsync(string words) => Eventually.True(
-        () => Log.Contains(words, StringComparison.Ordinal), _patience, () => $"no '{words}' in\n{LogTail}");
+        () => Log.Contains(words, StringComparison.Ordinal), _timeout, () => $"no '{words}' in\n{LogTail}");
 
     /// <summary>Returns when it has heard that it is a curator: until then, what it adds is only proposed.</summary>
     public Task CuratesAsync() => Eventually.True(
         async () => await RunAsync("network", "curator", "list") is { ExitCode: 0 } listed
             && listed.Json.GetProperty("curators").EnumerateArray().Any(one => one.GetProperty("self").GetBoolean()),
-        _patience, () => $"{Id} is no curator\n{LogTail}");
+        _timeout, () => $"{Id} is no curator\n{LogTail}");
 
     /// <summary>Payload over BitTorrent since its start, bytes.</summary>
     public Task<long> ReceivedAsync() => CounterAsync("torrent_received_bytes_total");
@@ -200,7 +200,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
     private async Task ReadyAsync()
     {
         await Eventually.True(
-            () => HttpPort > 0 || _process.HasExited, _patience, () =>
+            () => HttpPort > 0 || _process.HasExited, _timeout, () =>
                 $"the daemon on {State} is not ready\n{LogTail}");
         if (HttpPort > 0) return;
         await _process.WaitForExitAsync();

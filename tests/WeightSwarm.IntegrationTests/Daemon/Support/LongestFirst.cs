@@ -15,9 +15,9 @@ public sealed class LongestFirst : ITestCollectionOrderer
         typeof(Years.ThirtyYearsTests), typeof(Years.WrongClockTests),
         typeof(Faults.FaultyDiskTests), typeof(Donations.IdenticalFilesTests), typeof(Hubs.HubMisbehaviourTests),
         typeof(DoctorTests), typeof(Notices.NotifyTests), typeof(IPv6Tests), typeof(RestartTests),
-        typeof(Donations.HangingVolumeTests), typeof(Torrents.BandwidthTests), typeof(Web.PagesTests),
+        typeof(Donations.HangingVolumeTests), typeof(Torrents.BandwidthLimiterTests), typeof(Web.PagesTests),
         typeof(OriginTests), typeof(CurationTests), typeof(AwayTests), typeof(CrashTests), typeof(BadLinkTests),
-        typeof(FullVolumeTests), typeof(Hubs.OriginWatchTests), typeof(InPlaceChangeTests),
+        typeof(FullVolumeTests), typeof(Hubs.OriginMonitorTests), typeof(InPlaceChangeTests),
         typeof(JoinTests), typeof(CloneTests), typeof(Hubs.AddFromHubTests), typeof(SliceTests),
     ];
 

@@ -37,8 +37,8 @@ internal sealed class NodeOnDisk
         return new NodeOnDisk(donation, models)
         {
             Verified = Named(locals, local => local.Verified.Slices),
-            Trash = Named(locals, local => store.Trash.Of(local.Key).Slices),
-            Doubted = Named(locals, local => store.Scrubs.Doubted(local.Key)),
+            Trash = Named(locals, local => store.Trash.GetRestorable(local.Key).Slices),
+            Doubted = Named(locals, local => store.Scrubs.ListSuspect(local.Key)),
         };
 
         SortedSet<SliceName> Named(IEnumerable<LocalModel> all, Func<LocalModel, IEnumerable<int>> slices) => all
@@ -51,7 +51,7 @@ internal sealed class NodeOnDisk
 
     /// <inheritdoc cref="IsRight(SliceName)"/>
     public static bool IsRight(string donation, CrashModel model, int slice) =>
-        model.IsSliceRight(DonationFolder.OfModel(donation, model.Id), slice);
+        model.IsSliceRight(DonationFolder.GetModelFolder(donation, model.Id), slice);
 
     /// <summary>Right bytes of slices that are not known to be whole: fetches that the crash has cut short.</summary>
     public IReadOnlyDictionary<SliceName, long> RightBytesOfOthers()
@@ -59,7 +59,7 @@ internal sealed class NodeOnDisk
         var whole = Whole;
         return _models.Values.SelectMany(model => model.All).Where(slice => !whole.Contains(slice)).ToDictionary(
             slice => slice, slice => _models[slice.Model].RightBytes(
-                DonationFolder.OfModel(_donation, _models[slice.Model].Id), slice.Slice));
+                DonationFolder.GetModelFolder(_donation, _models[slice.Model].Id), slice.Slice));
     }
 }
 

@@ -7,7 +7,7 @@ namespace WeightSwarm.IntegrationTests.Daemon.Support;
 /// <summary>Several daemons of one network, by default with pace drill, on loopback in a temporary folder.</summary>
 internal sealed class Swarm : IAsyncDisposable
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(90);
 
     private readonly WorkFolder _folder = new();
     private readonly List<DaemonProcess> _nodes = [];
@@ -26,14 +26,14 @@ internal sealed class Swarm : IAsyncDisposable
     /// return.</summary>
     public static async Task<Swarm> StartAsync(
         int nodes, int copies = 3, string slice = "1MiB", string domains = "node", DaemonStart? start = null,
-        string pace = "drill")
+        string timings = "drill")
     {
         var swarm = new Swarm();
         try
         {
             await swarm.AddNodesAsync(nodes, start);
             await swarm[0].AskAsync(
-                "network", "create", "test", "--copies", Text(copies), "--pace", pace, "--domains", domains,
+                "network", "create", "test", "--copies", Text(copies), "--pace", timings, "--domains", domains,
                 "--slice", slice);
             await swarm.JoinAsync(swarm._nodes.Skip(1));
             return swarm;
@@ -105,19 +105,19 @@ internal sealed class Swarm : IAsyncDisposable
         (await node.AskAsync("status")).GetProperty("slices_held").GetInt32();
 
     /// <summary>The names of what is wrong with a node, by its own word.</summary>
-    public async Task<IReadOnlyList<string>> TroublesAsync(int node) =>
+    public async Task<IReadOnlyList<string>> DiagnosticsAsync(int node) =>
     [
         .. (await this[node].AskAsync("status")).GetProperty("troubles").EnumerateArray()
-            .Select(trouble => trouble.GetProperty("name").GetString()!),
+            .Select(diagnostic => diagnostic.GetProperty("name").GetString()!),
     ];
 
     /// <summary>Waits; a failure prints what every node thinks and logged.</summary>
     public async Task UntilAsync(
-        Func<Task<bool>> condition, string what, string? model = null, TimeSpan? patience = null)
+        Func<Task<bool>> condition, string what, string? model = null, TimeSpan? timeout = null)
     {
         try
         {
-            await Eventually.True(condition, patience ?? _patience, () => what);
+            await Eventually.True(condition, timeout ?? _timeout, () => what);
         }
         catch (Exception e)
         {

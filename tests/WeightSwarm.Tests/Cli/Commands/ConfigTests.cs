@@ -16,7 +16,7 @@ public sealed class ConfigTests : IDisposable
     [InlineData(true)]
     public void Sample_IsAFileWithoutErrors_AsItIsAndWithEverySettingTakenUp(bool isTakenUp)
     {
-        var text = SampleFile.Text();
+        var text = SampleConfig.Generate();
         // A remark has a space behind its sign, a setting has none.
         if (isTakenUp)
             text = string.Join('\n', text.Split('\n').Select(line => line is ['#', not ' ', ..] ? line[1..] : line));
@@ -99,5 +99,5 @@ public sealed class ConfigTests : IDisposable
     }
 
     private NodeSettings Read(string text) =>
-        NodeSettings.Read(SettingInput.Nothing with { File = Write(text), IsNamed = true });
+        NodeSettings.Read(SettingInput.Empty with { File = Write(text), IsExplicit = true });
 }

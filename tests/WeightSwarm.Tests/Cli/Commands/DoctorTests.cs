@@ -38,7 +38,7 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task Trouble_StandsWithItsRemedy_ForTheDaemonThatWasMeant()
+    public async Task Diagnostic_StandsWithItsRemedy_ForTheDaemonThatWasMeant()
     {
         await using var daemon = await FakeDaemon.StartAsync();
         daemon.Answer(new StatusReply { Troubles = { _away, _away } });
@@ -49,7 +49,7 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task Daemon_OlderThanTheProgram_IsToBeStartedAnew()
+    public async Task Daemon_OlderThanTheProgram_IsToBeStartedAgain()
     {
         var result = await FakeDaemon.Run(new StatusReply { Version = "0.0.1" }, "doctor");
         Assert.Equal(11, result.Code);
@@ -65,11 +65,11 @@ public sealed class DoctorTests
         Assert.False(json.GetProperty("all_well").GetBoolean());
         Assert.Equal(1, json.GetProperty("need_you").GetInt32());
         Assert.Empty(json.GetProperty("not_looked_at").EnumerateArray());
-        var trouble = json.GetProperty("troubles")[0];
+        var diagnostic = json.GetProperty("troubles")[0];
         Assert.Equal(
             ["name", "gravity", "about", "text", "remedy", "command", "since", "brief"],
-            trouble.EnumerateObject().Select(field => field.Name));
-        Assert.Equal("2024-05-06T07:08:09.010Z", trouble.GetProperty("since").GetString());
+            diagnostic.EnumerateObject().Select(field => field.Name));
+        Assert.Equal("2024-05-06T07:08:09.010Z", diagnostic.GetProperty("since").GetString());
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task Daemon_ThatDoesNotAnswer_IsATrouble()
+    public async Task Daemon_ThatDoesNotAnswer_IsADiagnostic()
     {
         await using var daemon = await FakeDaemon.StartAsync();
         daemon.Fail(StatusCode.DeadlineExceeded, "too late");
@@ -110,11 +110,11 @@ public sealed class DoctorTests
         machine.Results["systemctl is-active"] = new ProgramResult(3, active);
         machine.Results["systemctl is-enabled"] = new ProgramResult(1, "disabled");
         machine.Results["journalctl"] = new ProgramResult(0, "weightswarm: port 6890 is taken");
-        var look = new ServiceLook(machine.Machine, StateFolder.OfSystem, CancellationToken.None);
-        var trouble = await look.WhyDownAsync(new(ExitCode.DaemonUnreachable, "daemon-unreachable", ""));
-        Assert.StartsWith(text, trouble.Text);
-        Assert.StartsWith("sudo systemctl restart", trouble.Command);
-        Assert.Equal("not-enabled", Assert.Single(await look.LookAheadAsync()).Kind.Name);
+        var look = new ServiceCheck(machine.Machine, StateFolder.SystemPath, CancellationToken.None);
+        var diagnostic = await look.DiagnoseUnreachableAsync(new(ExitCode.DaemonUnreachable, "daemon-unreachable", ""));
+        Assert.StartsWith(text, diagnostic.Text);
+        Assert.StartsWith("sudo systemctl restart", diagnostic.Command);
+        Assert.Equal("not-enabled", Assert.Single(await look.CheckEnabledAsync()).Kind.Name);
     }
 
     private sealed class TempState : IDisposable

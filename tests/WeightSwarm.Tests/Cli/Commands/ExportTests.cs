@@ -48,10 +48,10 @@ public sealed class ExportTests : IDisposable
         Assert.Equal(Commit, File.ReadAllText(Path.Combine(repository, "refs/main")));
         var link = new System.IO.FileInfo(Path.Combine(repository, "snapshots", Commit, Weights)).LinkTarget;
         Assert.Equal($"../../../blobs/{_model.Files[0].Sha256}", link);
-        Assert.Equal(LinksAfterExport(), FileFacts.Of(_folder.Path(Weights))!.Links);
+        Assert.Equal(LinksAfterExport(), FileMetadata.Read(_folder.Path(Weights))!.Links);
 
         Directory.Delete(repository, recursive: true);
-        Assert.Equal(1, FileFacts.Of(_folder.Path(Weights))!.Links);
+        Assert.Equal(1, FileMetadata.Read(_folder.Path(Weights))!.Links);
         Assert.Equal(_weights, File.ReadAllBytes(_folder.Path(Weights)));
     }
 
@@ -69,7 +69,7 @@ public sealed class ExportTests : IDisposable
         Assert.Equal((0, ""), (again.Code, again.Error));
         Assert.Contains("all there before", again.Out, StringComparison.Ordinal);
         Assert.Equal(before, Entries());
-        Assert.Equal(LinksAfterExport(), FileFacts.Of(_folder.Path(Weights))!.Links);
+        Assert.Equal(LinksAfterExport(), FileMetadata.Read(_folder.Path(Weights))!.Links);
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class ExportTests : IDisposable
         foreach (var path in new[] { Card, Weights })
         {
             var (own, exported) = (_folder.Path(path), _folder.Path($"{Store}/{Name}/{path}"));
-            var isLinked = FileFacts.Of(own)!.Inode == FileFacts.Of(exported)!.Inode;
+            var isLinked = FileMetadata.Read(own)!.Inode == FileMetadata.Read(exported)!.Inode;
             Assert.Equal(isDonated && path == Weights && LinksAfterExport() == 2, isLinked);
             Assert.Equal(isLinked, !File.GetUnixFileMode(exported).HasFlag(UnixFileMode.UserWrite));
         }
@@ -141,7 +141,7 @@ public sealed class ExportTests : IDisposable
     public async Task Copy_AlwaysCopies()
     {
         Assert.Contains("1 copied", (await ExportAsync("lmstudio", "--copy")).Out, StringComparison.Ordinal);
-        Assert.Equal(1, FileFacts.Of(_folder.Path(Weights))!.Links);
+        Assert.Equal(1, FileMetadata.Read(_folder.Path(Weights))!.Links);
     }
 
     [Theory]
@@ -192,7 +192,7 @@ public sealed class ExportTests : IDisposable
         var run = new CliRun { IsTerminal = true, Width = 40, Variables = { ["NO_COLOR"] = "1" } };
         var result = await daemon.RunAsync(run, ["export", Name, "--to", to, _folder.Path(Store)]);
         Assert.Equal(0, result.Code);
-        Assert.All(result.Out.Split('\n'), line => Assert.InRange(Folding.WidthOf(line), 0, 40));
+        Assert.All(result.Out.Split('\n'), line => Assert.InRange(TextWrapper.GetWidth(line), 0, 40));
     }
 
     /// <summary>A file system with reflinks needs no hard link.</summary>

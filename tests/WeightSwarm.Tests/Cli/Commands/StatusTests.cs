@@ -10,8 +10,8 @@ public sealed class StatusTests
 {
     public static TheoryData<string> Kinds => [.. _kinds.Select(kind => kind.Name)];
 
-    private static readonly TroubleKind[] _kinds = [.. typeof(TroubleKinds)
-        .GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (TroubleKind)field.GetValue(null)!)];
+    private static readonly DiagnosticKind[] _kinds = [.. typeof(DiagnosticKinds)
+        .GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (DiagnosticKind)field.GetValue(null)!)];
 
     [Fact]
     public async Task Status_BeginsWithTheAnswer_AndSaysWhatTheNodeIsGoodFor()
@@ -47,34 +47,35 @@ public sealed class StatusTests
     /// <summary>Of each kind of trouble, when it is alone: the first line names it, and what is to be done.</summary>
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Trouble_ThatIsAlone_IsNamedInTheFirstLine_WithItsRemedy(string name)
+    public async Task Diagnostic_ThatIsAlone_IsNamedInTheFirstLine_WithItsRemedy(string name)
     {
         var kind = _kinds.Single(kind => kind.Name == name);
         Assert.InRange(kind.Brief.Length, 1, 42);
-        var trouble = TroubleReplies.Of(new Trouble(kind, "", "What is so", kind.Remedy));
+        var diagnostic = DiagnosticMapper.Map(new Diagnostic(kind, "", "What is so", kind.Remedy));
         var reply = Well();
-        reply.Troubles.Add(trouble);
+        reply.Troubles.Add(diagnostic);
         var lines = await ReadAsync(reply);
-        if (kind.Gravity == Gravity.Note)
+        if (kind.Severity == Severity.Note)
         {
             Assert.StartsWith("All well.\n", lines, StringComparison.Ordinal);
             return;
         }
-        var next = trouble.Command.Length > 0 ? $"`{trouble.Command}`" : kind.Remedy;
+        var next = diagnostic.Command.Length > 0 ? $"`{diagnostic.Command}`" : kind.Remedy;
         Assert.StartsWith($"1 thing needs you: {kind.Brief}. Next: {next}", lines);
     }
 
     [Fact]
-    public async Task Troubles_ThatOneStepMends_AreOneThing()
+    public async Task Diagnostics_ThatOneStepRepairs_AreOneThing()
     {
         const string remedy = "Invite somebody: `weightswarm invite`";
         var reply = Well();
-        reply.Troubles.Add(TroubleReplies.Of(new Trouble(TroubleKinds.ModelAtRisk, "", "One copy", remedy)));
-        reply.Troubles.Add(TroubleReplies.Of(new Trouble(TroubleKinds.NoSpareNode, "", "Alone", remedy)));
+        reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.ModelAtRisk, "", "One copy", remedy)));
+        reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.NoSpareNode, "", "Alone", remedy)));
         var one = await ReadAsync(reply);
         Assert.StartsWith("1 thing needs you: a model is down to its last copy", one);
         Assert.Contains($"\n\nOne copy. Alone.\n{remedy}.\n\nYou keep", one, StringComparison.Ordinal);
-        reply.Troubles.Add(TroubleReplies.Of(new Trouble(TroubleKinds.DonationAway, "/d", "/d is away", "Mount it")));
+        reply.Troubles.Add(
+            DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.DonationUnavailable, "/d", "/d is away", "Mount it")));
         var two = await ReadAsync(reply);
         Assert.StartsWith(
             "2 things need you.\n\n1. A model is down to its last copy\n   One copy. Alone.\n", two);
@@ -98,7 +99,7 @@ public sealed class StatusTests
     {
         var reply = Well();
         reply.Paused.Add(new PauseReasonInfo { Name = "owner", Text = "until 18:30", Remedy = "`weightswarm resume`" });
-        reply.Troubles.Add(TroubleReplies.Of(new Trouble(TroubleKinds.PortsClosed, "", "Closed", "")));
+        reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.PortsClosed, "", "Closed", "")));
         var text = await ReadAsync(reply);
         Assert.StartsWith("All well.\n", text);
         Assert.Contains("Now:         paused until 18:30: `weightswarm resume`\n", text, StringComparison.Ordinal);
@@ -111,8 +112,8 @@ public sealed class StatusTests
     public async Task Screen_FitsTheTerminal(int width)
     {
         var reply = Well();
-        reply.Troubles.Add(TroubleReplies.Of(new Trouble(
-            TroubleKinds.DonationAway, "/mnt/disk2", "The donation /mnt/disk2 is away",
+        reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(
+            DiagnosticKinds.DonationUnavailable, "/mnt/disk2", "The donation /mnt/disk2 is away",
             "Mount its volume, such as with `sudo mount -a`")));
         reply.Fetches.Add(new FetchInfo { Name = "organisation/model-of-a-long-name", Bytes = 9, BytesDone = 3 });
         await using var daemon = await FakeDaemon.StartAsync();

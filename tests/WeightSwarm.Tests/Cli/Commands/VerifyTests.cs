@@ -74,7 +74,7 @@ public class VerifyTests
     }
 
     [Fact]
-    public async Task Verify_WhileASliceIsBeingMended_EndsWith6()
+    public async Task Verify_WhileASliceIsBeingRepaired_EndsWith6()
     {
         var found = Found();
         found.Result.Models[0].SlicesDoubted = 1;

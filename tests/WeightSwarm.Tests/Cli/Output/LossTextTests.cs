@@ -18,7 +18,8 @@ public class LossTextTests
     [InlineData(0.994, "99 in 100")]
     [InlineData(0.995, "almost certain")]
     [InlineData(1, "almost certain")]
-    public void Of_AChance_HasTwoFiguresAtMost(double chance, string text) => Assert.Equal(text, LossText.Of(chance));
+    public void Of_AChance_HasTwoFiguresAtMost(double chance, string text) =>
+        Assert.Equal(text, LossText.Format(chance));
 
     [Fact]
     public async Task Health_WithChances_ShowsThemAndWhatTheyRestOn()

@@ -86,7 +86,7 @@ public sealed class TableTests
                 table.Add(name, "5fa94bdc1dc1", "1.5 GB", name, "held by others, not by this one");
             using var text = new StringWriter { NewLine = "\n" };
             new TextOutput(text, colour: false, width).Table(table);
-            Assert.All(text.ToString().Split('\n'), line => Assert.InRange(Folding.WidthOf(line), 0, width));
+            Assert.All(text.ToString().Split('\n'), line => Assert.InRange(TextWrapper.GetWidth(line), 0, width));
             var letters = string.Concat(text.ToString().Where(c => !char.IsWhiteSpace(c)));
             Assert.All(names, name => Assert.Contains(name, letters, StringComparison.Ordinal));
         }
@@ -100,7 +100,7 @@ public sealed class TableTests
         using var text = new StringWriter { NewLine = "\n" };
         var output = new TextOutput(text, colour: false, width) { IsWide = isWide };
         output.Table(table);
-        output.End();
+        output.WriteHiddenColumns();
         return text.ToString();
     }
 }

@@ -15,7 +15,7 @@ public class FolderGrantsTests
     [InlineData("/home/ann/a:b", "BindPaths=\"-/home/ann/a:b\"")]
     public void Writable_NamesTheFolder_AsSystemdReadsIt(string path, string line)
     {
-        Assert.Equal(line, FolderGrants.Writable(path));
+        Assert.Equal(line, FolderGrants.FormatWritable(path));
         Assert.Equal("-" + path, UnitText.Unquote(line[(line.IndexOf('=') + 1)..]));
     }
 
@@ -23,8 +23,8 @@ public class FolderGrantsTests
     public void Add_KeepsWhatWasThere_AndRepeatsNothing()
     {
         var grants = FolderGrants.Parse("# mine\n[Service]\nReadWritePaths=-/mnt/a\nMemoryMax=2G\n");
-        grants.Add(FolderGrants.Writable("/mnt/a"));
-        grants.Add(FolderGrants.Readable("/home/ann/models"));
+        grants.Add(FolderGrants.FormatWritable("/mnt/a"));
+        grants.Add(FolderGrants.FormatReadable("/home/ann/models"));
         Assert.Equal(
             "# mine\n[Service]\nReadWritePaths=-/mnt/a\nMemoryMax=2G\nBindReadOnlyPaths=-/home/ann/models\n",
             grants.ToString());
@@ -35,7 +35,7 @@ public class FolderGrantsTests
     {
         var grants = FolderGrants.Parse("");
         Assert.True(grants.IsEmpty);
-        grants.Add(FolderGrants.Writable("/mnt/a"));
+        grants.Add(FolderGrants.FormatWritable("/mnt/a"));
         Assert.EndsWith("\n[Service]\nReadWritePaths=-/mnt/a\n", grants.ToString(), StringComparison.Ordinal);
     }
 

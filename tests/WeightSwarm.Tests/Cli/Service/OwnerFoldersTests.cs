@@ -77,7 +77,7 @@ public class OwnerFoldersTests
     [InlineData("/srv")]
     [InlineData("/var/weights")]
     [InlineData("/run/media/ann/disk")]
-    public void Folder_ThatPeopleUse_MayBeNamed(string path) => Assert.Null(OwnerPaths.WhyNotWritable(path));
+    public void Folder_ThatPeopleUse_MayBeNamed(string path) => Assert.Null(OwnerPaths.GetWriteRejection(path));
 
     [Fact]
     public async Task Install_Again_RemembersEveryFolder()

@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Cli.Usage;
 /// <summary>What the shells themselves make of the completions.</summary>
 public sealed class CompletionTests
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(1);
 
     [Theory]
     [InlineData("weightswarm net", "network")]
@@ -73,7 +73,7 @@ public sealed class CompletionTests
                 RedirectStandardInput = true,
             })!;
             process.StandardInput.Close();
-            using var late = new CancellationTokenSource(_patience);
+            using var late = new CancellationTokenSource(_timeout);
             var error = process.StandardError.ReadToEndAsync(late.Token);
             var output = await process.StandardOutput.ReadToEndAsync(late.Token);
             await process.WaitForExitAsync(late.Token);

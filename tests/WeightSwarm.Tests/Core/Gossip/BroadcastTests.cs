@@ -36,8 +36,8 @@ public sealed class BroadcastTests
         WeightSwarm.Core.Protocol.Records.Record[] later = [_bench.NodeRecord(10), _bench.NodeRecord(11)];
         _bench.Wait(10);
         foreach (var record in later) Assert.Empty(To(_bench.Frame(from, Push(record)), lazy));
-        Assert.Equal(sent.MonotonicMs + Pace.Drill.AnnounceMs, _bench.Core.NextBroadcastMs);
-        _bench.Wait(Pace.Drill.AnnounceMs - 11);
+        Assert.Equal(sent.MonotonicMs + Timings.Drill.AnnounceMs, _bench.Core.NextBroadcastMs);
+        _bench.Wait(Timings.Drill.AnnounceMs - 11);
         Assert.Empty(_bench.Handle(new CoreInput.BroadcastDue()));
         _bench.Wait(1);
         var announced = Assert.Single(To(_bench.Handle(new CoreInput.BroadcastDue()), lazy));
@@ -100,7 +100,7 @@ public sealed class BroadcastTests
     public void Push_OfOldNews_GoesOnByIdToEagerLinksToo()
     {
         WeightSwarm.Core.Protocol.Records.Record[] records = [_bench.NodeRecord(9), _bench.NodeRecord(10)];
-        _bench.Wait(Pace.Drill.ClockSkewMs - 2_400);
+        _bench.Wait(Timings.Drill.ClockSkewMs - 2_400);
         var (from, eager) = SettledLinks();
         Assert.NotNull(Assert.Single(To(_bench.Frame(from, Push(records[0])), eager)).Push);
         _bench.Wait(1);
@@ -112,7 +112,7 @@ public sealed class BroadcastTests
     public void Push_OfVeryMuchOldNews_IsNotAnnouncedButCompared()
     {
         var records = Enumerable.Range(9, 1_500).Select(key => _bench.NodeRecord(key)).ToList();
-        _bench.Wait(Pace.Drill.ClockSkewMs);
+        _bench.Wait(Timings.Drill.ClockSkewMs);
         var (from, eager) = SettledLinks();
         List<CoreOutput> outputs = [];
         foreach (var some in records.Chunk(100)) outputs.AddRange(_bench.Frame(from, Push([.. some])));
@@ -126,7 +126,7 @@ public sealed class BroadcastTests
     public void Reconcile_WhileAnotherPeerFillsTheNode_IsPutOff()
     {
         var record = _bench.NodeRecord(9);
-        _bench.Wait(Pace.Drill.ClockSkewMs);
+        _bench.Wait(Timings.Drill.ClockSkewMs);
         var (filler, other) = SettledLinks();
         _bench.Frame(filler, Push(record));
         var open = new Reconciler(new RecordIndex()).Start(7, FingerprintKey.DeriveSalt(new byte[32], 1));
@@ -147,7 +147,7 @@ public sealed class BroadcastTests
         Assert.NotNull(Assert.Single(To(outputs, second)).Prune);
         Assert.DoesNotContain(To(_bench.Frame(first, Push(_bench.NodeRecord(10))), second), f => f.Push is not null);
         Assert.Empty(To(_bench.Frame(second, Push(record)), second));
-        _bench.Wait(Pace.Drill.GraftMs);
+        _bench.Wait(Timings.Drill.GraftMs);
         Assert.NotNull(Assert.Single(To(_bench.Frame(second, Push(record)), second)).Prune);
     }
 
@@ -264,7 +264,7 @@ public sealed class BroadcastTests
         var session = _bench.Linked(2);
         var ahead = TestRecords.NodeRecord(
             TestRecords.Alice, (ulong)_bench.Now.UnixMs + 4_000, _bench.Now.UnixMs, 30_000, free: 77);
-        _bench.Handle(new CoreInput.Described(new SelfDescription([], "", "", false, "test", 0)));
+        _bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription([], "", "", false, "test", 0)));
         _bench.Frame(session, Push(ahead));
         _bench.Ticks(300);
         var own = _bench.Core.Records.Single(r => r.Author == TestRecords.Alice.Id);

@@ -18,13 +18,13 @@ internal sealed class CoreBench
     public CoreBench(bool drill = true, BucketRules? buckets = null, SimDisk? disk = null, long clockOffMs = 0)
     {
         Now = TestRecords.Now with { UnixMs = TestRecords.Now.UnixMs + clockOffMs };
-        Core = new SwarmCore(new CoreParts(
+        Core = new SwarmCore(new CoreDependencies(
             TestRecords.Network, TestRecords.Alice, TestRecords.Alice, disk ?? new SimDisk(1L << 40), 1,
             new byte[32])
         {
             Buckets = buckets ?? BucketRules.Default,
         }, Now);
-        if (drill) Publish(Policy.Default with { Pace = Pace.Drill, Domains = DomainRule.Node, Copies = 2 });
+        if (drill) Publish(Policy.Default with { Timings = Timings.Drill, Domains = DomainRule.Node, Copies = 2 });
     }
 
     public SwarmCore Core { get; }

@@ -61,7 +61,7 @@ public sealed class IPv6AddressTests
     }
 
     private void Describe(params (IPAddress, int, int)[] endpoints) =>
-        _bench.Handle(new CoreInput.Described(new SelfDescription([.. endpoints], "", "", false, "1", 1)));
+        _bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription([.. endpoints], "", "", false, "1", 1)));
 
     private List<(string, uint, uint)> Endpoints() => [.. _bench.Core.Nodes[_bench.Core.Self].Endpoints
         .Select(e => (new IPAddress(e.Ip.Span).ToString(), e.GossipPort, e.Ipv6GossipPort))];

@@ -38,7 +38,7 @@ public sealed class LaterVersionTests
     public void Record_OfAnEarlierRun_ComesBackByteForByte()
     {
         var record = Later();
-        _bench.Handle(new CoreInput.Restored([record.Bytes]));
+        _bench.Handle(new CoreInput.RecordsRestored([record.Bytes]));
         var kept = _bench.Core.Records.Single(r => r.Id == record.Id);
         Assert.Equal(record.Bytes.ToArray(), kept.Bytes.ToArray());
         Assert.Equal("2.0", _bench.Core.Nodes[TestRecords.Bob.Id].Version);
@@ -60,7 +60,7 @@ public sealed class LaterVersionTests
         var session = _bench.Greeted(2);
         Assert.Equal(V1.Frame.KindOneofCase.None, LaterFrames.OfUnknownKind.KindCase);
         Assert.Empty(_bench.Frame(session, LaterFrames.OfUnknownKind));
-        Assert.Empty(_bench.Core.Offences);
+        Assert.Empty(_bench.Core.Violations);
         var ping = LaterFrames.With(new V1.Frame { Ping = LaterFrames.With(new V1.Ping { Nonce = 5 }) });
         Assert.Equal(5UL, Assert.Single(To(_bench.Frame(session, ping), session)).Pong.Nonce);
     }
@@ -70,7 +70,7 @@ public sealed class LaterVersionTests
     {
         var session = _bench.Greeted(2);
         for (var i = 0; i < 512; i++) _bench.Frame(session, LaterFrames.OfUnknownKind);
-        Assert.NotEmpty(_bench.Core.Offences);
+        Assert.NotEmpty(_bench.Core.Violations);
     }
 
     [Fact]
@@ -92,26 +92,26 @@ public sealed class LaterVersionTests
     }
 
     [Fact]
-    public void Charter_WithAnUnknownPaceAndRule_IsReadAsTheStrictOnes()
+    public void Charter_WithAnUnknownTimingsAndRule_IsReadAsTheStrictOnes()
     {
-        var body = RecordBodies.Charter("later", Policy.Default);
+        var body = RecordBodies.MapCharter("later", Policy.Default);
         (body.Policy.Pace, body.Policy.Domains) = ((V1.PaceName)9, (V1.DomainRule)9);
         var record = TestRecords.Of(TestRecords.Founder, RecordKind.Charter, [], body, seq: 2);
         _bench.Handle(new CoreInput.Publish(record));
         Assert.Equal("later", _bench.Core.Charter!.Name);
         var policy = _bench.Core.Charter.Policy;
-        Assert.Equal((Pace.Real, DomainRule.Subnet), (policy.Pace, policy.Domains));
+        Assert.Equal((Timings.Real, DomainRule.Subnet), (policy.Timings, policy.Domains));
     }
 
     [Fact]
     public void Entry_InAnUnknownState_IsKeptAndCountsAsWithdrawn()
     {
-        var body = RecordBodies.Entry(TestRecords.EntryValue("a/b"));
+        var body = RecordBodies.MapEntry(TestRecords.EntryValue("a/b"));
         body.State = (V1.EntryState)9;
         var record = TestRecords.Of(
             TestRecords.Founder, RecordKind.Entry, body.InfoHashV2.ToByteArray(), body, issuedMs: _bench.Now.UnixMs);
         Assert.Contains(_bench.Handle(new CoreInput.Publish(record)), o => o is CoreOutput.Persist);
-        Assert.False(RecordBodies.Entry(record).Active);
+        Assert.False(RecordBodies.MapEntry(record).Active);
     }
 
     /// <summary>Zero is no time: a peer that does not say its own must not pass for one in 1970.</summary>
@@ -121,7 +121,7 @@ public sealed class LaterVersionTests
         var session = _bench.Greeted(2);
         var pings = To(_bench.Ticks(100), session).Where(f => f.Ping is not null).ToList();
         _bench.Frame(session, new V1.Frame { Pong = new V1.Pong { Nonce = pings.Single().Ping.Nonce } });
-        Assert.Null(_bench.Core.WhyClockSuspect);
+        Assert.Null(_bench.Core.ClockSuspectReason);
         Assert.InRange(_bench.Core.Peers.Single().RttMs, 0, 1000);
     }
 }

@@ -15,7 +15,8 @@ public sealed class MixedSwarmTests
     public MixedSwarmTests()
     {
         (_next, _old, _other) = (_swarm.Add(isNext: true), _swarm.Add(isNext: false), _swarm.Add(isNext: true));
-        _swarm.Publish(_next, TestRecords.Charter(TestRecords.Founder, Policy.Default with { Pace = Pace.Drill }));
+        _swarm.Publish(
+            _next, TestRecords.Charter(TestRecords.Founder, Policy.Default with { Timings = Timings.Drill }));
     }
 
     /// <summary>Of kind 999, about many subjects, and node records with fields of the next version.</summary>
@@ -65,7 +66,7 @@ public sealed class MixedSwarmTests
     {
         _swarm.Connect(_next, _old);
         _swarm.Connect(_old, _other);
-        _swarm.Pass(4 * Pace.Drill.ProbeMs * Pace.Drill.ProbeMisses);
+        _swarm.Pass(4 * Timings.Drill.ProbeMs * Timings.Drill.ProbeMisses);
         Assert.Equal(2, _old.Core.Peers.Count(peer => peer is { Active: true, RttMs: >= 0 }));
         AssertPeace();
     }
@@ -73,6 +74,6 @@ public sealed class MixedSwarmTests
     private void AssertPeace()
     {
         Assert.Empty(_swarm.Closed);
-        foreach (var node in new[] { _next, _old, _other }) Assert.Empty(node.Core.Offences);
+        foreach (var node in new[] { _next, _old, _other }) Assert.Empty(node.Core.Violations);
     }
 }

@@ -29,7 +29,7 @@ public sealed class MutationTests
         var before = GC.GetTotalMemory(forceFullCollection: true);
         for (var i = 0; i < Mutations; i++)
         {
-            var bytes = Mutate(samples[(int)_random.Below(samples.Count)], samples);
+            var bytes = Mutate(samples[(int)_random.NextBelow(samples.Count)], samples);
             if (!TryParse(bytes, out var frame)) continue;
             // Who sent something bad is closed, and banned soon: the next one takes over.
             if (!bench.Core.Peers.Any()) session = bench.Linked(++peer);
@@ -51,10 +51,10 @@ public sealed class MutationTests
         var taken = 0;
         for (var i = 0; i < 20_000; i++)
         {
-            var (kind, subject, body) = bodies[(int)_random.Below(bodies.Count)];
+            var (kind, subject, body) = bodies[(int)_random.NextBelow(bodies.Count)];
             var mutated = Mutate(body, [.. bodies.Select(b => b.Body)]);
-            if (_random.Below(4) == 0) subject = [.. Mutate(subject, [subject]).Take(64)];
-            var key = _random.Below(2) == 0 ? TestRecords.Founder : TestRecords.Bob;
+            if (_random.NextBelow(4) == 0) subject = [.. Mutate(subject, [subject]).Take(64)];
+            var key = _random.NextBelow(2) == 0 ? TestRecords.Founder : TestRecords.Bob;
             // The network's rules themselves stay: a founder can ruin his own network, and no test of robustness.
             if (kind == RecordKind.Charter) key = TestRecords.Bob;
             if (!bench.Core.Peers.Any()) session = bench.Linked(++peer);
@@ -145,18 +145,19 @@ public sealed class MutationTests
     private byte[] Mutate(byte[] sample, List<byte[]> others)
     {
         var bytes = new List<byte>(sample);
-        for (var times = 1 + _random.Below(4); times > 0; times--)
+        for (var times = 1 + _random.NextBelow(4); times > 0; times--)
         {
-            var at = (int)_random.Below(bytes.Count + 1);
-            switch (_random.Below(5))
+            var at = (int)_random.NextBelow(bytes.Count + 1);
+            switch (_random.NextBelow(5))
             {
-                case 0 when at < bytes.Count: bytes[at] ^= (byte)(1 << (int)_random.Below(8)); break;
+                case 0 when at < bytes.Count: bytes[at] ^= (byte)(1 << (int)_random.NextBelow(8)); break;
                 case 1 when at < bytes.Count: bytes[at] = (byte)_random.Next(); break;
                 case 2: bytes.Insert(at, (byte)_random.Next()); break;
-                case 3 when at < bytes.Count: bytes.RemoveRange(at, (int)_random.Below(bytes.Count - at) + 1); break;
+                case 3 when at < bytes.Count: bytes.RemoveRange(
+                    at, (int)_random.NextBelow(bytes.Count - at) + 1); break;
                 default:
-                    var other = others[(int)_random.Below(others.Count)];
-                    var from = (int)_random.Below(other.Length + 1);
+                    var other = others[(int)_random.NextBelow(others.Count)];
+                    var from = (int)_random.NextBelow(other.Length + 1);
                     bytes.InsertRange(at, other[from..]);
                     break;
             }
@@ -186,15 +187,15 @@ public sealed class MutationTests
 
     private static List<(RecordKind Kind, byte[] Subject, byte[] Body)> Bodies()
     {
-        var model = Hash256.Of("model"u8);
-        var slice = RecordBodies.SliceSubject(model, 1);
+        var model = Hash256.Compute("model"u8);
+        var slice = RecordBodies.CreateSliceSubject(model, 1);
         var bob = TestRecords.Bob.Id.Hash.ToArray();
         var node = new V1.Node { DonatedBytes = 1 << 30, FreeBytes = 1 << 30, Operator = "o", Site = "s" };
         node.Endpoints.Add(new V1.Endpoint { Ip = ByteString.CopyFrom(10, 0, 9, 1), GossipPort = 7000 });
         return
         [
-            (RecordKind.Charter, [], RecordBodies.Charter("x", Policy.Default).ToByteArray()),
-            (RecordKind.Entry, model.ToArray(), RecordBodies.Entry(TestRecords.EntryValue("a/b")).ToByteArray()),
+            (RecordKind.Charter, [], RecordBodies.MapCharter("x", Policy.Default).ToByteArray()),
+            (RecordKind.Entry, model.ToArray(), RecordBodies.MapEntry(TestRecords.EntryValue("a/b")).ToByteArray()),
             (RecordKind.Node, [], node.ToByteArray()),
             (RecordKind.Holding, model.ToArray(), new V1.Holding { Verified = ByteString.CopyFrom(0xF) }.ToByteArray()),
             (RecordKind.Claim, slice, new V1.Claim { Score = 1, ProgressPercent = 5 }.ToByteArray()),

@@ -6,11 +6,11 @@ namespace WeightSwarm.Tests.Core.Gossip;
 /// <summary>A handful of real cores under virtual time.</summary>
 public sealed class OverlayTests
 {
-    private static readonly Policy Drill = new(3, Pace.Drill, DomainRule.Node, 64 << 20);
+    private static readonly Policy _drill = new(3, Timings.Drill, DomainRule.Node, 64 << 20);
 
     private static SimWorld Started(ulong seed, int nodes)
     {
-        var world = new SimWorld(seed, nodes, Drill, null);
+        var world = new SimWorld(seed, nodes, _drill, null);
         world.Start(0);
         world.PublishCharter(0);
         for (var node = 1; node < nodes; node++) world.Start(node, 0);

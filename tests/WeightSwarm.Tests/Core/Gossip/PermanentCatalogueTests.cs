@@ -44,7 +44,7 @@ public sealed class PermanentCatalogueTests
         _bench.Frame(session, new V1.Frame { Ping = new V1.Ping { UnixMs = (ulong)(_bench.Now.UnixMs + offMs) } });
         if (reconciles) ReconcileFromEmpty(session);
         Assert.False(_bench.Core.IsCaughtUp);
-        _bench.Ticks(2 * Pace.Drill.ProbeMs);
+        _bench.Ticks(2 * Timings.Drill.ProbeMs);
         Assert.Equal(expected, _bench.Core.IsCaughtUp);
 
         _bench.SetClock(_bench.Now.UnixMs + 300 * Day);
@@ -58,7 +58,8 @@ public sealed class PermanentCatalogueTests
         var entry = EntryValue("org/model");
         _bench.Handle(new CoreInput.Publish(Charter(Founder, 2, Policy.Default, Curator(Bob, ""))));
         _bench.Handle(new CoreInput.Publish(
-            Of(Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.InheritedWithdrawal(entry, default))));
+            Of(Founder, RecordKind.Entry, entry.ModelId.ToArray(),
+                RecordBodies.CreateInheritedWithdrawal(entry, default))));
         Assert.False(_bench.Core.FindWithdrawal(entry.ModelId)!.ByFounder);
         _bench.Handle(new CoreInput.Publish(Entry(Bob, "org/model")));
         Assert.NotNull(_bench.Core.View!.Find(entry.ModelId));
@@ -70,7 +71,7 @@ public sealed class PermanentCatalogueTests
         var bench = new CoreBench(drill: false);
         bench.Wait(500 * Day);
         var expired = NodeRecord(Bob, 1, Now.UnixMs);
-        var outputs = bench.Handle(new CoreInput.Restored([Entry(Bob, "org/model").Bytes, expired.Bytes]));
+        var outputs = bench.Handle(new CoreInput.RecordsRestored([Entry(Bob, "org/model").Bytes, expired.Bytes]));
         Assert.Equal(expired.Id, Assert.Single(outputs.OfType<CoreOutput.Forget>()).Record.Id);
         bench.Frame(bench.Greeted(3), CoreBench.Push(Charter(Founder, Policy.Default, Curator(Bob, ""))));
         Assert.Single(bench.Core.View!.Models);

@@ -23,8 +23,8 @@ public sealed class RenewalPushTests
     {
         var (now, old) = (_bench.Now.UnixMs, _bench.Now.UnixMs - 40_000);
         _node = Of(RecordKind.Node, [], new V1.Node { FreeBytes = 9 }, old);
-        _holding = Of(RecordKind.Holding, Hash256.Of("a"u8).ToArray(), new V1.Holding(), old);
-        _fresh = Of(RecordKind.Holding, Hash256.Of("b"u8).ToArray(), new V1.Holding(), now);
+        _holding = Of(RecordKind.Holding, Hash256.Compute("a"u8).ToArray(), new V1.Holding(), old);
+        _fresh = Of(RecordKind.Holding, Hash256.Compute("b"u8).ToArray(), new V1.Holding(), now);
         _renewal = Of(RecordKind.Renewal, [], Renewals.Write([_node.Id.Prefix, _holding.Id.Prefix]), now - 6_000);
     }
 
@@ -90,7 +90,7 @@ public sealed class RenewalPushTests
         KnowAll();
         var to = _bench.Greeted(3);
         _bench.Frame(to, Want(_node));
-        _bench.Wait(Pace.Drill.ReconcileMs / 2);
+        _bench.Wait(Timings.Drill.ReconcileMs / 2);
         Assert.Equal([_renewal.Id, _node.Id], Pushed(_bench.Frame(to, Want(_node)), to));
     }
 
@@ -128,7 +128,7 @@ public sealed class RenewalPushTests
     [Fact]
     public void Restored_InAnyOrder_TakesWhatARenewalKeeps()
     {
-        _bench.Handle(new CoreInput.Restored([_holding.Bytes, _node.Bytes, _fresh.Bytes, _renewal.Bytes]));
+        _bench.Handle(new CoreInput.RecordsRestored([_holding.Bytes, _node.Bytes, _fresh.Bytes, _renewal.Bytes]));
         Assert.All(
             new[] { _holding, _node, _fresh, _renewal }, r => Assert.Contains(r.Id, Ids(_bench.Core.Records)));
     }

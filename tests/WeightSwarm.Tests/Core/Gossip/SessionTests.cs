@@ -165,24 +165,24 @@ public sealed class SessionTests
     [Fact]
     public void Found_IsDialledTwiceAndForgotten()
     {
-        _bench.Handle(new CoreInput.Found([AddressOf(2)]));
+        _bench.Handle(new CoreInput.AddressesDiscovered([AddressOf(2)]));
         Assert.Equal(2, DialsThatFail(120));
         // Named again it is tried again.
-        _bench.Handle(new CoreInput.Found([AddressOf(2)]));
+        _bench.Handle(new CoreInput.AddressesDiscovered([AddressOf(2)]));
         Assert.Equal(2, DialsThatFail(120));
     }
 
     [Fact]
     public void Found_ByTheThousand_KeepsAFew()
     {
-        _bench.Handle(new CoreInput.Found([.. Enumerable.Range(2, 200).Select(AddressOf)]));
+        _bench.Handle(new CoreInput.AddressesDiscovered([.. Enumerable.Range(2, 200).Select(AddressOf)]));
         Assert.Equal(2 * 32, DialsThatFail(600));
     }
 
     [Fact]
     public void Found_ThatAnsweredOnce_IsKeptLikeAnyOther()
     {
-        _bench.Handle(new CoreInput.Found([AddressOf(2)]));
+        _bench.Handle(new CoreInput.AddressesDiscovered([AddressOf(2)]));
         Assert.Single(_bench.Ticks(100).OfType<CoreOutput.Dial>());
         _bench.Handle(new CoreInput.SessionClosed(_bench.Greeted(2, outbound: true)));
         Assert.True(DialsThatFail(120) > 5);
@@ -192,19 +192,19 @@ public sealed class SessionTests
     public void Reached_ByNobody_HidesTheNode_UntilOneComesThrough()
     {
         SessionId first = Dialled(2), second = Dialled(3);
-        Assert.False(_bench.Core.IsHidden);
+        Assert.False(_bench.Core.IsBehindNat);
         _bench.Frame(first, Reached(false));
-        Assert.True(_bench.Core.IsHidden);
+        Assert.True(_bench.Core.IsBehindNat);
         _bench.Frame(second, Reached(true));
         _bench.Frame(first, Reached(false));
-        Assert.False(_bench.Core.IsHidden);
+        Assert.False(_bench.Core.IsBehindNat);
     }
 
     [Fact]
     public void Reached_SaidByAPeerThatDialledUs_CountsForNothing()
     {
         _bench.Frame(_bench.Greeted(2), Reached(false));
-        Assert.False(_bench.Core.IsHidden);
+        Assert.False(_bench.Core.IsBehindNat);
     }
 
     private SessionId Dialled(int peer) => _bench.Greeted(peer, outbound: true);

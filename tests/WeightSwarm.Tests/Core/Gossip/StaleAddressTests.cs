@@ -13,8 +13,9 @@ public sealed class StaleAddressTests
     [Fact]
     public void NewInvite_AmongDeadPeersOfEarlierRuns_IsDialledPromptly()
     {
-        var dead = Enumerable.Range(0, 256).Select(i => new Anchor(NodeId.Of([(byte)i]), CoreBench.AddressOf(i)));
-        _bench.Handle(new CoreInput.Remembered(new EarlierRun { Reached = [.. dead] }));
+        var dead = Enumerable.Range(0, 256)
+            .Select(i => new Anchor(NodeId.FromPublicKey([(byte)i]), CoreBench.AddressOf(i)));
+        _bench.Handle(new CoreInput.PeersRestored(new SavedPeerState { Reached = [.. dead] }));
         TimeOutDials(rounds: 6);
         var invite = IPEndPoint.Parse("10.1.0.1:7000");
 
@@ -34,7 +35,7 @@ public sealed class StaleAddressTests
         {
             var (bench, live) = (new CoreBench(drill: false), new IPEndPoint(dead.Address, port));
             bench.Handle(new CoreInput.Bootstrap([dead]));
-            bench.Handle(isFromAnInvite ? new CoreInput.Bootstrap([live]) : new CoreInput.Found([live]));
+            bench.Handle(isFromAnInvite ? new CoreInput.Bootstrap([live]) : new CoreInput.AddressesDiscovered([live]));
             Assert.Contains(live, bench.Ticks(100).OfType<CoreOutput.Dial>().Select(dial => dial.Address));
         });
     }

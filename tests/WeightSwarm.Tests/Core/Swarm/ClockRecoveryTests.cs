@@ -32,7 +32,7 @@ public sealed class ClockRecoveryTests
         node.Ticks(1000);
 
         Assert.Equal(Acceptance.Accepted, peer.Offer(OwnRecord(node), node.Now));
-        Assert.InRange((long)RecordBodies.Node(OwnRecord(node)).StartedMs, 1, node.Now.UnixMs);
+        Assert.InRange((long)RecordBodies.ReadNode(OwnRecord(node)).StartedMs, 1, node.Now.UnixMs);
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class ClockRecoveryTests
     {
         var node = Start(0, OwnRecord(Start(365 * Day)));
         Assert.Equal(Acceptance.Accepted, new RecordSet(Network, Bob).Offer(OwnRecord(node), node.Now));
-        Assert.Empty(SelfTroubles.Of(node.Core));
+        Assert.Empty(SelfDiagnostics.CheckCore(node.Core));
     }
 
     [Fact]
@@ -62,12 +62,12 @@ public sealed class ClockRecoveryTests
     {
         var node = Start(-14 * Day, Entry(Founder, "org/model"));
         Assert.Single(node.Core.View!.Models);
-        Assert.Equal(TroubleKinds.ClockWrong, Assert.Single(SelfTroubles.Of(node.Core)).Kind);
+        Assert.Equal(DiagnosticKinds.ClockWrong, Assert.Single(SelfDiagnostics.CheckCore(node.Core)).Kind);
 
         node.SetClock(Now.UnixMs + Minute);
         // A record of its own last run comes back, dated after the start of this one.
         node.Frame(node.Linked(2), CoreBench.Push(NodeRecord(Alice, (ulong)Now.UnixMs, Now.UnixMs)));
-        Assert.Empty(SelfTroubles.Of(node.Core));
+        Assert.Empty(SelfDiagnostics.CheckCore(node.Core));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class ClockRecoveryTests
     {
         var (entry, aheadMs) = (EntryValue("org/misdated"), Now.UnixMs + 365 * Day);
         var node = Start(0, Of(
-            Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.Entry(entry), Day, (ulong)aheadMs,
+            Founder, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), Day, (ulong)aheadMs,
             aheadMs));
         var (session, push) = (node.Linked(2), CoreBench.Push(Entry(Founder, "org/redated")));
         node.Frame(session, push);
@@ -88,8 +88,9 @@ public sealed class ClockRecoveryTests
     private CoreBench Start(long offMs, params Record[] stored)
     {
         var node = new CoreBench(drill: false, disk: _disk, clockOffMs: offMs);
-        node.Handle(new CoreInput.Described(new SelfDescription([], "", "", false, "", node.Now.UnixMs)));
-        node.Handle(new CoreInput.Restored([Charter(Founder, Policy.Default).Bytes, .. stored.Select(r => r.Bytes)]));
+        node.Handle(new CoreInput.DescriptionChanged(new SelfDescription([], "", "", false, "", node.Now.UnixMs)));
+        node.Handle(
+            new CoreInput.RecordsRestored([Charter(Founder, Policy.Default).Bytes, .. stored.Select(r => r.Bytes)]));
         node.Ticks(1000);
         return node;
     }

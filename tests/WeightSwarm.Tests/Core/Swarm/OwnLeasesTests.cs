@@ -17,9 +17,9 @@ namespace WeightSwarm.Tests.Core.Swarm;
 public sealed class OwnLeasesTests
 {
     private const int Second = 1_000;
-    private static readonly long _renewMs = Pace.Drill.LeaseRenewMs;
+    private static readonly long _renewMs = Timings.Drill.LeaseRenewMs;
 
-    private static readonly CoreInput _described = new CoreInput.Described(
+    private static readonly CoreInput _described = new CoreInput.DescriptionChanged(
         new SelfDescription([(IPAddress.Parse("10.0.1.1"), 7000, 7001)], "", "", false, "1", 1));
 
     private readonly SimDisk _disk = new(1L << 40);
@@ -33,23 +33,23 @@ public sealed class OwnLeasesTests
         Hold(2, 0, 3);
     }
 
-    private static Hash256 Model(int number) => Hash256.Of([(byte)number, (byte)(number >> 8)]);
+    private static Hash256 Model(int number) => Hash256.Compute([(byte)number, (byte)(number >> 8)]);
 
     private void Hold(int model, params int[] slices) =>
-        _bench.Handle(new CoreInput.SlicesHeld(Model(model), SliceSet.Of(slices), InPlace: false));
+        _bench.Handle(new CoreInput.SlicesHeld(Model(model), SliceSet.Create(slices), InPlace: false));
 
     private static List<Record> Said(IEnumerable<CoreOutput> outputs, RecordKind kind) => [.. outputs
         .OfType<CoreOutput.Persist>().Select(p => p.Record)
         .Where(r => r.Kind == kind && r.Author == TestRecords.Alice.Id)];
 
     private Record Current(RecordKind kind, Hash256? model = null) => _bench.Core.Records.Single(r =>
-        r.Author == TestRecords.Alice.Id && r.Kind == kind && (model is null || RecordBodies.ModelOf(r) == model));
+        r.Author == TestRecords.Alice.Id && r.Kind == kind && (model is null || RecordBodies.GetModel(r) == model));
 
     private List<Record> Standing() => [.. _bench.Core.Records.Where(
         r => r.Author == TestRecords.Alice.Id && Renewals.MayRenew(r.Kind))];
 
     private static void AssertLists(Record renewal, IEnumerable<Record> records) => Assert.Equal(
-        records.Select(r => r.Id.Prefix).Order(), Renewals.Listed(renewal).ToArray());
+        records.Select(r => r.Id.Prefix).Order(), Renewals.GetListedIds(renewal).ToArray());
 
     [Fact]
     public void Records_OfANodeAtRest_AreRenewedByOneRecordEachPeriod()
@@ -90,8 +90,8 @@ public sealed class OwnLeasesTests
         var changed = Assert.Single(Said(_bench.Ticks(1 * Second), RecordKind.Holding));
         var renewal = Said(_bench.Ticks((int)_renewMs), RecordKind.Renewal).Last();
         AssertLists(renewal, Standing());
-        Assert.Contains(changed.Id.Prefix, Renewals.Listed(renewal).ToArray());
-        Assert.DoesNotContain(old.Id.Prefix, Renewals.Listed(renewal).ToArray());
+        Assert.Contains(changed.Id.Prefix, Renewals.GetListedIds(renewal).ToArray());
+        Assert.DoesNotContain(old.Id.Prefix, Renewals.GetListedIds(renewal).ToArray());
     }
 
     /// <summary>What this run has lost without a word is taken back by a word of its own.</summary>
@@ -102,19 +102,19 @@ public sealed class OwnLeasesTests
         var recalled = Current(RecordKind.Holding, Model(2));
         var next = Restarted();
         Assert.Contains(next.Core.Records, r => r.Id == recalled.Id);
-        next.Handle(new CoreInput.SlicesHeld(Model(1), SliceSet.Of([0]), InPlace: false));
-        next.Handle(new CoreInput.TakenUp());
-        var quietMs = (int)Pace.Drill.StartupQuietMs;
+        next.Handle(new CoreInput.SlicesHeld(Model(1), SliceSet.Create([0]), InPlace: false));
+        next.Handle(new CoreInput.StartupLoadCompleted());
+        var quietMs = (int)Timings.Drill.StartupQuietMs;
         var outputs = next.Ticks(quietMs + 1 * Second);
         var gone = Assert.Single(
-            Said(outputs, RecordKind.Holding), r => RecordBodies.ModelOf(r) == Model(2));
-        Assert.True(RecordBodies.Holding(gone).Verified.IsEmpty);
+            Said(outputs, RecordKind.Holding), r => RecordBodies.GetModel(r) == Model(2));
+        Assert.True(RecordBodies.ReadHolding(gone).Verified.IsEmpty);
         Assert.InRange(gone.IssuedMs, recalled.IssuedMs + 1, next.Now.UnixMs);
         Assert.DoesNotContain(next.Core.Records, r => r.Id == recalled.Id);
         // From then on it is renewed like any other word of this run.
         var renewal = Said(next.Ticks((int)_renewMs), RecordKind.Renewal).Last();
         AssertLists(renewal, next.Core.Records.Where(r => Renewals.MayRenew(r.Kind)));
-        Assert.Equal(3, Renewals.Listed(renewal).Length);
+        Assert.Equal(3, Renewals.GetListedIds(renewal).Length);
         Assert.False(Renewals.Lists(renewal, recalled));
     }
 
@@ -125,16 +125,16 @@ public sealed class OwnLeasesTests
         _bench.Ticks(45 * Second);
         var recalled = Standing().Where(r => r.Kind == RecordKind.Holding).ToList();
         var next = Restarted();
-        next.Handle(new CoreInput.SlicesHeld(Model(1), SliceSet.Of([0]), InPlace: false));
+        next.Handle(new CoreInput.SlicesHeld(Model(1), SliceSet.Create([0]), InPlace: false));
         var outputs = next.Ticks(100 * Second);
-        Assert.DoesNotContain(Said(outputs, RecordKind.Holding), r => RecordBodies.ModelOf(r) == Model(2));
-        var late = recalled.Single(r => RecordBodies.ModelOf(r) == Model(2));
+        Assert.DoesNotContain(Said(outputs, RecordKind.Holding), r => RecordBodies.GetModel(r) == Model(2));
+        var late = recalled.Single(r => RecordBodies.GetModel(r) == Model(2));
         Assert.True(Renewals.Lists(Said(outputs, RecordKind.Renewal).Last(), late));
-        next.Handle(new CoreInput.SlicesHeld(Model(2), SliceSet.Of([0, 3]), InPlace: false));
-        next.Handle(new CoreInput.TakenUp());
+        next.Handle(new CoreInput.SlicesHeld(Model(2), SliceSet.Create([0, 3]), InPlace: false));
+        next.Handle(new CoreInput.StartupLoadCompleted());
         outputs = next.Ticks(30 * Second);
-        Assert.All(Said(outputs, RecordKind.Holding), r => Assert.False(RecordBodies.Holding(r).Verified.IsEmpty));
-        Assert.Equal(3, Renewals.Listed(Said(outputs, RecordKind.Renewal).Last()).Length);
+        Assert.All(Said(outputs, RecordKind.Holding), r => Assert.False(RecordBodies.ReadHolding(r).Verified.IsEmpty));
+        Assert.Equal(3, Renewals.GetListedIds(Said(outputs, RecordKind.Renewal).Last()).Length);
     }
 
     /// <summary>A machine whose clock is set soon after it has started gives nothing up for that.</summary>
@@ -149,7 +149,7 @@ public sealed class OwnLeasesTests
         var renewal = Assert.Single(Said(outputs, RecordKind.Renewal));
         Assert.All(recalled, r => Assert.True(Renewals.Lists(renewal, r)));
         foreach (var model in new[] { 1, 2 })
-            next.Handle(new CoreInput.SlicesHeld(Model(model), SliceSet.Of([0]), InPlace: false));
+            next.Handle(new CoreInput.SlicesHeld(Model(model), SliceSet.Create([0]), InPlace: false));
         outputs.AddRange(next.Ticks(60 * Second));
         Assert.DoesNotContain(outputs, o => o is CoreOutput.Forget { Record.Kind: RecordKind.Holding });
     }
@@ -160,12 +160,12 @@ public sealed class OwnLeasesTests
         var next = new CoreBench(disk: _disk);
         next.Wait(_bench.Now.UnixMs - next.Now.UnixMs);
         next.Handle(_described);
-        next.Handle(new CoreInput.Restored([.. _bench.Core.Records.Select(r => r.Bytes)]));
+        next.Handle(new CoreInput.RecordsRestored([.. _bench.Core.Records.Select(r => r.Bytes)]));
         return next;
     }
 
     [Fact]
-    public void Records_WhileACloneSpeaks_AreSaidAnewAndNotRenewed()
+    public void Records_WhileACloneSpeaks_AreSaidAgainAndNotRenewed()
     {
         _bench.Ticks(5 * Second);
         for (var word = 0; word < 4; word++)
@@ -174,7 +174,7 @@ public sealed class OwnLeasesTests
             var cloned = TestRecords.Of(
                 TestRecords.Alice, RecordKind.Renewal, [], Renewals.Write([(ulong)word]), 30_000, (ulong)now + 1, now);
             _bench.Frame(_bench.Greeted(20 + word), CoreBench.Push(cloned));
-            Assert.NotNull(_bench.Core.WhyCloned);
+            Assert.NotNull(_bench.Core.CloneReason);
             var outputs = _bench.Ticks(12 * Second);
             Assert.Empty(Said(outputs, RecordKind.Renewal));
             Assert.NotEmpty(Said(outputs, RecordKind.Node));
@@ -247,7 +247,7 @@ public sealed class OwnLeasesTests
         Assert.Equal(2, pages.Count);
         Assert.Equal(
             Standing().Select(r => r.Id.Prefix).Order(),
-            pages.SelectMany(p => Renewals.Listed(p).ToArray()).Order());
+            pages.SelectMany(p => Renewals.GetListedIds(p).ToArray()).Order());
         Assert.Equal(1_500, Standing().Count);
     }
 
@@ -256,11 +256,11 @@ public sealed class OwnLeasesTests
     {
         var now = _bench.Now.UnixMs;
         var page = TestRecords.Of(
-            TestRecords.Alice, RecordKind.Renewal, Renewals.Subject(3).ToArray(), Renewals.Write([5]), 30_000,
+            TestRecords.Alice, RecordKind.Renewal, Renewals.GetSubject(3).ToArray(), Renewals.Write([5]), 30_000,
             (ulong)now - 10, now - 10);
-        _bench.Handle(new CoreInput.Restored([page.Bytes]));
+        _bench.Handle(new CoreInput.RecordsRestored([page.Bytes]));
         _bench.Ticks((int)_renewMs + 1 * Second);
-        var last = _bench.Core.Records.Single(r => r.Key == Renewals.Key(TestRecords.Alice.Id, 3));
-        Assert.True(Renewals.Listed(last).IsEmpty);
+        var last = _bench.Core.Records.Single(r => r.Key == Renewals.GetKey(TestRecords.Alice.Id, 3));
+        Assert.True(Renewals.GetListedIds(last).IsEmpty);
     }
 }

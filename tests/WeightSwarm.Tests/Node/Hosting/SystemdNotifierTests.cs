@@ -22,24 +22,24 @@ public sealed class SystemdNotifierTests : IDisposable
         manager.ReceiveTimeout = 10_000;
         var notifier = new SystemdNotifier(isAbstract ? "@" + name : name, null);
 
-        Assert.Equal(NotifyOutcome.Sent, notifier.Ready("seeding 3 models\nREADY=0"));
+        Assert.Equal(NotifyOutcome.Sent, notifier.NotifyReady("seeding 3 models\nREADY=0"));
         Assert.Equal("READY=1\nSTATUS=seeding 3 models READY=0", Receive(manager));
-        Assert.Equal(NotifyOutcome.Sent, notifier.Status("größer"));
+        Assert.Equal(NotifyOutcome.Sent, notifier.NotifyStatus("größer"));
         Assert.Equal("STATUS=größer", Receive(manager));
-        Assert.Equal(NotifyOutcome.Sent, notifier.Watchdog());
+        Assert.Equal(NotifyOutcome.Sent, notifier.PingWatchdog());
         Assert.Equal("WATCHDOG=1", Receive(manager));
         Assert.Equal(NotifyOutcome.Sent, notifier.ExtendTimeout(TimeSpan.FromSeconds(90)));
         Assert.Equal("EXTEND_TIMEOUT_USEC=90000000", Receive(manager));
-        Assert.Equal(NotifyOutcome.Sent, notifier.Stopping());
+        Assert.Equal(NotifyOutcome.Sent, notifier.NotifyStopping());
         Assert.Equal("STOPPING=1", Receive(manager));
     }
 
     [Fact]
     public void Messages_NobodyThere_SaySo()
     {
-        Assert.Equal(NotifyOutcome.NotAsked, new SystemdNotifier("", null).Ready("x"));
-        Assert.Equal(NotifyOutcome.Failed, new SystemdNotifier(_folder.At("gone"), null).Ready("x"));
-        Assert.Equal(NotifyOutcome.Failed, new SystemdNotifier(new string('x', 500), null).Ready("x"));
+        Assert.Equal(NotifyOutcome.Disabled, new SystemdNotifier("", null).NotifyReady("x"));
+        Assert.Equal(NotifyOutcome.Failed, new SystemdNotifier(_folder.At("gone"), null).NotifyReady("x"));
+        Assert.Equal(NotifyOutcome.Failed, new SystemdNotifier(new string('x', 500), null).NotifyReady("x"));
     }
 
     [Theory]
@@ -55,7 +55,7 @@ public sealed class SystemdNotifierTests : IDisposable
         var notifier = SystemdNotifier.FromEnvironment(
             name => name switch { "WATCHDOG_USEC" => microseconds, "WATCHDOG_PID" => pid, _ => null }, processId: 7);
         Assert.Equal(seconds, notifier.WatchdogTimeout?.TotalSeconds);
-        Assert.Equal(NotifyOutcome.NotAsked, notifier.Watchdog());
+        Assert.Equal(NotifyOutcome.Disabled, notifier.PingWatchdog());
     }
 
     private static string Receive(Socket socket)

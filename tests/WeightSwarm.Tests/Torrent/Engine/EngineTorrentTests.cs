@@ -13,15 +13,15 @@ public sealed class EngineTorrentTests
     [Fact]
     public void Announce_DuringACheck_WaitsForItsEnd()
     {
-        Assert.False(_torrent.Announce(2));
+        Assert.False(_torrent.TryAnnounce(2));
         Assert.False(_torrent.Finish());
 
         var (pieces, finished) = _torrent.EndCheck([true, false, true, false]);
 
         Assert.Equal([0, 2], pieces);
         Assert.True(finished);
-        Assert.False(_torrent.Announce(2));
-        Assert.True(_torrent.Announce(1));
+        Assert.False(_torrent.TryAnnounce(2));
+        Assert.True(_torrent.TryAnnounce(1));
         Assert.True(_torrent.Finish());
     }
 
@@ -29,20 +29,20 @@ public sealed class EngineTorrentTests
     public void CatchUp_AlertsWereLost_NamesWhatWasNotAnnounced()
     {
         _torrent.EndCheck(new bool[4]);
-        _torrent.Announce(1);
+        _torrent.TryAnnounce(1);
 
         Assert.Equal([0, 3], _torrent.CatchUp([true, true, false, true]));
         Assert.Empty(_torrent.CatchUp([true, true, false, true]));
     }
 
     [Fact]
-    public void BeginCheck_AfterAnError_ForgetsItAndAnnouncesAnew()
+    public void BeginCheck_AfterAnError_ForgetsItAndAnnouncesAgain()
     {
         _torrent.EndCheck([true, true, true, true]);
         Assert.True(_torrent.Stop("the disk is gone"));
         Assert.False(_torrent.Stop("the disk is still gone"));
 
-        _torrent.BeginCheck();
+        _torrent.StartCheck();
 
         Assert.Equal("", _torrent.Error);
         Assert.Equal([0], _torrent.EndCheck([true, false, false, false]).Pieces);

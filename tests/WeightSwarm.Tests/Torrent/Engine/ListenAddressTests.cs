@@ -10,12 +10,12 @@ public sealed class ListenAddressTests
     [InlineData("127.0.0.1:4711")]
     [InlineData("0.0.0.0:4711")]
     public void WithOnePort_AddressOrPortGiven_ChangesNothing(string listen) =>
-        Assert.Equal(IPEndPoint.Parse(listen), ListenAddress.WithOnePort(IPEndPoint.Parse(listen)));
+        Assert.Equal(IPEndPoint.Parse(listen), ListenAddress.ResolveWildcardPort(IPEndPoint.Parse(listen)));
 
     [Fact]
     public void WithOnePort_AllAddressesAndAnyPort_ChoosesThePort()
     {
-        var listen = ListenAddress.WithOnePort(new IPEndPoint(IPAddress.Any, 0));
+        var listen = ListenAddress.ResolveWildcardPort(new IPEndPoint(IPAddress.Any, 0));
 
         Assert.Equal(IPAddress.Any, listen.Address);
         Assert.NotEqual(0, listen.Port);

@@ -10,7 +10,7 @@ public static class FailureDomains
     /// Returns labels such as "operator acme", "site attic" and "subnet 203.0.113.0/24". They do not apply under the
     /// "node" rule.
     /// </summary>
-    public static ImmutableArray<string> Of(NodeView node)
+    public static ImmutableArray<string> FromNode(NodeView node)
     {
         var domains = ImmutableArray.CreateBuilder<string>(2 + node.Subnets.Length);
         if (node.Operator.Length > 0) domains.Add($"operator {node.Operator}");

@@ -38,7 +38,7 @@ public sealed record ModelHealth(
 public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
 {
     /// <summary>Returns the name of a risk level, as read by users and programs.</summary>
-    public static string Word(Risk risk) => risk switch
+    public static string FormatRisk(Risk risk) => risk switch
     {
         Risk.Safe => "safe",
         Risk.Thin => "thin",
@@ -54,36 +54,36 @@ public sealed record HealthReport(ImmutableArray<ModelHealth> Models)
     public bool IsAnyWorseThanThin => Models.Any(model => model.Risk > Risk.Thin);
 
     /// <summary>Counts every slice of every model, without formatting explanations.</summary>
-    public static HealthReport Of(SwarmView view, Instant now)
+    public static HealthReport FromView(SwarmView view, Instant now)
     {
         var counter = new SliceCounter(view, now);
-        return new HealthReport([.. view.Watched.Select(model => OfModel(counter, model, view.Policy))]);
+        return new HealthReport([.. view.Watched.Select(model => ComputeModelHealth(counter, model, view.Policy))]);
     }
 
     /// <summary>
     /// Returns the risk level for a replica count. Safe is tested before critical, so one replica with a target of one
     /// is safe.
     /// </summary>
-    public static Risk RiskOf(int copies, int target) =>
+    public static Risk GetRisk(int copies, int target) =>
         copies == 0 ? Risk.Lost
         : copies >= target ? Risk.Safe
         : copies == 1 ? Risk.Critical
         : 2 * copies <= target ? Risk.Endangered
         : Risk.Thin;
 
-    private static ModelHealth OfModel(SliceCounter counter, ModelView model, Policy policy)
+    private static ModelHealth ComputeModelHealth(SliceCounter counter, ModelView model, Policy policy)
     {
         int counted = int.MaxValue, fetching = int.MaxValue, online = int.MaxValue, worst = 0, below = 0;
-        var target = model.Target(policy);
+        var target = model.GetTarget(policy);
         for (var slice = 0; slice < model.Entry.Slices; slice++)
         {
-            var counts = counter.Tally(model, slice).Counts;
+            var counts = counter.TallySlice(model, slice).Counts;
             if (counts.Durable < counted) (counted, worst) = (counts.Durable, slice);
             if (counts.Durable < target) below++;
             fetching = Math.Min(fetching, counts.Claims);
             online = Math.Min(online, counts.Online);
         }
         if (model.Entry.Slices == 0) counted = fetching = online = 0;
-        return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, RiskOf(counted, target));
+        return new ModelHealth(model.Entry, target, counted, fetching, online, worst, below, GetRisk(counted, target));
     }
 }

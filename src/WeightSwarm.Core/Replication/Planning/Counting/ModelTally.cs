@@ -5,10 +5,11 @@ using WeightSwarm.Core.Protocol.Proofs;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>Whether a holder's replica was counted, and if not, why.</summary>
-internal enum CopyFate : byte { NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
+internal enum CopyCountStatus
+    : byte { NotHolding, Counted, NoRecord, Lost, OverGrace, Duplicate, Probation, FailedAudit }
 
 /// <summary>Whether a claim was counted, and if not, why.</summary>
-internal enum ClaimFate : byte
+internal enum ClaimCountStatus : byte
 {
     Counted, Holds, NoRecord, Absent, Stalled, Overdue, Disproved, Broken, Duplicate, Probation,
 }
@@ -39,9 +40,9 @@ internal sealed class ModelTally
 {
     private readonly NodeIndex _nodes;
     private readonly int _target;
-    private readonly ProbationBound _probation;
-    private readonly int[] _places;
-    private readonly CopyFate[] _fates;
+    private readonly ProbationLimit _probation;
+    private readonly int[] _nodeIndexes;
+    private readonly CopyCountStatus[] _statuses;
     private readonly int[] _order;
     private readonly List<(SliceClaim Claim, int Node)> _valid = [];
     private readonly Predicate<(SliceClaim Claim, int Node)> _doesNotFit, _isOnProbation;
@@ -54,33 +55,33 @@ internal sealed class ModelTally
         _doesNotFit = DoesNotFit;
         _isOnProbation = claim => _nodes.OnProbation[claim.Node];
         Model = model;
-        _target = model.Target(nodes.View.Policy);
-        _probation = new ProbationBound(nodes, model, _target);
-        _places = new int[model.Holders.Length];
-        _fates = new CopyFate[model.Holders.Length];
+        _target = model.GetTarget(nodes.View.Policy);
+        _probation = new ProbationLimit(nodes, model, _target);
+        _nodeIndexes = new int[model.Holders.Length];
+        _statuses = new CopyCountStatus[model.Holders.Length];
         _order = new int[model.Holders.Length];
-        for (var i = 0; i < _places.Length; i++)
+        for (var i = 0; i < _nodeIndexes.Length; i++)
         {
-            _places[i] = nodes.Find(model.Holders[i].Node);
+            _nodeIndexes[i] = nodes.Find(model.Holders[i].Node);
             _order[i] = i;
         }
         // Holders are ordered by node id, so the index breaks ties.
-        Array.Sort(_order, (a, b) => Preference(a).CompareTo(Preference(b)));
+        Array.Sort(_order, (a, b) => GetSortKey(a).CompareTo(GetSortKey(b)));
     }
 
     public ModelView Model { get; }
 
     /// <summary>Number of further replicas on probation that would count for the last counted slice.</summary>
-    public int ProbationLeft => _probation.Left;
+    public int ProbationLeft => _probation.Remaining;
 
     /// <summary>Maximum number of replicas and claims on probation that count for the last counted slice.</summary>
-    public int ProbationMax => _probation.Max();
+    public int ProbationMax => _probation.GetMax();
 
     /// <summary>The status of each holder in the last count, in the order of <see cref="ModelView.Holders"/>.</summary>
-    public ReadOnlySpan<CopyFate> Fates => _fates;
+    public ReadOnlySpan<CopyCountStatus> Statuses => _statuses;
 
     /// <summary>Each holder's position in the node index, or -1.</summary>
-    public ReadOnlySpan<int> Places => _places;
+    public ReadOnlySpan<int> NodeIndexes => _nodeIndexes;
 
     /// <summary>
     /// The valid claims of the last count, best first, each with its claimant's position in the node index.
@@ -93,19 +94,19 @@ internal sealed class ModelTally
     public SliceTally Count(int slice, bool withOwnClaim)
     {
         _nodes.ClearMarks(_target);
-        _probation.Begin(slice);
+        _probation.StartSlice(slice);
         var counts = CountHolders(slice);
-        CountClaims(slice, NeedRule.ClassOf(counts), withOwnClaim);
+        CountClaims(slice, NeedRule.GetClass(counts), withOwnClaim);
         var claimed = counts with { Claims = _valid.Count };
-        var need = NeedRule.Need(claimed);
-        var before = NeedRule.Need(counts);
+        var need = NeedRule.ComputeNeed(claimed);
+        var before = NeedRule.ComputeNeed(counts);
         return new SliceTally(
-            claimed, need, before, NeedRule.UrgencyOf(claimed, need, _physical),
-            NeedRule.UrgencyOf(counts, before, _physical), _holders, _sources, _shortestAbsence);
+            claimed, need, before, NeedRule.GetUrgency(claimed, need, _physical),
+            NeedRule.GetUrgency(counts, before, _physical), _holders, _sources, _shortestAbsence);
     }
 
     /// <summary>Returns the index of the first claim on the given slice or a later one.</summary>
-    public int FirstClaim(int slice)
+    public int FindFirstClaim(int slice)
     {
         var low = 0;
         var high = Model.Claims.Length;
@@ -119,75 +120,79 @@ internal sealed class ModelTally
     }
 
     /// <summary>Determines whether a claim is valid, ignoring failure domains.</summary>
-    public ClaimFate Judge(SliceClaim claim, int node, Urgency urgency) =>
-        node < 0 ? ClaimFate.NoRecord
-        : _nodes.IsHolding(node) ? ClaimFate.Holds
-        : _nodes.Standings[node] != Standing.Present ? ClaimFate.Absent
-        : _nodes.Nodes[node].BreaksClaims ? ClaimFate.Broken
-        : claim.IsDisproved ? ClaimFate.Disproved
-        : _nodes.Now.MonotonicMs - claim.ProgressAtMs > _nodes.Pace.Take(urgency).ClaimTtlMs ? ClaimFate.Stalled
-        : _nodes.Now.MonotonicMs - claim.BeganMs > _nodes.Pace.Take(urgency).FetchMostMs ? ClaimFate.Overdue
-        : ClaimFate.Counted;
+    public ClaimCountStatus EvaluateClaim(SliceClaim claim, int node, Urgency urgency) =>
+        node < 0 ? ClaimCountStatus.NoRecord
+        : _nodes.IsHolding(node) ? ClaimCountStatus.Holds
+        : _nodes.Presences[node] != Presence.Present ? ClaimCountStatus.Absent
+        : _nodes.Nodes[node].BreaksClaims ? ClaimCountStatus.Broken
+        : claim.IsDisproved ? ClaimCountStatus.Disproved
+        : _nodes.Now.MonotonicMs - claim.ProgressAtMs > _nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs
+            ? ClaimCountStatus.Stalled
+        : _nodes.Now.MonotonicMs - claim.StartedMs > _nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs
+            ? ClaimCountStatus.Overdue
+        : ClaimCountStatus.Counted;
 
-    private (bool, bool, Standing, int) Preference(int holder)
+    private (bool, bool, Presence, int) GetSortKey(int holder)
     {
-        var node = _places[holder];
+        var node = _nodeIndexes[holder];
         return node < 0
-            ? (true, false, default, holder) : (false, _nodes.OnProbation[node], _nodes.Standings[node], holder);
+            ? (true, false, default, holder) : (false, _nodes.OnProbation[node], _nodes.Presences[node], holder);
     }
 
     private CopyCounts CountHolders(int slice)
     {
-        int durable = 0, recent = 0, online = 0, struck = 0, stayingDurable = 0, stayingRecent = 0;
+        int durable = 0, recent = 0, online = 0, correlated = 0, stayingDurable = 0, stayingRecent = 0;
         _physical = _holders = _sources = 0;
         _shortestAbsence = long.MaxValue;
         // Among equally present replicas in one failure domain, prefer one that is staying and available.
         for (int start = 0, end; start < _order.Length; start = end)
         {
-            end = EndOfStanding(start);
+            end = FindGroupEnd(start);
             foreach (var holder in _order.AsSpan(start, end - start))
-                if (!Leaves(holder, slice) && !IsAway(holder, slice)) Tally(holder, slice, stays: 1);
+                if (!IsLeaving(holder, slice) && !IsAway(holder, slice)) Tally(holder, slice, stays: 1);
             foreach (var holder in _order.AsSpan(start, end - start))
-                if (Leaves(holder, slice)) Tally(holder, slice, stays: 0);
+                if (IsLeaving(holder, slice)) Tally(holder, slice, stays: 0);
                 else if (IsAway(holder, slice)) Tally(holder, slice, stays: 1);
         }
-        return new CopyCounts(_target, durable, recent, online, 0, stayingDurable, stayingRecent) { Struck = struck };
+        return new CopyCounts(
+            _target, durable, recent, online, 0, stayingDurable, stayingRecent) { Correlated = correlated };
 
         void Tally(int holder, int slice, int stays)
         {
-            if (JudgeCopy(holder, slice) != CopyFate.Counted) return;
-            var standing = StandingOf(holder, slice);
+            if (EvaluateCopy(holder, slice) != CopyCountStatus.Counted) return;
+            var presence = GetPresence(holder, slice);
             durable++;
-            if (stays > 0 && !_nodes.OnProbation[_places[holder]]) _probation.AddEstablished();
+            if (stays > 0 && !_nodes.OnProbation[_nodeIndexes[holder]]) _probation.AddEstablished();
             stayingDurable += stays;
-            if (standing <= Standing.Recent) recent++;
-            if (standing <= Standing.Recent) stayingRecent += stays;
-            if (standing <= Standing.Online) online++;
-            if (standing == Standing.Recent && _nodes.Struck[_places[holder]]) struck++;
+            if (presence <= Presence.Recent) recent++;
+            if (presence <= Presence.Recent) stayingRecent += stays;
+            if (presence <= Presence.Online) online++;
+            if (presence == Presence.Recent && _nodes.InCorrelatedFailure[_nodeIndexes[holder]]) correlated++;
         }
     }
 
-    private bool IsOnProbation(int holder) => _places[holder] >= 0 && _nodes.OnProbation[_places[holder]];
+    private bool IsOnProbation(int holder) => _nodeIndexes[holder] >= 0 && _nodes.OnProbation[_nodeIndexes[holder]];
 
-    private int EndOfStanding(int start)
+    private int FindGroupEnd(int start)
     {
         var end = start + 1;
-        while (end < _order.Length && StandingOf(_order[end]) == StandingOf(_order[start]) &&
+        while (end < _order.Length && GetPresence(_order[end]) == GetPresence(_order[start]) &&
             IsOnProbation(_order[end]) == IsOnProbation(_order[start]))
             end++;
         return end;
     }
 
-    private Standing StandingOf(int holder) => _places[holder] < 0 ? Standing.Lost : _nodes.Standings[_places[holder]];
+    private Presence GetPresence(int holder) =>
+        _nodeIndexes[holder] < 0 ? Presence.Lost : _nodes.Presences[_nodeIndexes[holder]];
 
     /// <summary>
     /// Returns the presence of a replica: that of its node, or of its volume if that has been away longer.
     /// </summary>
-    public Standing StandingOf(int holder, int slice)
+    public Presence GetPresence(int holder, int slice)
     {
-        var node = StandingOf(holder);
+        var node = GetPresence(holder);
         if (!IsAway(holder, slice)) return node;
-        var volume = NodeIndex.StandingOf(AwayMs(holder), _nodes.Pace);
+        var volume = NodeIndex.GetPresence(GetAwayMs(holder), _nodes.Timings);
         return volume > node ? volume : node;
     }
 
@@ -196,47 +201,47 @@ internal sealed class ModelTally
         !Model.Holders[holder].Away.IsEmpty && Model.Holders[holder].Away.Contains(slice);
 
     /// <summary>Returns how long the holder's volume has been unavailable, at least 1 ms.</summary>
-    public long AwayMs(int holder)
+    public long GetAwayMs(int holder)
     {
         var awayMs = _nodes.Now.UnixMs - Model.Holders[holder].AwaySinceMs;
         // A date from a clock that was ahead must not keep a missing volume counted until that date.
-        return awayMs < -_nodes.Pace.ClockSkewMs ? -awayMs : Math.Max(1, awayMs);
+        return awayMs < -_nodes.Timings.ClockSkewMs ? -awayMs : Math.Max(1, awayMs);
     }
 
     /// <summary>Whether the owner wants the space back. Such a replica counts, but needs a replacement.</summary>
-    private bool Leaves(int holder, int slice) =>
-        _places[holder] >= 0 && _nodes.Nodes[_places[holder]].Draining ||
+    private bool IsLeaving(int holder, int slice) =>
+        _nodeIndexes[holder] >= 0 && _nodes.Nodes[_nodeIndexes[holder]].Draining ||
         Model.Holders[holder].Releasing.Contains(slice);
 
-    private CopyFate JudgeCopy(int holder, int slice)
+    private CopyCountStatus EvaluateCopy(int holder, int slice)
     {
-        var statement = Model.Holders[holder];
-        var node = _places[holder];
-        if (!statement.Verified.Contains(slice))
+        var holding = Model.Holders[holder];
+        var node = _nodeIndexes[holder];
+        if (!holding.Verified.Contains(slice))
         {
-            if (statement.Trash.Contains(slice)) NoteTrash(node);
-            return _fates[holder] = CopyFate.NotHolding;
+            if (holding.Trash.Contains(slice)) CountTrash(node);
+            return _statuses[holder] = CopyCountStatus.NotHolding;
         }
         _holders++;
-        if (node < 0) return _fates[holder] = CopyFate.NoRecord;
+        if (node < 0) return _statuses[holder] = CopyCountStatus.NoRecord;
         _nodes.MarkHolding(node);
         // A replica that failed an audit is not a source either.
-        if (FailedAuditMs(holder, slice) > 0) return _fates[holder] = CopyFate.FailedAudit;
-        var absent = IsAway(holder, slice) ? Math.Max(AwayMs(holder), _nodes.AbsentMs[node]) : _nodes.AbsentMs[node];
+        if (GetFailedAuditMs(holder, slice) > 0) return _statuses[holder] = CopyCountStatus.FailedAudit;
+        var absent = IsAway(holder, slice) ? Math.Max(GetAwayMs(holder), _nodes.AbsentMs[node]) : _nodes.AbsentMs[node];
         _shortestAbsence = Math.Min(_shortestAbsence, absent);
         if (absent == 0 && node != _nodes.Self) _sources++;
-        return _fates[holder] = CountedFate(node, StandingOf(holder, slice), Leaves(holder, slice));
+        return _statuses[holder] = ApplyCountingRules(node, GetPresence(holder, slice), IsLeaving(holder, slice));
     }
 
     /// <summary>Returns when a replica failed this node's audit, in Unix milliseconds, or 0.</summary>
-    public long FailedAuditMs(int holder, int slice)
+    public long GetFailedAuditMs(int holder, int slice)
     {
         var failed = _nodes.View.FailedAudits;
         return failed.IsEmpty ? 0
             : failed.GetValueOrDefault(new CopyKey(Model.Holders[holder].Node, Model.Entry.ModelId, slice));
     }
 
-    private void NoteTrash(int node)
+    private void CountTrash(int node)
     {
         if (node < 0) return;
         _holders++;
@@ -245,36 +250,37 @@ internal sealed class ModelTally
         if (_nodes.AbsentMs[node] == 0) _sources++;
     }
 
-    private CopyFate CountedFate(int node, Standing standing, bool leaves)
+    private CopyCountStatus ApplyCountingRules(int node, Presence presence, bool isLeaving)
     {
-        if (standing == Standing.Lost) return CopyFate.Lost;
-        if (standing == Standing.OverGrace) return CopyFate.OverGrace;
-        if (_nodes.OnProbation[node] && _probation.Left <= 0) return CopyFate.Probation;
-        if (!leaves) _physical++;
-        if (_nodes.CountedClash(node, out _) >= 0) return CopyFate.Duplicate;
+        if (presence == Presence.Lost) return CopyCountStatus.Lost;
+        if (presence == Presence.OverGrace) return CopyCountStatus.OverGrace;
+        if (_nodes.OnProbation[node] && _probation.Remaining <= 0) return CopyCountStatus.Probation;
+        if (!isLeaving) _physical++;
+        if (_nodes.FindCountedConflict(node, out _) >= 0) return CopyCountStatus.Duplicate;
         if (_nodes.OnProbation[node]) _probation.Add();
         _nodes.MarkCounted(node);
         // A departing replica leaves its failure domain open for the replacement.
-        if (!leaves) _nodes.MarkOccupied(node);
-        return CopyFate.Counted;
+        if (!isLeaving) _nodes.MarkOccupied(node);
+        return CopyCountStatus.Counted;
     }
 
     private void CountClaims(int slice, Urgency urgency, bool withOwnClaim)
     {
         _valid.Clear();
-        for (var i = FirstClaim(slice); i < Model.Claims.Length && Model.Claims[i].Slice == slice; i++)
+        for (var i = FindFirstClaim(slice); i < Model.Claims.Length && Model.Claims[i].Slice == slice; i++)
         {
             var claim = Model.Claims[i];
             if (!withOwnClaim && claim.Node == _nodes.View.Self) continue;
             var node = _nodes.Find(claim.Node);
-            var fate = Judge(claim, node, urgency);
-            if (fate == ClaimFate.Counted) _valid.Add((claim, node));
+            var status = EvaluateClaim(claim, node, urgency);
+            if (status == ClaimCountStatus.Counted) _valid.Add((claim, node));
             // Do not wait for the turn of a node that has already let its claim lapse.
-            else if (fate is ClaimFate.Stalled or ClaimFate.Overdue or ClaimFate.Disproved) _nodes.MarkIdle(node);
+            else if (status is ClaimCountStatus.Stalled or ClaimCountStatus.Overdue or ClaimCountStatus.Disproved)
+                _nodes.MarkIdle(node);
         }
         if (_valid.Count > 1) _valid.Sort(static (a, b) => a.Claim.IsBetterThan(b.Claim) ? -1 : a == b ? 0 : 1);
         // Compute the limit before the claims of established nodes mark them as occupied.
-        if (_valid.Exists(_isOnProbation)) _probation.Max();
+        if (_valid.Exists(_isOnProbation)) _probation.GetMax();
         _valid.RemoveAll(_doesNotFit);
     }
 
@@ -283,10 +289,10 @@ internal sealed class ModelTally
     /// </summary>
     private bool DoesNotFit((SliceClaim Claim, int Node) claim)
     {
-        if (_nodes.OccupiedClash(claim.Node, out _) >= 0) return true;
+        if (_nodes.FindOccupiedConflict(claim.Node, out _) >= 0) return true;
         if (_nodes.OnProbation[claim.Node])
         {
-            var isOneTooMany = _probation.Left <= 0;
+            var isOneTooMany = _probation.Remaining <= 0;
             _probation.Add();
             if (isOneTooMany) return true;
         }

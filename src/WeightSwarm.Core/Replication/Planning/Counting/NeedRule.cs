@@ -14,10 +14,10 @@ internal readonly record struct CopyCounts(
     int Target, int Durable, int Recent, int Online, int Claims, int StayingDurable, int StayingRecent)
 {
     /// <summary>Number of recent replicas that are offline because of a correlated failure.</summary>
-    public int Struck { get; init; }
+    public int Correlated { get; init; }
 
     /// <summary>Number of recent replicas not affected by a correlated failure.</summary>
-    public int Relied => Recent - Struck;
+    public int Reliable => Recent - Correlated;
 }
 
 /// <summary>
@@ -30,32 +30,32 @@ internal readonly record struct CopyCounts(
 /// 1. With all holders online, the need is then max(0, N - D - P) for every N. If no holder is draining, it never
 /// exceeds max(0, N - O - P).</item> <item>In this formula only, D and R exclude replicas on draining holders, so the
 /// need is one higher until a replacement is verified.</item> <item>"R &lt;= 2" and the urgency class use R - S, where
-/// S is the number of replicas affected by a correlated failure (<see cref="MassAbsence"/>). Otherwise they would count
-/// as recent for a day, during which the last holder could fail too. This adds at most one replica, and none if two are
-/// reachable.</item> </list>
+/// S is the number of replicas affected by a correlated failure (<see cref="CorrelatedFailures"/>). Otherwise they
+/// would count as recent for a day, during which the last holder could fail too. This adds at most one replica, and
+/// none if two are reachable.</item> </list>
 /// </summary>
 internal static class NeedRule
 {
     /// <summary>Returns the number of additional replicas needed, at least 0.</summary>
-    public static int Need(CopyCounts c)
+    public static int ComputeNeed(CopyCounts c)
     {
         var durable = c.Target - c.StayingDurable - c.Claims;
         var recent = (c.Target + 2) / 2 - c.StayingRecent - c.Claims;
-        var online = IsLastInReach(c) && c.Claims == 0 ? 1 : 0;
+        var online = HasTooFewOnline(c) && c.Claims == 0 ? 1 : 0;
         return Math.Max(0, Math.Max(Math.Max(durable, recent), online));
     }
 
-    private static bool IsLastInReach(CopyCounts c) =>
-        c.Online < Math.Min(2, c.Target) && c.Relied <= 2;
+    private static bool HasTooFewOnline(CopyCounts c) =>
+        c.Online < Math.Min(2, c.Target) && c.Reliable <= 2;
 
     /// <summary>Returns the urgency class of a deficit.</summary>
-    public static Urgency ClassOf(CopyCounts counts) => ClassOf(counts.Target, counts.Relied);
+    public static Urgency GetClass(CopyCounts counts) => GetClass(counts.Target, counts.Reliable);
 
     /// <summary>
     /// Returns U0, U1 or U2 for a number of recent replicas. The class does not depend on claims, so that a claim's
     /// lifetime can depend on it.
     /// </summary>
-    public static Urgency ClassOf(int target, int recent) =>
+    public static Urgency GetClass(int target, int recent) =>
         recent <= 1 ? Urgency.U0
         : recent == 2 || 3 * recent < target ? Urgency.U1
         : Urgency.U2;
@@ -65,13 +65,13 @@ internal static class NeedRule
     /// failure domain.
     /// </summary>
     /// <param name="counts">The replica counts.</param>
-    /// <param name="need">The result of <see cref="Need"/>.</param>
+    /// <param name="need">The result of <see cref="ComputeNeed"/>.</param>
     /// <param name="physical">Staying replicas within the grace period, including those that share a failure
     /// domain.</param>
-    public static Urgency UrgencyOf(CopyCounts counts, int need, int physical)
+    public static Urgency GetUrgency(CopyCounts counts, int need, int physical)
     {
         if (need == 0) return Urgency.None;
-        var urgency = ClassOf(counts);
+        var urgency = GetClass(counts);
         return urgency == Urgency.U2 && physical >= counts.Target ? Urgency.U3 : urgency;
     }
 }

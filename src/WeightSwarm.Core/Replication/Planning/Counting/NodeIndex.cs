@@ -9,7 +9,7 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Core.Replication.Planning.Counting;
 
 /// <summary>How long a node has been absent, in the steps used for counting. Lower values are preferred.</summary>
-internal enum Standing : byte
+internal enum Presence : byte
 {
     /// <summary>Currently reachable.</summary>
     Present,
@@ -32,7 +32,7 @@ internal enum Standing : byte
 /// </summary>
 internal sealed class NodeIndex
 {
-    private static readonly int[] NoDomains = [];
+    private static readonly int[] _noDomains = [];
 
     private readonly List<string> _domainNames = [];
     private readonly int[] _holding, _idle, _counted, _occupied, _reserved;
@@ -47,19 +47,19 @@ internal sealed class NodeIndex
         Ids = new NodeId[count];
         Nodes = new NodeView[count];
         AbsentMs = new long[count];
-        Standings = new Standing[count];
+        Presences = new Presence[count];
         Domains = new int[count][];
         Digests = new ulong[count];
         Weights = new ulong[count];
-        Room = new long[count];
+        FreeBytes = new long[count];
         Young = new bool[count];
         OnProbation = new bool[count];
-        Struck = new bool[count];
+        InCorrelatedFailure = new bool[count];
         Fill(view, now);
-        MarkStruck();
+        MarkCorrelatedFailures();
         Self = Find(view.Self);
-        Consent = new ConsentIndex(Nodes);
-        Crowds = view.Policy.Domains == DomainRule.Subnet ? Crowds.FromNodes(Nodes) : null;
+        Declines = new DeclineIndex(Nodes);
+        Locations = view.Policy.Domains == DomainRule.Subnet ? LocationCounts.FromNodes(Nodes) : null;
         _holding = new int[count];
         _idle = new int[count];
         _counted = new int[_domainNames.Count];
@@ -71,14 +71,14 @@ internal sealed class NodeIndex
 
     public SwarmView View { get; }
     public Instant Now { get; }
-    public Pace Pace => View.Policy.Pace;
+    public Timings Timings => View.Policy.Timings;
     public int Count => Ids.Length;
     /// <summary>This node's index, or -1 if it has no record yet.</summary>
     public int Self { get; }
     public NodeId[] Ids { get; }
     public NodeView[] Nodes { get; }
     public long[] AbsentMs { get; }
-    public Standing[] Standings { get; }
+    public Presence[] Presences { get; }
     /// <summary>Numbers of each node's failure domains; empty under the "node" rule.</summary>
     public int[][] Domains { get; }
     public ulong[] Digests { get; }
@@ -86,9 +86,9 @@ internal sealed class NodeIndex
     /// <summary>
     /// Bytes that each node offers for new slices; -1 if it is absent, draining or accepts nothing new.
     /// </summary>
-    public long[] Room { get; }
+    public long[] FreeBytes { get; }
 
-    public ConsentIndex Consent { get; }
+    public DeclineIndex Declines { get; }
 
     /// <summary>Whether each node has been known for only a short time.</summary>
     public bool[] Young { get; }
@@ -99,34 +99,34 @@ internal sealed class NodeIndex
     public bool[] OnProbation { get; }
 
     /// <summary>Whether each node is part of a correlated failure and is recent but no longer online.</summary>
-    public bool[] Struck { get; }
+    public bool[] InCorrelatedFailure { get; }
 
     /// <summary>Whether some nodes follow only certain buckets of the catalogue.</summary>
-    public bool IsParted { get; private set; }
+    public bool IsSharded { get; private set; }
 
     /// <summary>Returns a model's bucket, or none if the catalogue is not sharded.</summary>
-    public int BucketOf(Entry model) => IsParted ? Bucket.Of(model.ModelId, View.BucketBits) : Bucket.None;
+    public int GetBucket(Entry model) => IsSharded ? Bucket.Compute(model.ModelId, View.BucketBits) : Bucket.None;
 
     /// <summary>Whether a node follows a bucket. A node takes no models from other buckets.</summary>
-    public bool HearsOf(int node, int bucket) =>
+    public bool FollowsBucket(int node, int bucket) =>
         bucket == Bucket.None || Nodes[node].Buckets.IsEmpty || Nodes[node].Buckets.AsSpan().BinarySearch(bucket) >= 0;
 
     /// <summary>Returns a node's index, or -1.</summary>
     public int Find(NodeId id) => Math.Max(-1, Array.BinarySearch(Ids, id));
 
     /// <summary>Returns a label such as "subnet 203.0.113.0/24", "operator acme" or "site attic".</summary>
-    public string DomainName(int domain) => _domainNames[domain];
+    public string GetDomainName(int domain) => _domainNames[domain];
 
     /// <summary>
     /// Replica counts by autonomous system and country; null if no node reports a location or it is unused.
     /// </summary>
-    public Crowds? Crowds { get; }
+    public LocationCounts? Locations { get; }
 
     /// <summary>Clears the previous slice's marks and sets the target for the next slice.</summary>
     public void ClearMarks(int target)
     {
         _mark++;
-        Crowds?.Turn(target);
+        Locations?.StartSlice(target);
     }
 
     public void MarkHolding(int node) => _holding[node] = _mark;
@@ -148,23 +148,23 @@ internal sealed class NodeIndex
     public void MarkOccupied(int node)
     {
         Mark(node, _occupied, _occupiedBy);
-        Crowds?.Add(node);
+        Locations?.Add(node);
     }
 
     /// <summary>
     /// Returns a failure domain of the node that contains a counted replica, and its holder; -1 if none.
     /// </summary>
-    public int CountedClash(int node, out int by) => Clash(node, _counted, _countedBy, out by);
+    public int FindCountedConflict(int node, out int by) => FindConflict(node, _counted, _countedBy, out by);
 
     /// <summary>
     /// Returns a failure domain of the node that has a staying replica or valid claim, and its node; or -1.
     /// </summary>
-    public int OccupiedClash(int node, out int by) => Clash(node, _occupied, _occupiedBy, out by);
+    public int FindOccupiedConflict(int node, out int by) => FindConflict(node, _occupied, _occupiedBy, out by);
 
     /// <summary>Reserves the node's failure domains for a possible replica. Returns false if any is taken.</summary>
     public bool TryReserve(int node)
     {
-        if (OccupiedClash(node, out _) >= 0) return false;
+        if (FindOccupiedConflict(node, out _) >= 0) return false;
         foreach (var domain in Domains[node])
             if (_reserved[domain] == _mark)
                 return false;
@@ -173,7 +173,7 @@ internal sealed class NodeIndex
     }
 
     /// <summary>Returns the node that occupies a failure domain for the slice, or -1.</summary>
-    public int OccupiedBy(int domain) => _occupied[domain] == _mark ? _occupiedBy[domain] : -1;
+    public int GetOccupant(int domain) => _occupied[domain] == _mark ? _occupiedBy[domain] : -1;
 
     private void Mark(int node, int[] marks, int[] by)
     {
@@ -184,7 +184,7 @@ internal sealed class NodeIndex
         }
     }
 
-    private int Clash(int node, int[] marks, int[] markedBy, out int by)
+    private int FindConflict(int node, int[] marks, int[] markedBy, out int by)
     {
         foreach (var domain in Domains[node])
         {
@@ -199,57 +199,57 @@ internal sealed class NodeIndex
     private void Fill(SwarmView view, Instant now)
     {
         var numbers = new SortedDictionary<string, int>(StringComparer.Ordinal);
-        var discredited = Discredit.Of(view.FailedAudits);
+        var discredited = DiscreditedNodes.Find(view.FailedAudits);
         var at = 0;
         foreach (var (id, node) in view.Nodes)
         {
             Ids[at] = id;
             Nodes[at] = node;
-            AbsentMs[at] = id == view.Self ? 0 : node.AbsentMs(now);
-            Standings[at] = StandingOf(AbsentMs[at], view.Policy.Pace);
-            Domains[at] = view.Policy.Domains == DomainRule.Subnet ? DomainsOf(node, numbers) : NoDomains;
-            Digests[at] = Rendezvous.NodeDigest(id);
-            Weights[at] = Rendezvous.Weight(node.FreeBytes);
+            AbsentMs[at] = id == view.Self ? 0 : node.GetAbsentMs(now);
+            Presences[at] = GetPresence(AbsentMs[at], view.Policy.Timings);
+            Domains[at] = view.Policy.Domains == DomainRule.Subnet ? GetDomainNumbers(node, numbers) : _noDomains;
+            Digests[at] = Rendezvous.ComputeNodeDigest(id);
+            Weights[at] = Rendezvous.GetWeight(node.FreeBytes);
             var takes = AbsentMs[at] == 0 && !node.Draining && !node.AcceptsNothingNew;
-            Room[at] = takes ? node.FreeBytes : -1;
-            Young[at] = node.IsYoung(now);
+            FreeBytes[at] = takes ? node.FreeBytes : -1;
+            Young[at] = node.IsOnProbation(now);
             OnProbation[at] = Young[at] || discredited.Contains(id);
-            IsParted |= !node.Buckets.IsEmpty;
+            IsSharded |= !node.Buckets.IsEmpty;
             at++;
         }
     }
 
-    private void MarkStruck()
+    private void MarkCorrelatedFailures()
     {
         var recent = new List<(long SinceMs, int Node)>();
         var present = 0;
         for (var node = 0; node < Count; node++)
-            if (Standings[node] == Standing.Present) present++;
-            else if (Standings[node] <= Standing.Recent) recent.Add((Now.MonotonicMs - AbsentMs[node], node));
-        if (recent.Count < MassAbsence.Fewest) return;
+            if (Presences[node] == Presence.Present) present++;
+            else if (Presences[node] <= Presence.Recent) recent.Add((Now.MonotonicMs - AbsentMs[node], node));
+        if (recent.Count < CorrelatedFailures.MinNodes) return;
         recent.Sort();
-        var struck = new bool[recent.Count];
-        MassAbsence.Mark([.. recent.Select(a => a.SinceMs)], present, Pace.OnlineMs, struck);
-        for (var i = 0; i < struck.Length; i++)
-            Struck[recent[i].Node] = struck[i] && Standings[recent[i].Node] == Standing.Recent;
+        var correlated = new bool[recent.Count];
+        CorrelatedFailures.Mark([.. recent.Select(a => a.SinceMs)], present, Timings.OnlineMs, correlated);
+        for (var i = 0; i < correlated.Length; i++)
+            InCorrelatedFailure[recent[i].Node] = correlated[i] && Presences[recent[i].Node] == Presence.Recent;
     }
 
     /// <summary>Classifies an absence by its length; 0 means present.</summary>
-    public static Standing StandingOf(long absentMs, Pace pace) =>
-        absentMs == 0 ? Standing.Present
-        : absentMs > pace.LostMs ? Standing.Lost
-        : absentMs > pace.GraceMs ? Standing.OverGrace
-        : absentMs <= pace.OnlineMs ? Standing.Online
-        : absentMs <= pace.RecentMs ? Standing.Recent
-        : Standing.Grace;
+    public static Presence GetPresence(long absentMs, Timings timings) =>
+        absentMs == 0 ? Presence.Present
+        : absentMs > timings.LostMs ? Presence.Lost
+        : absentMs > timings.GraceMs ? Presence.OverGrace
+        : absentMs <= timings.OnlineMs ? Presence.Online
+        : absentMs <= timings.RecentMs ? Presence.Recent
+        : Presence.Grace;
 
-    private int[] DomainsOf(NodeView node, SortedDictionary<string, int> numbers)
+    private int[] GetDomainNumbers(NodeView node, SortedDictionary<string, int> numbers)
     {
-        var names = FailureDomains.Of(node);
-        return names.IsEmpty ? NoDomains : [.. names.Select(name => Number(name, numbers))];
+        var names = FailureDomains.FromNode(node);
+        return names.IsEmpty ? _noDomains : [.. names.Select(name => GetOrAddDomainNumber(name, numbers))];
     }
 
-    private int Number(string name, SortedDictionary<string, int> numbers)
+    private int GetOrAddDomainNumber(string name, SortedDictionary<string, int> numbers)
     {
         if (numbers.TryGetValue(name, out var number)) return number;
         numbers.Add(name, number = _domainNames.Count);

@@ -20,12 +20,13 @@ public sealed class SliceCounter
     public SliceCounter(SwarmView view, Instant now) => _nodes = new NodeIndex(view, now);
 
     /// <summary>Counts one slice, leaving <see cref="SliceCount.Copies"/> empty.</summary>
-    public SliceCount Count(ModelView model, int slice) => ToCount(TallyOf(model).Count(slice, withOwnClaim: true), []);
+    public SliceCount Count(ModelView model, int slice) =>
+        ToCount(GetModelTally(model).Count(slice, withOwnClaim: true), []);
 
     /// <summary>Counts one slice with a verdict for every holder and claimant, ordered by node id.</summary>
     public SliceCount Explain(ModelView model, int slice)
     {
-        var tally = TallyOf(model);
+        var tally = GetModelTally(model);
         var count = tally.Count(slice, withOwnClaim: true);
         return ToCount(count, new VerdictWriter(_nodes, tally, slice, count).Write());
     }
@@ -40,9 +41,9 @@ public sealed class SliceCounter
 
     internal NodeIndex Nodes => _nodes;
 
-    internal SliceTally Tally(ModelView model, int slice) => TallyOf(model).Count(slice, withOwnClaim: true);
+    internal SliceTally TallySlice(ModelView model, int slice) => GetModelTally(model).Count(slice, withOwnClaim: true);
 
-    private ModelTally TallyOf(ModelView model)
+    private ModelTally GetModelTally(ModelView model)
     {
         if (_tally is null || !ReferenceEquals(_tally.Model, model)) _tally = new ModelTally(_nodes, model);
         return _tally;

@@ -15,79 +15,80 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
     public ImmutableArray<CopyVerdict> Write()
     {
         var verdicts = ImmutableArray.CreateBuilder<CopyVerdict>();
-        for (var i = 0; i < tally.Places.Length; i++)
-            if (tally.Fates[i] != CopyFate.NotHolding)
-                verdicts.Add(OfCopy(i, tally.Places[i], tally.Fates[i]));
+        for (var i = 0; i < tally.NodeIndexes.Length; i++)
+            if (tally.Statuses[i] != CopyCountStatus.NotHolding)
+                verdicts.Add(ExplainCopy(i, tally.NodeIndexes[i], tally.Statuses[i]));
         AddClaims(verdicts);
         verdicts.Sort(static (a, b) => a.Node.CompareTo(b.Node));
         return verdicts.ToImmutable();
     }
 
-    private CopyVerdict OfCopy(int at, int node, CopyFate fate)
+    private CopyVerdict ExplainCopy(int at, int node, CopyCountStatus status)
     {
         var holder = tally.Model.Holders[at];
-        var counted = fate == CopyFate.Counted;
-        var online = counted && tally.StandingOf(at, slice) <= Standing.Online;
-        return new CopyVerdict(holder.Node, counted, online, fate switch
+        var counted = status == CopyCountStatus.Counted;
+        var online = counted && tally.GetPresence(at, slice) <= Presence.Online;
+        return new CopyVerdict(holder.Node, counted, online, status switch
         {
-            CopyFate.Counted => "counted: " + Presence(at, node, holder.Releasing.Contains(slice)),
-            CopyFate.NoRecord => "not counted: not seen recently",
-            CopyFate.Lost => $"not counted: {Absence(at, node)}, considered lost after {Limit}",
-            CopyFate.OverGrace => $"not counted: {Absence(at, node)}, longer than {Grace}",
-            CopyFate.Probation => "not counted: " + Probation(node),
-            CopyFate.FailedAudit => $"not counted: failed an audit " +
-                $"{DurationText.FormatCompact(Math.Max(1, nodes.Now.UnixMs - tally.FailedAuditMs(at, slice)))} ago",
-            _ => "not counted: " + Clash(nodes.CountedClash(node, out var by), by),
+            CopyCountStatus.Counted => "counted: " + DescribePresence(at, node, holder.Releasing.Contains(slice)),
+            CopyCountStatus.NoRecord => "not counted: not seen recently",
+            CopyCountStatus.Lost => $"not counted: {DescribeAbsence(at, node)}, considered lost after {LostAfter}",
+            CopyCountStatus.OverGrace => $"not counted: {DescribeAbsence(at, node)}, longer than {Grace}",
+            CopyCountStatus.Probation => "not counted: " + DescribeProbation(node),
+            CopyCountStatus.FailedAudit => $"not counted: failed an audit " +
+                $"{DurationText.FormatCompact(Math.Max(1, nodes.Now.UnixMs - tally.GetFailedAuditMs(at, slice)))} ago",
+            _ => "not counted: " + DescribeConflict(nodes.FindCountedConflict(node, out var by), by),
         });
     }
 
-    private string Grace => DurationText.FormatCompact(nodes.Pace.GraceMs);
+    private string Grace => DurationText.FormatCompact(nodes.Timings.GraceMs);
 
-    private string Limit => DurationText.FormatCompact(nodes.Pace.LostMs);
+    private string LostAfter => DurationText.FormatCompact(nodes.Timings.LostMs);
 
-    private string Absence(int at, int node) =>
-        tally.IsAway(at, slice) && tally.AwayMs(at) > nodes.AbsentMs[node]
-            ? $"volume unavailable for {DurationText.FormatCompact(tally.AwayMs(at))}"
-            : $"offline for {Absence(node)}";
+    private string DescribeAbsence(int at, int node) =>
+        tally.IsAway(at, slice) && tally.GetAwayMs(at) > nodes.AbsentMs[node]
+            ? $"volume unavailable for {DurationText.FormatCompact(tally.GetAwayMs(at))}"
+            : $"offline for {DescribeAbsence(node)}";
 
-    private string Absence(int node) => DurationText.FormatCompact(nodes.AbsentMs[node]);
+    private string DescribeAbsence(int node) => DurationText.FormatCompact(nodes.AbsentMs[node]);
 
-    private string Presence(int at, int node, bool releasing)
+    private string DescribePresence(int at, int node, bool releasing)
     {
         var isHere = nodes.AbsentMs[node] == 0 && !tally.IsAway(at, slice);
-        var seen = isHere ? "present" : $"{Absence(at, node)}, less than {Grace}";
+        var seen = isHere ? "present" : $"{DescribeAbsence(at, node)}, less than {Grace}";
         return nodes.Nodes[node].Draining ? seen + "; draining, so one more copy is needed"
             : releasing ? seen + "; its owner wants the space back, so one more copy is needed"
-            : nodes.Struck[node] ? seen + "; went offline together with many other nodes"
+            : nodes.InCorrelatedFailure[node] ? seen + "; went offline together with many other nodes"
             : seen;
     }
 
-    private string Probation(int node)
+    private string DescribeProbation(int node)
     {
         var why = nodes.Young[node]
             ? $"new node, on probation for another " +
-                $"{DurationText.FormatCompact(nodes.Nodes[node].YoungUntilMs!.Value - nodes.Now.MonotonicMs)}"
+                $"{DurationText.FormatCompact(nodes.Nodes[node].ProbationEndMs!.Value - nodes.Now.MonotonicMs)}"
             : "on probation because other parts on this node failed audits";
         return $"{why}; at most {tally.ProbationMax} of {count.Counts.Target} copies may be on such nodes";
     }
 
-    private string Clash(int domain, int by) =>
-        $"same {nodes.DomainName(domain)} as {nodes.Ids[by].Brief}…";
+    private string DescribeConflict(int domain, int by) =>
+        $"same {nodes.GetDomainName(domain)} as {nodes.Ids[by].ShortId}…";
 
     private void AddClaims(ImmutableArray<CopyVerdict>.Builder verdicts)
     {
         var claims = tally.Model.Claims;
-        var urgency = NeedRule.ClassOf(count.Counts);
-        for (var i = tally.FirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
+        var urgency = NeedRule.GetClass(count.Counts);
+        for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
         {
             var node = nodes.Find(claims[i].Node);
             var counts = IsValid(claims[i].Node);
-            var fate = counts ? ClaimFate.Counted : tally.Judge(claims[i], node, urgency);
+            var status = counts ? ClaimCountStatus.Counted : tally.EvaluateClaim(claims[i], node, urgency);
             // A holder's stale claim adds nothing to the verdict on its replica.
             if (node >= 0 && HasVerdict(verdicts, claims[i].Node)) continue;
-            if (!counts && fate == ClaimFate.Counted)
-                fate = nodes.OccupiedClash(node, out _) >= 0 ? ClaimFate.Duplicate : ClaimFate.Probation;
-            verdicts.Add(new CopyVerdict(claims[i].Node, false, false, OfClaim(claims[i], node, fate, urgency)));
+            if (!counts && status == ClaimCountStatus.Counted)
+                status = nodes.FindOccupiedConflict(node, out _) >= 0
+                    ? ClaimCountStatus.Duplicate : ClaimCountStatus.Probation;
+            verdicts.Add(new CopyVerdict(claims[i].Node, false, false, ExplainClaim(claims[i], node, status, urgency)));
         }
     }
 
@@ -107,28 +108,28 @@ internal sealed class VerdictWriter(NodeIndex nodes, ModelTally tally, int slice
         return false;
     }
 
-    private string OfClaim(SliceClaim claim, int node, ClaimFate fate, Urgency urgency)
+    private string ExplainClaim(SliceClaim claim, int node, ClaimCountStatus status, Urgency urgency)
     {
         var fetched = $"fetching, {claim.ProgressPercent} % done";
-        switch (fate)
+        switch (status)
         {
-            case ClaimFate.Counted: return $"in progress: {fetched}";
-            case ClaimFate.NoRecord: return "download ignored: not seen recently";
-            case ClaimFate.Absent: return $"download ignored: offline for {Absence(node)}";
-            case ClaimFate.Stalled:
-                var limit = DurationText.FormatCompact(nodes.Pace.Take(urgency).ClaimTtlMs);
-                var none = claim.IsDoubted ? "no proven progress" : "no progress";
+            case ClaimCountStatus.Counted: return $"in progress: {fetched}";
+            case ClaimCountStatus.NoRecord: return "download ignored: not seen recently";
+            case ClaimCountStatus.Absent: return $"download ignored: offline for {DescribeAbsence(node)}";
+            case ClaimCountStatus.Stalled:
+                var limit = DurationText.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).ClaimTtlMs);
+                var none = claim.IsSuspect ? "no proven progress" : "no progress";
                 return $"download ignored: {fetched}, {none} for more than {limit}";
-            case ClaimFate.Overdue:
-                var most = DurationText.FormatCompact(nodes.Pace.Take(urgency).FetchMostMs);
-                return $"download ignored: {fetched}, not finished within {most}";
-            case ClaimFate.Disproved:
+            case ClaimCountStatus.Overdue:
+                var maxDuration = DurationText.FormatCompact(nodes.Timings.GetAcquireDelays(urgency).MaxFetchMs);
+                return $"download ignored: {fetched}, not finished within {maxDuration}";
+            case ClaimCountStatus.Disproved:
                 return $"download ignored: {fetched}, but the node failed to prove it";
-            case ClaimFate.Broken:
+            case ClaimCountStatus.Broken:
                 return "download ignored: the node left earlier downloads for others to finish";
-            case ClaimFate.Probation: return "download ignored: " + Probation(node);
+            case ClaimCountStatus.Probation: return "download ignored: " + DescribeProbation(node);
             default:
-                return "download ignored: " + Clash(nodes.OccupiedClash(node, out var by), by);
+                return "download ignored: " + DescribeConflict(nodes.FindOccupiedConflict(node, out var by), by);
         }
     }
 }

@@ -31,12 +31,13 @@ public abstract record WhatIf
     public static WhatIf? Parse(string text)
     {
         var words = text.Trim();
-        if (Rest(words, "lose ") is { } part && part.EndsWith('%') && Number(part[..^1], 1, 99) is { } percent)
+        if (StripPrefix(words, "lose ") is { } part && part.EndsWith('%')
+            && ParseNumber(part[..^1], 1, 99) is { } percent)
             return new Lose(percent);
-        if (Rest(words, "copies") is { } given && given.TrimStart() is ['=', .. var wanted] &&
-            Number(wanted, 1, 64) is { } copies)
+        if (StripPrefix(words, "copies") is { } given && given.TrimStart() is ['=', .. var wanted] &&
+            ParseNumber(wanted, 1, 64) is { } copies)
             return new Copies(copies);
-        if (Rest(words, "leave ") is { } node && node.Trim() is { Length: > 0 } id && !id.Contains(' '))
+        if (StripPrefix(words, "leave ") is { } node && node.Trim() is { Length: > 0 } id && !id.Contains(' '))
             return new Leave(id);
         return null;
     }
@@ -46,10 +47,10 @@ public abstract record WhatIf
         view with { Policy = view.Policy with { Copies = wanted } };
 
     /// <summary>Returns the view with the given nodes absent for long enough to be considered lost.</summary>
-    public static SwarmView Without(SwarmView view, IReadOnlyCollection<NodeId> gone, Instant now)
+    public static SwarmView WithoutNodes(SwarmView view, IReadOnlyCollection<NodeId> gone, Instant now)
     {
         var nodes = view.Nodes.ToBuilder();
-        var since = now.MonotonicMs - view.Policy.Pace.LostMs - 1;
+        var since = now.MonotonicMs - view.Policy.Timings.LostMs - 1;
         foreach (var id in gone)
             if (nodes.TryGetValue(id, out var node))
                 nodes[id] = node with { AbsentSinceMs = since };
@@ -60,25 +61,25 @@ public abstract record WhatIf
     /// Selects the nodes lost in one trial: the given percentage, rounded up, of the nodes that count, in a rendezvous
     /// order derived from the seed and the trial number.
     /// </summary>
-    public static ImmutableArray<NodeId> Draw(SwarmView view, int percent, ulong seed, int draw, Instant now)
+    public static ImmutableArray<NodeId> DrawLostNodes(SwarmView view, int percent, ulong seed, int draw, Instant now)
     {
         var counted = view.Nodes.Values.Where(
-            n => n.Id == view.Self || n.AbsentMs(now) <= view.Policy.Pace.GraceMs).ToList();
+            n => n.Id == view.Self || n.GetAbsentMs(now) <= view.Policy.Timings.GraceMs).ToList();
         Span<byte> name = stackalloc byte[12];
         System.Buffers.Binary.BinaryPrimitives.WriteUInt64BigEndian(name, seed);
         System.Buffers.Binary.BinaryPrimitives.WriteInt32BigEndian(name[8..], draw);
-        var order = Rendezvous.OrderDigest(view.EpochSalt, Hash256.Of(name));
+        var order = Rendezvous.ComputeOrderDigest(view.EpochSalt, Hash256.Compute(name));
         return
         [
-            .. counted.OrderBy(n => Rendezvous.Draw(order, Rendezvous.NodeDigest(n.Id))).ThenBy(n => n.Id)
+            .. counted.OrderBy(n => Rendezvous.Draw(order, Rendezvous.ComputeNodeDigest(n.Id))).ThenBy(n => n.Id)
                 .Take(((counted.Count * percent) + 99) / 100).Select(n => n.Id),
         ];
     }
 
-    private static string? Rest(string text, string start) =>
+    private static string? StripPrefix(string text, string start) =>
         text.StartsWith(start, StringComparison.OrdinalIgnoreCase) ? text[start.Length..] : null;
 
-    private static int? Number(string text, int least, int most) =>
+    private static int? ParseNumber(string text, int min, int max) =>
         int.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var number) &&
-        number >= least && number <= most ? number : null;
+        number >= min && number <= max ? number : null;
 }

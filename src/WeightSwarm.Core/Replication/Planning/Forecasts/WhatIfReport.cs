@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Replication.Planning.Forecasts;
 /// <param name="Now">Current number of durable replicas of its worst slice.</param>
 /// <param name="Median">The median forecast over all trials.</param>
 /// <param name="Worst">The worst forecast over all trials.</param>
-public sealed record ModelWhatIf(int Now, ModelOutlook Median, ModelOutlook Worst);
+public sealed record ModelWhatIf(int Now, ModelForecast Median, ModelForecast Worst);
 
 /// <summary>Totals of one trial. Risk levels are those before repair.</summary>
 /// <param name="Thin">Number of thin models.</param>
@@ -27,7 +27,7 @@ public sealed record WhatIfTotal(
         : (Lost, Critical, Endangered, Thin, BytesUnplaced, BytesToCopy).CompareTo(
             (other.Lost, other.Critical, other.Endangered, other.Thin, other.BytesUnplaced, other.BytesToCopy));
 
-    internal static WhatIfTotal Of(ImmutableArray<ModelOutlook> models) => new(
+    internal static WhatIfTotal FromForecasts(ImmutableArray<ModelForecast> models) => new(
         models.Count(m => m.Risk == Risk.Thin), models.Count(m => m.Risk == Risk.Endangered),
         models.Count(m => m.Risk == Risk.Critical), models.Count(m => m.Risk == Risk.Lost),
         models.Sum(m => m.BytesToCopy), models.Sum(m => m.BytesUnplaced));
@@ -46,37 +46,37 @@ public sealed record WhatIfReport(
     public const int MaxDraws = 100;
 
     // Budget of candidate evaluations over all trials: about ten seconds.
-    private const long MaxLooks = 400_000_000;
-    private const int FewestDraws = 10;
+    private const long MaxEvaluations = 400_000_000;
+    private const int MinDraws = 10;
 
     /// <summary>Evaluates "lose X %" with random trials that are reproducible for the same view and seed.</summary>
-    public static WhatIfReport OfLoss(SwarmView view, int percent, ulong seed, Instant now)
+    public static WhatIfReport ForLoss(SwarmView view, int percent, ulong seed, Instant now)
     {
-        var looks = Math.Max(1, view.Models.Sum(m => (long)m.Entry.Slices) * Math.Max(1, view.Nodes.Count));
-        var draws = (int)Math.Clamp(MaxLooks / looks, FewestDraws, MaxDraws);
-        var gone = Enumerable.Range(0, draws).Select(n => WhatIf.Draw(view, percent, seed, n, now)).ToList();
-        return Of(view, [.. gone.Select(g => WhatIf.Without(view, g, now))], gone[0].Length, now);
+        var evaluations = Math.Max(1, view.Models.Sum(m => (long)m.Entry.Slices) * Math.Max(1, view.Nodes.Count));
+        var draws = (int)Math.Clamp(MaxEvaluations / evaluations, MinDraws, MaxDraws);
+        var gone = Enumerable.Range(0, draws).Select(n => WhatIf.DrawLostNodes(view, percent, seed, n, now)).ToList();
+        return Evaluate(view, [.. gone.Select(g => WhatIf.WithoutNodes(view, g, now))], gone[0].Length, now);
     }
 
     /// <summary>Evaluates "leave NODE".</summary>
-    public static WhatIfReport OfLeaving(SwarmView view, NodeId node, Instant now) =>
-        Of(view, [WhatIf.Without(view, [node], now)], 1, now);
+    public static WhatIfReport ForLeaving(SwarmView view, NodeId node, Instant now) =>
+        Evaluate(view, [WhatIf.WithoutNodes(view, [node], now)], 1, now);
 
     /// <summary>Evaluates "copies=N".</summary>
-    public static WhatIfReport OfCopies(SwarmView view, int copies, Instant now) =>
-        Of(view, [WhatIf.WithCopies(view, copies)], 0, now);
+    public static WhatIfReport ForCopies(SwarmView view, int copies, Instant now) =>
+        Evaluate(view, [WhatIf.WithCopies(view, copies)], 0, now);
 
-    private static WhatIfReport Of(SwarmView view, IReadOnlyList<SwarmView> views, int gone, Instant now)
+    private static WhatIfReport Evaluate(SwarmView view, IReadOnlyList<SwarmView> views, int gone, Instant now)
     {
-        var outlooks = views.Select(v => Outlook.Of(v, now)).ToList();
-        var health = HealthReport.Of(view, now);
+        var forecasts = views.Select(v => RepairForecast.Compute(v, now)).ToList();
+        var health = HealthReport.FromView(view, now);
         var models = health.Models.Select((model, at) =>
         {
-            var draws = outlooks.Select(o => o[at]).OrderByDescending(o => o.Risk)
+            var draws = forecasts.Select(o => o[at]).OrderByDescending(o => o.Risk)
                 .ThenBy(o => o.Copies).ThenBy(o => o.Repaired).ThenByDescending(o => o.BytesToCopy).ToList();
             return new ModelWhatIf(model.Counted, draws[draws.Count / 2], draws[0]);
         });
-        var totals = outlooks.Select(WhatIfTotal.Of).Order().ToList();
+        var totals = forecasts.Select(WhatIfTotal.FromForecasts).Order().ToList();
         return new WhatIfReport([.. models], views.Count, gone, totals[(totals.Count - 1) / 2], totals[^1]);
     }
 }

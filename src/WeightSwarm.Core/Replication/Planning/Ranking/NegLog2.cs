@@ -18,26 +18,26 @@ internal static class NegLog2
     public const int FractionBits = 40;
 
     /// <summary>The maximum result, 64. Returned for the input 1, and for 0, whose logarithm is undefined.</summary>
-    public const ulong Largest = 64UL << FractionBits;
+    public const ulong MaxValue = 64UL << FractionBits;
 
     private const int IndexBits = 12;
-    private const int RestBits = 63 - IndexBits;
+    private const int RemainderBits = 63 - IndexBits;
     private const int GuardBits = 4;
 
-    private static readonly ulong[] Table = BuildTable();
+    private static readonly ulong[] _table = BuildTable();
 
     /// <summary>
-    /// Returns -log2(<paramref name="uniform"/> / 2^64) in Q24.40: always above 0 and at most <see cref="Largest"/>.
+    /// Returns -log2(<paramref name="uniform"/> / 2^64) in Q24.40: always above 0 and at most <see cref="MaxValue"/>.
     /// </summary>
-    public static ulong Of(ulong uniform)
+    public static ulong Compute(ulong uniform)
     {
-        if (uniform == 0) return Largest;
+        if (uniform == 0) return MaxValue;
         var zeros = BitOperations.LeadingZeroCount(uniform);
         var fraction = (uniform << zeros) & (ulong.MaxValue >> 1);
-        var index = (int)(fraction >> RestBits);
-        var rest = fraction & ((1UL << RestBits) - 1);
-        var low = Table[index];
-        var rise = Math.BigMul(Table[index + 1] - low, rest << (64 - RestBits), out _);
+        var index = (int)(fraction >> RemainderBits);
+        var remainder = fraction & ((1UL << RemainderBits) - 1);
+        var low = _table[index];
+        var rise = Math.BigMul(_table[index + 1] - low, remainder << (64 - RemainderBits), out _);
         var log = (low + rise) >> GuardBits;
         return Math.Max(1, ((ulong)(zeros + 1) << FractionBits) - log);
     }
@@ -46,7 +46,7 @@ internal static class NegLog2
     private static ulong[] BuildTable()
     {
         var table = new ulong[(1 << IndexBits) + 1];
-        for (var i = 0; i < table.Length - 1; i++) table[i] = Log2(((ulong)i << RestBits) | (1UL << 63));
+        for (var i = 0; i < table.Length - 1; i++) table[i] = Log2(((ulong)i << RemainderBits) | (1UL << 63));
         table[^1] = 1UL << (FractionBits + GuardBits);
         return table;
     }

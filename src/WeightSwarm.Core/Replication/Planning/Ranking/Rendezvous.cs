@@ -39,45 +39,45 @@ public static class Rendezvous
 
     /// <summary>Computes a node's score for a placement group. Lower is better.</summary>
     /// <param name="salt">The epoch's salt.</param>
-    /// <param name="groupKey">From <see cref="GroupKey"/>.</param>
+    /// <param name="groupKey">From <see cref="GetGroupKey"/>.</param>
     /// <param name="node">The candidate.</param>
-    /// <param name="weight">From <see cref="Weight"/>; at least 1.</param>
-    public static ulong Score(Hash256 salt, Hash256 groupKey, NodeId node, ulong weight) =>
-        Score(OrderDigest(salt, groupKey), NodeDigest(node), weight);
+    /// <param name="weight">From <see cref="GetWeight"/>; at least 1.</param>
+    public static ulong ComputeScore(Hash256 salt, Hash256 groupKey, NodeId node, ulong weight) =>
+        ComputeScore(ComputeOrderDigest(salt, groupKey), ComputeNodeDigest(node), weight);
 
     /// <summary>Computes a score from precomputed digests, for the inner loop over candidates.</summary>
-    public static ulong Score(ulong orderDigest, ulong nodeDigest, ulong weight) =>
-        (NegLog2.Of(Draw(orderDigest, nodeDigest)) << ScoreShift) / weight;
+    public static ulong ComputeScore(ulong orderDigest, ulong nodeDigest, ulong weight) =>
+        (NegLog2.Compute(Draw(orderDigest, nodeDigest)) << ScoreShift) / weight;
 
     /// <summary>Computes H64, a uniform 64-bit hash of salt, group and node.</summary>
     public static ulong Draw(ulong orderDigest, ulong nodeDigest) =>
         SplitMix64.Mix(SplitMix64.Mix(orderDigest ^ nodeDigest) + orderDigest);
 
     /// <summary>Mixes salt and group into a digest that is reused for all candidates.</summary>
-    public static ulong OrderDigest(Hash256 salt, Hash256 groupKey) =>
+    public static ulong ComputeOrderDigest(Hash256 salt, Hash256 groupKey) =>
         SplitMix64.Absorb(SplitMix64.Absorb(OrderSeed, salt), groupKey);
 
     /// <summary>Mixes a node id into a digest that is reused for all groups.</summary>
-    public static ulong NodeDigest(NodeId node) => SplitMix64.Absorb(NodeSeed, node.Hash);
+    public static ulong ComputeNodeDigest(NodeId node) => SplitMix64.Absorb(NodeSeed, node.Hash);
 
     /// <summary>Returns the key of the placement group that contains a slice.</summary>
-    public static Hash256 GroupKey(Entry model, int slice)
+    public static Hash256 GetGroupKey(Entry model, int slice)
     {
         Span<byte> name = stackalloc byte[Hash256.Size + sizeof(int)];
         model.ModelId.CopyTo(name);
-        BinaryPrimitives.WriteInt32BigEndian(name[Hash256.Size..], slice / GroupSize(model));
-        return Hash256.Of(name);
+        BinaryPrimitives.WriteInt32BigEndian(name[Hash256.Size..], slice / GetGroupSize(model));
+        return Hash256.Compute(name);
     }
 
     /// <summary>Returns the number of slices per placement group of a model.</summary>
-    public static int GroupSize(Entry model) => model.Bytes > LargeModelBytes ? SlicesPerLargeGroup : SlicesPerGroup;
+    public static int GetGroupSize(Entry model) => model.Bytes > LargeModelBytes ? SlicesPerLargeGroup : SlicesPerGroup;
 
     /// <summary>
     /// Returns a node's weight: its free space in MiB, rounded down to a power of the square root of two, at least 1.
     /// It is deliberately coarse, so that a rank moves only when free space changes by 41 %, yet 350 MB still outweighs
     /// 200 MB. Uptime is not considered.
     /// </summary>
-    public static ulong Weight(long freeBytes)
+    public static ulong GetWeight(long freeBytes)
     {
         var mebibytes = (ulong)Math.Max(1, freeBytes >> 20);
         var power = 1UL << BitOperations.Log2(mebibytes);
@@ -88,16 +88,17 @@ public static class Rendezvous
 
     /// <summary>Counts the eligible candidates that rank before a node, in one pass without sorting.</summary>
     /// <param name="ownScore">The node's score.</param>
-    /// <param name="ownPlace">The node's position in node id order, which breaks ties.</param>
+    /// <param name="ownIndex">The node's position in node id order, which breaks ties.</param>
     /// <param name="scores">The candidates' scores.</param>
-    /// <param name="places">The position of each candidate in node id order.</param>
+    /// <param name="indexes">The position of each candidate in node id order.</param>
     /// <param name="eligible">Whether each candidate is eligible.</param>
-    public static int RankOf(
-        ulong ownScore, int ownPlace, ReadOnlySpan<ulong> scores, ReadOnlySpan<int> places, ReadOnlySpan<bool> eligible)
+    public static int GetRank(
+        ulong ownScore, int ownIndex, ReadOnlySpan<ulong> scores, ReadOnlySpan<int> indexes,
+        ReadOnlySpan<bool> eligible)
     {
         var rank = 0;
         for (var i = 0; i < scores.Length; i++)
-            if (eligible[i] && (scores[i] < ownScore || (scores[i] == ownScore && places[i] < ownPlace)))
+            if (eligible[i] && (scores[i] < ownScore || (scores[i] == ownScore && indexes[i] < ownIndex)))
                 rank++;
         return rank;
     }
@@ -105,7 +106,7 @@ public static class Rendezvous
     /// <summary>
     /// Returns a delay in [0, <paramref name="boundMs"/>) that varies by node and slice, but not by pass.
     /// </summary>
-    public static long Jitter(ulong orderDigest, ulong nodeDigest, int slice, long boundMs)
+    public static long GetJitterMs(ulong orderDigest, ulong nodeDigest, int slice, long boundMs)
     {
         if (boundMs <= 0) return 0;
         var draw = SplitMix64.Mix(Draw(orderDigest, nodeDigest) ^ JitterSeed ^ SplitMix64.Mix((ulong)slice));

@@ -14,18 +14,18 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// </summary>
 internal sealed class ClaimBudget
 {
-    private const long RoomPerClaim = 100L << 30, NominalSlice = 1L << 30;
+    private const long FreeBytesPerClaim = 100L << 30, NominalSlice = 1L << 30;
     private const int SmallClaimsPerClaim = 4;
 
     private readonly long _lastCopyBytesLimit;
     private (int Claims, long Bytes) _open, _openForLastCopies;
 
-    public ClaimBudget(Policy policy, OwnSituation own)
+    public ClaimBudget(Policy policy, LocalSituation own)
     {
-        var byRoom = Math.Max(0, own.RoomBytes) / RoomPerClaim + 1;
-        var slots = (int)Math.Clamp(Math.Min(own.ClaimLimit, byRoom), 0, 1 << 10);
+        var byFreeSpace = Math.Max(0, own.FreeBytes) / FreeBytesPerClaim + 1;
+        var slots = (int)Math.Clamp(Math.Min(own.ClaimLimit, byFreeSpace), 0, 1 << 10);
         _lastCopyBytesLimit = slots * Math.Max(NominalSlice, policy.SliceBytes);
-        BytesLimit = own.StormBreakerOpen ? Math.Max(NominalSlice, policy.SliceBytes) : _lastCopyBytesLimit;
+        BytesLimit = own.CircuitBreakerOpen ? Math.Max(NominalSlice, policy.SliceBytes) : _lastCopyBytesLimit;
         ClaimsLimit = slots == 0 ? 0 : (int)Math.Min(1 << 10, own.ClaimLimit) * SmallClaimsPerClaim;
     }
 
@@ -49,14 +49,14 @@ internal sealed class ClaimBudget
     /// <summary>Opens another claim if the budget allows it.</summary>
     public bool TryOpen(long bytes, Urgency urgency)
     {
-        if (!HasRoom(bytes, urgency)) return false;
+        if (!Fits(bytes, urgency)) return false;
         Add(bytes, urgency);
         return true;
     }
 
-    private bool HasRoom(long bytes, Urgency urgency) => urgency == Urgency.U0
-        ? HasRoom(_openForLastCopies, bytes, _lastCopyBytesLimit) : HasRoom(_open, bytes, BytesLimit);
+    private bool Fits(long bytes, Urgency urgency) => urgency == Urgency.U0
+        ? Fits(_openForLastCopies, bytes, _lastCopyBytesLimit) : Fits(_open, bytes, BytesLimit);
 
-    private bool HasRoom((int Claims, long Bytes) open, long bytes, long bytesLimit) =>
+    private bool Fits((int Claims, long Bytes) open, long bytes, long bytesLimit) =>
         open.Claims < ClaimsLimit && (open.Claims == 0 || open.Bytes + bytes <= bytesLimit);
 }

@@ -16,7 +16,7 @@ internal sealed record Deficit
     public required long Bytes { get; init; }
     /// <summary>This node's score.</summary>
     public required ulong Score { get; init; }
-    public required TakerCount Takers { get; init; }
+    public required CandidateCount Candidates { get; init; }
     /// <summary>This node's jitter.</summary>
     public required long JitterMs { get; init; }
     /// <summary>Why this node cannot take the slice regardless of free space, or null if it can.</summary>
@@ -38,8 +38,8 @@ internal sealed record Deficit
     /// </summary>
     public static int Compare(Deficit a, Deficit b)
     {
-        var order = (a.IsAddition, a.Urgency, a.Copies, a.Tally.Counts.Online, a.Takers.Rank, a.Score)
-            .CompareTo((b.IsAddition, b.Urgency, b.Copies, b.Tally.Counts.Online, b.Takers.Rank, b.Score));
+        var order = (a.IsAddition, a.Urgency, a.Copies, a.Tally.Counts.Online, a.Candidates.Rank, a.Score)
+            .CompareTo((b.IsAddition, b.Urgency, b.Copies, b.Tally.Counts.Online, b.Candidates.Rank, b.Score));
         if (order != 0) return order;
         var model = a.Model.ModelId.CompareTo(b.Model.ModelId);
         return model != 0 ? model : a.Slice.CompareTo(b.Slice);

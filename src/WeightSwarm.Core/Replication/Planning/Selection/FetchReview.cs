@@ -11,42 +11,42 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// </summary>
 internal static class FetchReview
 {
-    private const int TooFarToCancelPercent = 90;
+    private const int NoCancelPercent = 90;
 
     /// <summary>
     /// Returns why the fetch should be cancelled, or null to continue. The slice must have been counted last, without
     /// this node's claim.
     /// </summary>
-    public static string? WhyCancel(
-        NodeIndex nodes, ModelTally tally, SliceTally count, SliceClaim claim, OwnSituation own)
+    public static string? FindCancelReason(
+        NodeIndex nodes, ModelTally tally, SliceTally count, SliceClaim claim, LocalSituation own)
     {
-        if (claim.ProgressPercent >= TooFarToCancelPercent) return null;
+        if (claim.ProgressPercent >= NoCancelPercent) return null;
         if (own.IsCloned) return "another node is using this node's key";
         if (own.Draining) return "draining: not accepting new parts";
         if (own.IsPaused) return "paused: not accepting new parts";
         // A node that distrusts its own view does not cancel anything because of it.
-        if (own.InStartupQuiet || own.Health >= LocalHealth.Sick) return null;
+        if (own.InStartupQuiet || own.Health >= LocalHealth.DegradedScore) return null;
         if (count.NeedBeforeClaims == 0) return "no longer needed: there are enough copies";
         var better = tally.ValidClaims.Count(c => c.Claim.IsBetterThan(claim));
         if (better >= count.NeedBeforeClaims)
             return better == 1 ? "another node is making this copy" : $"{better} other nodes are making these copies";
-        return WhyNotCounted(nodes, tally, claim);
+        return FindDomainConflict(nodes, tally, claim);
     }
 
     /// <summary>
     /// Returns a reason to cancel if a counted replica or a better claim is in the same failure domain.
     /// </summary>
-    private static string? WhyNotCounted(NodeIndex nodes, ModelTally tally, SliceClaim claim)
+    private static string? FindDomainConflict(NodeIndex nodes, ModelTally tally, SliceClaim claim)
     {
         if (nodes.Self < 0) return null;
         foreach (var domain in nodes.Domains[nodes.Self])
         {
-            var by = nodes.OccupiedBy(domain);
+            var by = nodes.GetOccupant(domain);
             if (by < 0) continue;
             var claimed = tally.ValidClaims.Any(c => c.Node == by);
-            if (!claimed) return $"another copy in the same {nodes.DomainName(domain)}";
+            if (!claimed) return $"another copy in the same {nodes.GetDomainName(domain)}";
             if (tally.ValidClaims.Any(c => c.Node == by && c.Claim.IsBetterThan(claim)))
-                return $"another node is making a copy in the same {nodes.DomainName(domain)}";
+                return $"another node is making a copy in the same {nodes.GetDomainName(domain)}";
         }
         return null;
     }
@@ -54,10 +54,10 @@ internal static class FetchReview
     /// <summary>
     /// Returns this node's claim on a slice as the network sees it, or will once the record is published.
     /// </summary>
-    public static SliceClaim OwnClaim(NodeIndex nodes, ModelTally tally, int slice, ulong score)
+    public static SliceClaim GetOwnClaim(NodeIndex nodes, ModelTally tally, int slice, ulong score)
     {
         var claims = tally.Model.Claims;
-        for (var i = tally.FirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
+        for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
             if (claims[i].Node == nodes.View.Self)
                 return claims[i];
         return new SliceClaim(nodes.View.Self, slice, nodes.View.Epoch, score, 0, nodes.Now.MonotonicMs);

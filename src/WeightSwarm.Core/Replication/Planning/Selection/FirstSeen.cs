@@ -15,17 +15,18 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 internal readonly record struct FirstSeen(long? U0, long? U1, long? U2, long? U3, int Slot, long SlotsFromMs)
 {
     /// <summary>The initial state.</summary>
-    public static FirstSeen Nothing { get; } = new(null, null, null, null, int.MaxValue, long.MinValue);
+    public static FirstSeen None { get; } = new(null, null, null, null, int.MaxValue, long.MinValue);
 
     /// <summary>
     /// Returns the time from which a class's turns are counted: after the confirmation time, and not before the turn
     /// last moved forward. It moves when earlier candidates drop out or a claim lapses. Many later candidates may be
     /// overdue by then, and without a restart they would all act together.
     /// </summary>
-    public long TurnsFromMs(Urgency urgency, long confirmMs) => Math.Max(Of(urgency) + confirmMs, SlotsFromMs);
+    public long GetTurnsStartMs(Urgency urgency, long confirmMs) =>
+        Math.Max(GetSinceMs(urgency) + confirmMs, SlotsFromMs);
 
     /// <summary>Returns when the deficit was first seen in a class, which must have been recorded.</summary>
-    public long Of(Urgency urgency) => (urgency switch
+    public long GetSinceMs(Urgency urgency) => (urgency switch
     {
         Urgency.U0 => U0,
         Urgency.U1 => U1,
@@ -46,7 +47,7 @@ internal readonly record struct FirstSeen(long? U0, long? U1, long? U2, long? U3
     /// <param name="slot">The current turn.</param>
     /// <param name="copies">Number of replicas and claims if space is scarce, otherwise 0.</param>
     /// <param name="nowMs">The monotonic time.</param>
-    public FirstSeen Noting(Urgency urgency, int slot, int copies, long nowMs)
+    public FirstSeen WithObservation(Urgency urgency, int slot, int copies, long nowMs)
     {
         var isNew = Slot != int.MaxValue && (slot < Slot || copies > Copies);
         var seen = this with

@@ -10,7 +10,7 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// Predicts which node takes a slice if all act in turn: the first eligible one in rendezvous order. Established nodes
 /// come before those on probation, for which nobody waits. Next, nodes that follow the model's bucket come before those
 /// that would subscribe to it only when candidates are scarce. Last, uncrowded nodes come before crowded ones
-/// (<see cref="Crowds"/>). Scores are computed once per placement group.
+/// (<see cref="LocationCounts"/>). Scores are computed once per placement group.
 /// </summary>
 internal sealed class Placement
 {
@@ -23,44 +23,45 @@ internal sealed class Placement
     public Placement(NodeIndex nodes)
     {
         _nodes = nodes;
-        _candidates = [.. Enumerable.Range(0, nodes.Count).Where(n => nodes.Room[n] >= 0)];
+        _candidates = [.. Enumerable.Range(0, nodes.Count).Where(n => nodes.FreeBytes[n] >= 0)];
         _scores = new ulong[_candidates.Length];
     }
 
     /// <summary>Returns the node that takes the slice that was counted last, or -1.</summary>
-    public int First(Entry model, int slice, long bytes, bool withProbation)
+    public int FindFirst(Entry model, int slice, long bytes, bool withProbation)
     {
-        Enter(model, slice);
+        SelectGroup(model, slice);
         var best = -1;
         for (var i = 0; i < _candidates.Length; i++)
         {
             var node = _candidates[i];
-            if (_nodes.Room[node] < bytes || _nodes.IsHolding(node)) continue;
+            if (_nodes.FreeBytes[node] < bytes || _nodes.IsHolding(node)) continue;
             if (_nodes.OnProbation[node] && !withProbation) continue;
             if (best >= 0 && !IsBefore(i, best)) continue;
-            if (_nodes.OccupiedClash(node, out _) < 0 && !_nodes.Consent.IsDeclined(node, model)) best = i;
+            if (_nodes.FindOccupiedConflict(node, out _) < 0 && !_nodes.Declines.IsDeclined(node, model)) best = i;
         }
         return best < 0 ? -1 : _candidates[best];
     }
 
-    private bool IsBefore(int one, int other) => PlaceOf(one).CompareTo(PlaceOf(other)) < 0;
+    private bool IsBefore(int one, int other) => GetSortKey(one).CompareTo(GetSortKey(other)) < 0;
 
-    private (bool, bool, Crowding, ulong) PlaceOf(int candidate)
+    private (bool, bool, Crowding, ulong) GetSortKey(int candidate)
     {
         var node = _candidates[candidate];
         return (
-            _nodes.OnProbation[node], !_nodes.HearsOf(node, _bucket), _nodes.Crowds?.Of(node) ?? Crowding.None,
+            _nodes.OnProbation[node], !_nodes.FollowsBucket(node, _bucket), _nodes.Locations?.GetCrowding(node)
+            ?? Crowding.None,
             _scores[candidate]);
     }
 
-    private void Enter(Entry model, int slice)
+    private void SelectGroup(Entry model, int slice)
     {
-        var group = (model.ModelId, slice / Rendezvous.GroupSize(model));
+        var group = (model.ModelId, slice / Rendezvous.GetGroupSize(model));
         if (group == _group) return;
         _group = group;
-        _bucket = _nodes.BucketOf(model);
-        var order = Rendezvous.OrderDigest(_nodes.View.EpochSalt, Rendezvous.GroupKey(model, slice));
+        _bucket = _nodes.GetBucket(model);
+        var order = Rendezvous.ComputeOrderDigest(_nodes.View.EpochSalt, Rendezvous.GetGroupKey(model, slice));
         for (var i = 0; i < _candidates.Length; i++)
-            _scores[i] = Rendezvous.Score(order, _nodes.Digests[_candidates[i]], _nodes.Weights[_candidates[i]]);
+            _scores[i] = Rendezvous.ComputeScore(order, _nodes.Digests[_candidates[i]], _nodes.Weights[_candidates[i]]);
     }
 }

@@ -12,27 +12,28 @@ namespace WeightSwarm.Core.Replication.Planning.Selection;
 /// rank one step later, and a wait ends when enough claims are seen: </para> <code>due = firstSeen + confirm + max(0,
 /// rank - need + 1) * step + jitter</code> <para>The count restarts whenever this node's turn moves forward; see
 /// <see cref="FirstSeen"/>.</para> <para> In urgent classes a step is shorter than the interval between passes, so a
-/// higher-ranked node may not have planned yet. That is normally harmless, but a crowded node (<see cref="Crowds"/>)
-/// delays its turn by a few passes to let less crowded ones go first (<see cref="TakerCount.PassesToYield"/>). </para>
-/// <para> Two more rules apply when space is scarce. First, a node that ranks high for a slice with few replicas
-/// reserves space for it and takes other slices only with the remainder. Second, if the needed replicas would fill more
-/// than three quarters of the available space, they are placed one layer at a time, so that no slice gets its third
-/// replica while another waits for its second. The need is then treated as one, and <see cref="RoomDivision"/> decides
-/// who goes first. </para> <para> First-seen times are kept only for deficits that this node can act on. When a source
-/// returns or the circuit breaker closes, all nodes therefore restart from the confirmation time, staggered rather than
-/// all together. </para>
+/// higher-ranked node may not have planned yet. That is normally harmless, but a crowded node
+/// (<see cref="LocationCounts"/>) delays its turn by a few passes to let less crowded ones go first
+/// (<see cref="CandidateCount.PassesToYield"/>). </para> <para> Two more rules apply when space is scarce. First, a
+/// node that ranks high for a slice with few replicas reserves space for it and takes other slices only with the
+/// remainder. Second, if the needed replicas would fill more than three quarters of the available space, they are
+/// placed one layer at a time, so that no slice gets its third replica while another waits for its second. The need is
+/// then treated as one, and <see cref="SpaceAllocation"/> decides who goes first. </para> <para> First-seen times are
+/// kept only for deficits that this node can act on. When a source returns or the circuit breaker closes, all nodes
+/// therefore restart from the confirmation time, staggered rather than all together. </para>
 /// </summary>
 internal sealed class TakeLoop(
-    NodeIndex nodes, OwnSituation own, ClaimBudget budget,
-    SortedDictionary<(Hash256 Model, int Slice), FirstSeen> memory, Int128 othersUsableRoom, RoomDivision? division)
+    NodeIndex nodes, LocalSituation own, ClaimBudget budget,
+    SortedDictionary<(Hash256 Model, int Slice), FirstSeen> memory, Int128 othersUsableBytes,
+    SpaceAllocation? allocation)
 {
     /// <summary>A node whose turn is later than this reserves no space for the slice.</summary>
-    private const int LastSlotWithRoomKept = 16;
+    private const int LastReservingSlot = 16;
 
-    private readonly Pace _pace = nodes.Pace;
-    private long _room = own.RoomBytes;
-    private Int128 _promised, _promisedToLevel;
-    private bool _shortOfRoom;
+    private readonly Timings _timings = nodes.Timings;
+    private long _freeBytes = own.FreeBytes;
+    private Int128 _reserved, _reservedInLevel;
+    private bool _spaceIsScarce;
 
     /// <summary>The state for the next pass.</summary>
     public SortedDictionary<(Hash256 Model, int Slice), FirstSeen> StillWaiting { get; } = [];
@@ -40,9 +41,9 @@ internal sealed class TakeLoop(
     /// <summary>Returns one step per deficit, in work order.</summary>
     public List<PlanStep> Decide(List<Deficit> deficits)
     {
-        _shortOfRoom = IsShortOfRoom(deficits);
-        if (_shortOfRoom && deficits.Exists(d => d.Obstacle is null && RoomOf(d) >= d.Bytes))
-            division?.Apply(deficits);
+        _spaceIsScarce = IsSpaceScarce(deficits);
+        if (_spaceIsScarce && deficits.Exists(d => d.Obstacle is null && GetFreeBytes(d) >= d.Bytes))
+            allocation?.Apply(deficits);
         deficits.Sort(Deficit.Compare);
         var steps = new List<PlanStep>(deficits.Count);
         Deficit? previous = null;
@@ -55,54 +56,56 @@ internal sealed class TakeLoop(
         return steps;
     }
 
-    private bool IsShortOfRoom(List<Deficit> deficits)
+    private bool IsSpaceScarce(List<Deficit> deficits)
     {
         Int128 wanted = 0, asked = 0;
         foreach (var deficit in deficits)
         {
             if (deficit.Obstacle is not null) continue;
-            var fits = RoomOf(deficit) >= deficit.Bytes;
+            var fits = GetFreeBytes(deficit) >= deficit.Bytes;
             if (fits) asked += deficit.Bytes;
-            wanted += (Int128)deficit.Bytes * Math.Min(deficit.Tally.Need, deficit.Takers.Others + (fits ? 1 : 0));
+            wanted += (Int128)deficit.Bytes * Math.Min(deficit.Tally.Need, deficit.Candidates.Others + (fits ? 1 : 0));
         }
-        return wanted > othersUsableRoom + Takers.Usable(Math.Max(0, own.RoomBytes), asked);
+        return wanted > othersUsableBytes + CandidateRanking.GetUsableBytes(Math.Max(0, own.FreeBytes), asked);
     }
 
     private void CloseLevel()
     {
-        _promised += _promisedToLevel;
-        _promisedToLevel = 0;
+        _reserved += _reservedInLevel;
+        _reservedInLevel = 0;
     }
 
     private PlanStep Decide(Deficit deficit)
     {
-        if (deficit.Obstacle is not null) return Step(PlanAction.Blocked, deficit, 0, deficit.Obstacle);
-        if (Math.Min(_room, RoomOf(deficit)) < deficit.Bytes)
-            return Step(PlanAction.Blocked, deficit, 0, NoRoom(deficit));
-        if (Gate(deficit.Urgency) is { } gate) return Step(PlanAction.Wait, deficit, _pace.PlanMs, gate);
+        if (deficit.Obstacle is not null) return CreateStep(PlanAction.Blocked, deficit, 0, deficit.Obstacle);
+        if (Math.Min(_freeBytes, GetFreeBytes(deficit)) < deficit.Bytes)
+            return CreateStep(PlanAction.Blocked, deficit, 0, DescribeNoSpace(deficit));
+        if (FindHoldReason(deficit.Urgency) is { } gate)
+            return CreateStep(PlanAction.Wait, deficit, _timings.PlanMs, gate);
         return WaitOrTake(deficit);
     }
 
     /// <summary>A model that is already in a donation can grow only in that donation.</summary>
-    private long RoomOf(Deficit deficit) => own.ModelRooms.GetValueOrDefault(deficit.Model.ModelId, own.RoomBytes);
+    private long GetFreeBytes(Deficit deficit) =>
+        own.FreeBytesByModel.GetValueOrDefault(deficit.Model.ModelId, own.FreeBytes);
 
-    private string NoRoom(Deficit deficit)
+    private string DescribeNoSpace(Deficit deficit)
     {
-        if (RoomOf(deficit) < Math.Min(_room, deficit.Bytes))
+        if (GetFreeBytes(deficit) < Math.Min(_freeBytes, deficit.Bytes))
             return $"no space in the donation that holds this model: the part needs " +
-                $"{ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(RoomOf(deficit))} free there";
-        var (_, others, full) = deficit.Takers;
+                $"{ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(GetFreeBytes(deficit))} free there";
+        var (_, others, full) = deficit.Candidates;
         if (others == 0 && full > 0) return $"no node has space: all {full + 1} nodes that could take it are full";
-        return $"no space: the part needs {ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(_room)} free";
+        return $"no space: the part needs {ByteSize.Format(deficit.Bytes)}, {ByteSize.Format(_freeBytes)} free";
     }
 
-    private string? Gate(Urgency urgency)
+    private string? FindHoldReason(Urgency urgency)
     {
         if (own.IsCloned) return "another node is using this node's key";
         if (own.InStartupQuiet) return "just started: still discovering peers";
-        if (own.Health >= LocalHealth.Sick)
+        if (own.Health >= LocalHealth.DegradedScore)
             return "this machine is busy or its network is slow: copying is paused";
-        return own.StormBreakerOpen && urgency > Urgency.U1
+        return own.CircuitBreakerOpen && urgency > Urgency.U1
             ? "many nodes went offline together: only urgent copies are made" : null;
     }
 
@@ -110,57 +113,58 @@ internal sealed class TakeLoop(
     {
         var key = (deficit.Model.ModelId, deficit.Slice);
         var now = nodes.Now.MonotonicMs;
-        var waits = _pace.Take(deficit.Urgency);
-        var turns = _shortOfRoom ? 1 : deficit.Tally.Need;
-        var slot = Math.Max(0, deficit.Takers.Rank - turns + 1);
-        var turn = slot + StepsToYield(deficit.Takers, waits);
-        var seen = memory.GetValueOrDefault(key, FirstSeen.Nothing)
-            .Noting(deficit.Urgency, turn, _shortOfRoom ? deficit.Copies : 0, now);
+        var waits = _timings.GetAcquireDelays(deficit.Urgency);
+        var turns = _spaceIsScarce ? 1 : deficit.Tally.Need;
+        var slot = Math.Max(0, deficit.Candidates.Rank - turns + 1);
+        var turn = slot + GetStepsToYield(deficit.Candidates, waits);
+        var seen = memory.GetValueOrDefault(key, FirstSeen.None)
+            .WithObservation(deficit.Urgency, turn, _spaceIsScarce ? deficit.Copies : 0, now);
         StillWaiting[key] = seen;
-        var confirmed = seen.Of(deficit.Urgency) + waits.ConfirmMs;
-        var due = seen.TurnsFromMs(deficit.Urgency, waits.ConfirmMs) + turn * waits.StepMs + deficit.JitterMs;
-        if (slot <= LastSlotWithRoomKept) _promisedToLevel += deficit.Bytes;
+        var confirmed = seen.GetSinceMs(deficit.Urgency) + waits.ConfirmMs;
+        var due = seen.GetTurnsStartMs(deficit.Urgency, waits.ConfirmMs) + turn * waits.StepMs + deficit.JitterMs;
+        if (slot <= LastReservingSlot) _reservedInLevel += deficit.Bytes;
         if (now < confirmed)
-            return Step(PlanAction.Wait, deficit, due - now,
+            return CreateStep(PlanAction.Wait, deficit, due - now,
                 $"waiting {DurationText.FormatCompact(waits.ConfirmMs)} to confirm that a copy is needed");
-        if (now < due) return Step(PlanAction.Wait, deficit, due - now, Turn(deficit.Takers));
+        if (now < due) return CreateStep(PlanAction.Wait, deficit, due - now, DescribeTurn(deficit.Candidates));
         return TakeIfAllowed(deficit, slot, key);
     }
 
     /// <summary>Expressed in steps, so that the count restarts once there is no node left to yield to.</summary>
-    private int StepsToYield(TakerCount takers, TakeWaits waits) =>
-        (int)((takers.PassesToYield * _pace.PlanMs + waits.StepMs - 1) / waits.StepMs);
+    private int GetStepsToYield(CandidateCount candidates, AcquireDelays waits) =>
+        (int)((candidates.PassesToYield * _timings.PlanMs + waits.StepMs - 1) / waits.StepMs);
 
-    private static string Turn(TakerCount takers)
+    private static string DescribeTurn(CandidateCount candidates)
     {
-        if (takers.Rank == 0)
-            return takers.PassesToYield == 0 ? "first in line, about to start"
+        if (candidates.Rank == 0)
+            return candidates.PassesToYield == 0 ? "first in line, about to start"
                 : "first in line; space is scarce, so waiting to see what other nodes fetch";
-        var share = takers.Share is { } full ? $" because {full.Words()}" : "";
-        return $"number {takers.Rank + 1} in line{share}: starts if the nodes ahead do not";
+        var share = candidates.Share is { } full ? $" because {full.Describe()}" : "";
+        return $"number {candidates.Rank + 1} in line{share}: starts if the nodes ahead do not";
     }
 
     private PlanStep TakeIfAllowed(Deficit deficit, int slot, (Hash256, int) key)
     {
-        if (_room - _promised < deficit.Bytes)
-            return Step(PlanAction.Wait, deficit, _pace.PlanMs, "free space is reserved for parts with fewer copies");
+        if (_freeBytes - _reserved < deficit.Bytes)
+            return CreateStep(
+                PlanAction.Wait, deficit, _timings.PlanMs, "free space is reserved for parts with fewer copies");
         if (!budget.TryOpen(deficit.Bytes, deficit.Urgency))
-            return Step(PlanAction.Wait, deficit, _pace.PlanMs,
+            return CreateStep(PlanAction.Wait, deficit, _timings.PlanMs,
                 $"{Plural.Format(budget.Open, "other part", "other parts")} to fetch first");
-        _room -= deficit.Bytes;
-        if (slot <= LastSlotWithRoomKept) _promisedToLevel -= deficit.Bytes;
+        _freeBytes -= deficit.Bytes;
+        if (slot <= LastReservingSlot) _reservedInLevel -= deficit.Bytes;
         StillWaiting.Remove(key);
-        return Step(PlanAction.Take, deficit, 0, Because(deficit.Tally));
+        return CreateStep(PlanAction.Take, deficit, 0, DescribeNeed(deficit.Tally));
     }
 
-    private static string Because(SliceTally tally)
+    private static string DescribeNeed(SliceTally tally)
     {
         var c = tally.Counts;
-        var struck = c.Struck == 0 ? "" : $" ({c.Struck} of them offline in a mass outage)";
-        return $"{Plural.Format(c.Durable, "copy", "copies")} of {c.Target}, {c.Recent} seen recently{struck}, " +
+        var correlated = c.Correlated == 0 ? "" : $" ({c.Correlated} of them offline in a mass outage)";
+        return $"{Plural.Format(c.Durable, "copy", "copies")} of {c.Target}, {c.Recent} seen recently{correlated}, " +
             $"{c.Online} online, {c.Claims} in progress: {tally.Need} more needed";
     }
 
-    private static PlanStep Step(PlanAction action, Deficit deficit, long dueInMs, string reason) => new(
+    private static PlanStep CreateStep(PlanAction action, Deficit deficit, long dueInMs, string reason) => new(
         action, deficit.Model.ModelId, deficit.Slice, deficit.Urgency, deficit.Bytes, deficit.Score, dueInMs, reason);
 }

@@ -30,7 +30,7 @@ internal ref struct HtmlWriter(int literalLength, int formattedCount)
     public readonly void AppendFormatted(string? text)
     {
         if (_isUnquoted) throw new InvalidOperationException("attribute values must be quoted");
-        _page.Append(_encoder.Encode(Printable(text ?? "")));
+        _page.Append(_encoder.Encode(ReplaceControlCharacters(text ?? "")));
     }
 
     public readonly void AppendFormatted(long number) => _page.Append(CultureInfo.InvariantCulture, $"{number}");
@@ -39,9 +39,9 @@ internal ref struct HtmlWriter(int literalLength, int formattedCount)
 
     public readonly void AppendFormatted(double number) => _page.Append(CultureInfo.InvariantCulture, $"{number:0.##}");
 
-    public readonly string Written() => _page.ToString();
+    public readonly string GetMarkup() => _page.ToString();
 
     /// <summary>Replaces control characters in untrusted text, as the terminal output does.</summary>
-    private static string Printable(string text) =>
+    private static string ReplaceControlCharacters(string text) =>
         text.Any(char.IsControl) ? string.Concat(text.Select(c => char.IsControl(c) ? '\uFFFD' : c)) : text;
 }

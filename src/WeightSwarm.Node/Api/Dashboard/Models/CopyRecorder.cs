@@ -18,29 +18,30 @@ internal sealed partial class CopyRecorder(
         while (true)
         {
             // A node that has just started has not yet learned what the others hold.
-            var pace = await inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping);
-            var wait = TimeSpan.FromMilliseconds(pace?.StartupQuietMs ?? Pace.Real.PlanMs);
+            var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping);
+            var wait = TimeSpan.FromMilliseconds(timings?.StartupQuietMs ?? Timings.Real.PlanMs);
             await Task.Delay(wait, clock.Time, stopping);
-            if (pace is null) continue;
+            if (timings is null) continue;
             // A row dated by a clock that is ahead would expire the whole history.
-            var view = await inbox.AskAsync(core => core is { WhyClockSuspect: null } ? core.View : null, stopping);
+            var view = await inbox.QueryAsync(
+                core => core is { ClockSuspectReason: null } ? core.View : null, stopping);
             if (view is null) continue;
             // Counting a large catalogue is slow, so do it off the core's thread.
             var now = clock.Now;
             try
             {
-                store.CopyHistory.Note(
-                    HealthReport.Of(view, now).Models.Where(model => model.Entry.Slices > 0)
+                store.CopyHistory.Record(
+                    HealthReport.FromView(view, now).Models.Where(model => model.Entry.Slices > 0)
                         .Select(model => (model.Entry.ModelId, model.Counted)),
                     now.UnixMs);
             }
             catch (StoreException e) when (e is not StoreCorruptException)
             {
-                LogNotNoted(e.Message);
+                LogRecordFailed(e.Message);
             }
         }
     }
 
     [LoggerMessage(2120, LogLevel.Warning, "Could not record copy counts: {Problem}")]
-    private partial void LogNotNoted(string problem);
+    private partial void LogRecordFailed(string problem);
 }

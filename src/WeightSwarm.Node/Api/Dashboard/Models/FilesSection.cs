@@ -10,7 +10,7 @@ internal static class FilesSection
     private const int MaxShown = 300;
 
     /// <param name="show">The result of <c>show</c>.</param>
-    public static Html Of(ShowReply show) => Html.Of($"""
+    public static Html Render(ShowReply show) => Html.Of($"""
         <section class="card" aria-labelledby="files">
         <h2 id="files">Files</h2>
         <p class="small">{Plural.Format(show.Model.Files, "file")}, {ByteSize.Format(show.Model.Bytes)}</p>

@@ -8,28 +8,29 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 /// <summary>Renders which nodes hold each slice of a model, grouped by location.</summary>
 internal static class HoldersSection
 {
-    private const int MaxAlone = 60, MaxNodes = 60;
+    private const int MaxSeparateParts = 60, MaxNodes = 60;
 
     /// <param name="why">The result of <c>why</c>.</param>
     /// <param name="show">The result of <c>show</c>.</param>
     /// <param name="places">All nodes that hold or are fetching the model.</param>
     /// <param name="self">This node's id.</param>
-    public static Html Of(WhyReply why, ShowReply show, IReadOnlyList<Place> places, string self) => Html.Of($"""
+    public static Html Render(WhyReply why, ShowReply show, IReadOnlyList<NodeLocation> places, string self) =>
+        Html.Of($"""
         <section class="card holders" aria-labelledby="holders">
         <h2 id="holders">Who holds which part</h2>
-        {(why.NotWatched.Length > 0 ? Html.Of($"<p>{Sentence.Of(why.NotWatched)}.</p>") : Html.Of($"""
-            <p class="small">{Parts(why)} Copies at one location count as one.</p>
-            <ul class="places">{Html.Each(Shown(places), place => Of(place, why, show, self))}</ul>
-            {All(why)}
-            {Legend()}
+        {(why.NotWatched.Length > 0 ? Html.Of($"<p>{Sentence.Capitalise(why.NotWatched)}.</p>") : Html.Of($"""
+            <p class="small">{DescribeParts(why)} Copies at one location count as one.</p>
+            <ul class="places">{Html.Each(LimitNodes(places), place => Render(place, why, show, self))}</ul>
+            {RenderTotal(why)}
+            {RenderLegend()}
             """))}
         </section>
         """);
 
-    private static string Parts(WhyReply why) => why.Slices.Count == 1 ? "The model is stored as a single part."
+    private static string DescribeParts(WhyReply why) => why.Slices.Count == 1 ? "The model is stored as a single part."
         : $"The model is stored in {Plural.Format(why.Slices.Count, "part")}, shown from left to right.";
 
-    private static IEnumerable<Place> Shown(IReadOnlyList<Place> places)
+    private static IEnumerable<NodeLocation> LimitNodes(IReadOnlyList<NodeLocation> places)
     {
         var left = MaxNodes;
         foreach (var place in places)
@@ -40,22 +41,22 @@ internal static class HoldersSection
         }
     }
 
-    private static Html Of(Place place, WhyReply why, ShowReply show, string self) => Html.Of($"""
+    private static Html Render(NodeLocation place, WhyReply why, ShowReply show, string self) => Html.Of($"""
         <li data-key="{place.Nodes[0].ToString()}"><h3><bdi>{place.Name}</bdi></h3><ul>{Html.Each(place.Nodes, node =>
         {
             var id = node.ToString();
-            var row = PartRow.Of(why, id, id == self);
+            var row = PartRow.FromWhyReply(why, id, id == self);
             var holder = show.Holders.FirstOrDefault(holder => holder.NodeId == id);
             return Html.Of($"""
-                <li class="holder" data-key="{id}"><span class="who">{(id == self ? "this node" : node.Brief)}</span>
-                {Strip(row, row.Words())}
-                <span class="small">{Standing(row, holder, why, id)}</span></li>
+                <li class="holder" data-key="{id}"><span class="who">{(id == self ? "this node" : node.ShortId)}</span>
+                {RenderStrip(row, row.Describe())}
+                <span class="small">{DescribeHolder(row, holder, why, id)}</span></li>
                 """);
         })}</ul></li>
         """);
 
     /// <summary>Describes a holder's status, which the drawing cannot show.</summary>
-    private static string Standing(PartRow row, HolderInfo? holder, WhyReply why, string node)
+    private static string DescribeHolder(PartRow row, HolderInfo? holder, WhyReply why, string node)
     {
         var has = row.Held == row.Kinds.Length ? "all parts"
             : $"{row.Held} of {Plural.Format(row.Kinds.Length, "part")}";
@@ -68,36 +69,36 @@ internal static class HoldersSection
     }
 
     /// <summary>Renders the row that totals all locations.</summary>
-    private static Html All(WhyReply why)
+    private static Html RenderTotal(WhyReply why)
     {
         if (why.Slices.Count < 2) return Html.None;
         var target = why.Model.TargetCopies;
-        var row = new PartRow([.. why.Slices.Select(slice => KindOf(slice.Durable, target))]);
-        var (fewest, most) = (why.Slices.Min(slice => slice.Durable), why.Slices.Max(slice => slice.Durable));
-        var words = fewest == most ? $"{Copies(fewest)} of each part" : $"{fewest} to {Copies(most)} of each part";
+        var row = new PartRow([.. why.Slices.Select(slice => GetCssClass(slice.Durable, target))]);
+        var (min, max) = (why.Slices.Min(slice => slice.Durable), why.Slices.Max(slice => slice.Durable));
+        var label = min == max ? $"{FormatCopies(min)} of each part" : $"{min} to {FormatCopies(max)} of each part";
         return Html.Of($"""
-            <p class="holder all"><span class="who">total</span>{Strip(row, words)}
-            <span class="small">{words}, target {target}</span></p>
+            <p class="holder all"><span class="who">total</span>{RenderStrip(row, label)}
+            <span class="small">{label}, target {target}</span></p>
             """);
     }
 
-    private static string KindOf(uint copies, uint target) =>
+    private static string GetCssClass(uint copies, uint target) =>
         copies == 0 ? "none" : copies >= target ? "enough" : copies == 1 ? "last" : "few";
 
-    private static string Copies(uint count) => count == 1 ? "1 copy" : $"{count} copies";
+    private static string FormatCopies(uint count) => count == 1 ? "1 copy" : $"{count} copies";
 
-    private static Html Strip(PartRow row, string words)
+    private static Html RenderStrip(PartRow row, string label)
     {
         var each = 100.0 / row.Kinds.Length;
         return Html.Of($"""
-            <svg class="strip" role="img" aria-label="{words}" width="100%" height="16">{Html.Each(row.Runs(MaxAlone),
+            <svg class="strip" role="img" aria-label="{label}" width="100%" height="16">{Html.Each(row.GetRuns(MaxSeparateParts),
                 run => Html.Of($"""
                     <rect class="{run.Kind}" x="{run.First * each}%" width="{run.Count * each}%" height="16"/>
                     """))}</svg>
             """);
     }
 
-    private static Html Legend() => Html.Of($"""
+    private static Html RenderLegend() => Html.Of($"""
         <ul class="legend" aria-hidden="true">{Html.Each(PartRow.AllKinds, kind => Html.Of($"""
             <li><svg class="strip" width="16" height="16"><rect class="{kind.Kind}" width="16" height="16"/></svg>
             {kind.Words}</li>

@@ -12,8 +12,8 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 
 /// <summary>Serves a model's page, at /models/ followed by its info-hash.</summary>
 internal sealed class ModelPage(
-    ModelVerbs models, PlanVerbs planning, HealthReader health, ProofLook proofs, NodeStore store, SwarmInbox inbox,
-    OwnerPass pass, Clock clock) : IWebPart
+    ModelHandler models, PlanHandler planning, HealthReader health, CommitProofCache proofs, NodeStore store,
+    SwarmInbox inbox, OwnerAuthenticator pass, Clock clock) : IWebPart
 {
     /// <summary>The data that must be read on the core's thread.</summary>
     /// <param name="Id">Info-hash.</param>
@@ -21,8 +21,8 @@ internal sealed class ModelPage(
     /// <param name="Handle">How commands refer to the model: its name if unique, otherwise an id prefix.</param>
     /// <param name="Self">This node's id.</param>
     /// <param name="Places">All nodes that hold or are fetching the model.</param>
-    private sealed record FromCore(
-        Hash256 Id, string Name, string Handle, string Self, IReadOnlyList<Place> Places);
+    private sealed record CoreSnapshot(
+        Hash256 Id, string Name, string Handle, string Self, IReadOnlyList<NodeLocation> Places);
 
     /// <inheritdoc/>
     public void Map(WebApplication app) => app.MapGet("/models/{model}", context => PageResponse.SendAsync(
@@ -33,14 +33,15 @@ internal sealed class ModelPage(
 
     private async Task<Page> ReadAsync(string model, CancellationToken cancellation)
     {
-        var found = await inbox.AskNetworkAsync(core =>
+        var found = await inbox.QueryNetworkAsync(core =>
         {
             var view = ModelLookup.Find(core, model);
             var (id, name) = (view.Entry.ModelId, view.Entry.Model);
-            var isOnly = ModelLookup.Models(core).Count(other => other.Entry.Model == name) == 1;
-            return new FromCore(
-                id, name, isOnly ? name : id.ToString()[..12], core.Self.ToString(),
-                Place.Of(core.View!, view.Holders.Select(h => h.Node).Concat(view.Claims.Select(c => c.Node))));
+            var isUnique = ModelLookup.GetModels(core).Count(other => other.Entry.Model == name) == 1;
+            return new CoreSnapshot(
+                id, name, isUnique ? name : id.ToString()[..12], core.Self.ToString(),
+                NodeLocation.GroupNodes(
+                    core.View!, view.Holders.Select(h => h.Node).Concat(view.Claims.Select(c => c.Node))));
         }, cancellation);
         var id = found.Id.ToString();
         var show = await models.ShowAsync(new ShowRequest { Model = id }, cancellation);
@@ -48,17 +49,17 @@ internal sealed class ModelPage(
         var copies = (await health.ReadAsync(new HealthRequest { Model = id }, cancellation)).Models.FirstOrDefault();
         var now = clock.Time.GetLocalNow();
         return new Page(found.Name, Html.Of($"""
-            <link rel="stylesheet" href="{PageAssets.AddressOf("model.css")}">
-            {ModelAnswer.Of(show, copies)}
-            {HoldersSection.Of(why, show, found.Places, found.Self)}
+            <link rel="stylesheet" href="{PageAssets.GetUrl("model.css")}">
+            {ModelHeadline.Render(show, copies)}
+            {HoldersSection.Render(why, show, found.Places, found.Self)}
             <div class="cards">
-            {RestoreSection.Of(show, found.Handle)}
-            {(copies is null ? Html.None : HistorySection.Of(
-                [.. store.CopyHistory.Of(found.Id).Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
+            {RestoreSection.Render(show, found.Handle)}
+            {(copies is null ? Html.None : HistorySection.Render(
+                [.. store.CopyHistory.GetHistory(found.Id).Where(row => row.SinceMs <= now.ToUnixTimeMilliseconds())],
                 (int)copies.Counted, (int)copies.TargetCopies, now))}
-            {OriginSection.Of(show, show.ProofKept ? proofs.Of(id) : null, copies?.Origin, now)}
-            {NeedsSection.Of(show)}
-            {FilesSection.Of(show)}
+            {OriginSection.Render(show, show.ProofKept ? proofs.GetOrStartCheck(id) : null, copies?.Origin, now)}
+            {NeedsSection.Render(show)}
+            {FilesSection.Render(show)}
             </div>
             """));
     }

@@ -11,28 +11,28 @@ namespace WeightSwarm.Node.Api.Dashboard.Models;
 internal static class NeedsSection
 {
     /// <param name="show">The result of <c>show</c>.</param>
-    public static Html Of(ShowReply show) => Html.Of($"""
+    public static Html Render(ShowReply show) => Html.Of($"""
         <section class="card" aria-labelledby="needs">
         <h2 id="needs">Requirements</h2>
-        {(show.Needed.Count == 0 ? Html.Of($"<p>{Alone(show)}</p>")
-            : Html.Of($"<ul class=\"needed\">{Html.Each(show.Needed, Of)}</ul>"))}
-        {(show.Facts is { } facts ? Of(facts) : Html.None)}
+        {(show.Needed.Count == 0 ? Html.Of($"<p>{DescribeNoDependencies(show)}</p>")
+            : Html.Of($"<ul class=\"needed\">{Html.Each(show.Needed, Render)}</ul>"))}
+        {(show.Facts is { } facts ? Render(facts) : Html.None)}
         </section>
         """);
 
-    private static string Alone(ShowReply show) => show.Facts is null
+    private static string DescribeNoDependencies(ShowReply show) => show.Facts is null
         ? "Its files have not been inspected." : "It needs no other model.";
 
-    private static Html Of(NeededInfo needed) => Html.Of($"""
-        <li><bdi>{needed.Model}</bdi> <span class="small">({Parts(needed)}): {State(needed.State)}</span>
+    private static Html Render(NeededInfo needed) => Html.Of($"""
+        <li><bdi>{needed.Model}</bdi> <span class="small">({FormatParts(needed)}): {FormatState(needed.State)}</span>
         {(needed.State is "none" or "lost"
-            ? Commands.Line($"weightswarm add {ShellText.Word(needed.Model)}") : Html.None)}</li>
+            ? CommandMarkup.Line($"weightswarm add {ShellText.Quote(needed.Model)}") : Html.None)}</li>
         """);
 
-    private static string Parts(NeededInfo needed) =>
+    private static string FormatParts(NeededInfo needed) =>
         string.Join(", ", needed.Parts.Select(part => part.Replace('-', ' ')));
 
-    private static string State(string state) => state switch
+    private static string FormatState(string state) => state switch
     {
         "none" => "not preserved in this network",
         "lost" => "all copies are lost",
@@ -44,22 +44,22 @@ internal static class NeedsSection
         _ => "preserved, but with too few copies",
     };
 
-    private static Html Of(ModelFactsInfo facts) => Html.Of($"""
+    private static Html Render(ModelFactsInfo facts) => Html.Of($"""
         <dl class="facts">
-        {OriginSection.Fact("Architecture", facts.Architecture)}
-        {OriginSection.Fact("Size", facts.Parameters == 0 ? ""
+        {OriginSection.RenderFact("Architecture", facts.Architecture)}
+        {OriginSection.RenderFact("Size", facts.Parameters == 0 ? ""
             : string.Create(CultureInfo.InvariantCulture, $"{facts.Parameters:N0} parameters"))}
-        {OriginSection.Fact("Based on", string.Join(", ", facts.MadeFrom))}
-        {OriginSection.Fact("Missing", facts.ShardsPresent == facts.ShardsExpected ? Html.None
+        {OriginSection.RenderFact("Based on", string.Join(", ", facts.MadeFrom))}
+        {OriginSection.RenderFact("Missing", facts.ShardsPresent == facts.ShardsExpected ? Html.None
             : Html.Of($"""
                 {Plural.Format(facts.ShardsExpected - facts.ShardsPresent, "weight file")} never added:
-                <bdi>{Sentence.Some(facts.MissingShards)}</bdi>
+                <bdi>{Sentence.JoinFirst(facts.MissingShards)}</bdi>
                 """))}
-        {OriginSection.Fact("Warning", Careful(facts))}
+        {OriginSection.RenderFact("Warning", DescribeHazards(facts))}
         </dl>
         """);
 
-    private static string Careful(ModelFactsInfo facts) =>
+    private static string DescribeHazards(ModelFactsInfo facts) =>
         facts.Hazards.Contains("dangerous-pickle")
             ? "Loading its files can run code on your machine, and some of them appear to do so."
         : facts.Hazards.Contains("contains-pickle") ? "Loading some of its files can run code on your machine."

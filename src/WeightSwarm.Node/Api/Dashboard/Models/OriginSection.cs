@@ -14,32 +14,32 @@ internal static class OriginSection
     /// <param name="proof">The result of checking the commit proof; null while the check is running.</param>
     /// <param name="origin">The model's state at its origin; null if unknown.</param>
     /// <param name="now">The current time.</param>
-    public static Html Of(ShowReply show, ProofInfo? proof, OriginInfo? origin, DateTimeOffset now) => Html.Of($"""
+    public static Html Render(ShowReply show, ProofInfo? proof, OriginInfo? origin, DateTimeOffset now) => Html.Of($"""
         <section class="card" aria-labelledby="origin">
         <h2 id="origin">Origin</h2>
         <dl class="facts">
-        {Fact("Source", Address(show.Model.Source))}
-        {(show.Model.Origin == show.Model.Source ? Html.None : Fact("Files at", Address(show.Model.Origin)))}
-        {Fact("Last check", origin is null ? "" : $"{Say.Ago(origin.LookedMs, now)}: it {origin.Words}")}
-        {Fact("Licence", show.Model.Licence)}
-        {Fact("Version", show.Model.Revision)}
-        {Fact("Proof", show.ProofKept ? Of(proof) : Html.Of($"None was stored when the model was added."))}
+        {RenderFact("Source", RenderAddress(show.Model.Source))}
+        {(show.Model.Origin == show.Model.Source ? Html.None : RenderFact("Files at", RenderAddress(show.Model.Origin)))}
+        {RenderFact("Last check", origin is null ? "" : $"{DisplayTime.FormatAge(origin.LookedMs, now)}: it {origin.Words}")}
+        {RenderFact("Licence", show.Model.Licence)}
+        {RenderFact("Version", show.Model.Revision)}
+        {RenderFact("Proof", show.ProofKept ? Render(proof) : Html.Of($"None was stored when the model was added."))}
         </dl>
         </section>
         """);
 
     /// <summary>Renders one row of a definition list; nothing if the value is empty.</summary>
-    public static Html Fact(string name, Html value) =>
+    public static Html RenderFact(string name, Html value) =>
         value.IsEmpty ? Html.None : Html.Of($"<div><dt>{name}</dt><dd>{value}</dd></div>");
 
     /// <summary>Renders one row with a plain text value.</summary>
-    public static Html Fact(string name, string text) =>
-        Fact(name, text.Length == 0 ? Html.None : Html.Of($"<bdi>{text}</bdi>"));
+    public static Html RenderFact(string name, string text) =>
+        RenderFact(name, text.Length == 0 ? Html.None : Html.Of($"<bdi>{text}</bdi>"));
 
-    private static Html Of(ProofInfo? proof)
+    private static Html Render(ProofInfo? proof)
     {
         if (proof is null) return Html.Of($"Being checked…");
-        if (proof.Problem.Length > 0) return Html.Of($"{Sentence.Of(proof.Problem)}.");
+        if (proof.Problem.Length > 0) return Html.Of($"{Sentence.Capitalise(proof.Problem)}.");
         var date = proof.CommittedMs == 0 ? "" : DateTimeOffset.FromUnixTimeMilliseconds((long)proof.CommittedMs)
             .ToString("', dated 'd MMMM yyyy", CultureInfo.InvariantCulture);
         return Html.Of($"""
@@ -50,7 +50,7 @@ internal static class OriginSection
     }
 
     /// <summary>Renders a curator's text, as a link only if it is an http or https URL.</summary>
-    private static Html Address(string text) =>
+    private static Html RenderAddress(string text) =>
         text.Length == 0 ? Html.None
         : Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "https" or "http" ? Html.Of(
             $"<a href=\"{text}\" rel=\"noreferrer noopener external\"><bdi>{text}</bdi></a>")

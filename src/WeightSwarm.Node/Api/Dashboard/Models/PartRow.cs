@@ -22,16 +22,16 @@ internal sealed record PartRow(string[] Kinds)
     public int Held => Kinds.Count(kind => kind is not ("missing" or "coming"));
 
     /// <summary>Builds a node's row from the result of <c>why</c>.</summary>
-    public static PartRow Of(WhyReply why, string node, bool isHere) => new(
-        [.. why.Slices.Select(slice => KindOf(slice.Copies.FirstOrDefault(copy => copy.NodeId == node), isHere))]);
+    public static PartRow FromWhyReply(WhyReply why, string node, bool isHere) => new(
+        [.. why.Slices.Select(slice => GetKind(slice.Copies.FirstOrDefault(copy => copy.NodeId == node), isHere))]);
 
     /// <summary>Groups the slices into runs, left to right. With few slices, each is its own run.</summary>
-    public List<Run> Runs(int mostAlone)
+    public List<Run> GetRuns(int maxSeparate)
     {
         var runs = new List<Run>();
         for (var part = 0; part < Kinds.Length; part++)
         {
-            if (Kinds.Length > mostAlone && runs.Count > 0 && runs[^1].Kind == Kinds[part])
+            if (Kinds.Length > maxSeparate && runs.Count > 0 && runs[^1].Kind == Kinds[part])
                 runs[^1] = runs[^1] with { Count = runs[^1].Count + 1 };
             else runs.Add(new Run(Kinds[part], part, 1));
         }
@@ -39,11 +39,11 @@ internal sealed record PartRow(string[] Kinds)
     }
 
     /// <summary>Returns the drawing's text alternative, such as "3 parts audited, 1 part downloading".</summary>
-    public string Words() => string.Join(", ", AllKinds
+    public string Describe() => string.Join(", ", AllKinds
         .Select(kind => (Count: Kinds.Count(k => k == kind.Kind), kind.Words)).Where(kind => kind.Count > 0)
         .Select(kind => $"{Plural.Format(kind.Count, "part")} {kind.Words}"));
 
-    private static string KindOf(WhyCopy? copy, bool isHere) =>
+    private static string GetKind(WhyCopy? copy, bool isHere) =>
         copy is null ? "missing"
         : copy.Claim ? "coming"
         : !copy.Counted ? "idle"

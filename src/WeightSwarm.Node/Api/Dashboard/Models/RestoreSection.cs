@@ -9,11 +9,11 @@ internal static class RestoreSection
 {
     /// <param name="show">The result of <c>show</c>.</param>
     /// <param name="name">The name or id to pass to <c>restore</c>.</param>
-    public static Html Of(ShowReply show, string name) => Html.Of($"""
+    public static Html Render(ShowReply show, string name) => Html.Of($"""
         <section class="card restore" aria-labelledby="restore">
         <h2 id="restore">Restore</h2>
         <p>Restore the model as plain, verified files:</p>
-        {Commands.Line($"weightswarm restore {ShellText.Word(name)} FOLDER")}
+        {CommandMarkup.Line($"weightswarm restore {ShellText.Quote(name)} FOLDER")}
         {(show.Magnet.Length == 0 ? Html.None : Html.Of($"""
             <p class="small">Without WeightSwarm: <a href="{show.Magnet}">open it in another BitTorrent client</a></p>
             """))}

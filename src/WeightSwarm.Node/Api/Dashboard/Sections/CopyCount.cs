@@ -4,33 +4,34 @@ namespace WeightSwarm.Node.Api.Dashboard.Sections;
 
 /// <summary>A model's copies, counted by location and audit status.</summary>
 /// <param name="Here">Whether this node has a complete copy.</param>
-/// <param name="Checked">Recently audited copies at other locations.</param>
-/// <param name="Unchecked">Unaudited copies at other locations.</param>
-/// <param name="Coming">Copies being downloaded.</param>
+/// <param name="Audited">Recently audited copies at other locations.</param>
+/// <param name="Unaudited">Unaudited copies at other locations.</param>
+/// <param name="Downloading">Copies being downloaded.</param>
 /// <param name="Missing">Required copies that no node is downloading.</param>
-internal readonly record struct CopyCount(bool Here, int Checked, int Unchecked, int Coming, int Missing)
+internal readonly record struct CopyCount(bool Here, int Audited, int Unaudited, int Downloading, int Missing)
 {
     /// <summary>Counts copies as <c>health</c> does: by the slice with the fewest.</summary>
-    public static CopyCount Of(ModelHealth model, ModelReadInfo? read)
+    public static CopyCount FromHealth(ModelHealth model, ModelReadInfo? read)
     {
         var isHere = read is not null && read.Slices == model.Slices && model.Counted > 0;
         var others = (int)model.Counted - (isHere ? 1 : 0);
-        var proved = Math.Clamp((int)model.Verified - (isHere ? 1 : 0), 0, others);
+        var audited = Math.Clamp((int)model.Verified - (isHere ? 1 : 0), 0, others);
         return new CopyCount(
-            isHere, proved, others - proved, (int)model.Fetching,
+            isHere, audited, others - audited, (int)model.Fetching,
             Math.Max(0, (int)model.TargetCopies - (int)model.Counted - (int)model.Fetching));
     }
 
     /// <summary>Returns the drawing's text alternative.</summary>
-    public string Words()
+    public string Describe()
     {
         string[] parts =
         [
-            Here ? "1 here" : "", Some(Checked, "elsewhere, audited"),
-            Some(Unchecked, "elsewhere, unaudited"), Some(Coming, "downloading"), Some(Missing, "missing"),
+            Here ? "1 here" : "", FormatCount(Audited, "elsewhere, audited"),
+            FormatCount(Unaudited, "elsewhere, unaudited"), FormatCount(Downloading, "downloading"),
+            FormatCount(Missing, "missing"),
         ];
         return $"Copies: {string.Join("; ", parts.Where(part => part.Length > 0))}";
     }
 
-    private static string Some(int count, string what) => count == 0 ? "" : $"{count} {what}";
+    private static string FormatCount(int count, string label) => count == 0 ? "" : $"{count} {label}";
 }

@@ -10,50 +10,50 @@ internal static class DiskSection
 {
     /// <param name="donations">All donated folders.</param>
     /// <param name="change">The controls available to the user.</param>
-    public static Html Of(IReadOnlyCollection<DonationInfo> donations, Change change) => Html.Of($"""
+    public static Html Render(IReadOnlyCollection<DonationInfo> donations, ActionControls change) => Html.Of($"""
         <section class="card disks" aria-labelledby="disk">
         <h2 id="disk">Your disk</h2>
-        {(donations.Count > 0 ? Html.Each(donations, donation => Of(donation, change)) : Html.Of($"""
+        {(donations.Count > 0 ? Html.Each(donations, donation => Render(donation, change)) : Html.Of($"""
             <p>You have not donated any space yet. The network fills donated space with copies, and you can take
             it back at any time.</p>
             {change.Form(
-                "donate", "Donate", "weightswarm donate 500GB", Change.Field("size", "Size", "", "500 GB"))}
+                "donate", "Donate", "weightswarm donate 500GB", ActionControls.Field("size", "Size", "", "500 GB"))}
             """))}
         </section>
         """);
 
-    private static Html Of(DonationInfo donation, Change change)
+    private static Html Render(DonationInfo donation, ActionControls change)
     {
-        var (given, used) = (donation.QuotaBytes, donation.UsedBytes);
-        var percent = given == 0 ? 100 : Math.Min(100, 100.0 * used / given);
+        var (quota, used) = (donation.QuotaBytes, donation.UsedBytes);
+        var percent = quota == 0 ? 100 : Math.Min(100, 100.0 * used / quota);
         return Html.Of($"""
             <div class="disk" data-key="{donation.Path}">
-            <p class="figure">{ByteSize.Format(given)} <span>donated, {ByteSize.Format(used)} used</span></p>
+            <p class="figure">{ByteSize.Format(quota)} <span>donated, {ByteSize.Format(used)} used</span></p>
             <svg class="bar" width="100%" height="10" aria-hidden="true"><rect width="100%" height="10" rx="5"/><rect
                 class="full" width="{percent}%" height="10" rx="5"/></svg>
             <p class="path"><bdi>{donation.Path}</bdi></p>
-            <p class="small">{State(donation)}</p>
-            {(donation.State == "returning" ? Html.None : Actions(donation, change))}
+            <p class="small">{DescribeState(donation)}</p>
+            {(donation.State == "returning" ? Html.None : RenderActions(donation, change))}
             </div>
             """);
     }
 
-    private static Html Actions(DonationInfo donation, Change change) => Html.Of($"""
+    private static Html RenderActions(DonationInfo donation, ActionControls change) => Html.Of($"""
         <details><summary>Change</summary>
-        {change.Form("donate", "Change", $"weightswarm donate SIZE {ShellText.Word(donation.Path)}", Html.Of($"""
-            {Change.Hidden("path", donation.Path)}
-            {Change.Field("size", "Total size", ByteSize.Format(donation.QuotaBytes), "500 GB")}
+        {change.Form("donate", "Change", $"weightswarm donate SIZE {ShellText.Quote(donation.Path)}", Html.Of($"""
+            {ActionControls.Hidden("path", donation.Path)}
+            {ActionControls.Field("size", "Total size", ByteSize.Format(donation.QuotaBytes), "500 GB")}
             """))}
         </details>
         <details><summary>Take back</summary>
         <p>Its copies move to other nodes first, and are deleted here once the new copies have been audited. How
         long that takes depends on those nodes.</p>
-        {change.Form("take-back", "Take it all back", $"weightswarm donate 0 {ShellText.Word(donation.Path)}",
-            Change.Hidden("path", donation.Path))}
+        {change.Form("take-back", "Take it all back", $"weightswarm donate 0 {ShellText.Quote(donation.Path)}",
+            ActionControls.Hidden("path", donation.Path))}
         </details>
         """);
 
-    private static string State(DonationInfo donation) => donation.State switch
+    private static string DescribeState(DonationInfo donation) => donation.State switch
     {
         "present" => $"This disk has {ByteSize.Format(donation.VolumeFreeBytes)} free; " +
             $"{ByteSize.Format(donation.ReserveBytes)} is always kept free for you.",

@@ -9,58 +9,59 @@ internal static class ModelsSection
 {
     private const int MaxShown = 100;
     // A model with a higher yearly chance of loss is not shown as safe, even if it meets its target.
-    private const double MaxLossOfSafe = 0.05;
+    private const double MaxSafeLossProbability = 0.05;
     private static readonly string[] _risks = ["lost", "critical", "endangered", "thin", "safe"];
 
     /// <summary>Returns the risk level, downgrading "safe" to "thin" if the chance of loss is too high.</summary>
-    public static string RiskOf(ModelHealth model) => model.Risk == "safe" && IsShortLived(model) ? "thin" : model.Risk;
+    public static string GetRisk(ModelHealth model) =>
+        model.Risk == "safe" && IsShortLived(model) ? "thin" : model.Risk;
 
     /// <summary>Returns the sort order of a risk level, most severe first.</summary>
-    public static int OrderOf(string risk) => Array.IndexOf(_risks, risk);
+    public static int GetRiskOrder(string risk) => Array.IndexOf(_risks, risk);
 
     /// <param name="models">The result of <c>health</c>.</param>
     /// <param name="reads">The verification times of the models held here.</param>
     /// <param name="now">The local time.</param>
-    public static Html Of(HealthReply models, IEnumerable<ModelReadInfo> reads, DateTimeOffset now)
+    public static Html Render(HealthReply models, IEnumerable<ModelReadInfo> reads, DateTimeOffset now)
     {
         var held = reads.ToDictionary(read => read.InfoHashV2);
         var mine = models.Models.Where(model => held.ContainsKey(model.InfoHashV2))
-            .OrderBy(model => OrderOf(RiskOf(model))).ThenByDescending(model => model.Origin?.ExtraCopies > 0)
+            .OrderBy(model => GetRiskOrder(GetRisk(model))).ThenByDescending(model => model.Origin?.ExtraCopies > 0)
             .ThenBy(model => model.Counted).ThenBy(model => model.Name, StringComparer.Ordinal).ToList();
         return mine.Count == 0 ? Html.None : Html.Of($"""
             <section class="models" aria-labelledby="models">
             <h2 id="models">Models you keep alive</h2>
-            <ul>{Html.Each(mine.Take(MaxShown), model => Of(model, held[model.InfoHashV2], now))}</ul>
+            <ul>{Html.Each(mine.Take(MaxShown), model => Render(model, held[model.InfoHashV2], now))}</ul>
             {(mine.Count <= MaxShown ? Html.None : Html.Of($"""
-                <p>And {mine.Count - MaxShown} more at equal or lower risk: {Commands.In("`weightswarm health`")}</p>
+                <p>And {mine.Count - MaxShown} more at equal or lower risk: {CommandMarkup.Inline("`weightswarm health`")}</p>
                 """))}
-            {CopyDrawing.Legend()}
+            {CopyDrawing.RenderLegend()}
             </section>
             """);
     }
 
-    private static Html Of(ModelHealth model, ModelReadInfo read, DateTimeOffset now)
+    private static Html Render(ModelHealth model, ModelReadInfo read, DateTimeOffset now)
     {
         var slash = model.Name.IndexOf('/', StringComparison.Ordinal) + 1;
         var (owner, name) = (model.Name[..slash], model.Name[slash..]);
         return Html.Of($"""
-            <li class="model {RiskOf(model)}" data-key="{model.InfoHashV2}">
+            <li class="model {GetRisk(model)}" data-key="{model.InfoHashV2}">
             <div class="name"><a href="/models/{model.InfoHashV2}"><bdi><span>{owner}</span>{name}</bdi></a>
-            <p class="small">{ByteSize.Format(model.Bytes)}, {Here(model, read)}; verified
-            {Say.Ago(read.ReadMs, now)}</p>
-            {Html.Each(Worries(model), worry => Html.Of($"""<p class="why">{Commands.In(worry)}.</p>"""))}
+            <p class="small">{ByteSize.Format(model.Bytes)}, {DescribeLocalShare(model, read)}; verified
+            {DisplayTime.FormatAge(read.ReadMs, now)}</p>
+            {Html.Each(GetConcerns(model), concern => Html.Of($"""<p class="why">{CommandMarkup.Inline(concern)}.</p>"""))}
             </div>
-            {CopyDrawing.Of(CopyCount.Of(model, read))}
-            <p class="copies">{Copies(model)}</p>
+            {CopyDrawing.Render(CopyCount.FromHealth(model, read))}
+            <p class="copies">{RenderCopies(model)}</p>
             </li>
             """);
     }
 
-    private static string Here(ModelHealth model, ModelReadInfo read) =>
+    private static string DescribeLocalShare(ModelHealth model, ModelReadInfo read) =>
         read.Slices == model.Slices ? "all parts here" : $"{read.Slices} of {model.Slices} parts here";
 
     /// <summary>Returns the concerns that the copy count does not show.</summary>
-    private static IEnumerable<string> Worries(ModelHealth model)
+    private static IEnumerable<string> GetConcerns(ModelHealth model)
     {
         if (model.Origin is { ExtraCopies: > 0 } origin) yield return $"It {origin.Words}, so it needs more copies";
         if (model.WantedByNobody.Length > 0) yield return $"No node is making another copy: {model.WantedByNobody}";
@@ -73,9 +74,9 @@ internal static class ModelsSection
     }
 
     private static bool IsShortLived(ModelHealth model) =>
-        model is { HasLossWithinAYear: true, LossWithinAYear: > MaxLossOfSafe };
+        model is { HasLossWithinAYear: true, LossWithinAYear: > MaxSafeLossProbability };
 
-    private static Html Copies(ModelHealth model) => Html.Of($"""
+    private static Html RenderCopies(ModelHealth model) => Html.Of($"""
         {model.Counted} of {model.TargetCopies} copies<span>{(
             model.Counted == 0 ? "no complete copy is left" : model.Counted == 1 ? "the last copy"
             : model.Fetching > 0 ? $"{model.Fetching} downloading" : "")}</span>

@@ -10,21 +10,21 @@ internal static class NetworkSection
 {
     /// <param name="node">The result of <c>status</c>, which must include a network.</param>
     /// <param name="change">The controls available to the user.</param>
-    public static Html Of(StatusReply node, Change change) => Html.Of($"""
+    public static Html Render(StatusReply node, ActionControls change) => Html.Of($"""
         <section class="card network" aria-labelledby="network">
         <h2 id="network">Your network</h2>
         <p class="small"><bdi>{node.Network.Name}</bdi></p>
         <p class="figure">{node.NodesOnline + 1}
             <span>of {Plural.Format(node.NodesKnown + 1, "node")} online</span></p>
-        {NodeDrawing.Of((int)node.NodesOnline, (int)(node.NodesKnown - node.NodesOnline))}
-        <p>{Reach(node)}</p>
+        {NodeDrawing.Render((int)node.NodesOnline, (int)(node.NodesKnown - node.NodesOnline))}
+        <p>{DescribeReachability(node)}</p>
         {change.Button("invite", "Invite someone", "weightswarm invite")}
         </section>
         """);
 
-    private static string Reach(StatusReply node) =>
+    private static string DescribeReachability(StatusReply node) =>
         node.Reach is null ? "This node is limited to this machine, for testing."
-        : node.Troubles.Any(trouble => trouble.Name == TroubleKinds.PortsClosed.Name)
+        : node.Troubles.Any(diagnostic => diagnostic.Name == DiagnosticKinds.PortsClosed.Name)
             ? "Other nodes cannot connect to you. Your outgoing connections are enough."
         : node.NodesOnline == 0 ? "It is not yet known whether other nodes can connect to you."
         : "Other nodes can connect to you.";

@@ -15,15 +15,15 @@ internal static class UnlistedSection
         <h2 id="unlisted">On this node, but not in the catalogue</h2>
         <ul>{Html.Each(models.Take(MaxShown), RenderModel)}</ul>
         {(models.Count <= MaxShown ? Html.None : Html.Of($"""
-            <p>And {models.Count - MaxShown} more: {Commands.In("`weightswarm ls`")}</p>
+            <p>And {models.Count - MaxShown} more: {CommandMarkup.Inline("`weightswarm ls`")}</p>
             """))}
         </section>
         """);
 
     private static Html RenderModel(ModelInfo model) => Html.Of($"""
         <li class="model" data-key="{model.InfoHashV2}"><div class="name"><bdi>{model.Name}</bdi>
-        <p class="small">{ByteSize.Format(model.BytesHeld)} here; {Commands.In(UnlistedWords.Explain(model))}</p>
-        <p class="small">{Commands.In(UnlistedWords.Advise(model))}</p>
+        <p class="small">{ByteSize.Format(model.BytesHeld)} here; {CommandMarkup.Inline(UnlistedModelText.Explain(model))}</p>
+        <p class="small">{CommandMarkup.Inline(UnlistedModelText.FormatWarning(model))}</p>
         </div></li>
         """);
 }

@@ -16,71 +16,72 @@ internal sealed class ArchiveInspector(string path, FileBytes bytes, Cancellatio
     private const long MaxInflated = 256 << 20;
 
     private readonly List<Hazard> _hazards = [];
-    private long _inflatable = MaxInflated;
+    private long _inflateBudget = MaxInflated;
 
     /// <summary>Inspects the archive.</summary>
     /// <exception cref="IOException">The archive cannot be read.</exception>
     public FileFinding Inspect()
     {
-        var tail = (int)Math.Min(ZipEnd.TailBytes, bytes.Length);
-        if (ZipEnd.Find(bytes.Read(bytes.Length - tail, tail), bytes.Length) is not { } end)
-            return Finding(new Fault(path, bytes.Length,
+        var tail = (int)Math.Min(ZipEndRecord.TailBytes, bytes.Length);
+        if (ZipEndRecord.Find(bytes.Read(bytes.Length - tail, tail), bytes.Length) is not { } end)
+            return CreateFinding(new FormatError(path, bytes.Length,
                 "the file is truncated: a zip archive ends with its directory, and this one has none"));
         var directory = new ZipDirectoryParser(path, end);
         HeaderReader.Run(bytes, directory, end.Offset + end.Bytes, cancellation);
-        if (directory.Fault is not null) return Finding(directory.Fault);
+        if (directory.Error is not null) return CreateFinding(directory.Error);
         if (directory.HasCode) _hazards.Add(new Hazard(HazardLabels.ContainsCode, path, "has TorchScript code"));
         if (directory.HasMore)
-            Dangerous($"has more than {ZipDirectoryParser.MaxMembers} pickles, and not all were read");
-        Fault? fault = null;
-        foreach (var member in directory.Members) fault ??= Member(member);
-        if (directory.Members.IsEmpty) _hazards.Add(Unknown.Of(path, "is an archive of unrecognised files"));
-        return Finding(fault);
+            AddDangerousPickle($"has more than {ZipDirectoryParser.MaxMembers} pickles, and not all were read");
+        FormatError? fault = null;
+        foreach (var member in directory.Members) fault ??= InspectMember(member);
+        if (directory.Members.IsEmpty) _hazards.Add(UnknownHazard.Create(path, "is an archive of unrecognised files"));
+        return CreateFinding(fault);
     }
 
-    private Fault? Member(ZipMember member)
+    private FormatError? InspectMember(ZipMember member)
     {
         var local = bytes.Read(member.Offset, LocalHeaderBytes);
         if (local.Length < LocalHeaderBytes || !FileSignature.IsZip(local))
-            return new Fault(path, member.Offset, $"the member '{member.Name}' does not start here");
+            return new FormatError(path, member.Offset, $"the member '{member.Name}' does not start here");
         var names = BinaryPrimitives.ReadUInt16LittleEndian(local.AsSpan(26))
             + BinaryPrimitives.ReadUInt16LittleEndian(local.AsSpan(28));
         var start = member.Offset + LocalHeaderBytes + names;
         if (start + member.Bytes > bytes.Length)
-            return new Fault(path, bytes.Length, $"the member '{member.Name}' extends beyond the end of the file");
-        if (member.Name.EndsWith(".npy", StringComparison.Ordinal)) return Array(member, start);
-        return member.Name == "config.json" ? Settings(member, start) : Pickle(member, start, 0);
+            return new FormatError(
+                path, bytes.Length, $"the member '{member.Name}' extends beyond the end of the file");
+        if (member.Name.EndsWith(".npy", StringComparison.Ordinal)) return InspectArray(member, start);
+        return member.Name == "config.json" ? InspectKerasConfig(member, start) : InspectPickle(member, start, 0);
     }
 
-    private Fault? Settings(ZipMember member, long start)
+    private FormatError? InspectKerasConfig(ZipMember member, long start)
     {
         var parser = new KerasSettingsParser(path, MaxInflated);
         Read(member, start, parser, out _);
-        _hazards.AddRange(Keras.Hazards(path, parser));
+        _hazards.AddRange(KerasHazards.List(path, parser));
         return null;
     }
 
     /// <summary>Inspects a NumPy array, which is a pickle only if its elements are objects.</summary>
-    private Fault? Array(ZipMember member, long start)
+    private FormatError? InspectArray(ZipMember member, long start)
     {
         var head = new HeadParser(path);
         Read(member, start, head, out _);
         return NumpyHeader.Read(head.Bytes) is { HasObjects: true } header
-            ? Pickle(member, start, header.DataOffset)
+            ? InspectPickle(member, start, header.DataOffset)
             : null;
     }
 
-    private Fault? Pickle(ZipMember member, long start, long from)
+    private FormatError? InspectPickle(ZipMember member, long start, long from)
     {
         var parser = new PickleParser(path, start: from);
         var problem = Read(member, start, parser, out var broken);
         _hazards.Add(new Hazard(HazardLabels.ContainsPickle, path, $"contains the pickle {member.Name}"));
-        var danger = parser.Danger ?? problem ?? parser.Fault?.What;
-        if (danger is not null) Dangerous($"contains the pickle {member.Name}, and {danger}");
-        if (broken) return new Fault(path, start, $"the member '{member.Name}' is damaged: {problem}");
-        if (parser.Fault is not { } fault) return null;
+        var danger = parser.Danger ?? problem ?? parser.Error?.Message;
+        if (danger is not null) AddDangerousPickle($"contains the pickle {member.Name}, and {danger}");
+        if (broken) return new FormatError(path, start, $"the member '{member.Name}' is damaged: {problem}");
+        if (parser.Error is not { } fault) return null;
         var within = member.Method == Stored ? fault.Offset : 0;
-        return fault with { Offset = start + within, What = $"in '{member.Name}', {fault.What}" };
+        return fault with { Offset = start + within, Message = $"in '{member.Name}', {fault.Message}" };
     }
 
     /// <summary>Feeds a member to a parser. Returns null, or the reason it could not be read in full.</summary>
@@ -92,10 +93,10 @@ internal sealed class ArchiveInspector(string path, FileBytes bytes, Cancellatio
             return $"it is compressed with unsupported method {member.Method}";
         using var packed = new MemberStream(bytes.Slice(start, member.Bytes));
         using Stream stream = member.Method == Stored ? packed : new DeflateStream(packed, CompressionMode.Decompress);
-        var most = member.Method == Stored ? long.MaxValue : _inflatable;
+        var maxBytes = member.Method == Stored ? long.MaxValue : _inflateBudget;
         try
         {
-            if (HeaderReader.Run(stream, parser, most, cancellation)) return null;
+            if (HeaderReader.Run(stream, parser, maxBytes, cancellation)) return null;
             return $"it decompresses to more than {MaxInflated} bytes and was not read in full";
         }
         catch (InvalidDataException e)
@@ -105,11 +106,13 @@ internal sealed class ArchiveInspector(string path, FileBytes bytes, Cancellatio
         }
         finally
         {
-            if (member.Method == Deflated) _inflatable = Math.Max(_inflatable - parser.Offset, 0);
+            if (member.Method == Deflated) _inflateBudget = Math.Max(_inflateBudget - parser.Offset, 0);
         }
     }
 
-    private void Dangerous(string why) => _hazards.Add(new Hazard(HazardLabels.DangerousPickle, path, why));
+    private void AddDangerousPickle(string reason) =>
+        _hazards.Add(new Hazard(HazardLabels.DangerousPickle, path, reason));
 
-    private FileFinding Finding(Fault? fault) => new() { Path = path, Fault = fault, Hazards = [.. _hazards] };
+    private FileFinding CreateFinding(FormatError? fault) =>
+        new() { Path = path, Error = fault, Hazards = [.. _hazards] };
 }

@@ -12,10 +12,10 @@ namespace WeightSwarm.Node.Import.Add.Formats;
 internal sealed class FileInspector(
     string path, FileBytes bytes, Quantisation packing, int depth, CancellationToken cancellation)
 {
-    private const long SearchedForKeras = 1 << 20;
-    private const int DeepestArchive = 3;
+    private const long KerasSearchBytes = 1 << 20;
+    private const int MaxArchiveDepth = 3;
     // Data that parses as a pickle for this long without ending is reported as dangerous without reading further.
-    private const long MaxGuessed = 64 << 20;
+    private const long MaxGuessedBytes = 64 << 20;
 
     private readonly List<Hazard> _hazards = [];
 
@@ -24,169 +24,176 @@ internal sealed class FileInspector(
     public FileFinding Inspect()
     {
         var head = bytes.Read(0, FileSignature.HeadBytes);
-        var form = FileForms.Of(path, head);
-        NoteCode(head);
-        var finding = StandInFor(form, head) is { } standIn ? Broken(Fault.OfFile(path, standIn)) : Look(form, head);
+        var form = ModelFileClassifier.Classify(path, head);
+        DetectCode(head);
+        var finding = DescribePlaceholder(form, head) is { } placeholder
+            ? CreateFaultFinding(FormatError.ForFile(path, placeholder)) : InspectFormat(form, head);
         return finding with
         {
             Path = path,
             Bytes = bytes.Length,
-            Form = form,
+            Kind = form,
             Hazards = [.. _hazards, .. finding.Hazards],
         };
     }
 
-    private FileFinding Look(FileForm form, ReadOnlySpan<byte> head)
+    private FileFinding InspectFormat(ModelFileKind form, ReadOnlySpan<byte> head)
     {
         switch (form)
         {
-            case FileForm.Safetensors: return Safetensors();
-            case FileForm.Gguf: return Gguf();
-            case FileForm.Onnx: return FileSignature.IsOrt(head) ? Plain() : Onnx();
-            case FileForm.ShardIndex: return Index();
-            case FileForm.Config: return Config();
-            case FileForm.Hdf5: return Hdf5(head);
-            case FileForm.Archive: return Archive();
-            case FileForm.Pickle or FileForm.PerhapsPickle: return Pickle(form, head);
-            case FileForm.Tar when depth < DeepestArchive:
+            case ModelFileKind.Safetensors: return InspectSafetensors();
+            case ModelFileKind.Gguf: return InspectGguf();
+            case ModelFileKind.Onnx: return FileSignature.IsOrt(head) ? CreateFinding() : InspectOnnx();
+            case ModelFileKind.ShardIndex: return InspectShardIndex();
+            case ModelFileKind.Config: return InspectConfig();
+            case ModelFileKind.Hdf5: return InspectHdf5(head);
+            case ModelFileKind.Archive: return InspectArchive();
+            case ModelFileKind.Pickle or ModelFileKind.PossiblePickle: return InspectPickle(form, head);
+            case ModelFileKind.Tar when depth < MaxArchiveDepth:
                 return new TarInspector(path, bytes, depth, cancellation).Inspect();
-            case FileForm.Packed:
-                return new PackedInspector(path, bytes, cancellation).Inspect(head, FileForms.IsPickledName(path));
-            case FileForm.Numpy: return Numpy(head);
-            case FileForm.Unknown or FileForm.Tar: return Plain(Unknown.Of(path, "has an unrecognised format"));
-            default: return FileForms.IsTextForWeights(path, head) ? Text() : Plain();
+            case ModelFileKind.Compressed:
+                return new CompressedFileInspector(path, bytes, cancellation)
+                    .Inspect(head, ModelFileClassifier.IsPickledName(path));
+            case ModelFileKind.Numpy: return InspectNumpy(head);
+            case ModelFileKind.Unknown or ModelFileKind.Tar: return CreateFinding(
+                UnknownHazard.Create(path, "has an unrecognised format"));
+            default: return ModelFileClassifier.IsTextInWeightsFile(path, head) ? CreateTextFinding() : CreateFinding();
         }
     }
 
-    private FileFinding Safetensors()
+    private FileFinding InspectSafetensors()
     {
         var parser = new SafetensorsParser(path, bytes.Length, packing);
         Run(parser);
-        return Broken(parser.Fault) with { Tensors = parser.Totals };
+        return CreateFaultFinding(parser.Error) with { Tensors = parser.Totals };
     }
 
-    private FileFinding Gguf()
+    private FileFinding InspectGguf()
     {
         var parser = new GgufParser(path, bytes.Length);
         Run(parser);
-        return Broken(parser.Fault) with
+        return CreateFaultFinding(parser.Error) with
         {
             Tensors = parser.Totals,
             Architecture = parser.Architecture,
             Splits = parser.Splits,
-            Note = parser.IsUnderstood ? "" : $"uses unsupported GGUF version {parser.Version}",
+            Note = parser.IsSupportedVersion ? "" : $"uses unsupported GGUF version {parser.Version}",
         };
     }
 
-    private FileFinding Onnx()
+    private FileFinding InspectOnnx()
     {
         var parser = new OnnxParser(path, bytes.Length);
         Run(parser);
-        return Broken(parser.Fault) with { Needed = [.. parser.Needed.Select(f => f with { Path = Beside(f.Path) })] };
+        return CreateFaultFinding(parser.Error) with { RequiredFiles =
+            [.. parser.RequiredFiles.Select(f => f with { Path = GetSiblingPath(f.Path) })] };
     }
 
-    private FileFinding Index()
+    private FileFinding InspectShardIndex()
     {
-        if (bytes.Length > ShardIndexParser.LargestFile)
-            return Plain() with { Note = $"is an index of {bytes.Length} bytes, too large to be read" };
+        if (bytes.Length > ShardIndexParser.MaxFileBytes)
+            return CreateFinding() with { Note = $"is an index of {bytes.Length} bytes, too large to be read" };
         var parser = new ShardIndexParser(path);
         Run(parser);
-        return Broken(parser.Fault) with { Shards = [.. parser.Shards.Select(s => s with { File = Beside(s.File) })] };
+        return CreateFaultFinding(
+            parser.Error) with { Shards = [.. parser.Shards.Select(s => s with { File = GetSiblingPath(s.File) })] };
     }
 
     // Not a weight file, so a fault only produces a note and does not reject the model.
-    private FileFinding Config()
+    private FileFinding InspectConfig()
     {
-        if (bytes.Length > ConfigParser.LargestFile) return Plain() with { Note = "is too large to be read" };
+        if (bytes.Length > ConfigParser.MaxFileBytes) return CreateFinding() with { Note = "is too large to be read" };
         var parser = new ConfigParser(path);
         Run(parser);
         if (parser.HasAutoMap)
             _hazards.Add(new Hazard(
                 HazardLabels.ContainsCode, path, "has an auto_map: loaders run the Python that it names"));
-        return Plain() with
+        return CreateFinding() with
         {
             Architecture = parser.Architecture,
-            Packing = parser.Quantisation,
-            Note = parser.Fault is { } fault ? $"cannot be read: offset {fault.Offset}: {fault.What}" : "",
+            Quantisation = parser.Quantisation,
+            Note = parser.Error is { } fault ? $"cannot be read: offset {fault.Offset}: {fault.Message}" : "",
         };
     }
 
-    private FileFinding Hdf5(ReadOnlySpan<byte> head)
+    private FileFinding InspectHdf5(ReadOnlySpan<byte> head)
     {
-        var end = Hdf5Header.EndOfFile(head);
+        var end = Hdf5Header.GetDeclaredSize(head);
         if (end > bytes.Length)
-            return Broken(new Fault(
+            return CreateFaultFinding(new FormatError(
                 path, bytes.Length, $"the file is truncated: it ends here, but its header says it ends at {end}"));
-        var parser = new KerasSettingsParser(path, SearchedForKeras);
+        var parser = new KerasSettingsParser(path, KerasSearchBytes);
         Run(parser);
-        return Plain([.. Keras.Hazards(path, parser)]);
+        return CreateFinding([.. KerasHazards.List(path, parser)]);
     }
 
-    private FileFinding Archive()
+    private FileFinding InspectArchive()
     {
         var finding = new ArchiveInspector(path, bytes, cancellation).Inspect();
         // Some programs write non-standard archives, for example with trailing bytes.
-        return finding.Fault is not { } fault || !FileForms.IsForeignArchive(path) ? finding
-            : Plain(Unknown.Of(path, "is an archive that cannot be read")) with { Note = fault.What };
+        return finding.Error is not { } fault || !ModelFileClassifier.IsForeignArchive(path) ? finding
+            : CreateFinding(
+                UnknownHazard.Create(path, "is an archive that cannot be read")) with { Note = fault.Message };
     }
 
-    private FileFinding Numpy(ReadOnlySpan<byte> head)
+    private FileFinding InspectNumpy(ReadOnlySpan<byte> head)
     {
-        if (NumpyHeader.Read(head) is not { HasObjects: true } header) return Plain();
+        if (NumpyHeader.Read(head) is not { HasObjects: true } header) return CreateFinding();
         var parser = new PickleParser(path, bytes.Length, header.DataOffset);
         Run(parser);
-        return Plain([.. Pickles.Hazards(path, parser)]) with { Fault = parser.Fault };
+        return CreateFinding([.. PickleHazards.List(path, parser)]) with { Error = parser.Error };
     }
 
-    private FileFinding Pickle(FileForm form, ReadOnlySpan<byte> head)
+    private FileFinding InspectPickle(ModelFileKind form, ReadOnlySpan<byte> head)
     {
         var parser = new PickleParser(path, bytes.Length);
-        HeaderReader.Run(bytes, parser, form == FileForm.Pickle ? bytes.Length : MaxGuessed, cancellation);
+        HeaderReader.Run(bytes, parser, form == ModelFileKind.Pickle ? bytes.Length : MaxGuessedBytes, cancellation);
         // Without the leading PROTO opcode, treat it as a pickle only if it names an import: raw numbers can resemble a
         // pickle for a while. What follows the import is irrelevant, because a loader has run it by then.
-        var isPickle = form == FileForm.Pickle ? parser.Fault is null || parser.IsMeant
-            : parser.HasName || parser.Offset >= MaxGuessed;
+        var isPickle = form == ModelFileKind.Pickle ? parser.Error is null || parser.IsLikelyPickle
+            : parser.HasImport || parser.Offset >= MaxGuessedBytes;
         if (isPickle)
-            return Plain([.. Pickles.Hazards(path, parser)]) with
+            return CreateFinding([.. PickleHazards.List(path, parser)]) with
             {
-                Fault = form == FileForm.Pickle ? parser.Fault : null,
+                Error = form == ModelFileKind.Pickle ? parser.Error : null,
             };
-        if (FileForms.IsTextForWeights(path, head)) return Text();
+        if (ModelFileClassifier.IsTextInWeightsFile(path, head)) return CreateTextFinding();
         return FileSignature.IsHarmless(path, head)
-            ? Plain() : Plain(Unknown.Of(path, "contains binary data in an unrecognised format"));
+            ? CreateFinding()
+            : CreateFinding(UnknownHazard.Create(path, "contains binary data in an unrecognised format"));
     }
 
-    private void NoteCode(ReadOnlySpan<byte> head)
+    private void DetectCode(ReadOnlySpan<byte> head)
     {
-        if (FileSignature.Program(head) is { } program)
+        if (FileSignature.DescribeExecutable(head) is { } program)
             _hazards.Add(new Hazard(HazardLabels.ContainsCode, path, $"is {program}"));
-        else if (FileForms.IsCodeName(path))
+        else if (ModelFileClassifier.IsCodeName(path))
             _hazards.Add(new Hazard(HazardLabels.ContainsCode, path, "is code, judging by its name"));
     }
 
     /// <summary>
     /// Describes the placeholder (such as a pointer or an error page) found instead of the file, or null.
     /// </summary>
-    private string? StandInFor(FileForm form, ReadOnlySpan<byte> head)
+    private string? DescribePlaceholder(ModelFileKind form, ReadOnlySpan<byte> head)
     {
-        if (StandIn.PointerText(head, bytes.Length) is { } pointer) return pointer;
-        var isWeights = FileForms.IsWeights(form) || FileForms.IsWeightsName(path);
+        if (PlaceholderDetector.DescribePointer(head, bytes.Length) is { } pointer) return pointer;
+        var isWeights = ModelFileClassifier.IsWeights(form) || ModelFileClassifier.IsWeightsName(path);
         if (isWeights && bytes.Length == 0) return "it is empty";
-        var answer = isWeights || FileForms.IsWrittenByPrograms(path)
-            ? StandIn.Answer(head, bytes.Length, isWeights) : null;
-        if (path.EndsWith(".json", StringComparison.Ordinal) && StandIn.IsErrorAlone(head, bytes.Length))
-            answer = "a JSON error from a server";
-        return answer is null ? null : $"it contains {answer} instead; download the actual file";
+        var response = isWeights || ModelFileClassifier.IsMachineGenerated(path)
+            ? PlaceholderDetector.DescribeServerResponse(head, bytes.Length, isWeights) : null;
+        if (path.EndsWith(".json", StringComparison.Ordinal) && PlaceholderDetector.IsBareJsonError(head, bytes.Length))
+            response = "a JSON error from a server";
+        return response is null ? null : $"it contains {response} instead; download the actual file";
     }
 
-    private string Beside(string name) => path[..(path.LastIndexOf('/') + 1)] + name;
+    private string GetSiblingPath(string name) => path[..(path.LastIndexOf('/') + 1)] + name;
 
     private void Run(ChunkParser parser) => HeaderReader.Run(bytes, parser, bytes.Length, cancellation);
 
-    private FileFinding Text() =>
-        Broken(Fault.OfFile(path, "it contains text instead; download the actual file"));
+    private FileFinding CreateTextFinding() =>
+        CreateFaultFinding(FormatError.ForFile(path, "it contains text instead; download the actual file"));
 
-    private FileFinding Plain(params Hazard[] hazards) => new() { Path = path, Hazards = [.. hazards] };
+    private FileFinding CreateFinding(params Hazard[] hazards) => new() { Path = path, Hazards = [.. hazards] };
 
-    private FileFinding Broken(Fault? fault) => new() { Path = path, Fault = fault };
+    private FileFinding CreateFaultFinding(FormatError? fault) => new() { Path = path, Error = fault };
 }

@@ -3,25 +3,25 @@ using WeightSwarm.Core.Content.Formats;
 namespace WeightSwarm.Node.Import.Add.Formats;
 
 /// <summary>Describes the hazards of pickles.</summary>
-internal static class Pickles
+internal static class PickleHazards
 {
     /// <summary>Lists the hazards of a parsed pickle.</summary>
-    public static IEnumerable<Hazard> Hazards(string path, PickleParser parser)
+    public static IEnumerable<Hazard> List(string path, PickleParser parser)
     {
         yield return new Hazard(HazardLabels.ContainsPickle, path, "is a pickle");
-        var danger = parser.Danger ?? (parser.Fault is { } fault ? fault.What : null);
+        var danger = parser.Danger ?? (parser.Error is { } fault ? fault.Message : null);
         if (danger is not null)
             yield return new Hazard(HazardLabels.DangerousPickle, path, $"is a pickle, and {danger}");
         else if (parser.EndsAtArray)
-            yield return Unknown.Of(path, "is a pickle with embedded arrays, and was not read past them");
+            yield return UnknownHazard.Create(path, "is a pickle with embedded arrays, and was not read past them");
     }
 }
 
 /// <summary>Describes the hazards of Keras files.</summary>
-internal static class Keras
+internal static class KerasHazards
 {
     /// <summary>Lists the layers that run code when loaded.</summary>
-    public static IEnumerable<Hazard> Hazards(string path, KerasSettingsParser parser)
+    public static IEnumerable<Hazard> List(string path, KerasSettingsParser parser)
     {
         if (parser.HasLambda)
             yield return new Hazard(
@@ -34,7 +34,7 @@ internal static class Keras
 }
 
 /// <summary>Creates hazards for unrecognised content.</summary>
-internal static class Unknown
+internal static class UnknownHazard
 {
-    public static Hazard Of(string path, string why) => new(HazardLabels.Unknown, path, why);
+    public static Hazard Create(string path, string reason) => new(HazardLabels.Unknown, path, reason);
 }

@@ -12,9 +12,9 @@ internal sealed class HeadParser(string file) : ChunkParser(file, FileSignature.
     {
         var taken = Math.Min(window.Length, FileSignature.HeadBytes - Bytes.Length);
         Bytes = [.. Bytes, .. window[..taken]];
-        if (Bytes.Length == FileSignature.HeadBytes) Done();
+        if (Bytes.Length == FileSignature.HeadBytes) Complete();
         return taken;
     }
 
-    protected override void Ended() => Done();
+    protected override void OnEndOfFile() => Complete();
 }

@@ -36,10 +36,10 @@ internal static class HeaderReader
 
     /// <summary>
     /// Feeds a parser from a non-seekable stream, such as a decompressor. Returns false if the parser needed more than
-    /// <paramref name="mostBytes"/>.
+    /// <paramref name="maxBytes"/>.
     /// </summary>
     /// <exception cref="InvalidDataException">The stream is damaged.</exception>
-    public static bool Run(Stream stream, ChunkParser parser, long mostBytes, CancellationToken cancellation)
+    public static bool Run(Stream stream, ChunkParser parser, long maxBytes, CancellationToken cancellation)
     {
         var buffer = new byte[ChunkBytes];
         for (long at = 0; !parser.IsDone;)
@@ -51,7 +51,7 @@ internal static class HeaderReader
             var dropped = (int)Math.Clamp(parser.Offset - at, 0, read);
             parser.Feed(buffer.AsSpan(dropped, read - dropped));
             at += read;
-            if (at > mostBytes) return parser.IsDone;
+            if (at > maxBytes) return parser.IsDone;
         }
         return true;
     }

@@ -11,27 +11,29 @@ internal static class ModelInspector
     /// reports it.
     /// </summary>
     /// <exception cref="OperationCanceledException">The inspection was cancelled.</exception>
-    public static ModelFacts Inspect(FolderScanResult scan, CancellationToken cancellation = default)
+    public static ModelInspection Inspect(FolderScanResult scan, CancellationToken cancellation = default)
     {
         var findings = new SortedDictionary<string, FileFinding>(StringComparer.Ordinal);
         var files = scan.Files.ToDictionary(file => file.Path, StringComparer.Ordinal);
         // Configuration files first: they specify how the weights beside them are packed.
-        foreach (var file in scan.Files.Where(file => FileForms.Of(file.Path, []) == FileForm.Config))
+        foreach (var file in scan.Files.Where(
+            file => ModelFileClassifier.Classify(file.Path, []) == ModelFileKind.Config))
             findings[file.Path] = Inspect(file.Path, [file], new Quantisation(), cancellation);
-        foreach (var cut in PartSet.Of(files.Keys))
-            foreach (var finding in Parts(cut, files, cancellation))
+        foreach (var split in SplitFile.FromParts(files.Keys))
+            foreach (var finding in InspectSplitFile(split, files, cancellation))
                 findings[finding.Path] = finding;
         foreach (var file in scan.Files)
             if (!findings.ContainsKey(file.Path))
-                findings[file.Path] = Inspect(file.Path, [file], PackingOf(file.Path, findings), cancellation);
-        return ModelFacts.Of([.. scan.Files.Select(file => findings[file.Path])], NamesBeside(scan));
+                findings[file.Path] = Inspect(file.Path, [file], GetQuantisation(file.Path, findings), cancellation);
+        return ModelInspection.FromFindings(
+            [.. scan.Files.Select(file => findings[file.Path])], ListSiblingNames(scan));
     }
 
     /// <summary>
     /// Lists names outside the model that may indicate an incomplete download. aria2 keeps a folder's control file
     /// beside the folder, and the scan of a single file lists no other names.
     /// </summary>
-    private static IEnumerable<string> NamesBeside(FolderScanResult scan)
+    private static IEnumerable<string> ListSiblingNames(FolderScanResult scan)
     {
         foreach (var item in scan.LeftOut) yield return item.Path;
         foreach (var file in scan.Spare) yield return file.Path;
@@ -43,40 +45,41 @@ internal static class ModelInspector
                 yield return Path.GetRelativePath(scan.Root, path);
     }
 
-    private static Quantisation PackingOf(string path, SortedDictionary<string, FileFinding> findings)
+    private static Quantisation GetQuantisation(string path, SortedDictionary<string, FileFinding> findings)
     {
         var folder = path[..(path.LastIndexOf('/') + 1)];
-        return findings.GetValueOrDefault(folder + "config.json")?.Packing
-            ?? findings.GetValueOrDefault("config.json")?.Packing ?? new Quantisation();
+        return findings.GetValueOrDefault(folder + "config.json")?.Quantisation
+            ?? findings.GetValueOrDefault("config.json")?.Quantisation ?? new Quantisation();
     }
 
     /// <summary>
     /// Inspects the parts of a split file as one file, and reports the results on the first part. If a part is missing,
     /// the others are only counted.
     /// </summary>
-    private static IEnumerable<FileFinding> Parts(
-        PartSet cut, Dictionary<string, ScannedFile> files, CancellationToken cancellation)
+    private static IEnumerable<FileFinding> InspectSplitFile(
+        SplitFile split, Dictionary<string, ScannedFile> files, CancellationToken cancellation)
     {
-        var parts = cut.Parts.Select(path => files[path]).ToList();
-        var whole = cut.Missing.IsEmpty
-            ? Inspect(cut.Whole, parts, new Quantisation(), cancellation)
-            : new FileFinding { Path = cut.Whole, Form = FileForms.Of(cut.Whole, []) };
-        var (needed, fault) = (whole.Needed, whole.Fault);
+        var parts = split.Parts.Select(path => files[path]).ToList();
+        var combined = split.Missing.IsEmpty
+            ? Inspect(split.OriginalPath, parts, new Quantisation(), cancellation)
+            : new FileFinding { Path = split.OriginalPath,
+                Kind = ModelFileClassifier.Classify(split.OriginalPath, []) };
+        var (needed, fault) = (combined.RequiredFiles, combined.Error);
         // All parts but the last have the same size. If the last has that size too, a further part is missing.
-        var isCutShort = fault is not null && fault.Offset >= parts.Sum(part => part.Bytes);
-        if (isCutShort && cut.Next is { } next && parts.TrueForAll(part => part.Bytes == parts[0].Bytes))
-            (needed, fault) = ([.. needed, new NeededFile(next, 0)], null);
-        var damaged = parts[..^1].Find(part => part.Bytes != parts[0].Bytes) ?? (isCutShort ? parts[^1] : parts[0]);
+        var isTruncated = fault is not null && fault.Offset >= parts.Sum(part => part.Bytes);
+        if (isTruncated && split.NextPath is { } next && parts.TrueForAll(part => part.Bytes == parts[0].Bytes))
+            (needed, fault) = ([.. needed, new RequiredFile(next, 0)], null);
+        var damaged = parts[..^1].Find(part => part.Bytes != parts[0].Bytes) ?? (isTruncated ? parts[^1] : parts[0]);
         foreach (var part in parts)
-            yield return whole with
+            yield return combined with
             {
                 Path = part.Path,
                 Bytes = part.Bytes,
-                Tensors = part == parts[0] ? whole.Tensors : TensorTotals.None,
-                Needed = part == parts[0] ? needed : [],
-                Fault = part == damaged && fault is not null ? fault with { File = part.Path } : null,
-                Hazards = part == parts[0] ? [.. whole.Hazards.Select(h => h with { File = part.Path })] : [],
-                Note = part == parts[0] ? whole.Note : "",
+                Tensors = part == parts[0] ? combined.Tensors : TensorTotals.None,
+                RequiredFiles = part == parts[0] ? needed : [],
+                Error = part == damaged && fault is not null ? fault with { File = part.Path } : null,
+                Hazards = part == parts[0] ? [.. combined.Hazards.Select(h => h with { File = part.Path })] : [],
+                Note = part == parts[0] ? combined.Note : "",
             };
     }
 

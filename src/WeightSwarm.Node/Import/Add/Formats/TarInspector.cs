@@ -13,7 +13,7 @@ internal sealed class TarInspector(string path, FileBytes bytes, int depth, Canc
 {
     private const int Block = 512;
     private const int MaxMembers = 10_000;
-    private const int LongestPax = 64 << 10;
+    private const int MaxPaxBytes = 64 << 10;
 
     private readonly List<Hazard> _hazards = [];
     // The next member's size from a pax header, used when it does not fit in the member's own header.
@@ -23,7 +23,7 @@ internal sealed class TarInspector(string path, FileBytes bytes, int depth, Canc
     /// <exception cref="IOException">The archive cannot be read.</exception>
     public FileFinding Inspect()
     {
-        Fault? fault = null;
+        FormatError? fault = null;
         long at = 0;
         for (var members = 0; at + Block <= bytes.Length && fault is null; members++)
         {
@@ -32,41 +32,42 @@ internal sealed class TarInspector(string path, FileBytes bytes, int depth, Canc
             if (header.AsSpan().IndexOfAnyExcept((byte)0) < 0) break;
             if (members == MaxMembers)
             {
-                _hazards.Add(Unknown.Of(path, $"has more than {MaxMembers} members, and not all were inspected"));
+                _hazards.Add(
+                    UnknownHazard.Create(path, $"has more than {MaxMembers} members, and not all were inspected"));
                 break;
             }
-            var size = _size ?? Size(header.AsSpan(124, 12));
+            var size = _size ?? ParseSize(header.AsSpan(124, 12));
             if (size < 0 || at + Block + size > bytes.Length)
-                fault = Truncated();
-            else Member(header, bytes.Slice(at + Block, size), ref fault);
+                fault = CreateTruncatedFault();
+            else InspectMember(header, bytes.Slice(at + Block, size), ref fault);
             at += Block + (size + Block - 1) / Block * Block;
-            if (at > bytes.Length) fault ??= Truncated();
+            if (at > bytes.Length) fault ??= CreateTruncatedFault();
         }
-        return new FileFinding { Path = path, Fault = fault, Hazards = [.. _hazards] };
+        return new FileFinding { Path = path, Error = fault, Hazards = [.. _hazards] };
     }
 
-    private Fault Truncated() =>
+    private FormatError CreateTruncatedFault() =>
         new(path, bytes.Length, "the file is truncated: it ends within a member of the archive");
 
-    private void Member(byte[] header, FileBytes content, ref Fault? fault)
+    private void InspectMember(byte[] header, FileBytes content, ref FormatError? fault)
     {
-        _size = header[156] == (byte)'x' ? PaxSize(content) : null;
+        _size = header[156] == (byte)'x' ? ParsePaxSize(content) : null;
         if (header[156] is not (0 or (byte)'0' or (byte)'7') || content.Length == 0) return;
         var name = Encoding.UTF8.GetString(header.AsSpan(0, 100)).TrimEnd('\0');
         name = string.Concat(name.Select(c => char.IsControl(c) ? '?' : c));
         var finding = new FileInspector(name, content, new Quantisation(), depth + 1, cancellation).Inspect();
         foreach (var hazard in finding.Hazards)
             if (_hazards.Count < FileFinding.MaxHazards)
-                _hazards.Add(new Hazard(hazard.Label, path, $"contains '{name}', which {hazard.Why}"));
+                _hazards.Add(new Hazard(hazard.Label, path, $"contains '{name}', which {hazard.Reason}"));
         // In torch's first format raw numbers follow the pickles, so only formats with a directory or header can fail.
-        if (finding is { Fault: { } inner, Form: not (FileForm.Pickle or FileForm.PerhapsPickle) })
-            fault = Fault.OfFile(path, $"its member {inner}");
+        if (finding is { Error: { } inner, Kind: not (ModelFileKind.Pickle or ModelFileKind.PossiblePickle) })
+            fault = FormatError.ForFile(path, $"its member {inner}");
     }
 
     /// <summary>
     /// Parses octal digits, or an 11-byte binary number if the first bit is set. Negative if invalid.
     /// </summary>
-    private static long Size(ReadOnlySpan<byte> field)
+    private static long ParseSize(ReadOnlySpan<byte> field)
     {
         if ((field[0] & 0x80) == 0)
         {
@@ -83,9 +84,9 @@ internal sealed class TarInspector(string path, FileBytes bytes, int depth, Canc
         return size;
     }
 
-    private static long? PaxSize(FileBytes content)
+    private static long? ParsePaxSize(FileBytes content)
     {
-        var text = Encoding.UTF8.GetString(content.Read(0, (int)Math.Min(content.Length, LongestPax)));
+        var text = Encoding.UTF8.GetString(content.Read(0, (int)Math.Min(content.Length, MaxPaxBytes)));
         var at = text.IndexOf(" size=", StringComparison.Ordinal);
         if (at < 0) return null;
         var digits = text[(at + 6)..].TakeWhile(char.IsAsciiDigit).ToArray();

@@ -24,18 +24,18 @@ internal sealed class HashPipeline
     private const long MinOwnReadAheadBytes = 1 << 20;
 
     private readonly object _lock = new();
-    private readonly HashedFileState[] _files;
+    private readonly FileHashState[] _files;
     private readonly byte[] _piecesV1;
     private readonly long _pieceLength;
     private readonly long _totalBytes;
     private readonly int _workers;
-    private readonly int _mostBuffers;
-    private readonly bool _isReadAhead;
+    private readonly int _maxBuffers;
+    private readonly bool _diskReadsAhead;
     private readonly IngestJournal? _journal;
     private readonly IProgress<WeightProgress>? _progress;
     private readonly CancellationToken _cancellation;
-    private readonly Queue<HashedFileState> _unopened;
-    private readonly Queue<HashedFileState> _idle = new();
+    private readonly Queue<FileHashState> _unopened;
+    private readonly Queue<FileHashState> _idle = new();
     private readonly Queue<PieceBuffer> _pieces = new();
     private readonly Stack<PieceBuffer> _free = new();
     private int _open;
@@ -52,36 +52,36 @@ internal sealed class HashPipeline
         (_pieceLength, _workers, _journal, _progress) = (pieceLength, workers, journal, progress);
         _cancellation = cancellation;
         _totalBytes = files.Sum(file => file.Bytes);
-        _mostBuffers = (int)Math.Min(workers * BufferBytesPerWorker / pieceLength, 3 * (workers - 1) + 1);
+        _maxBuffers = (int)Math.Min(workers * BufferBytesPerWorker / pieceLength, 3 * (workers - 1) + 1);
         // Read-ahead is only a hint, so checking the first file's volume is enough.
-        _isReadAhead = files.Length > 0 &&
-            VolumeReadAhead.Bytes(files[0].Stamp.Device) >= MinOwnReadAheadBytes;
-        _files = new HashedFileState[files.Length];
-        _piecesV1 = new byte[files.Sum(file => PieceLength.Count(file.Bytes, pieceLength)) * Sha1.Size];
+        _diskReadsAhead = files.Length > 0 &&
+            VolumeReadAhead.GetBytes(files[0].Stamp.Device) >= MinOwnReadAheadBytes;
+        _files = new FileHashState[files.Length];
+        _piecesV1 = new byte[files.Sum(file => PieceLength.CountPieces(file.Bytes, pieceLength)) * Sha1.Size];
         var v1 = _piecesV1.AsMemory();
         for (var i = 0; i < files.Length; i++)
         {
-            var bytes = (int)PieceLength.Count(files[i].Bytes, pieceLength) * Sha1.Size;
-            _files[i] = new HashedFileState(files[i], pieceLength, v1[..bytes], padded);
+            var bytes = (int)PieceLength.CountPieces(files[i].Bytes, pieceLength) * Sha1.Size;
+            _files[i] = new FileHashState(files[i], pieceLength, v1[..bytes], padded);
             v1 = v1[bytes..];
         }
-        _unopened = new Queue<HashedFileState>(_files.Where(file => !IsKept(file)));
+        _unopened = new Queue<FileHashState>(_files.Where(file => !TryRestore(file)));
     }
 
     /// <summary>SHA-1 of every piece.</summary>
     public ReadOnlyMemory<byte> PiecesV1 => _piecesV1;
 
     /// <summary>Number of bytes already hashed by an earlier run.</summary>
-    public long KeptBytes { get; private set; }
+    public long ReusedBytes { get; private set; }
 
     /// <summary>Returns the torrent data of each file.</summary>
-    public IReadOnlyList<HashedFile> Hashed() => [.. _files.Select(file => file.Hashed())];
+    public IReadOnlyList<HashedFile> GetHashedFiles() => [.. _files.Select(file => file.ToHashedFile())];
 
     /// <summary>Returns the SHA-256 of each file.</summary>
-    public IReadOnlyList<Hash256> Sha256() => [.. _files.Select(file => file.Sha256)];
+    public IReadOnlyList<Hash256> GetSha256Hashes() => [.. _files.Select(file => file.Sha256)];
 
     /// <summary>Returns the journal entry of each file, for use by a later run.</summary>
-    public IEnumerable<IngestedFile> Kept() => _files.Select(file => file.ToKept());
+    public IEnumerable<IngestedFile> GetJournalEntries() => _files.Select(file => file.ToJournalEntry());
 
     /// <summary>Hashes all files. Returns null on success, otherwise the failure.</summary>
     public async Task<HashResult?> RunAsync()
@@ -101,10 +101,10 @@ internal sealed class HashPipeline
         return _fault;
     }
 
-    private bool IsKept(HashedFileState file)
+    private bool TryRestore(FileHashState file)
     {
-        if (_journal?.Find(file.File) is not { } kept || !file.TryTake(kept)) return false;
-        _doneBytes = KeptBytes += file.File.Bytes;
+        if (_journal?.Find(file.File) is not { } saved || !file.TryRestore(saved)) return false;
+        _doneBytes = ReusedBytes += file.File.Bytes;
         return true;
     }
 
@@ -128,10 +128,10 @@ internal sealed class HashPipeline
     {
         using var hasher = new PieceHasher(_pieceLength);
         var block = new byte[Math.Min(BlockBytes, _pieceLength)];
-        while (Next(out var file, out var piece))
+        while (WaitForWork(out var file, out var piece))
         {
             if (file is null) HashPiece(piece!, hasher);
-            else if (!Advance(file, piece, hasher, block)) return;
+            else if (!ReadNextPiece(file, piece, hasher, block)) return;
         }
     }
 
@@ -139,7 +139,7 @@ internal sealed class HashPipeline
     /// Waits for work; returns false when there is none left. With only a file, the worker reads and hashes its next
     /// piece; with both, it reads that piece into the buffer; with only a buffer, it hashes it.
     /// </summary>
-    private bool Next(out HashedFileState? file, out PieceBuffer? piece)
+    private bool WaitForWork(out FileHashState? file, out PieceBuffer? piece)
     {
         lock (_lock)
         {
@@ -160,7 +160,7 @@ internal sealed class HashPipeline
         }
     }
 
-    private bool TryOpen(out HashedFileState? file)
+    private bool TryOpen(out FileHashState? file)
     {
         file = null;
         if (_open == MaxOpenFiles || !_unopened.TryDequeue(out file)) return false;
@@ -174,13 +174,13 @@ internal sealed class HashPipeline
         var idle = _workers - _reading - _idle.Count - Math.Min(_unopened.Count, MaxOpenFiles - _open);
         if (_pieces.Count >= 2 * idle) return null;
         if (_free.TryPop(out var piece)) return piece;
-        if (_buffers == _mostBuffers) return null;
+        if (_buffers == _maxBuffers) return null;
         _buffers++;
         return new PieceBuffer(ArrayPool<byte>.Shared.Rent((int)_pieceLength));
     }
 
     /// <summary>Reads the next piece of a file; false if the file changed or is unreadable.</summary>
-    private bool Advance(HashedFileState file, PieceBuffer? piece, PieceHasher hasher, byte[] block)
+    private bool ReadNextPiece(FileHashState file, PieceBuffer? piece, PieceHasher hasher, byte[] block)
     {
         int length;
         try
@@ -193,33 +193,33 @@ internal sealed class HashPipeline
         }
         catch (FileNotFoundException)
         {
-            return Changed(file, "since it was listed: it no longer exists");
+            return FailAsChanged(file, "since it was listed: it no longer exists");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return Fail(HashOutcome.Unreadable, $"'{file.File.FullPath}' cannot be read: {e.Message}");
         }
-        Advanced(file, piece, length);
+        OnPieceRead(file, piece, length);
         return true;
     }
 
-    private bool Open(HashedFileState file)
+    private bool Open(FileHashState file)
     {
         var handle = WeightFile.Open(file.File.FullPath);
-        file.Begin(handle);
-        if (FileStamp.Of(handle) != file.File.Stamp) return Changed(file, "since it was listed");
-        if (_isReadAhead) LinuxFiles.ReadInOrder(handle);
+        file.Start(handle);
+        if (FileStamp.Read(handle) != file.File.Stamp) return FailAsChanged(file, "since it was listed");
+        if (_diskReadsAhead) LinuxFiles.AdviseSequential(handle);
         else LinuxFiles.ReadAhead(handle, 0, Math.Max(ReadAheadBytes, _pieceLength));
         return true;
     }
 
     private bool ReadPiece(
-        HashedFileState file, PieceBuffer? piece, int length, PieceHasher hasher, byte[] block)
+        FileHashState file, PieceBuffer? piece, int length, PieceHasher hasher, byte[] block)
     {
         var offset = file.NextPiece * _pieceLength;
-        piece?.Begin(file, file.NextPiece, length);
+        piece?.Reset(file, file.NextPiece, length);
         // Let the disk read ahead while this thread hashes.
-        if (!_isReadAhead)
+        if (!_diskReadsAhead)
             LinuxFiles.ReadAhead(file.Handle!, offset + Math.Max(ReadAheadBytes, _pieceLength), length);
         for (var done = 0; done < length;)
         {
@@ -228,27 +228,27 @@ internal sealed class HashPipeline
             for (var filled = 0; filled < wanted;)
             {
                 var read = RandomAccess.Read(file.Handle!, target[filled..], offset + done + filled);
-                if (read == 0) return Changed(file, "while it was being read: it became shorter");
+                if (read == 0) return FailAsChanged(file, "while it was being read: it became shorter");
                 filled += read;
             }
-            file.Chain(target);
+            file.AppendToFileHash(target);
             if (piece is null) hasher.Add(target);
             done += wanted;
         }
-        if (piece is null && file.EndPiece(file.NextPiece, hasher)) _journal?.Keep(file.ToKept());
+        if (piece is null && file.FinishPiece(file.NextPiece, hasher)) _journal?.Record(file.ToJournalEntry());
         return true;
     }
 
-    private bool Close(HashedFileState file)
+    private bool Close(FileHashState file)
     {
         var stamp = file.File.Stamp;
-        if (FileStamp.Of(file.Handle!) != stamp || FileStamp.Of(file.File.FullPath) != stamp)
-            return Changed(file, "while it was being read");
-        if (file.EndChain()) _journal?.Keep(file.ToKept());
+        if (FileStamp.Read(file.Handle!) != stamp || FileStamp.Read(file.File.FullPath) != stamp)
+            return FailAsChanged(file, "while it was being read");
+        if (file.FinishFileHash()) _journal?.Record(file.ToJournalEntry());
         return true;
     }
 
-    private void Advanced(HashedFileState file, PieceBuffer? piece, int length)
+    private void OnPieceRead(FileHashState file, PieceBuffer? piece, int length)
     {
         lock (_lock)
         {
@@ -267,11 +267,11 @@ internal sealed class HashPipeline
     {
         for (var done = 0; done < piece.Length; done += BlockBytes)
             hasher.Add(piece.Memory.AsSpan(done, Math.Min(BlockBytes, piece.Length - done)));
-        if (piece.File.EndPiece(piece.Index, hasher)) _journal?.Keep(piece.File.ToKept());
+        if (piece.File.FinishPiece(piece.Index, hasher)) _journal?.Record(piece.File.ToJournalEntry());
         lock (_lock) _free.Push(piece);
     }
 
-    private bool Changed(HashedFileState file, string when) => Fail(
+    private bool FailAsChanged(FileHashState file, string when) => Fail(
         HashOutcome.Changed, $"'{file.File.FullPath}' changed {when}; wait until it stops changing, then add it again");
 
     private bool Fail(HashOutcome outcome, string reason)

@@ -17,18 +17,18 @@ internal sealed record HashedModel(
     public long Bytes => Metainfo.Bytes;
 
     /// <summary>Number of bytes already hashed by an earlier run.</summary>
-    public long KeptBytes { get; init; }
+    public long ReusedBytes { get; init; }
 
     /// <summary>The torrent data of each file.</summary>
-    internal IReadOnlyList<HashedFile> Hashed { get; init; } = [];
+    internal IReadOnlyList<HashedFile> HashedFiles { get; init; } = [];
 
     /// <summary>SHA-1 of every piece.</summary>
     internal ReadOnlyMemory<byte> PiecesV1 { get; init; }
 
     /// <summary>Rebuilds the torrent under another name without reading the files.</summary>
-    internal HashedModel Under(string torrentName)
+    internal HashedModel WithTorrentName(string torrentName)
     {
-        var built = MetainfoBuilder.Build(torrentName, Metainfo.PieceLength, Hashed, PiecesV1.Span, out var bytes);
+        var built = MetainfoBuilder.Build(torrentName, Metainfo.PieceLength, HashedFiles, PiecesV1.Span, out var bytes);
         return this with
         {
             MetainfoBytes = bytes,

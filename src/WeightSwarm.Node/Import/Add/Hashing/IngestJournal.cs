@@ -10,12 +10,12 @@ namespace WeightSwarm.Node.Import.Add.Hashing;
 internal sealed class IngestJournal
 {
     private const long MaxPendingBytes = 256L << 20;
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan _maxDelay = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
     private readonly IngestStore _store;
     private readonly IngestKey _key;
-    private readonly Dictionary<string, IngestedFile> _kept;
+    private readonly Dictionary<string, IngestedFile> _saved;
     private readonly List<IngestedFile> _pending = [];
     private long _pendingBytes;
     private long _lastWrite = Environment.TickCount64;
@@ -24,26 +24,26 @@ internal sealed class IngestJournal
     public IngestJournal(IngestStore store, IngestKey key)
     {
         (_store, _key) = (store, key);
-        _kept = store.Load(key).ToDictionary(file => file.Path, StringComparer.Ordinal);
+        _saved = store.Load(key).ToDictionary(file => file.Path, StringComparer.Ordinal);
     }
 
     /// <summary>Returns a file's saved hashes, or null if there are none or the file has changed.</summary>
     public IngestedFile? Find(ScannedFile file)
     {
-        if (!_kept.TryGetValue(file.FullPath, out var kept)) return null;
-        var stamp = (kept.Bytes, kept.ModifiedNs, kept.ChangedNs, kept.Inode);
-        return stamp == (file.Bytes, file.Stamp.ModifiedNs, file.Stamp.ChangedNs, file.Stamp.Inode) ? kept : null;
+        if (!_saved.TryGetValue(file.FullPath, out var saved)) return null;
+        var stamp = (saved.Bytes, saved.ModifiedNs, saved.ChangedNs, saved.Inode);
+        return stamp == (file.Bytes, file.Stamp.ModifiedNs, file.Stamp.ChangedNs, file.Stamp.Inode) ? saved : null;
     }
 
     /// <summary>Records a finished file. Writes are batched for up to two seconds of work or 256 MiB.</summary>
-    public void Keep(IngestedFile file)
+    public void Record(IngestedFile file)
     {
         lock (_lock)
         {
             _pending.Add(file);
             _pendingBytes += file.Bytes;
-            var late = Environment.TickCount64 - _lastWrite >= MaxDelay.TotalMilliseconds;
-            if (late || _pendingBytes >= MaxPendingBytes) Flush();
+            var isDue = Environment.TickCount64 - _lastWrite >= _maxDelay.TotalMilliseconds;
+            if (isDue || _pendingBytes >= MaxPendingBytes) Flush();
         }
     }
 
@@ -52,7 +52,7 @@ internal sealed class IngestJournal
     {
         lock (_lock)
         {
-            if (_pending.Count > 0) _store.Keep(_key, _pending);
+            if (_pending.Count > 0) _store.Save(_key, _pending);
             _pending.Clear();
             (_pendingBytes, _lastWrite) = (0, Environment.TickCount64);
         }

@@ -26,9 +26,9 @@ internal sealed class ModelHasher
 
     /// <summary>Hashes the files of a complete scan, using at most 64 MiB of buffers per thread.</summary>
     /// <param name="scan">A complete scan.</param>
-    /// <param name="torrentName">See <see cref="ModelName.TorrentName"/>.</param>
+    /// <param name="torrentName">See <see cref="ModelName.GetTorrentName"/>.</param>
     /// <param name="progress">Called by one thread at a time; the byte count never decreases.</param>
-    /// <param name="pieceLength">Piece length in bytes; null uses <see cref="PieceLength.For"/>.</param>
+    /// <param name="pieceLength">Piece length in bytes; null uses <see cref="PieceLength.Choose"/>.</param>
     /// <param name="ingest">Store for the hashes of finished files; null disables resuming.</param>
     /// <param name="cancellation">Checked after each piece.</param>
     /// <exception cref="OperationCanceledException">Hashing was cancelled; the hashes of finished files are
@@ -38,10 +38,11 @@ internal sealed class ModelHasher
         long? pieceLength = null, IngestStore? ingest = null, CancellationToken cancellation = default)
     {
         if (scan.Outcome != ScanOutcome.Complete) throw new ArgumentException(scan.Reason, nameof(scan));
-        var length = pieceLength ?? PieceLength.For(scan.Bytes);
-        var pieces = scan.Files.Sum(file => PieceLength.Count(file.Bytes, length));
-        if (pieces > Metainfo.MaxPieces) return TooManyPieces(scan, pieces, length);
-        if (MetainfoBytes(scan, length) is > Metainfo.MaxBytes and var bytes) return TooLong(scan, bytes);
+        var length = pieceLength ?? PieceLength.Choose(scan.Bytes);
+        var pieces = scan.Files.Sum(file => PieceLength.CountPieces(file.Bytes, length));
+        if (pieces > Metainfo.MaxPieces) return CreateTooManyPiecesResult(scan, pieces, length);
+        if (EstimateMetainfoBytes(scan, length) is > Metainfo.MaxBytes and var bytes)
+            return CreateTooLargeResult(scan, bytes);
         var journal = ingest is null
             ? null
             : new IngestJournal(ingest, new IngestKey(torrentName, length, scan.Files.Length > 1));
@@ -68,22 +69,22 @@ internal sealed class ModelHasher
         var pipeline = new HashPipeline(
             [file], key.PieceLength, key.Padded, _workers, journal: null, progress: null, cancellation);
         if (await pipeline.RunAsync().ConfigureAwait(false) is { } fault) throw new IOException(fault.Reason);
-        var kept = pipeline.Kept().Single();
-        journal.Keep(kept);
-        return kept.Sha256;
+        var entry = pipeline.GetJournalEntries().Single();
+        journal.Record(entry);
+        return entry.Sha256;
     }
 
     private static HashResult Assemble(
         ImmutableArray<ScannedFile> files, string torrentName, long pieceLength, HashPipeline pipeline)
     {
-        var hashed = pipeline.Hashed();
+        var hashed = pipeline.GetHashedFiles();
         var built = MetainfoBuilder.Build(torrentName, pieceLength, hashed, pipeline.PiecesV1.Span, out var bytes);
         if (built.Metainfo is null) return new HashResult(HashOutcome.Unsuitable, built.Reason, null);
-        var manifest = Manifest.Of(built.Metainfo, pipeline.Sha256());
+        var manifest = Manifest.Create(built.Metainfo, pipeline.GetSha256Hashes());
         return new HashResult(HashOutcome.Complete, "", new HashedModel(bytes, built.Metainfo, manifest, files)
         {
-            KeptBytes = pipeline.KeptBytes,
-            Hashed = hashed,
+            ReusedBytes = pipeline.ReusedBytes,
+            HashedFiles = hashed,
             PiecesV1 = pipeline.PiecesV1,
         });
     }
@@ -92,20 +93,20 @@ internal sealed class ModelHasher
     /// Estimates the size of the .torrent, which lists each file twice with its path and once as padding. The manifest
     /// has the same limit and is always smaller.
     /// </summary>
-    private static long MetainfoBytes(FolderScanResult scan, long pieceLength) => scan.Files.Sum(file =>
+    private static long EstimateMetainfoBytes(FolderScanResult scan, long pieceLength) => scan.Files.Sum(file =>
     {
-        var pieces = PieceLength.Count(file.Bytes, pieceLength);
+        var pieces = PieceLength.CountPieces(file.Bytes, pieceLength);
         return 165 + 2L * System.Text.Encoding.UTF8.GetByteCount(file.Path) + pieces * Sha1.Size
             + (pieces > 1 ? 45 + pieces * Hash256.Size : 0);
     });
 
-    private static HashResult TooLong(FolderScanResult scan, long bytes) => new(
+    private static HashResult CreateTooLargeResult(FolderScanResult scan, long bytes) => new(
         HashOutcome.Unsuitable,
         $"'{scan.Root}' has {scan.Files.Length} files, so its .torrent would be about {bytes} bytes; the limit is " +
         $"{Metainfo.MaxBytes}; pack some of the files into an archive",
         null);
 
-    private static HashResult TooManyPieces(FolderScanResult scan, long pieces, long length) => new(
+    private static HashResult CreateTooManyPiecesResult(FolderScanResult scan, long pieces, long length) => new(
         HashOutcome.Unsuitable,
         $"'{scan.Root}' has {pieces} pieces of {length} bytes; the limit is {Metainfo.MaxPieces}; split the model",
         null);

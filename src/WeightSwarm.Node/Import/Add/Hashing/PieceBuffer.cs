@@ -4,10 +4,10 @@ namespace WeightSwarm.Node.Import.Add.Hashing;
 internal sealed class PieceBuffer(byte[] memory)
 {
     public byte[] Memory => memory;
-    public HashedFileState File { get; private set; } = null!;
+    public FileHashState File { get; private set; } = null!;
     /// <summary>Index of the piece within its file.</summary>
     public int Index { get; private set; }
     public int Length { get; private set; }
 
-    public void Begin(HashedFileState file, int index, int length) => (File, Index, Length) = (file, index, length);
+    public void Reset(FileHashState file, int index, int length) => (File, Index, Length) = (file, index, length);
 }

@@ -10,11 +10,11 @@ namespace WeightSwarm.Node.Import.Add.Hashing;
 /// </summary>
 internal sealed class PieceHasher(long pieceLength) : IDisposable
 {
-    private static readonly byte[] Zeros = new byte[1 << 16];
+    private static readonly byte[] _zeros = new byte[1 << 16];
 
     private readonly IncrementalHash _v1 = IncrementalHash.CreateHash(HashAlgorithmName.SHA1);
     private readonly IncrementalHash _leaf = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-    private readonly byte[] _leaves = new byte[pieceLength / PieceLength.Leaf * Hash256.Size];
+    private readonly byte[] _leaves = new byte[pieceLength / PieceLength.LeafBytes * Hash256.Size];
     private int _bytes;
     private int _leafBytes;
 
@@ -25,7 +25,7 @@ internal sealed class PieceHasher(long pieceLength) : IDisposable
         _bytes += block.Length;
         while (!block.IsEmpty)
         {
-            var leaf = block[..Math.Min(PieceLength.Leaf, block.Length)];
+            var leaf = block[..Math.Min(PieceLength.LeafBytes, block.Length)];
             _leaf.AppendData(leaf);
             _leaf.GetHashAndReset(_leaves.AsSpan(_leafBytes));
             _leafBytes += Hash256.Size;
@@ -37,10 +37,10 @@ internal sealed class PieceHasher(long pieceLength) : IDisposable
     /// <param name="padded">Whether to pad the v1 piece with zeros to its full length (BEP 47).</param>
     /// <param name="v1">Receives the 20-byte SHA-1.</param>
     /// <returns>The piece's leaves; valid until the next block.</returns>
-    public ReadOnlySpan<byte> End(bool padded, Span<byte> v1)
+    public ReadOnlySpan<byte> Finish(bool padded, Span<byte> v1)
     {
-        for (var pad = padded ? pieceLength - _bytes : 0; pad > 0; pad -= Zeros.Length)
-            _v1.AppendData(Zeros.AsSpan(0, (int)Math.Min(pad, Zeros.Length)));
+        for (var pad = padded ? pieceLength - _bytes : 0; pad > 0; pad -= _zeros.Length)
+            _v1.AppendData(_zeros.AsSpan(0, (int)Math.Min(pad, _zeros.Length)));
         _v1.GetHashAndReset(v1);
         var leaves = _leaves.AsSpan(0, _leafBytes);
         (_bytes, _leafBytes) = (0, 0);

@@ -9,27 +9,27 @@ namespace WeightSwarm.Node.Import.Add.Scanning;
 /// </summary>
 internal sealed class FileBytes : IDisposable
 {
-    private readonly ImmutableArray<Stretch> _stretches;
+    private readonly ImmutableArray<Segment> _segments;
 
-    private FileBytes(IEnumerable<Stretch> stretches) => _stretches = [.. stretches];
+    private FileBytes(IEnumerable<Segment> segments) => _segments = [.. segments];
 
-    private readonly record struct Stretch(SafeFileHandle File, long Offset, long Bytes);
+    private readonly record struct Segment(SafeFileHandle File, long Offset, long Bytes);
 
-    public long Length => _stretches.Sum(stretch => stretch.Bytes);
+    public long Length => _segments.Sum(segment => segment.Bytes);
 
     /// <summary>Opens files as one sequence of bytes.</summary>
     /// <exception cref="IOException">A file cannot be opened.</exception>
     public static FileBytes Open(params IEnumerable<(string FullPath, long Bytes)> files)
     {
-        var stretches = new List<Stretch>();
+        var segments = new List<Segment>();
         try
         {
-            foreach (var (path, bytes) in files) stretches.Add(new Stretch(WeightFile.Open(path), 0, bytes));
-            return new FileBytes(stretches);
+            foreach (var (path, bytes) in files) segments.Add(new Segment(WeightFile.Open(path), 0, bytes));
+            return new FileBytes(segments);
         }
         catch
         {
-            foreach (var stretch in stretches) stretch.File.Dispose();
+            foreach (var segment in segments) segment.File.Dispose();
             throw;
         }
     }
@@ -37,12 +37,12 @@ internal sealed class FileBytes : IDisposable
     /// <summary>Returns a view of a range, truncated at the end of the data.</summary>
     public FileBytes Slice(long offset, long bytes)
     {
-        var taken = new List<Stretch>();
-        foreach (var stretch in _stretches)
+        var taken = new List<Segment>();
+        foreach (var segment in _segments)
         {
-            var from = Math.Min(offset, stretch.Bytes);
-            var count = Math.Min(bytes, stretch.Bytes - from);
-            if (count > 0) taken.Add(stretch with { Offset = stretch.Offset + from, Bytes = count });
+            var from = Math.Min(offset, segment.Bytes);
+            var count = Math.Min(bytes, segment.Bytes - from);
+            if (count > 0) taken.Add(segment with { Offset = segment.Offset + from, Bytes = count });
             offset -= from;
             bytes -= count;
         }
@@ -53,14 +53,14 @@ internal sealed class FileBytes : IDisposable
     /// <exception cref="IOException">The file cannot be read.</exception>
     public int Read(Span<byte> buffer, long offset)
     {
-        foreach (var stretch in _stretches)
+        foreach (var segment in _segments)
         {
-            if (offset < stretch.Bytes)
+            if (offset < segment.Bytes)
             {
-                var count = (int)Math.Min(buffer.Length, stretch.Bytes - offset);
-                return RandomAccess.Read(stretch.File, buffer[..count], stretch.Offset + offset);
+                var count = (int)Math.Min(buffer.Length, segment.Bytes - offset);
+                return RandomAccess.Read(segment.File, buffer[..count], segment.Offset + offset);
             }
-            offset -= stretch.Bytes;
+            offset -= segment.Bytes;
         }
         return 0;
     }
@@ -82,6 +82,6 @@ internal sealed class FileBytes : IDisposable
 
     public void Dispose()
     {
-        foreach (var stretch in _stretches) stretch.File.Dispose();
+        foreach (var segment in _segments) segment.File.Dispose();
     }
 }

@@ -19,7 +19,7 @@ internal sealed record ScannedFile(string Path, string FullPath, FileStamp Stamp
     public long Bytes => Stamp.Bytes;
 
     /// <summary>The record stored for the file when it is seeded in place.</summary>
-    internal FileInPlace InPlace => FileInPlace.Of(Path, Stamp);
+    internal FileInPlace InPlace => FileInPlace.FromStamp(Path, Stamp);
 }
 
 /// <summary>A file or folder tree that is not part of the model.</summary>
@@ -27,7 +27,7 @@ internal sealed record ScannedFile(string Path, string FullPath, FileStamp Stamp
 /// <param name="Kind">Why it was left out.</param>
 /// <param name="Content">Description of its content, shown after its name; empty if the name alone was the
 /// reason.</param>
-internal sealed record LeftOut(string Path, LeftOutKind Kind, string Content = "");
+internal sealed record LeftOut(string Path, FileSkipReason Kind, string Content = "");
 
 internal enum ScanOutcome
 {
@@ -64,13 +64,13 @@ internal sealed record FolderScanResult(
     /// <summary>Whether the model has all of the given files, ignoring junk and secrets.</summary>
     internal bool HasAll(IEnumerable<string> paths)
     {
-        var here = Files.Select(file => file.Path)
-            .Concat(LeftOut.Where(item => item.Kind == LeftOutKind.Secret).Select(item => item.Path)).ToHashSet();
-        return paths.All(path => here.Contains(path) || FileChoice.IsForeign(path));
+        var present = Files.Select(file => file.Path)
+            .Concat(LeftOut.Where(item => item.Kind == FileSkipReason.Secret).Select(item => item.Path)).ToHashSet();
+        return paths.All(path => present.Contains(path) || ModelFileFilter.IsSkippedByDefault(path));
     }
 
     /// <summary>Returns the same scan with those of the given paths that exist as the model's files.</summary>
-    internal FolderScanResult Of(IReadOnlySet<string> paths)
+    internal FolderScanResult WithFiles(IReadOnlySet<string> paths)
     {
         var all = Files.Concat(Spare).OrderBy(file => file.Path, Comparer<string>.Create(ModelPath.Compare))
             .ToLookup(file => paths.Contains(file.Path));

@@ -9,11 +9,11 @@ internal static class SmallFile
     private const int MaxBytes = 64 << 20;
 
     /// <summary>Reads up to <paramref name="max"/> bytes; empty if the file cannot be read.</summary>
-    public static byte[] Bytes(string path, int max = MaxBytes)
+    public static byte[] ReadBytes(string path, int max = MaxBytes)
     {
         try
         {
-            if (FileStamp.Of(path) is not { Kind: FileKind.File } stamp) return [];
+            if (FileStamp.Read(path) is not { Kind: FileKind.File } stamp) return [];
             using var file = FileBytes.Open((path, stamp.Bytes));
             return file.Read(0, max);
         }
@@ -24,6 +24,6 @@ internal static class SmallFile
     }
 
     /// <summary>Reads trimmed lines; yields no text if the file cannot be read.</summary>
-    public static string[] Lines(string path, int max = MaxBytes) =>
-        Encoding.UTF8.GetString(Bytes(path, max)).Split('\n', StringSplitOptions.TrimEntries);
+    public static string[] ReadLines(string path, int max = MaxBytes) =>
+        Encoding.UTF8.GetString(ReadBytes(path, max)).Split('\n', StringSplitOptions.TrimEntries);
 }

@@ -7,22 +7,22 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 internal sealed class ExportedFiles(IdenticalFiles identical)
 {
     /// <summary>Call before the engine is asked for the slice's pieces.</summary>
-    public static void Unprotect(ModelCustody custody, int slice)
+    public static void Unprotect(LocalReplica replica, int slice)
     {
-        foreach (var file in DonatedFile.OfSlice(custody, slice)) WriteProtection.TryLift(file.Path);
+        foreach (var file in DonatedFile.ListForSlice(replica, slice)) WriteProtection.TryClear(file.Path);
     }
 
     /// <summary>Call once the slice is held. Protects its files that have a hard link outside the donation.</summary>
-    public void Protect(ModelCustody custody, int slice)
+    public void Protect(LocalReplica replica, int slice)
     {
-        foreach (var file in DonatedFile.OfSlice(custody, slice))
+        foreach (var file in DonatedFile.ListForSlice(replica, slice))
         {
-            if (file.Look() is not { Links: > 1 and var links }) continue;
-            var others = identical.OtherNamesOf(file);
+            if (file.Stat() is not { Links: > 1 and var links }) continue;
+            var others = identical.FindHardLinks(file);
             if (links > 1 + others.Count && !others.Append(file).Any(IsBeingFetched)) WriteProtection.TrySet(file.Path);
         }
     }
 
     private static bool IsBeingFetched(DonatedFile file) =>
-        file.Slices.Any(slice => file.Custody[slice] is SliceState.Reading or SliceState.Fetching);
+        file.Slices.Any(slice => file.Replica[slice] is SliceState.Reading or SliceState.Fetching);
 }

@@ -12,26 +12,27 @@ namespace WeightSwarm.Node.Storage.Replicas.Dedup;
 /// are punched in it, its slices are scanned before fetching so that only corrupt pieces are written, and a corrupt
 /// piece becomes suspect in every model. </para>
 /// </summary>
-internal sealed class IdenticalFiles(CustodyTable table)
+internal sealed class IdenticalFiles(ReplicaTable table)
 {
     /// <summary>
     /// Returns the absolute paths of a donation's fully held files, keyed by the hex SHA-256 from their manifests.
     /// Thread-safe.
     /// </summary>
-    public ILookup<string, string> HeldIn(Guid donation) =>
-        In(donation).Where(file => file.IsHeld).ToLookup(file => file.Listed.Sha256.ToString(), file => file.Path);
+    public ILookup<string, string> GetHeldFiles(Guid donation) =>
+        ListFiles(donation).Where(file => file.IsHeld)
+            .ToLookup(file => file.ManifestEntry.Sha256.ToString(), file => file.Path);
 
     /// <summary>
     /// Returns the donations that already hold at least half of a model's bytes in other models' files.
     /// </summary>
-    internal IReadOnlyCollection<Guid> DonationsFor(ModelContent content)
+    internal IReadOnlyCollection<Guid> FindDonationsWithSharedFiles(ModelContent content)
     {
         var roots = content.Metainfo.Files.Select(file => file.PiecesRoot).ToHashSet();
         return
         [
-            .. table.Models.Values.SelectMany(DonatedFile.Of)
+            .. table.Models.Values.SelectMany(DonatedFile.List)
                 .Where(file => roots.Contains(file.Layout.PiecesRoot) && file.IsHeld)
-                .GroupBy(file => file.Custody.Donation!.Value, file => KeyOf(file))
+                .GroupBy(file => file.Replica.Donation!.Value, file => GetKey(file))
                 .Where(files => 2 * files.Distinct().Sum(file => file.Bytes) >= content.Entry.Bytes)
                 .Select(files => files.Key),
         ];
@@ -40,45 +41,46 @@ internal sealed class IdenticalFiles(CustodyTable table)
     /// <summary>
     /// Returns, for each given file of one model, the identical files in its donation, including itself.
     /// </summary>
-    internal IReadOnlyList<(DonatedFile File, IReadOnlyList<DonatedFile> Alike)> Like(IEnumerable<DonatedFile> files)
+    internal IReadOnlyList<(DonatedFile File, IReadOnlyList<DonatedFile> Alike)> FindIdentical(
+        IEnumerable<DonatedFile> files)
     {
         var own = files.ToList();
         if (own.Count == 0) return [];
-        var keys = own.Select(KeyOf).ToHashSet();
-        var alike = In(own[0].Custody.Donation).Where(file => keys.Contains(KeyOf(file))).ToLookup(KeyOf);
-        return [.. own.Select(file => (file, (IReadOnlyList<DonatedFile>)[.. alike[KeyOf(file)]]))];
+        var keys = own.Select(GetKey).ToHashSet();
+        var identical = ListFiles(own[0].Replica.Donation).Where(file => keys.Contains(GetKey(file))).ToLookup(GetKey);
+        return [.. own.Select(file => (file, (IReadOnlyList<DonatedFile>)[.. identical[GetKey(file)]]))];
     }
 
     /// <summary>Returns a file's other hard links among the models of its donation.</summary>
-    internal IReadOnlyList<DonatedFile> OtherNamesOf(DonatedFile file) => file.Look() is not { Links: > 1 } own ? []
-        : [.. Like([file])[0].Alike.Where(other => other != file && other.Look()?.Inode == own.Inode)];
+    internal IReadOnlyList<DonatedFile> FindHardLinks(DonatedFile file) => file.Stat() is not { Links: > 1 } own ? []
+        : [.. FindIdentical([file])[0].Alike.Where(other => other != file && other.Stat()?.Inode == own.Inode)];
 
     /// <summary>
     /// Before a slice is fetched, hard-links any of its files that are already fully held under another path. On a
     /// volume without hard links this does nothing, and the files are fetched.
     /// </summary>
     /// <returns>Whether the slice overlaps a hard-linked file, and so must be scanned first.</returns>
-    internal bool Link(ModelCustody custody, int slice)
+    internal bool Link(LocalReplica replica, int slice)
     {
         // A running or just-finished fetch may still write unverified bytes.
-        var untouched = DonatedFile.OfSlice(custody, slice).Where(file => file.Look() is null
-            && file.Slices.All(s => custody[s] == SliceState.Missing && !custody.Begun.Contains(s)));
-        foreach (var (file, alike) in Like(untouched))
-            if (alike.Where(other => other.IsHeld).Select(other => other.Path).FirstOrDefault() is { } held)
-                HardLink.TryMake(held, file.Path, file.Layout.Bytes);
-        return DonatedFile.OfSlice(custody, slice).Any(file => file.Look() is { Links: > 1 });
+        var untouched = DonatedFile.ListForSlice(replica, slice).Where(file => file.Stat() is null
+            && file.Slices.All(s => replica[s] == SliceState.Missing && !replica.PartlyCounted.Contains(s)));
+        foreach (var (file, identical) in FindIdentical(untouched))
+            if (identical.Where(other => other.IsHeld).Select(other => other.Path).FirstOrDefault() is { } held)
+                HardLink.TryCreate(held, file.Path, file.Layout.Bytes);
+        return DonatedFile.ListForSlice(replica, slice).Any(file => file.Stat() is { Links: > 1 });
     }
 
     /// <summary>Once a model has the last hard link to a file, the slices that it does not hold can be freed.</summary>
-    internal static void NoteUnlinked(IEnumerable<DonatedFile> others)
+    internal static void OnUnlinked(IEnumerable<DonatedFile> others)
     {
-        foreach (var last in others.Where(other => other.Look() is { Links: 1 }))
-            last.Custody.LeftByOthers.UnionWith(last.Slices.Except(last.Custody.NotMissing.Slices));
+        foreach (var last in others.Where(other => other.Stat() is { Links: 1 }))
+            last.Replica.LeftByOthers.UnionWith(last.Slices.Except(last.Replica.NotMissing.Slices));
     }
 
-    private IEnumerable<DonatedFile> In(Guid? donation) =>
-        table.Models.Values.Where(custody => custody.Donation == donation).SelectMany(DonatedFile.Of);
+    private IEnumerable<DonatedFile> ListFiles(Guid? donation) =>
+        table.Models.Values.Where(replica => replica.Donation == donation).SelectMany(DonatedFile.List);
 
     // The root is verified with every piece, whereas the SHA-256 is only the curator's assertion.
-    private static (Hash256 Root, long Bytes) KeyOf(DonatedFile file) => (file.Layout.PiecesRoot, file.Layout.Bytes);
+    private static (Hash256 Root, long Bytes) GetKey(DonatedFile file) => (file.Layout.PiecesRoot, file.Layout.Bytes);
 }

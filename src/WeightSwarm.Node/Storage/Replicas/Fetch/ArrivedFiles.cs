@@ -22,15 +22,15 @@ internal static class ArrivedFiles
     /// <exception cref="IOException">A disk operation failed.</exception>
     public static void Place(string from, string folder, Metainfo metainfo, DiskFiles layout)
     {
-        var place = Path.Combine(folder, metainfo.Name);
-        if (from == place) return;
+        var destination = Path.Combine(folder, metainfo.Name);
+        if (from == destination) return;
         if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
         Directory.CreateDirectory(folder);
-        DeleteOthers(from, metainfo);
-        if (layout.SlicePieces == 0) Directory.Move(from, place);
+        DeleteUnlistedFiles(from, metainfo);
+        if (layout.SlicePieces == 0) Directory.Move(from, destination);
         else
         {
-            foreach (var file in metainfo.Files) Cut(file, from, place, layout, metainfo.PieceLength);
+            foreach (var file in metainfo.Files) SplitFile(file, from, destination, layout, metainfo.PieceLength);
             Directory.Delete(from, recursive: true);
         }
         Durable.FlushFolder(folder);
@@ -38,7 +38,7 @@ internal static class ArrivedFiles
     }
 
     /// <summary>Deletes files that are not part of the model, such as a key file that came with the download.</summary>
-    private static void DeleteOthers(string from, Metainfo metainfo)
+    private static void DeleteUnlistedFiles(string from, Metainfo metainfo)
     {
         var known = metainfo.Files.Select(file => Path.Combine(from, file.Path)).ToHashSet(StringComparer.Ordinal);
         foreach (var path in Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories))
@@ -46,25 +46,26 @@ internal static class ArrivedFiles
                 File.Delete(path);
     }
 
-    private static void Cut(MetainfoFile file, string from, string place, DiskFiles layout, long pieceLength)
+    private static void SplitFile(
+        MetainfoFile file, string from, string destination, DiskFiles layout, long pieceLength)
     {
-        var (source, target) = (Path.Combine(from, file.Path), Path.Combine(place, file.Path));
+        var (source, target) = (Path.Combine(from, file.Path), Path.Combine(destination, file.Path));
         var parts = layout.All.Where(part => part.FirstPiece >= file.FirstPiece && part.Pieces > 0
             && part.FirstPiece < file.FirstPiece + file.Pieces).ToList();
         Directory.CreateDirectory(parts.Count > 1 ? target : Path.GetDirectoryName(target)!);
         if (parts.Count > 1)
         {
-            using var whole = new FileStream(source, FileMode.Open, FileAccess.ReadWrite, FileShare.None, 0);
+            using var input = new FileStream(source, FileMode.Open, FileAccess.ReadWrite, FileShare.None, 0);
             // Work from the end, so that truncating frees the space immediately.
             foreach (var part in parts.AsEnumerable().Reverse())
             {
-                whole.Position = (part.FirstPiece - file.FirstPiece) * pieceLength;
-                using var cut = new FileStream(
-                    Path.Combine(place, part.Path), FileMode.Create, FileAccess.Write, FileShare.None, 0);
-                var start = whole.Position;
-                whole.CopyTo(cut, BufferBytes);
-                cut.Flush(flushToDisk: true);
-                whole.SetLength(start);
+                input.Position = (part.FirstPiece - file.FirstPiece) * pieceLength;
+                using var output = new FileStream(
+                    Path.Combine(destination, part.Path), FileMode.Create, FileAccess.Write, FileShare.None, 0);
+                var start = input.Position;
+                input.CopyTo(output, BufferBytes);
+                output.Flush(flushToDisk: true);
+                input.SetLength(start);
             }
             Durable.FlushFolder(target);
             File.Delete(source);

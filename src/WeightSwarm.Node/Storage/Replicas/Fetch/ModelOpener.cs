@@ -17,22 +17,23 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// their folder in a donation.
 /// </summary>
 internal sealed partial class ModelOpener(
-    SwarmInbox inbox, FetchQueue queue, ModelContents contents, NodeStore store, DonationLedger ledger,
-    CustodyTable table, CustodyWarnings warnings, TrashBin trash, ModelTorrents torrents, IdenticalFiles identical,
+    SwarmInbox inbox, FetchQueue queue, ModelContentProvider contents, NodeStore store, DonationLedger ledger,
+    ReplicaTable table, ReplicaWarnings warnings, TrashBin trash, ModelTorrents torrents, IdenticalFiles identical,
     LocalModels locals, Listings listings, ILogger<ModelOpener> log)
 {
     // Slices waiting for their model's metadata.
     private readonly SortedDictionary<Hash256, SortedSet<int>> _waiting = [];
 
     /// <summary>
-    /// Starts fetching the metadata that a slice needs. The result is queued as <see cref="FetchQueue.Prepared"/>.
+    /// Starts fetching the metadata that a slice needs. The result is queued as
+    /// <see cref="FetchQueue.ContentPrepared"/>.
     /// </summary>
     public void Prepare(Hash256 model, int slice, CancellationToken stopping)
     {
         if (!_waiting.TryGetValue(model, out var slices))
         {
             _waiting[model] = slices = [];
-            queue.Begin(() => PrepareAsync(model, stopping));
+            queue.RunInBackground(() => PrepareAsync(model, stopping));
         }
         slices.Add(slice);
     }
@@ -50,7 +51,7 @@ internal sealed partial class ModelOpener(
     }
 
     /// <summary>Removes and returns the waiting slices of a model whose preparation has finished.</summary>
-    public IReadOnlyCollection<int> Take(FetchQueue.Prepared prepared)
+    public IReadOnlyCollection<int> DequeueWaiting(FetchQueue.ContentPrepared prepared)
     {
         if (!_waiting.Remove(prepared.Model, out var slices)) return [];
         if (prepared.Content is null) LogNotPrepared(prepared.Model, prepared.Problem);
@@ -61,13 +62,13 @@ internal sealed partial class ModelOpener(
     /// Returns a model's replica, creating it in the donation with the most space if necessary. Returns null if no
     /// donation has <paramref name="sliceBytes"/> (the largest wanted slice) free, or the folder is unusable.
     /// </summary>
-    public async Task<ModelCustody?> OpenAsync(ModelContent content, long sliceBytes, CancellationToken stopping)
+    public async Task<LocalReplica?> OpenAsync(ModelContent content, long sliceBytes, CancellationToken stopping)
     {
         // The owner may have added the model in place during preparation; do not replace it.
         if (table.Models.TryGetValue(content.Entry.ModelId, out var known)) return known;
         if (!(await listings.FindAsync(content.Entry.ModelId, stopping)).Shares(content.Entry)) return null;
-        if (await ChooseAsync(content, sliceBytes, stopping) is not { } donation) return null;
-        var folder = DonationFolder.OfModel(donation.Path, content.Entry.ModelId);
+        if (await ChooseDonationAsync(content, sliceBytes, stopping) is not { } donation) return null;
+        var folder = DonationFolder.GetModelFolder(donation.Path, content.Entry.ModelId);
         var key = new LocalModelKey(content.Entry.ModelId, folder);
         DiskFiles files;
         try
@@ -78,51 +79,52 @@ internal sealed partial class ModelOpener(
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            warnings.Set(new CustodyWarnings.Files(folder),
+            warnings.Set(new ReplicaWarnings.Files(folder),
                 $"{content.Entry.Model}: cannot create {folder}: {e.Message}",
-                $"Check who owns the parent folders: `namei -l {ShellText.Word(folder)}`");
+                $"Check who owns the parent folders: `namei -l {ShellText.Quote(folder)}`");
             return null;
         }
         store.Models.Add(key, donation.Id, []);
-        var custody = new ModelCustody(content, key, donation.Id, SliceStates.AllMissing(content.Entry))
+        var replica = new LocalReplica(content, key, donation.Id, SliceStates.CreateAllMissing(content.Entry))
         {
             SaveFolder = folder,
             DiskFiles = files,
             // An earlier run may have left verified pieces of an incomplete slice.
-            ChecksFirst = Directory.EnumerateFileSystemEntries(folder).Any(),
+            VerifiesOnLoad = Directory.EnumerateFileSystemEntries(folder).Any(),
         };
         await locals.OnCreatedAsync(content, donation.Id, folder, stopping);
-        return await torrents.AddAsync(custody, here: null, stopping) ? custody : null;
+        return await torrents.AddAsync(replica, trustedPieces: null, stopping) ? replica : null;
     }
 
     /// <summary>
     /// Chooses a donation with space, preferring one that already has the model's files. If none has space, uses the
     /// one with the most space after emptying its trash.
     /// </summary>
-    private async Task<Donation?> ChooseAsync(ModelContent content, long bytes, CancellationToken stopping)
+    private async Task<Donation?> ChooseDonationAsync(ModelContent content, long bytes, CancellationToken stopping)
     {
-        if (ledger.Choose(bytes, identical.DonationsFor(content)) is { } roomy) return roomy;
-        var fullest = ledger.Look().Where(d => d is { State: DonationState.Present, Rests: false })
-            .MaxBy(d => d.RoomBytes + table.SpareBytesIn(d.Donation.Id))?.Donation;
-        return fullest is not null && await trash.MakeRoomAsync(fullest.Id, bytes, stopping) ? fullest : null;
+        if (ledger.Choose(bytes, identical.FindDonationsWithSharedFiles(content)) is { } chosen) return chosen;
+        var best = ledger.GetStatus().Where(d => d is { State: DonationState.Present, IsSuspended: false })
+            .MaxBy(d => d.AvailableBytes + table.GetReclaimableBytes(d.Donation.Id))?.Donation;
+        return best is not null && await trash.FreeSpaceAsync(best.Id, bytes, stopping) ? best : null;
     }
 
     private async Task<FetchQueue.Work?> PrepareAsync(Hash256 model, CancellationToken stopping)
     {
         try
         {
-            var (entry, holders) = await inbox.AskAsync(core => (
+            var (entry, holders) = await inbox.QueryAsync(core => (
                 core?.View?.Models.FirstOrDefault(m => m.Entry.ModelId == model)?.Entry,
-                SourcePeers.Holders(core, model)), stopping);
+                SourcePeers.GetHolders(core, model)), stopping);
             var (content, problem) = entry is null
                 ? (null, "the entry is no longer in the catalogue")
                 : await contents.GetAsync(entry, holders, stopping);
-            return new FetchQueue.Prepared(model, content, problem);
+            return new FetchQueue.ContentPrepared(model, content, problem);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The state folder's volume is full or faulty. This is retried when the planner next wants the model.
-            return new FetchQueue.Prepared(model, null, $"its manifest and .torrent cannot be saved: {e.Message}");
+            return new FetchQueue.ContentPrepared(
+                model, null, $"its manifest and .torrent cannot be saved: {e.Message}");
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {

@@ -15,7 +15,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 /// peer, and the origin never counts as a replica.
 /// </summary>
 internal sealed class OriginFeeds(
-    SwarmInbox inbox, OriginBook origins, WebSeedShim shim, EngineHost host, SliceFetcher fetcher)
+    SwarmInbox inbox, OriginTracker origins, WebSeedShim shim, EngineHost host, SliceFetcher fetcher)
 {
     private ImmutableSortedSet<Hash256> _usable = [];
 
@@ -25,10 +25,10 @@ internal sealed class OriginFeeds(
     /// <summary>Reports the usable origins to the planner, so that it does not wait for a holder.</summary>
     public async Task PublishUsableAsync(CancellationToken stopping)
     {
-        var (entries, pace) = await inbox.AskAsync(core => (
+        var (entries, timings) = await inbox.QueryAsync(core => (
             core?.View?.Models.Select(m => m.Entry).Where(e => e.Active && e.Origin.Length > 0).ToList() ?? [],
-            core?.Charter?.Policy.Pace ?? Pace.Real), stopping);
-        origins.Pace = pace;
+            core?.Charter?.Policy.Timings ?? Timings.Real), stopping);
+        origins.Timings = timings;
         var usable = entries.Where(origins.IsUsable).Select(e => e.ModelId).ToImmutableSortedSet();
         if (usable.SetEquals(_usable)) return;
         _usable = usable;
@@ -36,18 +36,18 @@ internal sealed class OriginFeeds(
     }
 
     /// <summary>Attaches or detaches the origin of a model that is being fetched.</summary>
-    public async Task UpdateAsync(ModelCustody custody, CancellationToken stopping)
+    public async Task UpdateAsync(LocalReplica replica, CancellationToken stopping)
     {
-        if (custody.Entry.Origin.Length == 0 || custody.InPlace) return;
-        custody.Origin ??= new OriginLink(origins, shim, host.Engine);
-        var (thin, sourceless) = await inbox.AskAsync(core => (
-            SourcePeers.ThinSlices(core, custody.Entry.ModelId),
-            SourcePeers.SlicesWithoutSource(core, custody.Entry.ModelId)), stopping);
-        var wanted = !custody.Stopped && custody.Wanted.Any(thin.Contains);
-        await custody.Origin.TendAsync(custody.Key, custody.Content, wanted, stopping);
-        if (origins.IsUsable(custody.Entry)) return;
+        if (replica.Entry.Origin.Length == 0 || replica.InPlace) return;
+        replica.Origin ??= new OriginLink(origins, shim, host.Engine);
+        var (underReplicated, sourceless) = await inbox.QueryAsync(core => (
+            SourcePeers.GetScarceSlices(core, replica.Entry.ModelId),
+            SourcePeers.GetSlicesWithoutSource(core, replica.Entry.ModelId)), stopping);
+        var wanted = !replica.Stopped && replica.Wanted.Any(underReplicated.Contains);
+        await replica.Origin.UpdateAsync(replica.Key, replica.Content, wanted, stopping);
+        if (origins.IsUsable(replica.Entry)) return;
         // No source is left, so free the space for slices that can be fetched.
-        foreach (var slice in custody.Wanted.Where(s => sourceless.Contains(s) && !custody.Mending.Contains(s)))
-            await fetcher.GiveUpAsync(custody, slice, stopping);
+        foreach (var slice in replica.Wanted.Where(s => sourceless.Contains(s) && !replica.Mending.Contains(s)))
+            await fetcher.CancelFetchAsync(replica, slice, stopping);
     }
 }

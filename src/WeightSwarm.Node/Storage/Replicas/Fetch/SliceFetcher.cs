@@ -8,14 +8,14 @@ namespace WeightSwarm.Node.Storage.Replicas.Fetch;
 
 /// <summary>Starts and cancels slice fetches for the planner.</summary>
 internal sealed class SliceFetcher(
-    FetchQueue queue, DonationLedger ledger, CustodyTable table, HoldingBook holdings, ModelTorrents torrents,
-    TrashBin trash, ModelOpener opener, LeftoverReader leftovers, SliceSecurer securer, IdenticalFiles identical,
+    FetchQueue queue, DonationLedger ledger, ReplicaTable table, HoldingTracker holdings, ModelTorrents torrents,
+    TrashBin trash, ModelOpener opener, LeftoverScanner leftovers, SliceFlusher flusher, IdenticalFiles identical,
     SharedDamage shared)
 {
     /// <summary>Starts fetching a slice.</summary>
-    public Task TakeAsync(Hash256 model, int slice, CancellationToken stopping)
+    public Task StartFetchAsync(Hash256 model, int slice, CancellationToken stopping)
     {
-        if (table.Models.TryGetValue(model, out var custody)) return FetchAsync(custody, slice, stopping);
+        if (table.Models.TryGetValue(model, out var replica)) return FetchAsync(replica, slice, stopping);
         opener.Prepare(model, slice, stopping);
         return Task.CompletedTask;
     }
@@ -23,101 +23,101 @@ internal sealed class SliceFetcher(
     /// <summary>
     /// Starts or fails the waiting fetches once a model's metadata has arrived or proved unavailable.
     /// </summary>
-    public async Task PreparedAsync(FetchQueue.Prepared prepared, CancellationToken stopping)
+    public async Task OnPreparedAsync(FetchQueue.ContentPrepared prepared, CancellationToken stopping)
     {
-        var slices = opener.Take(prepared);
+        var slices = opener.DequeueWaiting(prepared);
         if (slices.Count == 0) return;
-        var custody = prepared.Content is { } content && !holdings.IsAway(prepared.Model)
+        var replica = prepared.Content is { } content && !holdings.IsAway(prepared.Model)
             && slices.Max() < content.Entry.Slices
-            ? await opener.OpenAsync(content, slices.Max(content.Entry.SliceBytes), stopping)
+            ? await opener.OpenAsync(content, slices.Max(content.Entry.GetSliceBytes), stopping)
             : null;
         foreach (var slice in slices)
-            if (custody is null) holdings.PublishFailed(prepared.Model, slice);
-            else await FetchAsync(custody, slice, stopping);
+            if (replica is null) holdings.PublishFailed(prepared.Model, slice);
+            else await FetchAsync(replica, slice, stopping);
     }
 
     /// <summary>
     /// Cancels a fetch that the planner no longer wants. A held slice is unaffected; it is released separately.
     /// </summary>
-    public async Task GiveUpAsync(Hash256 model, int slice, CancellationToken stopping)
+    public async Task CancelFetchAsync(Hash256 model, int slice, CancellationToken stopping)
     {
         opener.Forget(model, slice);
         // Repairs continue even if the planner no longer needs the slice, because most of the data is present.
-        if (!table.Models.TryGetValue(model, out var custody) || custody.Mending.Contains(slice)
-            || slice >= custody.Entry.Slices
-            || custody[slice] is not (SliceState.Reading or SliceState.Fetching)) return;
-        custody.Move(slice, SliceState.Missing);
-        holdings.Drop(custody, slice);
-        await torrents.PrioritiseAsync(custody, stopping);
+        if (!table.Models.TryGetValue(model, out var replica) || replica.Mending.Contains(slice)
+            || slice >= replica.Entry.Slices
+            || replica[slice] is not (SliceState.Reading or SliceState.Fetching)) return;
+        replica.SetState(slice, SliceState.Missing);
+        holdings.Drop(replica, slice);
+        await torrents.PrioritiseAsync(replica, stopping);
     }
 
     /// <summary>Fails all of a model's fetches, so that the core can plan them again.</summary>
-    public async Task GiveUpAllAsync(ModelCustody custody, CancellationToken stopping)
+    public async Task CancelAllAsync(LocalReplica replica, CancellationToken stopping)
     {
-        foreach (var slice in custody.Wanted) await GiveUpAsync(custody, slice, stopping);
+        foreach (var slice in replica.Wanted) await CancelFetchAsync(replica, slice, stopping);
     }
 
     /// <summary>Fails a fetch, so that the core can plan it again.</summary>
-    public async Task GiveUpAsync(ModelCustody custody, int slice, CancellationToken stopping)
+    public async Task CancelFetchAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {
-        await GiveUpAsync(custody.Entry.ModelId, slice, stopping);
-        holdings.PublishFailed(custody.Entry.ModelId, slice);
+        await CancelFetchAsync(replica.Entry.ModelId, slice, stopping);
+        holdings.PublishFailed(replica.Entry.ModelId, slice);
     }
 
     /// <summary>Applies a scan of an earlier run's data, and fetches only the missing pieces.</summary>
-    public async Task LookedAsync(FetchQueue.Looked looked, CancellationToken stopping)
+    public async Task OnExistingPiecesScannedAsync(FetchQueue.PiecesScanned scan, CancellationToken stopping)
     {
-        var custody = looked.Custody;
-        if (!table.Has(custody)) return;
-        var here = leftovers.Take(looked);
-        foreach (var finding in looked.Findings) shared.Found(custody, finding);
-        leftovers.ReadWhatWaits(custody, stopping);
+        var replica = scan.Replica;
+        if (!table.IsCurrent(replica)) return;
+        var present = leftovers.ApplyScan(scan);
+        foreach (var finding in scan.Findings) shared.OnCorruptionFound(replica, finding);
+        leftovers.ScanPending(replica, stopping);
         // The engine learns which pieces are present only when a torrent is added.
-        if (here > 0) await torrents.RenewAsync(custody, stopping);
-        if (!table.Has(custody)) return;
-        await torrents.PrioritiseAsync(custody, stopping);
-        await torrents.ConnectAsync(custody, stopping);
-        foreach (var finding in looked.Findings) securer.SecureIfComplete(custody, finding.Slice, stopping);
+        if (present > 0) await torrents.ReloadAsync(replica, stopping);
+        if (!table.IsCurrent(replica)) return;
+        await torrents.PrioritiseAsync(replica, stopping);
+        await torrents.ConnectAsync(replica, stopping);
+        foreach (var finding in scan.Findings) flusher.FlushIfComplete(replica, finding.Slice, stopping);
     }
 
-    private async Task FetchAsync(ModelCustody custody, int slice, CancellationToken stopping)
+    private async Task FetchAsync(LocalReplica replica, int slice, CancellationToken stopping)
     {
-        if (!custody.IsShared || slice >= custody.Entry.Slices)
+        if (!replica.IsShared || slice >= replica.Entry.Slices)
         {
-            holdings.PublishFailed(custody.Entry.ModelId, slice);
+            holdings.PublishFailed(replica.Entry.ModelId, slice);
             return;
         }
         // A suspect slice is already being re-verified; only its corrupt pieces will be fetched.
-        if (custody[slice] is not (SliceState.Missing or SliceState.Trash) || trash.TakeBack(custody, slice)) return;
-        await holdings.CountEndedAsync(stopping);
-        var bytes = custody.Entry.SliceBytes(slice);
-        var hasRoom = custody[slice] == SliceState.Missing && custody.Donation is { } wanted
-            && await trash.MakeRoomAsync(wanted, bytes, stopping);
-        if (hasRoom && !table.Has(custody))
+        if (replica[slice] is not (SliceState.Missing or SliceState.Trash) || trash.Restore(replica, slice)) return;
+        await holdings.SettleReservationsAsync(stopping);
+        var bytes = replica.Entry.GetSliceBytes(slice);
+        var hasSpace = replica[slice] == SliceState.Missing && replica.Donation is { } wanted
+            && await trash.FreeSpaceAsync(wanted, bytes, stopping);
+        if (hasSpace && !table.IsCurrent(replica))
         {
             // The model had only trash, and freeing space removed it. Start again.
-            queue.Start(custody.Entry.ModelId, slice);
+            queue.Start(replica.Entry.ModelId, slice);
             return;
         }
-        if (!hasRoom || ledger.TryReserve(custody.Donation!.Value, bytes) is not { } reservation)
+        if (!hasSpace || ledger.TryReserve(replica.Donation!.Value, bytes) is not { } reservation)
         {
-            holdings.PublishFailed(custody.Entry.ModelId, slice);
+            holdings.PublishFailed(replica.Entry.ModelId, slice);
             return;
         }
-        custody.Reserved[slice] = reservation;
-        if (identical.Link(custody, slice))
+        replica.Reserved[slice] = reservation;
+        if (identical.Link(replica, slice))
         {
-            custody.Unread = custody.Unread.With(slice);
-            custody.Begun.Add(slice);
+            replica.Unscanned = replica.Unscanned.With(slice);
+            replica.PartlyCounted.Add(slice);
         }
-        ExportedFiles.Unprotect(custody, slice);
-        custody.Move(slice, custody.Unread.Contains(slice) ? SliceState.Reading : SliceState.Fetching);
-        holdings.PublishRoom();
-        if (custody.Stopped) await torrents.RestartAsync(custody, stopping);
-        if (custody[slice] == SliceState.Reading) leftovers.ReadWhatWaits(custody, stopping);
-        if (custody[slice] != SliceState.Fetching) return;
-        await torrents.PrioritiseAsync(custody, stopping);
-        await torrents.ConnectAsync(custody, stopping);
-        securer.SecureIfComplete(custody, slice, stopping);
+        ExportedFiles.Unprotect(replica, slice);
+        replica.SetState(slice, replica.Unscanned.Contains(slice) ? SliceState.Reading : SliceState.Fetching);
+        holdings.PublishCapacity();
+        if (replica.Stopped) await torrents.RestartAsync(replica, stopping);
+        if (replica[slice] == SliceState.Reading) leftovers.ScanPending(replica, stopping);
+        if (replica[slice] != SliceState.Fetching) return;
+        await torrents.PrioritiseAsync(replica, stopping);
+        await torrents.ConnectAsync(replica, stopping);
+        flusher.FlushIfComplete(replica, slice, stopping);
     }
 }

@@ -8,7 +8,7 @@ namespace WeightSwarm.Node.Storage.Replicas.Holdings;
 /// A donated model's file that is eligible for deduplication; it may not exist on disk. <c>Index</c> is in torrent
 /// order, which is also manifest order.
 /// </summary>
-internal readonly record struct DonatedFile(ModelCustody Custody, int Index)
+internal readonly record struct DonatedFile(LocalReplica Replica, int Index)
 {
     /// <summary>
     /// Minimum size to deduplicate. Otherwise one licence file would make hundreds of models depend on one disk block.
@@ -16,48 +16,48 @@ internal readonly record struct DonatedFile(ModelCustody Custody, int Index)
     public const long MinBytes = 64 << 10;
 
     /// <summary>The size, pieces and pieces root. Files with equal size and root are identical.</summary>
-    public MetainfoFile Layout => Custody.Content.Metainfo.Files[Index];
+    public MetainfoFile Layout => Replica.Content.Metainfo.Files[Index];
 
     /// <summary>The curator's manifest entry for the file.</summary>
-    public ManifestFile Listed => Custody.Content.Manifest.Files[Index];
+    public ManifestFile ManifestEntry => Replica.Content.Manifest.Files[Index];
 
     /// <summary>The absolute path.</summary>
-    public string Path => System.IO.Path.Combine(Custody.SaveFolder, Custody.Content.Metainfo.Name, Layout.Path);
+    public string Path => System.IO.Path.Combine(Replica.SaveFolder, Replica.Content.Metainfo.Name, Layout.Path);
 
     /// <summary>The slices that overlap the file.</summary>
-    public IEnumerable<int> Slices => SlicesOf(0, Layout.Bytes);
+    public IEnumerable<int> Slices => GetSlices(0, Layout.Bytes);
 
     /// <summary>Whether all of its slices are held. Thread-safe.</summary>
-    public bool IsHeld => Slices.All(Custody.Held.Contains);
+    public bool IsHeld => Slices.All(Replica.Held.Contains);
 
     /// <summary>
     /// Lists a model's eligible files. Excludes the owner's own files, which are never modified, and files that are
     /// split per slice.
     /// </summary>
-    public static IEnumerable<DonatedFile> Of(ModelCustody custody) =>
-        custody.InPlace || custody.DiskFiles.SlicePieces > 0 ? [] : Enumerable
-            .Range(0, custody.Content.Metainfo.Files.Length).Select(index => new DonatedFile(custody, index))
+    public static IEnumerable<DonatedFile> List(LocalReplica replica) =>
+        replica.InPlace || replica.DiskFiles.SlicePieces > 0 ? [] : Enumerable
+            .Range(0, replica.Content.Metainfo.Files.Length).Select(index => new DonatedFile(replica, index))
             .Where(file => file.Layout.Bytes >= MinBytes);
 
     /// <summary>Lists the eligible files that overlap a slice.</summary>
-    public static IEnumerable<DonatedFile> OfSlice(ModelCustody custody, int slice) =>
-        Of(custody).Where(file => file.Slices.Contains(slice));
+    public static IEnumerable<DonatedFile> ListForSlice(LocalReplica replica, int slice) =>
+        List(replica).Where(file => file.Slices.Contains(slice));
 
     /// <summary>Returns the slices that overlap a byte range of the file.</summary>
-    public IEnumerable<int> SlicesOf(long offset, long bytes)
+    public IEnumerable<int> GetSlices(long offset, long bytes)
     {
-        var (entry, first) = (Custody.Entry, Layout.FirstPiece);
-        var from = entry.SliceOf(first + (int)(offset / entry.PieceLength));
-        var to = entry.SliceOf(first + (int)((offset + bytes - 1) / entry.PieceLength));
+        var (entry, first) = (Replica.Entry, Layout.FirstPiece);
+        var from = entry.GetSliceIndex(first + (int)(offset / entry.PieceLength));
+        var to = entry.GetSliceIndex(first + (int)((offset + bytes - 1) / entry.PieceLength));
         return Enumerable.Range(from, to - from + 1);
     }
 
     /// <summary>Returns the file's current metadata; null if it is missing or inaccessible.</summary>
-    public FileFacts? Look()
+    public FileMetadata? Stat()
     {
         try
         {
-            return FileFacts.Of(Path) is { Kind: FileKind.File } facts ? facts : null;
+            return FileMetadata.Read(Path) is { Kind: FileKind.File } facts ? facts : null;
         }
         catch (IOException)
         {

@@ -21,31 +21,31 @@ internal sealed class FetchQueue
     private readonly Channel<bool> _inPlace = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    private readonly SideWork _beside = new();
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly BackgroundTaskGroup _background = new();
+    private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Per model, the sequence number below which requests are stale; the default id means all models. Used only on the
     // loop's thread.
-    private readonly Dictionary<Hash256, long> _staleOrders = [];
-    private long _orders;
+    private readonly Dictionary<Hash256, long> _staleBefore = [];
+    private long _sequence;
 
     internal abstract record Work;
 
-    internal sealed record StartFetch(Hash256 Model, int Slice, long Order) : Work;
+    internal sealed record StartFetch(Hash256 Model, int Slice, long Sequence) : Work;
 
     internal sealed record StopFetch(Hash256 Model, int Slice) : Work;
 
-    internal sealed record Happened(TorrentEvent Event) : Work;
+    internal sealed record EngineEvent(TorrentEvent Event) : Work;
 
-    internal sealed record Prepared(Hash256 Model, ModelContent? Content, string Problem) : Work;
+    internal sealed record ContentPrepared(Hash256 Model, ModelContent? Content, string Problem) : Work;
 
-    internal sealed record Secured(ModelCustody Custody, int Slice, Exception? Problem) : Work;
+    internal sealed record SliceFlushed(LocalReplica Replica, int Slice, Exception? Problem) : Work;
 
     internal sealed record Adopt(
         ModelContent Content, string SourceFolder, ImmutableArray<FileInPlace> Files, SliceSet Slices,
         TaskCompletionSource Done) : Work;
 
-    internal sealed record TakeIn(ModelContent Content, Guid Donation, string Folder, TaskCompletionSource Done) : Work;
+    internal sealed record Ingest(ModelContent Content, Guid Donation, string Folder, TaskCompletionSource Done) : Work;
 
     internal sealed record Reconcile(TaskCompletionSource Done) : Work;
 
@@ -53,38 +53,39 @@ internal sealed class FetchQueue
 
     internal sealed record Rebuild(LocalModel Local, Entry Entry) : Work;
 
-    internal sealed record Unshare(Hash256 Model, bool Deletes, TaskCompletionSource Done) : Work;
+    internal sealed record Unshare(Hash256 Model, bool DeleteFiles, TaskCompletionSource Done) : Work;
 
     internal sealed record EndDrain(TaskCompletionSource<int> Done) : Work;
 
-    internal sealed record LookInPlace(LocalModelKey Key) : Work;
+    internal sealed record CheckInPlace(LocalModelKey Key) : Work;
 
-    internal sealed record Found(SliceFinding Finding, TaskCompletionSource Done) : Work;
+    internal sealed record SliceChecked(SliceFinding Finding, TaskCompletionSource Done) : Work;
 
-    internal sealed record Looked(ModelCustody Custody, ImmutableArray<SliceFinding> Findings) : Work;
+    internal sealed record PiecesScanned(LocalReplica Replica, ImmutableArray<SliceFinding> Findings) : Work;
 
-    internal sealed record Imported(ModelCustody Custody, ImportSource Source, long NeededBytes) : Work;
+    internal sealed record Imported(LocalReplica Replica, ImportSource Source, long NeededBytes) : Work;
 
-    internal sealed record Strays(ModelCustody Custody, ImmutableArray<int> Slices) : Work;
+    internal sealed record StrayPiecesScanned(LocalReplica Replica, ImmutableArray<int> Slices) : Work;
 
-    internal sealed record Compared(ModelCustody Custody, IReadOnlyList<Duplicate> Found, bool IsWhole) : Work;
+    internal sealed record FilesCompared(LocalReplica Replica, IReadOnlyList<Duplicate> Duplicates, bool IsComplete)
+        : Work;
 
-    internal sealed record ToTrash(CoreOutput.MoveToTrash Release, long Order) : Work;
+    internal sealed record TrashSlices(CoreOutput.MoveToTrash Release, long Sequence) : Work;
 
-    internal sealed record Called(Hash256 Model, IPEndPoint Address) : Work;
+    internal sealed record PeerCalled(Hash256 Model, IPEndPoint Address) : Work;
 
     internal sealed record Refresh : Work;
 
     internal ChannelReader<Work> Reader => _work.Reader;
 
     /// <summary>Queues a fetch that the planner requested.</summary>
-    public void Start(Hash256 model, int slice) => Post(new StartFetch(model, slice, NextOrder()));
+    public void Start(Hash256 model, int slice) => Post(new StartFetch(model, slice, NextSequence()));
 
     /// <summary>Cancels the fetch of a slice.</summary>
     public void Stop(Hash256 model, int slice) => Post(new StopFetch(model, slice));
 
     /// <summary>Queues a slice that the core released.</summary>
-    public void MoveToTrash(CoreOutput.MoveToTrash release) => Post(new ToTrash(release, NextOrder()));
+    public void MoveToTrash(CoreOutput.MoveToTrash release) => Post(new TrashSlices(release, NextSequence()));
 
     /// <summary>Serves the owner's own files in place. Completes once they are in the engine and recorded.</summary>
     /// <param name="content">The model.</param>
@@ -103,10 +104,10 @@ internal sealed class FetchQueue
     /// Moves a complete model within a donation to its save folder and holds it. Every byte in
     /// <paramref name="folder"/> must have been hashed and flushed. Completes once it is in the engine and recorded.
     /// </summary>
-    public Task TakeInAsync(ModelContent content, Guid donation, string folder)
+    public Task IngestAsync(ModelContent content, Guid donation, string folder)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Post(new TakeIn(content, donation, folder, done));
+        Post(new Ingest(content, donation, folder, done));
         return done.Task;
     }
 
@@ -125,8 +126,9 @@ internal sealed class FetchQueue
 
     /// <summary>Stops sharing a model. Completes once the owner's files are no longer served.</summary>
     /// <param name="model">The model's id.</param>
-    /// <param name="deletes">Whether its files in donations are deleted without waiting for other copies.</param>
-    public Task UnshareAsync(Hash256 model, bool deletes) => RunAsync(done => new Unshare(model, deletes, done));
+    /// <param name="deleteFiles">Whether its files in donations are deleted without waiting for other copies.</param>
+    public Task UnshareAsync(Hash256 model, bool deleteFiles) =>
+        RunAsync(done => new Unshare(model, deleteFiles, done));
 
     /// <summary>
     /// Cancels a drain: slices that were handed over but are still on disk are held again. Returns their number.
@@ -143,13 +145,13 @@ internal sealed class FetchQueue
     /// released by the engine.
     /// </summary>
     /// <exception cref="OperationCanceledException">The replica loop has stopped.</exception>
-    public Task FoundAsync(SliceFinding finding) => RunAsync(done => new Found(finding, done));
+    public Task ReportFindingAsync(SliceFinding finding) => RunAsync(done => new SliceChecked(finding, done));
 
     /// <summary>Marks the queued fetches and releases of a model (null: all models) as stale.</summary>
-    internal void DiscardOrders(Hash256? model) => _staleOrders[model ?? default] = NextOrder();
+    internal void DiscardQueued(Hash256? model) => _staleBefore[model ?? default] = NextSequence();
 
-    internal bool IsStale(Hash256 model, long order) =>
-        order < _staleOrders.GetValueOrDefault(model) || order < _staleOrders.GetValueOrDefault(default);
+    internal bool IsStale(Hash256 model, long sequence) =>
+        sequence < _staleBefore.GetValueOrDefault(model) || sequence < _staleBefore.GetValueOrDefault(default);
 
     /// <summary>Signals that in-place files may have changed.</summary>
     internal void SignalInPlace() => _inPlace.Writer.TryWrite(true);
@@ -159,23 +161,23 @@ internal sealed class FetchQueue
     internal void Post(Work work) => _work.Writer.TryWrite(work);
 
     /// <summary>Runs slow work outside the loop, and queues its result.</summary>
-    internal void Begin(Func<Task<Work?>> work) => _beside.Start(async () =>
+    internal void RunInBackground(Func<Task<Work?>> work) => _background.Start(async () =>
     {
         if (await work() is { } next) Post(next);
     });
 
     /// <summary>Faults when background work fails.</summary>
-    internal Task Failed => _beside.Failed;
+    internal Task Failed => _background.Failed;
 
     /// <summary>Marks the loop as stopped, which cancels all waiting callers.</summary>
-    internal void End() => _ended.TrySetCanceled();
+    internal void Close() => _stopped.TrySetCanceled();
 
-    private long NextOrder() => Interlocked.Increment(ref _orders);
+    private long NextSequence() => Interlocked.Increment(ref _sequence);
 
     private async Task RunAsync(Func<TaskCompletionSource, Work> create)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(create(done));
-        await await Task.WhenAny(done.Task, _ended.Task);
+        await await Task.WhenAny(done.Task, _stopped.Task);
     }
 }

@@ -18,7 +18,8 @@ internal sealed record PieceRun(PieceVerified First) : FetchQueue.Work
     {
         lock (_lock)
         {
-            if (_isClosed || (next.Key, next.Addition, next.Piece) != (First.Key, First.Addition, First.Piece + _count))
+            if (_isClosed
+                || (next.Key, next.AdditionId, next.Piece) != (First.Key, First.AdditionId, First.Piece + _count))
                 return false;
             _count++;
             return true;

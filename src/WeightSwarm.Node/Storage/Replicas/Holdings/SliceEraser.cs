@@ -21,7 +21,7 @@ internal static class SliceEraser
     /// Returns the temporary path in a save folder for a file being moved into place. A file left there by a crash is
     /// deleted with the model.
     /// </summary>
-    public static string ScratchIn(string saveFolder) => Path.Combine(saveFolder, ".scratch");
+    public static string GetScratchPath(string saveFolder) => Path.Combine(saveFolder, ".scratch");
 
     /// <summary>
     /// Deletes the data of <paramref name="slices"/> without touching <paramref name="kept"/>. The torrent must not be
@@ -37,14 +37,15 @@ internal static class SliceEraser
         long left = 0;
         foreach (var file in files.All.Where(f => f.Pieces > 0))
         {
-            var first = entry.SliceOf(file.FirstPiece);
-            var own = Enumerable.Range(first, entry.SliceOf(file.FirstPiece + file.Pieces - 1) - first + 1).ToList();
+            var first = entry.GetSliceIndex(file.FirstPiece);
+            var own = Enumerable.Range(first, entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1) - first + 1)
+                .ToList();
             if (!own.Any(slices.Contains)) continue;
             var path = Path.Combine(root, file.Path);
             if (!own.Any(kept.Contains)) File.Delete(path);
             else if (File.Exists(path))
                 left += own.Where(s => slices.Contains(s) && !kept.Contains(s))
-                    .Sum(slice => Punch(metainfo, entry, file, slice, path));
+                    .Sum(slice => PunchSlice(metainfo, entry, file, slice, path));
         }
         return left;
     }
@@ -62,7 +63,7 @@ internal static class SliceEraser
         File.Delete(Path.Combine(saveFolder, DiskFiles.CutFileName));
         var recovery = DonationFolder.GetMetadataFolder(saveFolder, content.Metainfo.Name);
         if (Directory.Exists(recovery)) Directory.Delete(recovery, recursive: true);
-        File.Delete(ScratchIn(saveFolder));
+        File.Delete(GetScratchPath(saveFolder));
         // The engine's part files, which hold incomplete pieces.
         foreach (var parts in Directory.EnumerateFiles(saveFolder, ".*.parts")) File.Delete(parts);
         foreach (var folder in Directory.Exists(root)
@@ -74,14 +75,14 @@ internal static class SliceEraser
         return !Directory.Exists(saveFolder);
     }
 
-    private static long Punch(Metainfo metainfo, Entry entry, DiskFile file, int slice, string path)
+    private static long PunchSlice(Metainfo metainfo, Entry entry, DiskFile file, int slice, string path)
     {
-        var (first, count) = entry.PiecesOf(slice);
+        var (first, count) = entry.GetPieceRange(slice);
         var from = Math.Max(0, first - file.FirstPiece) * metainfo.PieceLength;
         var to = Math.Min(file.Pieces, first + count - file.FirstPiece) * metainfo.PieceLength;
         if (to <= from) return 0;
-        var isShared = FileFacts.Of(path) is { Links: > 1 };
-        if (!isShared) WriteProtection.TryLift(path);
+        var isShared = FileMetadata.Read(path) is { Links: > 1 };
+        if (!isShared) WriteProtection.TryClear(path);
         return !isShared && Posix.PunchHole(path, from, to - from) ? 0 : Math.Min(to, file.Bytes) - from;
     }
 

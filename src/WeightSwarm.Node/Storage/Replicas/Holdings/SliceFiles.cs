@@ -16,7 +16,7 @@ internal static class SliceFiles
     {
         var root = model.Root;
         var folders = new SortedSet<string>(StringComparer.Ordinal) { Path.GetDirectoryName(root)!, root };
-        var (first, count) = model.Content.Entry.PiecesOf(slice);
+        var (first, count) = model.Content.Entry.GetPieceRange(slice);
         foreach (var file in model.Files.Of(first, count))
         {
             var path = Path.Combine(root, file.Path);
@@ -30,22 +30,22 @@ internal static class SliceFiles
     /// <summary>
     /// Returns the slices that overlap a file; all slices if the path is not one of the model's files.
     /// </summary>
-    public static IEnumerable<int> SlicesOf(Metainfo metainfo, Entry entry, string path, string saveFolder)
+    public static IEnumerable<int> GetSlices(Metainfo metainfo, Entry entry, string path, string saveFolder)
     {
         var relative = Path.GetRelativePath(Path.Combine(saveFolder, metainfo.Name), path);
         var file = metainfo.Files.FirstOrDefault(f => f.Path == relative)
             ?? metainfo.Files.OrderByDescending(f => f.Path.Length)
                 .FirstOrDefault(f => path.EndsWith("/" + f.Path, StringComparison.Ordinal));
-        return SlicesOf(metainfo, entry, file?.Path ?? "");
+        return GetSlices(metainfo, entry, file?.Path ?? "");
     }
 
     /// <summary>Returns the slices that overlap a file, given its path relative to the model's folder.</summary>
-    public static IEnumerable<int> SlicesOf(Metainfo metainfo, Entry entry, string relativePath)
+    public static IEnumerable<int> GetSlices(Metainfo metainfo, Entry entry, string relativePath)
     {
         var file = metainfo.Files.FirstOrDefault(f => f.Path == relativePath);
         if (file is null) return Enumerable.Range(0, entry.Slices);
         if (file.Pieces == 0) return [];
-        var first = entry.SliceOf(file.FirstPiece);
-        return Enumerable.Range(first, entry.SliceOf(file.FirstPiece + file.Pieces - 1) - first + 1);
+        var first = entry.GetSliceIndex(file.FirstPiece);
+        return Enumerable.Range(first, entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1) - first + 1);
     }
 }

@@ -16,28 +16,28 @@ internal sealed class SliceStates
     /// Restores the states of an earlier run. If a slice is in several sets, held takes precedence.
     /// <paramref name="model"/> is the name used in error messages.
     /// </summary>
-    public SliceStates(string model, int slices, SliceSet held, SliceSet trash, SliceSet doubted)
+    public SliceStates(string model, int slices, SliceSet held, SliceSet trash, SliceSet suspect)
     {
         (_model, _states) = (model, new SliceState[slices]);
         for (var slice = 0; slice < slices; slice++)
             _states[slice] = held.Contains(slice) ? SliceState.Held
                 : trash.Contains(slice) ? SliceState.Trash
-                : doubted.Contains(slice) ? SliceState.Doubted : SliceState.Missing;
+                : suspect.Contains(slice) ? SliceState.Doubted : SliceState.Missing;
         _sets = [.. Enum.GetValues<SliceState>().Select(state =>
-            SliceSet.Of(Enumerable.Range(0, slices).Where(slice => _states[slice] == state)))];
+            SliceSet.Create(Enumerable.Range(0, slices).Where(slice => _states[slice] == state)))];
     }
 
     /// <summary>Creates the states for a model with no local data.</summary>
-    public static SliceStates AllMissing(Entry entry) =>
+    public static SliceStates CreateAllMissing(Entry entry) =>
         new(entry.Model, entry.Slices, SliceSet.Empty, SliceSet.Empty, SliceSet.Empty);
 
     public SliceState this[int slice] => _states[slice];
 
     /// <summary>Returns the slices in a state.</summary>
-    public SliceSet In(SliceState state) => Volatile.Read(ref _sets[(int)state]);
+    public SliceSet GetSlices(SliceState state) => Volatile.Read(ref _sets[(int)state]);
 
     /// <summary>Whether a transition is allowed.</summary>
-    public static bool Allows(SliceState from, SliceState to) => from switch
+    public static bool CanTransition(SliceState from, SliceState to) => from switch
     {
         // Flushing: a scan of the folder found all of its pieces.
         SliceState.Missing => to is SliceState.Reading or SliceState.Fetching or SliceState.Securing,
@@ -54,10 +54,10 @@ internal sealed class SliceStates
 
     /// <summary>Changes a slice's state.</summary>
     /// <exception cref="InvalidOperationException">The transition is not allowed.</exception>
-    public void Move(int slice, SliceState to)
+    public void SetState(int slice, SliceState to)
     {
         var from = _states[slice];
-        if (!Allows(from, to))
+        if (!CanTransition(from, to))
             throw new InvalidOperationException($"{_model}: slice {slice} cannot go from {from} to {to}");
         _states[slice] = to;
         Volatile.Write(ref _sets[(int)to], _sets[(int)to].With(slice));

@@ -17,43 +17,43 @@ internal sealed partial class FileRecogniser(
     NodeStore store, Func<IScrubReader> readers, Clock clock, ILogger<FileRecogniser> log)
 {
     // Maximum number of randomly chosen files to sample per model, so that a newly attached disk is served quickly.
-    private const int MaxRead = 16;
+    private const int MaxSampledFiles = 16;
 
     /// <summary>Returns the model with updated stamps. Files whose contents differ keep their old stamps.</summary>
     public async Task<LocalModel> RecogniseAsync(
         ModelContent content, LocalModel local, CancellationToken stopping)
     {
         var folder = local.Key.Folder;
-        var now = local.Files.ToImmutableDictionary(file => file, file => InPlaceFolder.Renewed(folder, file));
+        var now = local.Files.ToImmutableDictionary(file => file, file => InPlaceFolder.FindRenewedStamp(folder, file));
         var renewed = local.Files.Where(file => now[file] is not null).ToArray();
         if (renewed.Length == 0) return local;
         Random.Shared.Shuffle(renewed);
-        var read = renewed.Take(MaxRead).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
-        var others = await Task.Run(() => OthersAmong(content, local, read), stopping);
-        if (others.Count == renewed.Length) return local;
+        var sampled = renewed.Take(MaxSampledFiles).Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
+        var changed = await Task.Run(() => FindChanged(content, local, sampled), stopping);
+        if (changed.Count == renewed.Length) return local;
         var known = local with
         {
-            Files = [.. local.Files.Select(file => others.Contains(file.Path) ? file : now[file] ?? file)],
+            Files = [.. local.Files.Select(file => changed.Contains(file.Path) ? file : now[file] ?? file)],
         };
         store.Models.SaveFiles(local.Key, known.Files);
-        LogRecognised(content.Entry.Model, renewed.Length - others.Count, folder);
+        LogRecognised(content.Entry.Model, renewed.Length - changed.Count, folder);
         return known;
     }
 
-    private HashSet<string> OthersAmong(ModelContent content, LocalModel local, HashSet<string> paths)
+    private HashSet<string> FindChanged(ModelContent content, LocalModel local, HashSet<string> paths)
     {
         var model = new HeldModel(
-            local.Key, content, Donation: null, DiskFiles.Whole(content.Metainfo), local.Key.Folder, local.Verified,
-            SliceSet.Empty, SliceSet.Empty);
+            local.Key, content, Donation: null, DiskFiles.CreateUncut(content.Metainfo), local.Key.Folder,
+            local.Verified, SliceSet.Empty, SliceSet.Empty);
         var reader = readers();
-        return model.Files.All.Where(file => file.Pieces > 0 && paths.Contains(file.Path) && !IsRight(file))
+        return model.Files.All.Where(file => file.Pieces > 0 && paths.Contains(file.Path) && !IsSampleIntact(file))
             .Select(file => file.Path).ToHashSet(StringComparer.Ordinal);
 
-        bool IsRight(DiskFile file)
+        bool IsSampleIntact(DiskFile file)
         {
             var piece = file.FirstPiece + Random.Shared.Next(file.Pieces);
-            var reading = new SliceReading(model, content.Entry.SliceOf(piece), piece, reader, clock.Now.UnixMs);
-            return reading.Next().Bad is null;
+            var reading = new SliceVerifier(model, content.Entry.GetSliceIndex(piece), piece, reader, clock.Now.UnixMs);
+            return reading.VerifyNextPiece().Bad is null;
         }
     }
 

@@ -17,11 +17,11 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// advertised.
 /// </summary>
 internal sealed partial class FilesInPlace(
-    NodeStore store, StateFolder state, FetchQueue queue, CustodyTable table, CustodyWarnings warnings,
-    HoldingBook holdings, ModelTorrents torrents, LocalModels locals, FileRecogniser recogniser,
+    NodeStore store, StateFolder state, FetchQueue queue, ReplicaTable table, ReplicaWarnings warnings,
+    HoldingTracker holdings, ModelTorrents torrents, LocalModels locals, FileRecogniser recogniser,
     InPlaceFindings findings, ILogger<FilesInPlace> log)
 {
-    private const int MaxNamed = 5;
+    private const int MaxListed = 5;
 
     // In-place models of which nothing is currently served because their files changed.
     private readonly SortedDictionary<Hash256, ModelContent> _changed = [];
@@ -38,20 +38,20 @@ internal sealed partial class FilesInPlace(
         if (table.Models.TryGetValue(entry.ModelId, out var known))
         {
             if (known.LocalKey != key && known.Held.Count == entry.Slices
-                && InPlaceFolder.Changes(known.LocalKey.Folder, known.Files).IsEmpty) return;
+                && InPlaceFolder.FindChanges(known.LocalKey.Folder, known.Files).IsEmpty) return;
             if (!known.InPlace && adopt.Slices.Count < entry.Slices)
                 throw new IOException($"{entry.Model} is already stored in one of this node's donations");
-            await torrents.LeaveAsync(known, stopping);
+            await torrents.UnloadAsync(known, stopping);
         }
         _changed.Remove(entry.ModelId);
-        ForgetOldPlaces(key);
+        ForgetOldLocations(key);
         locals.SaveEntry(entry);
         store.Models.Add(key, donation: null, adopt.Files);
         store.Unshared.Remove(entry.ModelId);
         foreach (var slice in adopt.Slices.Slices) store.Models.MarkSliceVerified(key, slice);
-        foreach (var slice in store.Scrubs.Doubted(key)) holdings.EndDoubt(key, slice);
+        foreach (var slice in store.Scrubs.ListSuspect(key)) holdings.ClearSuspect(key, slice);
         findings.Set(key, []);
-        warnings.End(new CustodyWarnings.Files(key.Folder));
+        warnings.Clear(new ReplicaWarnings.Files(key.Folder));
         await ServeUnchangedAsync(
             adopt.Content, new LocalModel(key, Donation: null, adopt.Slices, adopt.Files), [], adopt.Slices, stopping);
         queue.SignalInPlace();
@@ -63,16 +63,16 @@ internal sealed partial class FilesInPlace(
         if (table.Models.TryGetValue(model, out var known) && known.InPlace)
         {
             holdings.PublishDropped(model);
-            await torrents.LeaveAsync(known, stopping);
+            await torrents.UnloadAsync(known, stopping);
         }
         _changed.Remove(model);
         // Remove the links first: after a crash, the rebuilder would adopt the folder that they point to.
-        InPlaceFolder.Unlink(InPlaceFolder.Of(state, model));
+        InPlaceFolder.Unlink(InPlaceFolder.GetSaveFolder(state, model));
         foreach (var local in store.Models.ListFolders(model).Where(m => m.InPlace))
         {
             locals.Forget(local.Key);
-            warnings.End(new CustodyWarnings.Files(local.Key.Folder));
-            PlacedFiles.Remove(state, local.Key.Folder);
+            warnings.Clear(new ReplicaWarnings.Files(local.Key.Folder));
+            LinkFolders.Remove(state, local.Key.Folder);
         }
         queue.SignalInPlace();
     }
@@ -80,18 +80,18 @@ internal sealed partial class FilesInPlace(
     /// <summary>Resumes serving a model that an earlier run served in place.</summary>
     public async Task ResumeAsync(ModelContent content, LocalModel local, CancellationToken stopping)
     {
-        if (table.Models.ContainsKey(local.Key.Model) || IsNothing(local.Verified, local.Key)) return;
+        if (table.Models.ContainsKey(local.Key.Model) || HasNothingToLoad(local.Verified, local.Key)) return;
         local = await recogniser.RecogniseAsync(content, local, stopping);
-        var changes = Compare(local);
-        var served = Unchanged(content, local.Verified, changes);
-        Warn(content.Entry, local.Key, changes);
+        var changes = DetectChanges(local);
+        var served = GetUnchangedSlices(content, local.Verified, changes);
+        UpdateWarning(content.Entry, local.Key, changes);
         await ServeUnchangedAsync(content, local, changes, served, stopping);
         // The network still has the holding that the last run advertised.
         holdings.PublishLost(local.Key.Model, local.Verified.Slices.Except(served.Slices));
     }
 
     /// <summary>Compares the owner's files with their stamps, and withdraws or restores slices accordingly.</summary>
-    public async Task LookAsync(LocalModelKey key, CancellationToken stopping)
+    public async Task CheckAsync(LocalModelKey key, CancellationToken stopping)
     {
         var known = table.Models.GetValueOrDefault(key.Model);
         var content = known is null ? _changed.GetValueOrDefault(key.Model) : known.Content;
@@ -99,45 +99,46 @@ internal sealed partial class FilesInPlace(
         if (store.Entries.Get(key.Model) is { } entry && !LocalEntryStore.HaveSameSlices(entry, content.Entry)) return;
         // While the files were unavailable, this node may have started another replica in a donation.
         var other = known?.LocalKey == key ? null : known;
-        if (other is not null && !other.GivesWayTo(local.Verified)) return;
+        if (other is not null && !other.IsSupersededBy(local.Verified)) return;
         local = await recogniser.RecogniseAsync(content, local, stopping);
         if (other is not null)
         {
-            var back = Unchanged(content, local.Verified, InPlaceFolder.Changes(key.Folder, local.Files));
-            if (!other.GivesWayTo(back)) return;
+            var restored = GetUnchangedSlices(
+                content, local.Verified, InPlaceFolder.FindChanges(key.Folder, local.Files));
+            if (!other.IsSupersededBy(restored)) return;
             holdings.PublishLost(key.Model, other.Held.Slices);
-            await torrents.GiveWayAsync(other, stopping);
+            await torrents.CancelAndUnloadAsync(other, stopping);
         }
-        await ServeAsItIsAsync(content, local, stopping);
+        await SyncWithFilesAsync(content, local, stopping);
     }
 
     /// <summary>
     /// Whether an engine error was caused by the owner changing this file (null: any file). If so, the slices are
     /// already withdrawn, and can be served again when the file is restored.
     /// </summary>
-    public async Task<bool> IsOwnersDoingAsync(ModelCustody custody, string? file, CancellationToken stopping)
+    public async Task<bool> IsCausedByOwnerAsync(LocalReplica replica, string? file, CancellationToken stopping)
     {
-        if (!custody.InPlace) return false;
-        await LookAsync(custody.LocalKey, stopping);
-        if (!table.Has(custody)) return true;
-        return file is not null && InPlaceFolder.Changes(custody.LocalKey.Folder, custody.Files)
+        if (!replica.InPlace) return false;
+        await CheckAsync(replica.LocalKey, stopping);
+        if (!table.IsCurrent(replica)) return true;
+        return file is not null && InPlaceFolder.FindChanges(replica.LocalKey.Folder, replica.Files)
             .Any(change => file.EndsWith($"/{change.Path}", StringComparison.Ordinal));
     }
 
-    private async Task ServeAsItIsAsync(ModelContent content, LocalModel local, CancellationToken stopping)
+    private async Task SyncWithFilesAsync(ModelContent content, LocalModel local, CancellationToken stopping)
     {
         var key = local.Key;
         var known = table.Models.GetValueOrDefault(key.Model);
         if (known is not null) known.Files = local.Files;
-        var changes = Compare(local);
-        var served = Unchanged(content, local.Verified, changes);
-        Warn(content.Entry, key, changes);
-        if (known is null ? IsNothing(served, key) : known.Held.Equals(served)) return;
+        var changes = DetectChanges(local);
+        var served = GetUnchangedSlices(content, local.Verified, changes);
+        UpdateWarning(content.Entry, key, changes);
+        if (known is null ? HasNothingToLoad(served, key) : known.Held.Equals(served)) return;
         // Notify the network before the engine closes the files.
         if (known is not null)
         {
             holdings.PublishLost(key.Model, known.Held.Slices.Except(served.Slices));
-            await torrents.LeaveAsync(known, stopping);
+            await torrents.UnloadAsync(known, stopping);
         }
         try
         {
@@ -147,15 +148,15 @@ internal sealed partial class FilesInPlace(
         {
             holdings.PublishLost(key.Model, served.Slices);
             _changed[key.Model] = content;
-            warnings.Set(new CustodyWarnings.Files(key.Folder),
+            warnings.Set(new ReplicaWarnings.Files(key.Folder),
                 $"{content.Entry.Model}: no longer served from {key.Folder}: {e.Message}",
-                $"Fix the problem, then run `weightswarm add {ShellText.Word(key.Folder)}`", key.Model);
+                $"Fix the problem, then run `weightswarm add {ShellText.Quote(key.Folder)}`", key.Model);
         }
     }
 
-    private ImmutableArray<FileChange> Compare(LocalModel local)
+    private ImmutableArray<FileChange> DetectChanges(LocalModel local)
     {
-        var changes = InPlaceFolder.Changes(local.Key.Folder, local.Files);
+        var changes = InPlaceFolder.FindChanges(local.Key.Folder, local.Files);
         findings.Set(local.Key, changes);
         return changes;
     }
@@ -163,14 +164,14 @@ internal sealed partial class FilesInPlace(
     /// <summary>
     /// Forgets a model's earlier locations in which every file has changed, since it was evidently moved from there.
     /// </summary>
-    private void ForgetOldPlaces(LocalModelKey key)
+    private void ForgetOldLocations(LocalModelKey key)
     {
-        warnings.EndOf(key.Model);
+        warnings.ClearModel(key.Model);
         foreach (var old in store.Models.List().Where(m => m.InPlace && m.Key.Model == key.Model && m.Key != key))
-            if (InPlaceFolder.Changes(old.Key.Folder, old.Files).Length == old.Files.Length)
+            if (InPlaceFolder.FindChanges(old.Key.Folder, old.Files).Length == old.Files.Length)
             {
                 store.Models.Remove(old.Key);
-                PlacedFiles.Remove(state, old.Key.Folder);
+                LinkFolders.Remove(state, old.Key.Folder);
             }
     }
 
@@ -180,50 +181,51 @@ internal sealed partial class FilesInPlace(
     {
         var model = content.Entry.ModelId;
         _changed.Remove(model);
-        if (IsNothing(served, local.Key))
+        if (HasNothingToLoad(served, local.Key))
         {
             _changed[model] = content;
             return;
         }
         var unchanged = local.Files.Select(file => file.Path).Except(changes.Select(change => change.Path)).ToHashSet();
-        var isWhole = content.Metainfo.Files.All(file => file.Bytes == 0 || unchanged.Contains(file.Path));
-        if (!isWhole)
+        var isComplete = content.Metainfo.Files.All(file => file.Bytes == 0 || unchanged.Contains(file.Path));
+        if (!isComplete)
             InPlaceFolder.LinkUnchanged(
-                content.Metainfo, local.Key.Folder, InPlaceFolder.OfUnchanged(state, model), unchanged);
-        await locals.ServeAsync(content, local with { Verified = served }, isWhole, stopping);
+                content.Metainfo, local.Key.Folder, InPlaceFolder.GetUnchangedFolder(state, model), unchanged);
+        await locals.ServeAsync(content, local with { Verified = served }, isComplete, stopping);
     }
 
     /// <summary>
     /// Whether there is nothing to load. Suspect slices are not served, but the model must be in the engine to
     /// re-verify them.
     /// </summary>
-    private bool IsNothing(SliceSet served, LocalModelKey key) =>
-        served.IsEmpty && store.Scrubs.Doubted(key).Count == 0 && !store.Models.Marks.Has(key, FolderMark.Scan);
+    private bool HasNothingToLoad(SliceSet served, LocalModelKey key) =>
+        served.IsEmpty && store.Scrubs.ListSuspect(key).Count == 0 && !store.Models.Marks.Has(key, FolderMark.Scan);
 
-    private static SliceSet Unchanged(ModelContent content, SliceSet verified, ImmutableArray<FileChange> changes) =>
-        SliceSet.Of(verified.Slices.Except(changes.SelectMany(
-            change => SliceFiles.SlicesOf(content.Metainfo, content.Entry, change.Path))));
+    private static SliceSet GetUnchangedSlices(
+        ModelContent content, SliceSet verified, ImmutableArray<FileChange> changes) =>
+        SliceSet.Create(verified.Slices.Except(changes.SelectMany(
+            change => SliceFiles.GetSlices(content.Metainfo, content.Entry, change.Path))));
 
-    private void Warn(Entry entry, LocalModelKey key, ImmutableArray<FileChange> changes)
+    private void UpdateWarning(Entry entry, LocalModelKey key, ImmutableArray<FileChange> changes)
     {
-        var about = new CustodyWarnings.Files(key.Folder);
+        var subject = new ReplicaWarnings.Files(key.Folder);
         if (changes.IsEmpty)
         {
-            if (warnings.End(about)) LogUnchanged(entry.Model, key.Folder);
+            if (warnings.Clear(subject)) LogUnchanged(entry.Model, key.Folder);
             return;
         }
-        var folder = PlacedFiles.OwnersFolder(state, key.Folder);
-        var more = changes.Length > MaxNamed ? $", and {changes.Length - MaxNamed} more" : "";
-        var what = string.Join(", ", changes.Take(MaxNamed).Select(change => change.Reason)) + more;
+        var folder = LinkFolders.GetOwnerFolder(state, key.Folder);
+        var more = changes.Length > MaxListed ? $", and {changes.Length - MaxListed} more" : "";
+        var description = string.Join(", ", changes.Take(MaxListed).Select(change => change.Reason)) + more;
         var isNew = warnings.Set(
-            about, $"{entry.Model}: no longer fully served from {folder}: {what}",
+            subject, $"{entry.Model}: no longer fully served from {folder}: {description}",
             Directory.Exists(key.Folder) && folder == key.Folder
-                ? $"Restore the original files, or run `weightswarm add {ShellText.Word(folder)}` to serve the " +
+                ? $"Restore the original files, or run `weightswarm add {ShellText.Quote(folder)}` to serve the " +
                     $"current files and clear this problem"
-                : $"Restore the original files, or run `weightswarm unshare {ShellText.Word(entry.Model)}` to clear " +
+                : $"Restore the original files, or run `weightswarm unshare {ShellText.Quote(entry.Model)}` to clear " +
                     $"this problem",
             key.Model);
-        if (isNew) LogChanged(entry.Model, folder, what);
+        if (isNew) LogChanged(entry.Model, folder, description);
     }
 
     [LoggerMessage(2020, LogLevel.Warning, "{Model} is no longer fully served from {Folder}: {Change}")]

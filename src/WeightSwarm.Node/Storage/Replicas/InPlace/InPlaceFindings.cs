@@ -14,12 +14,12 @@ internal sealed class InPlaceFindings
     private readonly ConcurrentDictionary<LocalModelKey, string> _found = [];
 
     /// <summary>Records the changes found in a folder.</summary>
-    public void Set(LocalModelKey key, ImmutableArray<FileChange> changes) => _found[key] = Text(changes);
+    public void Set(LocalModelKey key, ImmutableArray<FileChange> changes) => _found[key] = Format(changes);
 
     /// <summary>Whether these are the changes last acted on; false for a folder that has not been checked.</summary>
-    public bool Are(LocalModelKey key, ImmutableArray<FileChange> changes) =>
-        _found.TryGetValue(key, out var found) && found == Text(changes);
+    public bool Matches(LocalModelKey key, ImmutableArray<FileChange> changes) =>
+        _found.TryGetValue(key, out var found) && found == Format(changes);
 
-    private static string Text(ImmutableArray<FileChange> changes) =>
+    private static string Format(ImmutableArray<FileChange> changes) =>
         string.Join('\n', changes.Select(change => change.Reason));
 }

@@ -14,23 +14,24 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 internal static class InPlaceFolder
 {
     /// <summary>Returns the save folder of an in-place model.</summary>
-    public static string Of(StateFolder state, Hash256 model) =>
+    public static string GetSaveFolder(StateFolder state, Hash256 model) =>
         Path.Combine(state.FolderPath, "in-place", model.ToString());
 
     /// <summary>Returns the save folder used while some of the model's files have changed.</summary>
-    public static string OfUnchanged(StateFolder state, Hash256 model) => Path.Combine(Of(state, model), "unchanged");
+    public static string GetUnchangedFolder(StateFolder state, Hash256 model) =>
+        Path.Combine(GetSaveFolder(state, model), "unchanged");
 
     /// <summary>Creates the link, replacing one that points elsewhere.</summary>
-    public static void Link(Metainfo metainfo, string ownersFolder, string saveFolder)
+    public static void Link(Metainfo metainfo, string ownerFolder, string saveFolder)
     {
         Directory.CreateDirectory(saveFolder);
         var link = Path.Combine(saveFolder, metainfo.Name);
         if (new DirectoryInfo(link).LinkTarget is { } target)
         {
-            if (target == ownersFolder) return;
+            if (target == ownerFolder) return;
             File.Delete(link);
         }
-        Directory.CreateSymbolicLink(link, ownersFolder);
+        Directory.CreateSymbolicLink(link, ownerFolder);
     }
 
     /// <summary>Deletes the links to the owner's files, never their targets.</summary>
@@ -44,43 +45,43 @@ internal static class InPlaceFolder
     /// oversized one, it does so in this folder and never in the owner's.
     /// </summary>
     public static void LinkUnchanged(
-        Metainfo metainfo, string ownersFolder, string saveFolder, IReadOnlySet<string> unchanged)
+        Metainfo metainfo, string ownerFolder, string saveFolder, IReadOnlySet<string> unchanged)
     {
         Unlink(saveFolder);
         foreach (var file in metainfo.Files.Where(file => file.Bytes > 0 && unchanged.Contains(file.Path)))
         {
             var link = Path.Combine(saveFolder, metainfo.Name, file.Path);
             Directory.CreateDirectory(Path.GetDirectoryName(link)!);
-            File.CreateSymbolicLink(link, Path.Combine(ownersFolder, file.Path));
+            File.CreateSymbolicLink(link, Path.Combine(ownerFolder, file.Path));
         }
     }
 
     /// <summary>Returns the current stamps of those of the model's files that exist.</summary>
-    public static ImmutableArray<FileInPlace> StampsNow(Manifest manifest, string folder) =>
+    public static ImmutableArray<FileInPlace> ReadStamps(Manifest manifest, string folder) =>
     [
-        .. manifest.Files.Select(f => (f.Path, Stamp: FileStamp.Of(Path.Combine(folder, f.Path))))
+        .. manifest.Files.Select(f => (f.Path, Stamp: FileStamp.Read(Path.Combine(folder, f.Path))))
             .Where(f => f.Stamp is { Kind: FileKind.File })
-            .Select(f => FileInPlace.Of(f.Path, f.Stamp!.Value)),
+            .Select(f => FileInPlace.FromStamp(f.Path, f.Stamp!.Value)),
     ];
 
     /// <summary>Returns the target of a model's link; null if there is none.</summary>
-    public static string? OwnersFolder(string saveFolder) =>
+    public static string? FindOwnerFolder(string saveFolder) =>
         Directory.EnumerateFileSystemEntries(saveFolder).Select(e => new DirectoryInfo(e).LinkTarget)
             .FirstOrDefault(target => target is not null);
 
     /// <summary>Returns the files that no longer match their stamps.</summary>
-    public static ImmutableArray<FileChange> Changes(string folder, ImmutableArray<FileInPlace> files) =>
-        [.. files.Select(file => Change(folder, file)).OfType<FileChange>()];
+    public static ImmutableArray<FileChange> FindChanges(string folder, ImmutableArray<FileInPlace> files) =>
+        [.. files.Select(file => DetectChange(folder, file)).OfType<FileChange>()];
 
     /// <summary>
     /// Returns a file's new stamp if it has changed but the contents may be the same: only the inode number differs, or
     /// the file is a hash-named blob, which programs touch or download again but never modify. Otherwise returns null.
     /// </summary>
-    public static FileInPlace? Renewed(string folder, FileInPlace file)
+    public static FileInPlace? FindRenewedStamp(string folder, FileInPlace file)
     {
         var path = Path.Combine(folder, file.Path);
-        if (FileStamp.Of(path) is not { Kind: FileKind.File } now) return null;
-        var stamp = FileInPlace.Of(file.Path, now);
+        if (FileStamp.Read(path) is not { Kind: FileKind.File } now) return null;
+        var stamp = FileInPlace.FromStamp(file.Path, now);
         if (stamp == file) return null;
         var isSame = stamp == file with { Inode = stamp.Inode } || stamp.Bytes == file.Bytes && IsNamedByHash(path);
         return isSame ? stamp : null;
@@ -90,10 +91,10 @@ internal static class InPlaceFolder
         File.ResolveLinkTarget(path, returnFinalTarget: true)?.Name is { } name
             && Hash256.TryParseHex(name[(name.LastIndexOfAny(['-', ':']) + 1)..], out _);
 
-    private static FileChange? Change(string folder, FileInPlace file)
+    private static FileChange? DetectChange(string folder, FileInPlace file)
     {
         var path = Path.Combine(folder, file.Path);
-        if (FileStamp.Of(path) is not { } now)
+        if (FileStamp.Read(path) is not { } now)
             return new FileChange(
                 file.Path, $"{(new FileInfo(path).LinkTarget is ['/', ..] target ? target : path)} is gone");
         if (now.Bytes != file.Bytes)

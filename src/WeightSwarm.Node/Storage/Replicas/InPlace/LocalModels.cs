@@ -12,27 +12,29 @@ namespace WeightSwarm.Node.Storage.Replicas.InPlace;
 /// Loads models that are already on this machine, and serves and advertises what the store records for them.
 /// </summary>
 internal sealed class LocalModels(
-    NodeStore store, DonationLedger ledger, StateFolder state, HoldingBook holdings,
-    ModelTorrents torrents, StrayReader strays, IEnumerable<IModelFolderObserver> observers)
+    NodeStore store, DonationLedger ledger, StateFolder state, HoldingTracker holdings,
+    ModelTorrents torrents, StraySliceScanner strays, IEnumerable<IModelFolderObserver> observers)
 {
     /// <summary>Lists the models that the store records in a donation.</summary>
-    public IReadOnlyList<LocalModel> In(Guid donation) => [.. store.Models.List().Where(m => m.Donation == donation)];
+    public IReadOnlyList<LocalModel> ListInDonation(Guid donation) =>
+        [.. store.Models.List().Where(m => m.Donation == donation)];
 
     /// <summary>
-    /// Serves a model's verified slices. <paramref name="isWhole"/> is false for an owner's folder in which some files
-    /// have changed; the engine then sees only the others.
+    /// Serves a model's verified slices. <paramref name="isComplete"/> is false for an owner's folder in which some
+    /// files have changed; the engine then sees only the others.
     /// </summary>
     /// <exception cref="TorrentEngineException">The engine rejected the model.</exception>
-    public async Task ServeAsync(ModelContent content, LocalModel local, bool isWhole, CancellationToken stopping)
+    public async Task ServeAsync(ModelContent content, LocalModel local, bool isComplete, CancellationToken stopping)
     {
         var (entry, folder) = (content.Entry, local.Key.Folder);
-        if (local.InPlace) InPlaceFolder.Link(content.Metainfo, folder, InPlaceFolder.Of(state, entry.ModelId));
-        var custody = CustodyOf(content, local, isWhole);
-        if (!await torrents.AddAsync(custody, here: null, stopping))
+        if (local.InPlace)
+            InPlaceFolder.Link(content.Metainfo, folder, InPlaceFolder.GetSaveFolder(state, entry.ModelId));
+        var replica = CreateReplica(content, local, isComplete);
+        if (!await torrents.AddAsync(replica, trustedPieces: null, stopping))
             throw new TorrentEngineException($"{entry.Model} cannot be served from {folder}; see the log");
-        holdings.PublishHeld(custody);
-        if (!custody.InPlace) holdings.PublishTrash(custody);
-        if (custody.NeedsScan) strays.Begin(custody, stopping);
+        holdings.PublishHeld(replica);
+        if (!replica.InPlace) holdings.PublishTrash(replica);
+        if (replica.NeedsScan) strays.StartScan(replica, stopping);
     }
 
     /// <summary>Stores the entry of a model that is not loaded and is about to get a folder.</summary>
@@ -68,28 +70,28 @@ internal sealed class LocalModels(
     /// <exception cref="IOException">The disk failed.</exception>
     public DiskFiles OpenFiles(ModelContent content, LocalModelKey key, Guid? donation)
     {
-        var areCut = donation is { } id && ledger.CutsFiles(id);
+        var areCut = donation is { } id && ledger.UsesSliceFiles(id);
         if (areCut && store.Models.Marks.GetNumber(key, FolderMark.Cut) is { } pieces)
             DiskFiles.PinCut(key.Folder, (int)pieces);
         return DiskFiles.Open(content, areCut, key.Folder);
     }
 
-    private ModelCustody CustodyOf(ModelContent content, LocalModel local, bool isWhole)
+    private LocalReplica CreateReplica(ModelContent content, LocalModel local, bool isComplete)
     {
         var (key, entry) = (local.Key, content.Entry);
-        var trash = local.InPlace ? SliceSet.Empty : store.Trash.Of(key);
-        var doubted = SliceSet.Of(store.Scrubs.Doubted(key));
-        return new ModelCustody(
-            content, key, local.Donation, new SliceStates(entry.Model, entry.Slices, local.Verified, trash, doubted))
+        var trash = local.InPlace ? SliceSet.Empty : store.Trash.GetRestorable(key);
+        var suspect = SliceSet.Create(store.Scrubs.ListSuspect(key));
+        return new LocalReplica(
+            content, key, local.Donation, new SliceStates(entry.Model, entry.Slices, local.Verified, trash, suspect))
         {
             SaveFolder = !local.InPlace ? key.Folder
-                : isWhole ? InPlaceFolder.Of(state, key.Model)
-                : InPlaceFolder.OfUnchanged(state, key.Model),
+                : isComplete ? InPlaceFolder.GetSaveFolder(state, key.Model)
+                : InPlaceFolder.GetUnchangedFolder(state, key.Model),
             DiskFiles = OpenFiles(content, key, local.Donation),
             Files = local.Files,
             Partial = store.Models.Marks.GetPartial(key),
             NeedsScan = store.Models.Marks.Has(key, FolderMark.Scan),
-            Unread = local.InPlace ? SliceSet.Empty : SliceSet.All(entry.Slices),
+            Unscanned = local.InPlace ? SliceSet.Empty : SliceSet.All(entry.Slices),
         };
     }
 }

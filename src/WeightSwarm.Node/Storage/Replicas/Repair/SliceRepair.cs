@@ -19,106 +19,106 @@ namespace WeightSwarm.Node.Storage.Replicas.Repair;
 /// fetched. The owner's files are withdrawn but never written to.
 /// </summary>
 internal sealed partial class SliceRepair(
-    SwarmInbox inbox, DonationLedger ledger, Quarantine quarantine, DiskWatch disks, CustodyTable table,
-    CustodyWarnings warnings, HoldingBook holdings, ModelTorrents torrents, SliceSecurer securer, FilesInPlace inPlace,
-    SharedDamage shared, ILogger<SliceRepair> log)
+    SwarmInbox inbox, DonationLedger ledger, Quarantine quarantine, DiskHealthMonitor disks, ReplicaTable table,
+    ReplicaWarnings warnings, HoldingTracker holdings, ModelTorrents torrents, SliceFlusher flusher,
+    FilesInPlace inPlace, SharedDamage shared, ILogger<SliceRepair> log)
 {
     /// <summary>
     /// Handles the result of verifying a slice. Completes once a corrupt slice has been withdrawn and released by the
     /// engine.
     /// </summary>
-    public async Task FoundAsync(SliceFinding finding, CancellationToken stopping)
+    public async Task OnFindingAsync(SliceFinding finding, CancellationToken stopping)
     {
         try
         {
-            if (OnDisk(finding) is not { } custody || custody.WasMendedSince(finding)) return;
+            if (FindReplica(finding) is not { } replica || replica.WasRepairedSince(finding)) return;
             if (!finding.Bad.IsEmpty)
             {
-                if (await IsNoDamageAsync(custody, finding, stopping)) return;
-                await PutAsideAsync(custody, finding, stopping);
+                if (await IsBenignAsync(replica, finding, stopping)) return;
+                await QuarantineAsync(replica, finding, stopping);
             }
-            if (finding.IsWhole && OnDisk(finding) == custody && custody[finding.Slice] == SliceState.Doubted)
-                await MendAsync(custody, finding, stopping);
+            if (finding.IsComplete && FindReplica(finding) == replica && replica[finding.Slice] == SliceState.Doubted)
+                await RepairAsync(replica, finding, stopping);
         }
         catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
         {
-            LogNotMended(finding.Slice, e.Message);
+            LogNotRepaired(finding.Slice, e.Message);
         }
     }
 
-    private ModelCustody? OnDisk(SliceFinding finding) =>
-        table.Models.TryGetValue(finding.Key.Model, out var custody) && custody.LocalKey == finding.Key
-            && (finding.PiecesPerSlice ?? custody.Entry.PiecesPerSlice) == custody.Entry.PiecesPerSlice
-            && finding.Bad.All(bad => custody.Entry.SliceOf(bad.Piece) == finding.Slice)
-            && custody[finding.Slice] is (SliceState.Held or SliceState.Doubted) ? custody : null;
+    private LocalReplica? FindReplica(SliceFinding finding) =>
+        table.Models.TryGetValue(finding.Key.Model, out var replica) && replica.LocalKey == finding.Key
+            && (finding.PiecesPerSlice ?? replica.Entry.PiecesPerSlice) == replica.Entry.PiecesPerSlice
+            && finding.Bad.All(bad => replica.Entry.GetSliceIndex(bad.Piece) == finding.Slice)
+            && replica[finding.Slice] is (SliceState.Held or SliceState.Doubted) ? replica : null;
 
     /// <summary>A change made by the owner, or an unavailable volume, is not corruption.</summary>
-    private async Task<bool> IsNoDamageAsync(
-        ModelCustody custody, SliceFinding finding, CancellationToken stopping)
+    private async Task<bool> IsBenignAsync(
+        LocalReplica replica, SliceFinding finding, CancellationToken stopping)
     {
-        if (custody.Donation is { } id) return ledger.Look(id) is not { State: not DonationState.Away };
-        var path = Path.Combine(custody.LocalKey.Folder, finding.Bad[0].Path);
-        if (!await inPlace.IsOwnersDoingAsync(custody, path, stopping)) return false;
-        if (custody[finding.Slice] == SliceState.Doubted) custody.Move(finding.Slice, SliceState.Missing);
+        if (replica.Donation is { } id) return ledger.GetStatus(id) is not { State: not DonationState.Away };
+        var path = Path.Combine(replica.LocalKey.Folder, finding.Bad[0].Path);
+        if (!await inPlace.IsCausedByOwnerAsync(replica, path, stopping)) return false;
+        if (replica[finding.Slice] == SliceState.Doubted) replica.SetState(finding.Slice, SliceState.Missing);
         return true;
     }
 
-    private async Task PutAsideAsync(ModelCustody custody, SliceFinding finding, CancellationToken stopping)
+    private async Task QuarantineAsync(LocalReplica replica, SliceFinding finding, CancellationToken stopping)
     {
-        var fresh = finding.Bad.Where(bad => !custody.Pieces.IsBad(bad.Piece)).ToImmutableArray();
-        holdings.Doubt(custody, finding.Slice, finding.Bad[0].Detail);
-        shared.Found(custody, finding);
+        var fresh = finding.Bad.Where(bad => !replica.Pieces.IsBad(bad.Piece)).ToImmutableArray();
+        holdings.MarkSuspect(replica, finding.Slice, finding.Bad[0].Detail);
+        shared.OnCorruptionFound(replica, finding);
         // Continue only once peers have been notified and the withdrawal would survive a crash.
-        var pace = await inbox.AskAsync(core => core?.Charter?.Policy.Pace, stopping) ?? Pace.Real;
-        if (!SharedDamage.IsKnown(custody, finding)) disks.Found(custody.OnDisk(), finding, pace);
+        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
+        if (!SharedDamage.IsKnown(replica, finding)) disks.RecordFinding(replica.ToHeldModel(), finding, timings);
         if (fresh.IsEmpty) return;
-        foreach (var bad in fresh) custody.Pieces.Spoilt(bad.Piece);
-        await torrents.CloseAsync(custody, stopping);
-        await Task.Run(() => quarantine.Keep(custody.OnDisk(), fresh), stopping);
-        await torrents.ReturnAsync(custody, custody.PiecesHere(), stopping);
+        foreach (var bad in fresh) replica.Pieces.MarkCorrupt(bad.Piece);
+        await torrents.CloseAsync(replica, stopping);
+        await Task.Run(() => quarantine.Add(replica.ToHeldModel(), fresh), stopping);
+        await torrents.ReopenAsync(replica, replica.GetPresentPieces(), stopping);
     }
 
     /// <summary>After a slice has been read in full, serves its intact pieces and fetches the corrupt ones.</summary>
-    private async Task MendAsync(ModelCustody custody, SliceFinding finding, CancellationToken stopping)
+    private async Task RepairAsync(LocalReplica replica, SliceFinding finding, CancellationToken stopping)
     {
         var slice = finding.Slice;
-        custody.Pieces.Read(slice, finding.Bad.Select(bad => bad.Piece));
+        replica.Pieces.ApplySliceCheck(slice, finding.Bad.Select(bad => bad.Piece));
         // Never write to a disk that has read errors, or to the owner's files.
-        var fetches = !custody.InPlace && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
-            && (custody.IsShared || finding.Bad.IsEmpty);
-        if (!fetches && !custody.IsShared) custody.Partial = custody.Partial.With(slice);
-        if (fetches) ExportedFiles.Unprotect(custody, slice);
-        if (fetches) custody.Mend(slice);
-        else holdings.PublishFailed(custody.Entry.ModelId, slice);
-        if (!finding.Bad.IsEmpty) Warn(custody, finding, fetches);
-        var pieces = await torrents.PiecesAsync(custody, stopping);
-        if (pieces is null || !custody.Pieces.AgreesWith(pieces, slice)) await torrents.RenewAsync(custody, stopping);
-        if (!table.Has(custody)) return;
-        if (fetches)
+        var willFetch = !replica.InPlace && finding.Bad.All(bad => bad.Fault != PieceFault.Unreadable)
+            && (replica.IsShared || finding.Bad.IsEmpty);
+        if (!willFetch && !replica.IsShared) replica.Partial = replica.Partial.With(slice);
+        if (willFetch) ExportedFiles.Unprotect(replica, slice);
+        if (willFetch) replica.StartRepair(slice);
+        else holdings.PublishFailed(replica.Entry.ModelId, slice);
+        if (!finding.Bad.IsEmpty) ReportDamage(replica, finding, willFetch);
+        var pieces = await torrents.GetPiecesAsync(replica, stopping);
+        if (pieces is null || !replica.Pieces.Matches(pieces, slice)) await torrents.ReloadAsync(replica, stopping);
+        if (!table.IsCurrent(replica)) return;
+        if (willFetch)
         {
-            await torrents.PrioritiseAsync(custody, stopping);
-            if (!finding.Bad.IsEmpty) await torrents.ConnectAsync(custody, stopping);
-            securer.SecureIfComplete(custody, slice, stopping);
+            await torrents.PrioritiseAsync(replica, stopping);
+            if (!finding.Bad.IsEmpty) await torrents.ConnectAsync(replica, stopping);
+            flusher.FlushIfComplete(replica, slice, stopping);
         }
-        else if (custody.InPlace && finding.Bad.IsEmpty) securer.Secure(custody, slice, stopping);
-        else custody.Move(slice, SliceState.Missing);
+        else if (replica.InPlace && finding.Bad.IsEmpty) flusher.StartFlush(replica, slice, stopping);
+        else replica.SetState(slice, SliceState.Missing);
     }
 
-    private void Warn(ModelCustody custody, SliceFinding finding, bool fetches)
+    private void ReportDamage(LocalReplica replica, SliceFinding finding, bool willFetch)
     {
-        var (slice, folder) = (finding.Slice, custody.LocalKey.Folder);
-        var bytes = finding.Bad.Sum(bad => custody.Content.Metainfo.PieceBytes(bad.Piece));
-        LogMending(custody.Entry.Model, slice, finding.Bad.Length, bytes, fetches ? "fetched again" : "lost");
-        if (fetches) return;
+        var (slice, folder) = (finding.Slice, replica.LocalKey.Folder);
+        var bytes = finding.Bad.Sum(bad => replica.Content.Metainfo.GetPieceBytes(bad.Piece));
+        LogMending(replica.Entry.Model, slice, finding.Bad.Length, bytes, willFetch ? "fetched again" : "lost");
+        if (willFetch) return;
         warnings.Set(
-            new CustodyWarnings.Damage(folder, slice),
-            $"{custody.Entry.Model}: part {slice} is no longer shared from {folder}: {finding.Bad[0].Detail}",
-            custody.InPlace
+            new ReplicaWarnings.Damage(folder, slice),
+            $"{replica.Entry.Model}: part {slice} is no longer shared from {folder}: {finding.Bad[0].Detail}",
+            replica.InPlace
                 ? $"Your files are never modified: restore the original data, for example with `weightswarm restore " +
-                    $"{ShellText.Word(custody.Entry.Model)} DIR`, then run `weightswarm add {ShellText.Word(folder)}`"
-                : custody.IsShared ? "Other nodes will replace it"
+                    $"{ShellText.Quote(replica.Entry.Model)} DIR`, then run `weightswarm add {ShellText.Quote(folder)}`"
+                : replica.IsShared ? "Other nodes will replace it"
                 : "The model is not in the catalogue, so no other node can repair it; the intact bytes are kept",
-            custody.Entry.ModelId);
+            replica.Entry.ModelId);
     }
 
     [LoggerMessage(2070, LogLevel.Warning,
@@ -126,5 +126,5 @@ internal sealed partial class SliceRepair(
     private partial void LogMending(string model, int slice, int pieces, long bytes, string what);
 
     [LoggerMessage(2072, LogLevel.Error, "Slice {Slice} cannot be repaired now: {Problem}")]
-    private partial void LogNotMended(int slice, string problem);
+    private partial void LogNotRepaired(int slice, string problem);
 }

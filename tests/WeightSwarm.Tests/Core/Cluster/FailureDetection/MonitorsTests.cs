@@ -5,32 +5,32 @@ namespace WeightSwarm.Tests.Core.Cluster.FailureDetection;
 
 public sealed class MonitorsTests
 {
-    private static readonly NodeId[] Members =
-        [.. Enumerable.Range(0, 200).Select(i => NodeId.Of(BitConverter.GetBytes(i)))];
+    private static readonly NodeId[] _members =
+        [.. Enumerable.Range(0, 200).Select(i => NodeId.FromPublicKey(BitConverter.GetBytes(i)))];
 
     [Fact]
     public void Of_AMember_AreEightOthersInOneOrder()
     {
-        foreach (var subject in Members)
+        foreach (var subject in _members)
         {
-            var monitors = Monitors.Of(subject, Members);
+            var monitors = Monitors.Select(subject, _members);
             Assert.Equal(Monitors.PerNode, monitors.Distinct().Count());
             Assert.DoesNotContain(subject, monitors);
-            Assert.Equal(monitors, Monitors.Of(subject, Members.Reverse()));
+            Assert.Equal(monitors, Monitors.Select(subject, _members.Reverse()));
         }
     }
 
     [Fact]
-    public void Of_ASmallNetwork_AreAllOthers() => Assert.Equal(4, Monitors.Of(Members[0], Members[..5]).Count);
+    public void Of_ASmallNetwork_AreAllOthers() => Assert.Equal(4, Monitors.Select(_members[0], _members[..5]).Count);
 
     [Fact]
     public void Of_AfterALoss_ChangeOnlyWhereTheLostOneWatched()
     {
-        var lost = Members[17];
-        foreach (var subject in Members.Where(m => m != lost))
+        var lost = _members[17];
+        foreach (var subject in _members.Where(m => m != lost))
         {
-            var before = Monitors.Of(subject, Members);
-            var after = Monitors.Of(subject, Members.Where(m => m != lost));
+            var before = Monitors.Select(subject, _members);
+            var after = Monitors.Select(subject, _members.Where(m => m != lost));
             Assert.Equal(before.Where(m => m != lost), after.Take(before.Count(m => m != lost)));
             if (!before.Contains(lost)) Assert.Equal(before, after);
         }
@@ -39,7 +39,8 @@ public sealed class MonitorsTests
     [Fact]
     public void Of_AllMembers_SpreadTheDuties()
     {
-        var duties = Members.SelectMany(m => Monitors.Of(m, Members)).GroupBy(m => m).Select(g => g.Count()).ToList();
+        var duties = _members.SelectMany(m => Monitors.Select(m, _members)).GroupBy(m => m).Select(g => g.Count())
+            .ToList();
         Assert.True(duties.Count > 195, $"{duties.Count} of 200 have duties");
         Assert.True(duties.Max() <= 24, $"one has {duties.Max()} duties, 8 are the mean");
     }

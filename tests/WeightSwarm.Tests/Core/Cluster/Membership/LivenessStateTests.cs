@@ -5,16 +5,16 @@ namespace WeightSwarm.Tests.Core.Cluster.Membership;
 
 public sealed class LivenessStateTests
 {
-    private static readonly NodeId[] Ids = [.. Enumerable.Range(0, 12).Select(i => NodeId.Of([(byte)i]))];
-    private static readonly NodeId Self = Ids[0], Subject = Ids[1];
-    private static readonly NodeId[] Watchers = Ids[2..10];
+    private static readonly NodeId[] _ids = [.. Enumerable.Range(0, 12).Select(i => NodeId.FromPublicKey([(byte)i]))];
+    private static readonly NodeId _self = _ids[0], _subject = _ids[1];
+    private static readonly NodeId[] _watchers = _ids[2..10];
 
-    private readonly LivenessState _state = new(Self, startedMs: 1000);
+    private readonly LivenessState _state = new(_self, startedMs: 1000);
 
-    private long? Absent => _state.AbsentSinceMs(Subject, Watchers);
+    private long? Absent => _state.GetAbsentSinceMs(_subject, _watchers);
 
     private void Down(int watcher, long sinceMs, long castMs) =>
-        _state.Observed(Watchers[watcher], Subject, down: true, sinceMs, castMs);
+        _state.AddObservation(_watchers[watcher], _subject, down: true, sinceMs, castMs);
 
     [Fact]
     public void AbsentSince_WithTwoVotesOfEight_IsPresent()
@@ -38,7 +38,8 @@ public sealed class LivenessStateTests
     [Fact]
     public void AbsentSince_OfNodesThatAreNoMonitors_CountsNothing()
     {
-        for (var i = 0; i < 8; i++) _state.Observed(NodeId.Of([100, (byte)i]), Subject, down: true, 5000, 8000);
+        for (var i = 0; i < 8; i++)
+            _state.AddObservation(NodeId.FromPublicKey([100, (byte)i]), _subject, down: true, 5000, 8000);
         Assert.Null(Absent);
     }
 
@@ -47,9 +48,9 @@ public sealed class LivenessStateTests
     {
         for (var i = 0; i < 8; i++) Down(i, 5000, 8000);
         Assert.NotNull(Absent);
-        _state.Heard(Subject, 8000);
+        _state.MarkAlive(_subject, 8000);
         Assert.Null(Absent);
-        _state.Heard(Subject, 100);
+        _state.MarkAlive(_subject, 100);
         Assert.Null(Absent);
     }
 
@@ -57,23 +58,23 @@ public sealed class LivenessStateTests
     public void AbsentSince_AfterOneTookItsWordBack_StillHearsTheOthers()
     {
         for (var i = 0; i < 5; i++) Down(i, 5000, 8000);
-        _state.Observed(Watchers[0], Subject, down: false, 9000, 9000);
+        _state.AddObservation(_watchers[0], _subject, down: false, 9000, 9000);
         Assert.Equal(5000, Absent);
-        _state.Observed(Watchers[1], Subject, down: false, 9000, 9000);
-        _state.Unobserved(Watchers[2], Subject);
+        _state.AddObservation(_watchers[1], _subject, down: false, 9000, 9000);
+        _state.RemoveObservation(_watchers[2], _subject);
         Assert.Null(Absent);
     }
 
     [Fact]
     public void AbsentSince_WithOwnSilence_CountsOneVoteOfItsOwn()
     {
-        _state.Heard(Subject, 4000);
+        _state.MarkAlive(_subject, 4000);
         Down(0, 4500, 8000);
         Down(1, 4600, 8000);
         Assert.Null(Absent);
-        _state.Silent(Subject, true);
+        _state.SetSilent(_subject, true);
         Assert.Equal(4600, Absent);
-        _state.Silent(Subject, false);
+        _state.SetSilent(_subject, false);
         Assert.Null(Absent);
     }
 
@@ -81,7 +82,7 @@ public sealed class LivenessStateTests
     public void AbsentSince_WhenMostMonitorsAreGoneThemselves_NeedsFewerVotes()
     {
         Down(0, 5000, 8000);
-        for (var i = 1; i < 8; i++) _state.Silent(Watchers[i], true);
+        for (var i = 1; i < 8; i++) _state.SetSilent(_watchers[i], true);
         Assert.Equal(5000, Absent);
     }
 
@@ -91,8 +92,8 @@ public sealed class LivenessStateTests
         Down(0, 5000, 8000);
         Down(1, 5000, 8000);
         for (var i = 2; i < 8; i++)
-            foreach (var voter in new[] { Watchers[0], Watchers[1], Ids[11] })
-                _state.Observed(voter, Watchers[i], down: true, 5000, 8000);
+            foreach (var voter in new[] { _watchers[0], _watchers[1], _ids[11] })
+                _state.AddObservation(voter, _watchers[i], down: true, 5000, 8000);
         Assert.Equal(5000, Absent);
     }
 
@@ -100,27 +101,27 @@ public sealed class LivenessStateTests
     [Fact]
     public void AbsentSince_OfTwoThatDiedAndMonitorEachOther_NeedsNoVoteOfTheOther()
     {
-        for (var i = 0; i < 6; i++) _state.Silent(Watchers[i], true);
+        for (var i = 0; i < 6; i++) _state.SetSilent(_watchers[i], true);
         Down(7, 5000, 8000);
         Assert.Null(Absent);
-        _state.Observed(Ids[11], Watchers[6], down: true, 5000, 8000);
+        _state.AddObservation(_ids[11], _watchers[6], down: true, 5000, 8000);
         Assert.Equal(5000, Absent);
         // Whoever is doubted wrongly says so, and has a vote again.
-        _state.Heard(Watchers[6], 8001);
+        _state.MarkAlive(_watchers[6], 8001);
         Assert.Null(Absent);
     }
 
     [Fact]
     public void AbsentSince_OfItself_IsNever()
     {
-        foreach (var watcher in Watchers) _state.Observed(watcher, Self, down: true, 5000, 8000);
-        Assert.Null(_state.AbsentSinceMs(Self, Watchers));
+        foreach (var watcher in _watchers) _state.AddObservation(watcher, _self, down: true, 5000, 8000);
+        Assert.Null(_state.GetAbsentSinceMs(_self, _watchers));
     }
 
     [Fact]
     public void AbsentSince_InANetworkOfTwo_IsTheOneVote()
     {
-        _state.Silent(Subject, true);
-        Assert.Equal(1000, _state.AbsentSinceMs(Subject, [Self]));
+        _state.SetSilent(_subject, true);
+        Assert.Equal(1000, _state.GetAbsentSinceMs(_subject, [_self]));
     }
 }

@@ -10,7 +10,7 @@ namespace WeightSwarm.Tests.Core.Cluster.Membership;
 
 public sealed class LocalHealthTests
 {
-    private static readonly Pace _pace = Pace.Real;
+    private static readonly Timings _timings = Timings.Real;
     private static readonly Instant _now = new(1_000_000, 1_800_000_000_000);
 
     private readonly LocalHealth _health = new();
@@ -22,31 +22,31 @@ public sealed class LocalHealthTests
     [InlineData(600_000, 8)]
     public void Lagged_CountsByHowLate(long byMs, int score)
     {
-        _health.Lagged(byMs, _now, _pace);
-        Assert.Equal(score, _health.At(_now, _pace));
+        _health.OnLag(byMs, _now, _timings);
+        Assert.Equal(score, _health.GetScore(_now, _timings));
     }
 
     [Fact]
     public void Score_FadesByOneInEachProbePeriod_AndSaysWhen()
     {
-        _health.Lagged(5_000, _now, _pace);
-        Assert.Equal(_now.MonotonicMs + _pace.ProbeMs, _health.NextDueMs(_now, _pace));
-        Assert.Equal(2, _health.At(_now.Plus(_pace.ProbeMs - 1), _pace));
-        Assert.Equal(1, _health.At(_now.Plus(_pace.ProbeMs), _pace));
-        var end = _now.Plus(2 * _pace.ProbeMs);
-        Assert.Equal((0, long.MaxValue), (_health.At(end, _pace), _health.NextDueMs(end, _pace)));
+        _health.OnLag(5_000, _now, _timings);
+        Assert.Equal(_now.MonotonicMs + _timings.ProbeMs, _health.GetNextDueMs(_now, _timings));
+        Assert.Equal(2, _health.GetScore(_now.Plus(_timings.ProbeMs - 1), _timings));
+        Assert.Equal(1, _health.GetScore(_now.Plus(_timings.ProbeMs), _timings));
+        var end = _now.Plus(2 * _timings.ProbeMs);
+        Assert.Equal((0, long.MaxValue), (_health.GetScore(end, _timings), _health.GetNextDueMs(end, _timings)));
     }
 
     [Fact]
     public void Heard_LessThanHalf_MakesItSickAfterTwoPeriods_AndHearingAgainHealsIt()
     {
-        _health.Heard(3, 8, _now, _pace);
-        Assert.Equal(1, _health.At(_now, _pace));
-        var later = _now.Plus(2 * _pace.ProbeMs);
-        Assert.Equal(LocalHealth.Sick, _health.At(later, _pace));
-        _health.Heard(8, 8, later, _pace);
-        Assert.Equal(LocalHealth.Sick, _health.At(later, _pace));
-        Assert.Equal(0, _health.At(later.Plus(3 * _pace.ProbeMs), _pace));
+        _health.UpdateResponding(3, 8, _now, _timings);
+        Assert.Equal(1, _health.GetScore(_now, _timings));
+        var later = _now.Plus(2 * _timings.ProbeMs);
+        Assert.Equal(LocalHealth.DegradedScore, _health.GetScore(later, _timings));
+        _health.UpdateResponding(8, 8, later, _timings);
+        Assert.Equal(LocalHealth.DegradedScore, _health.GetScore(later, _timings));
+        Assert.Equal(0, _health.GetScore(later.Plus(3 * _timings.ProbeMs), _timings));
     }
 
     [Theory]
@@ -55,8 +55,8 @@ public sealed class LocalHealthTests
     [InlineData(0, 0)]
     public void Heard_HalfOrOfFew_IsNoEvidence(int reached, int watched)
     {
-        _health.Heard(reached, watched, _now, _pace);
-        Assert.Equal(0, _health.At(_now.Plus(9 * _pace.ProbeMs), _pace));
+        _health.UpdateResponding(reached, watched, _now, _timings);
+        Assert.Equal(0, _health.GetScore(_now.Plus(9 * _timings.ProbeMs), _timings));
     }
 
     /// <summary>A node that is slow itself accuses nobody, and says why; once it is well again it does.</summary>
@@ -67,10 +67,10 @@ public sealed class LocalHealthTests
         Assert.Equal(0, Accusations(bench, heard, seconds: 2, lagMs: 0));
 
         Assert.Equal(0, Accusations(bench, heard, seconds: 8, lagMs: 6_000));
-        Assert.Contains("6000 ms late", bench.Core.WhySick, StringComparison.Ordinal);
+        Assert.Contains("6000 ms late", bench.Core.DegradedReason, StringComparison.Ordinal);
 
         Assert.Equal(1, Accusations(bench, heard, seconds: 18, lagMs: 0));
-        Assert.Null(bench.Core.WhySick);
+        Assert.Null(bench.Core.DegradedReason);
     }
 
     /// <summary>More patience brings nobody back: the word stands until the node is heard.</summary>
@@ -91,7 +91,7 @@ public sealed class LocalHealthTests
     private static (CoreBench Bench, SessionId Heard) Monitor()
     {
         var bench = new CoreBench();
-        bench.Handle(new CoreInput.Described(new SelfDescription(
+        bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription(
             [(IPAddress.Parse("10.9.9.9"), 7000, 7001)], "", "", false, "test", 0)));
         var heard = bench.Linked(2);
         bench.Linked(3);
@@ -115,6 +115,6 @@ public sealed class LocalHealthTests
         }
         return outputs.OfType<CoreOutput.Persist>().Count(p =>
             p.Record.Kind == RecordKind.Observation && p.Record.Author == bench.Core.Self &&
-            RecordBodies.Observation(p.Record).Down == down);
+            RecordBodies.ReadObservation(p.Record).Down == down);
     }
 }

@@ -39,10 +39,10 @@ public sealed class RefutationTests
     public void Votes_ThatComeAfterTheDenialOfThem_DoNotCount()
     {
         var cast = _bench.Now.UnixMs;
-        _bench.Wait(Pace.Drill.ProbeMs / 2);
+        _bench.Wait(Timings.Drill.ProbeMs / 2);
         Push(_bench.NodeRecord(9, 2));
         foreach (var monitor in _monitors) Push(Down(monitor, cast + 10));
-        Assert.Null(_bench.Core.AbsentSinceMs(_subject));
+        Assert.Null(_bench.Core.GetAbsentSinceMs(_subject));
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class RefutationTests
     {
         Push(_bench.NodeRecord(9, 2));
         foreach (var monitor in _monitors) Push(Down(monitor, _bench.Now.UnixMs));
-        Assert.NotNull(_bench.Core.AbsentSinceMs(_subject));
+        Assert.NotNull(_bench.Core.GetAbsentSinceMs(_subject));
     }
 
     /// <summary>Or one whose clock is ahead would live for minutes after its death.</summary>
@@ -58,9 +58,9 @@ public sealed class RefutationTests
     public void Votes_ThatAreMuchOlderThanTheLastWordByTheirClocks_Count()
     {
         var cast = _bench.Now.UnixMs;
-        _bench.Wait(Pace.Drill.ProbeMs);
+        _bench.Wait(Timings.Drill.ProbeMs);
         Push(_bench.NodeRecord(9, 2));
         foreach (var monitor in _monitors) Push(Down(monitor, cast));
-        Assert.NotNull(_bench.Core.AbsentSinceMs(_subject));
+        Assert.NotNull(_bench.Core.GetAbsentSinceMs(_subject));
     }
 }

@@ -17,8 +17,8 @@ public sealed class ClaimHistoryTests
 {
     private const long Minute = 60_000, Hour = 60 * Minute;
 
-    private static readonly Hash256 _model = Hash256.Of("model"u8);
-    private static readonly Pace _pace = Pace.Real;
+    private static readonly Hash256 _model = Hash256.Compute("model"u8);
+    private static readonly Timings _timings = Timings.Real;
 
     private readonly SwarmViewBuilder _views = new(Founder.Id);
     private Instant _now = Now;
@@ -26,15 +26,16 @@ public sealed class ClaimHistoryTests
 
     public ClaimHistoryTests()
     {
-        _views.Accepted(Charter(Founder, Policy.Default, Curator(Alice, "")), _now);
+        _views.OnAccepted(Charter(Founder, Policy.Default, Curator(Alice, "")), _now);
         var entry = EntryValue("org/model") with { ModelId = _model };
-        _views.Accepted(Of(Alice, RecordKind.Entry, _model.ToArray(), RecordBodies.Entry(entry), 400 * Day, 1), _now);
+        _views.OnAccepted(
+            Of(Alice, RecordKind.Entry, _model.ToArray(), RecordBodies.MapEntry(entry), 400 * Day, 1), _now);
         foreach (var key in (SimKey[])[Alice, Bob])
-            _views.Accepted(Of(key, RecordKind.Node, [], new V1.Node(), 400 * Day, 1), _now);
+            _views.OnAccepted(Of(key, RecordKind.Node, [], new V1.Node(), 400 * Day, 1), _now);
     }
 
     [Fact]
-    public void Claim_ThatBeginsAnew_GetsNoNewPatience()
+    public void Claim_ThatBeginsAgain_GetsNoNewTimeout()
     {
         Claim(Alice, 0, percent: 5);
         var first = TheClaim().ProgressAtMs;
@@ -54,7 +55,7 @@ public sealed class ClaimHistoryTests
     {
         Claim(Alice, 0, percent: 5);
         Cancel(Alice, 0);
-        Pass(_pace.U2.ClaimTtlMs);
+        Pass(_timings.U2.ClaimTtlMs);
         Claim(Alice, 0, percent: 0);
         Assert.Equal(_now.MonotonicMs, TheClaim().ProgressAtMs);
     }
@@ -63,7 +64,7 @@ public sealed class ClaimHistoryTests
     public void Claimant_WhoseSlicesOthersFetch_IsNotReliedOn_UntilItFetchesSomething()
     {
         for (var slice = 0; slice < 4; slice++) Claim(Alice, slice, percent: 1);
-        Pass(_pace.U0.ClaimTtlMs);
+        Pass(_timings.U0.ClaimTtlMs);
         Hold(Bob, 2);
         Assert.False(BreaksClaims(Alice));
         Hold(Bob, 3);
@@ -84,7 +85,7 @@ public sealed class ClaimHistoryTests
         for (var slice = 0; slice < 8; slice++) Claim(Alice, slice, percent: 0);
         for (var round = 1; round <= 8; round++)
         {
-            Pass(_pace.U0.ClaimTtlMs - 1);
+            Pass(_timings.U0.ClaimTtlMs - 1);
             Claim(Alice, 7, percent: round);
         }
         Hold(Bob, 7);
@@ -95,7 +96,7 @@ public sealed class ClaimHistoryTests
     public void Claimant_WhoPretendsToGetOn_BreaksItsClaimsAfterTheLongestFetch()
     {
         for (var slice = 0; slice < 4; slice++) Claim(Alice, slice, percent: 0);
-        for (var passed = 0L; passed < _pace.U0.FetchMostMs; passed += Minute)
+        for (var passed = 0L; passed < _timings.U0.MaxFetchMs; passed += Minute)
         {
             Pass(Minute);
             Claim(Alice, 3, percent: (int)(passed / Minute) + 1);
@@ -108,7 +109,7 @@ public sealed class ClaimHistoryTests
     public void Penalty_EndsWithAClaim_AndIsTwiceAsLongTheNextTime()
     {
         BreakThree();
-        Pass(_pace.U2.ClaimTtlMs - 1);
+        Pass(_timings.U2.ClaimTtlMs - 1);
         Claim(Alice, 10, percent: 0);
         Assert.True(BreaksClaims(Alice));
         Pass(1);
@@ -116,10 +117,10 @@ public sealed class ClaimHistoryTests
         Assert.False(BreaksClaims(Alice));
 
         // One more is enough now.
-        Pass(_pace.U0.ClaimTtlMs);
+        Pass(_timings.U0.ClaimTtlMs);
         Hold(Bob, 11);
         Assert.True(BreaksClaims(Alice));
-        Pass(2 * _pace.U2.ClaimTtlMs - 1);
+        Pass(2 * _timings.U2.ClaimTtlMs - 1);
         Claim(Alice, 12, percent: 0);
         Assert.True(BreaksClaims(Alice));
         Pass(1);
@@ -150,7 +151,7 @@ public sealed class ClaimHistoryTests
     private void BreakThree()
     {
         for (var slice = 0; slice < 3; slice++) Claim(Alice, slice, percent: 1);
-        Pass(_pace.U0.ClaimTtlMs);
+        Pass(_timings.U0.ClaimTtlMs);
         Hold(Bob, 3);
         Assert.True(BreaksClaims(Alice));
     }
@@ -162,10 +163,10 @@ public sealed class ClaimHistoryTests
 
     private void Cancel(SimKey key, int slice) => Say(key, RecordKind.Claim, slice, new V1.Claim { Cancelled = true });
 
-    private void Say(SimKey key, RecordKind kind, int slice, Google.Protobuf.IMessage body) => _views.Accepted(
-        Of(key, kind, RecordBodies.SliceSubject(_model, slice), body, 400 * Day, ++_seq), _now);
+    private void Say(SimKey key, RecordKind kind, int slice, Google.Protobuf.IMessage body) => _views.OnAccepted(
+        Of(key, kind, RecordBodies.CreateSliceSubject(_model, slice), body, 400 * Day, ++_seq), _now);
 
-    private void Hold(SimKey key, int slices) => _views.Accepted(
+    private void Hold(SimKey key, int slices) => _views.OnAccepted(
         Of(key, RecordKind.Holding, _model.ToArray(), new V1.Holding
         {
             Verified = Google.Protobuf.ByteString.CopyFrom(SliceSet.All(slices).ToBitmap()),

@@ -26,7 +26,7 @@ public sealed class FlatMapTests
     public void RemoveWhere_ACondition_SeesEachOnceAndLeavesTheRest()
     {
         var map = new FlatMap<int, int>(salt: 5);
-        for (var key = 0; key < 1000; key++) map.At(key) = key;
+        for (var key = 0; key < 1000; key++) map.GetOrAddRef(key) = key;
         var seen = new HashSet<int>();
         map.RemoveWhere((key, value) => IsSeenOnce(seen, key, value) && key % 3 != 0);
         Assert.Equal((1000, 334), (seen.Count, map.Count));
@@ -49,10 +49,10 @@ public sealed class FlatMapTests
         var model = new Dictionary<TKey, long>();
         for (var step = 0; step < 20_000; step++)
         {
-            var key = keyOf((int)random.Below(300));
-            if (random.Below(3) == 0) Assert.Equal(model.Remove(key), map.Remove(key));
-            else map.At(key) = model[key] = step;
-            var other = keyOf((int)random.Below(300));
+            var key = keyOf((int)random.NextBelow(300));
+            if (random.NextBelow(3) == 0) Assert.Equal(model.Remove(key), map.Remove(key));
+            else map.GetOrAddRef(key) = model[key] = step;
+            var other = keyOf((int)random.NextBelow(300));
             Assert.Equal(model.TryGetValue(other, out var expected), map.TryGetValue(other, out var found));
             Assert.Equal((expected, model.Count), (found, map.Count));
             Assert.Equal(expected, map.Find(other));

@@ -33,12 +33,12 @@ public sealed class EcdsaVerifierTests
     [Fact]
     public void NodeId_AsText_IsReadBack()
     {
-        var id = NodeId.Of("key"u8);
+        var id = NodeId.FromPublicKey("key"u8);
         Assert.Equal(52, id.ToString().Length);
         Assert.True(NodeId.TryParse(id.ToString(), out var back));
         Assert.Equal(id, back);
         Assert.False(NodeId.TryParse(id.ToString()[1..], out _));
-        Assert.Equal(Hash256.Of("key"u8), id.Hash);
-        Assert.StartsWith(id.Brief, id.ToString(), StringComparison.Ordinal);
+        Assert.Equal(Hash256.Compute("key"u8), id.Hash);
+        Assert.StartsWith(id.ShortId, id.ToString(), StringComparison.Ordinal);
     }
 }

@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Core.Common.Identity;
 public sealed class InviteTests
 {
     private static Invite Sample { get; } = new(
-        new NetworkId(Hash256.Of("network"u8)),
+        new NetworkId(Hash256.Compute("network"u8)),
         [new IPEndPoint(IPAddress.Parse("203.0.113.7"), 7000), new IPEndPoint(IPAddress.Parse("2001:db8::1"), 65535)]);
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class InviteTests
     public void Parse_WithARightChecksumOverAWrongAddress_SaysNo()
     {
         byte[] body = [.. new byte[32], 1, 5, 1, 2, 3, 4, 5, 0, 80];
-        var text = "wsw1" + Base32.Encode([.. body, .. Hash256.Of(body).ToArray()[..4]]);
+        var text = "wsw1" + Base32.Encode([.. body, .. Hash256.Compute(body).ToArray()[..4]]);
         Assert.Null(Invite.Parse(text, out var problem));
         Assert.Contains("address", problem, StringComparison.Ordinal);
     }

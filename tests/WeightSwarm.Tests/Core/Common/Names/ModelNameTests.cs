@@ -50,10 +50,10 @@ public sealed class ModelNameTests
     public void TorrentName_Revision_IsTheCommitOrTheName()
     {
         var name = ModelName.Parse("org/model", out _)!;
-        Assert.Equal(Commit, name.TorrentName(Commit));
-        Assert.Equal("org--model", name.TorrentName("v1.0"));
-        Assert.Equal("org--model", name.TorrentName(Commit.ToUpperInvariant()));
-        Assert.Equal("org--model", name.TorrentName(Commit[1..]));
+        Assert.Equal(Commit, name.GetTorrentName(Commit));
+        Assert.Equal("org--model", name.GetTorrentName("v1.0"));
+        Assert.Equal("org--model", name.GetTorrentName(Commit.ToUpperInvariant()));
+        Assert.Equal("org--model", name.GetTorrentName(Commit[1..]));
     }
 
     [Theory]
@@ -63,5 +63,5 @@ public sealed class ModelNameTests
     [InlineData("a b", false)]
     [InlineData("a\nb", false)]
     public void RevisionFault_Revisions_AreChecked(string revision, bool good) =>
-        Assert.Equal(good, ModelName.RevisionFault(revision) is null);
+        Assert.Equal(good, ModelName.ValidateRevision(revision) is null);
 }

@@ -13,7 +13,7 @@ public sealed class ModelPathTests
     [InlineData("a/b c/d?e*f:g|h")]
     [InlineData("模型/β.safetensors")]
     [InlineData("x/.pad/y")]
-    public void Fault_GoodPath_IsNull(string path) => Assert.Null(ModelPath.Fault(path));
+    public void Fault_GoodPath_IsNull(string path) => Assert.Null(ModelPath.Validate(path));
 
     [Theory]
     [InlineData("", "is empty")]
@@ -26,15 +26,15 @@ public sealed class ModelPathTests
     [InlineData("a\uD800", "not plain UTF-8")]
     [InlineData(".Pad/x", ".pad")]
     public void Fault_BadPath_SaysWhatIsWrong(string path, string because) =>
-        Assert.Contains(because, ModelPath.Fault(path)!, StringComparison.Ordinal);
+        Assert.Contains(because, ModelPath.Validate(path)!, StringComparison.Ordinal);
 
     [Fact]
     public void Fault_LongPath_IsBoundedInBytes()
     {
-        Assert.Null(ModelPath.SegmentFault(new string('é', 120)));
-        Assert.NotNull(ModelPath.SegmentFault(new string('é', 121)));
-        Assert.Null(ModelPath.Fault(string.Join('/', Enumerable.Repeat(new string('x', 127), 8))));
-        Assert.NotNull(ModelPath.Fault(string.Join('/', Enumerable.Repeat(new string('x', 128), 8))));
+        Assert.Null(ModelPath.ValidateSegment(new string('é', 120)));
+        Assert.NotNull(ModelPath.ValidateSegment(new string('é', 121)));
+        Assert.Null(ModelPath.Validate(string.Join('/', Enumerable.Repeat(new string('x', 127), 8))));
+        Assert.NotNull(ModelPath.Validate(string.Join('/', Enumerable.Repeat(new string('x', 128), 8))));
     }
 
     [Fact]

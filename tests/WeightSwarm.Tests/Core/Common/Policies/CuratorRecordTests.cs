@@ -18,7 +18,7 @@ public sealed class CuratorRecordTests
     public void Charter_WithCurators_SurvivesItsWayThroughARecord()
     {
         var curator = Curator(Alice, "org/", 5, 1L << 40);
-        var charter = RecordBodies.Charter(Charter(Founder, Policy.Default, curator));
+        var charter = RecordBodies.MapCharter(Charter(Founder, Policy.Default, curator));
         Assert.Equal(("org/", 5L, 1L << 40, Alice.Id), (
             charter.Curators[0].Scope, charter.Curators[0].ExpiresMs, charter.Curators[0].BudgetBytes,
             charter.Curators[0].Key));
@@ -38,8 +38,8 @@ public sealed class CuratorRecordTests
         Assert.NotNull(_set.Find(founders.Id));
         Assert.Equal(Acceptance.NotAuthorised, _set.Offer(hers, Now));
         // Dated back to before she was revoked: her key is worth nothing any more.
-        var backdated = Of(Alice, RecordKind.Entry, Hash256.Of("model"u8).ToArray(),
-            RecordBodies.Entry(EntryValue("org/x")), Day, seq: 9, issuedMs: Now.UnixMs - Hour);
+        var backdated = Of(Alice, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(),
+            RecordBodies.MapEntry(EntryValue("org/x")), Day, seq: 9, issuedMs: Now.UnixMs - Hour);
         Assert.Equal(Acceptance.NotAuthorised, _set.Offer(backdated, Now));
     }
 
@@ -55,7 +55,7 @@ public sealed class CuratorRecordTests
     [Fact]
     public void Proposals_OfOne_AreTheNewestSixteen_WhateverTheirOrder()
     {
-        const int made = Proposal.MaxOfOne + 5;
+        const int made = Proposal.MaxPerProposer + 5;
         var all = Enumerable.Range(1, made).Select(n => ProposalOf(Alice, n)).ToList();
         var other = new RecordSet(Network, Alice);
         foreach (var record in all) Take(_set, record);
@@ -85,25 +85,25 @@ public sealed class CuratorRecordTests
         Assert.Equal(Acceptance.Malformed, _set.Offer(
             Of(Alice, RecordKind.Proposal, subject, new V1.Proposal { Note = "nothing" }), Now));
         Assert.Equal(Acceptance.Malformed, _set.Offer(Of(
-            Alice, RecordKind.Proposal, subject, RecordBodies.Proposal(entry with { Active = false }, "")), Now));
+            Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry with { Active = false }, "")), Now));
         Assert.Equal(Acceptance.Malformed, _set.Offer(Of(
-            Alice, RecordKind.Proposal, new byte[32], RecordBodies.Proposal(entry, "")), Now));
+            Alice, RecordKind.Proposal, new byte[32], RecordBodies.MapProposal(entry, "")), Now));
         Assert.Equal(Acceptance.Malformed, _set.Offer(Of(
-            Alice, RecordKind.Proposal, subject, RecordBodies.Proposal(entry, new string('x', 257))), Now));
+            Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry, new string('x', 257))), Now));
         Assert.Equal(Acceptance.TooLongLived, _set.Offer(Of(
-            Alice, RecordKind.Proposal, subject, RecordBodies.Proposal(entry, ""), 91 * Day), Now));
+            Alice, RecordKind.Proposal, subject, RecordBodies.MapProposal(entry, ""), 91 * Day), Now));
     }
 
     private static Record ProposalOf(SimKey key, int number)
     {
-        var model = Hash256.Of(Encoding.UTF8.GetBytes($"model {number}"));
+        var model = Hash256.Compute(Encoding.UTF8.GetBytes($"model {number}"));
         var entry = EntryValue($"org/model-{number}") with { ModelId = model };
-        var body = RecordBodies.Proposal(entry, "please");
+        var body = RecordBodies.MapProposal(entry, "please");
         return Of(key, RecordKind.Proposal, model.ToArray(), body, seq: (ulong)number);
     }
 
     private static Record RefusalOf(SimKey key, string model) => Of(
-        key, RecordKind.Refusal, RecordBodies.RefusalSubject(Hash256.Of("model"u8), Bob.Id),
+        key, RecordKind.Refusal, RecordBodies.CreateRefusalSubject(Hash256.Compute("model"u8), Bob.Id),
         new V1.Refusal { Model = model, Reason = "not open" });
 
     private static void Take(RecordSet set, Record record)

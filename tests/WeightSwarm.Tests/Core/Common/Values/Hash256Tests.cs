@@ -12,7 +12,7 @@ public sealed class Hash256Tests
     [Fact]
     public void Of_Abc_IsTheStandardsValue()
     {
-        var hash = Hash256.Of(Encoding.ASCII.GetBytes("abc"));
+        var hash = Hash256.Compute(Encoding.ASCII.GetBytes("abc"));
         Assert.Equal(Abc, hash.ToString());
         Assert.True(Hash256.TryParseHex(Abc, out var parsed));
         Assert.Equal(hash, parsed);
@@ -36,8 +36,8 @@ public sealed class Hash256Tests
     [Property]
     public bool CompareTo_OrdersAsBytesDo(ulong first, ulong second, byte common)
     {
-        var a = Hash256.Of(BitConverter.GetBytes(first)).ToArray();
-        var b = Hash256.Of(BitConverter.GetBytes(second)).ToArray();
+        var a = Hash256.Compute(BitConverter.GetBytes(first)).ToArray();
+        var b = Hash256.Compute(BitConverter.GetBytes(second)).ToArray();
         // A common start, so that later bytes decide too.
         a.AsSpan(0, common % 33).CopyTo(b);
         var (x, y) = (new Hash256(a), new Hash256(b));

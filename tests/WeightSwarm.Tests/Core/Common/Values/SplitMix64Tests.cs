@@ -21,10 +21,10 @@ public sealed class SplitMix64Tests
     {
         var random = new SplitMix64(1);
         var counts = new int[7];
-        for (var i = 0; i < 70_000; i++) counts[random.Below(7)]++;
+        for (var i = 0; i < 70_000; i++) counts[random.NextBelow(7)]++;
         Assert.All(counts, count => Assert.InRange(count, 9_500, 10_500));
-        Assert.Equal(0, random.Below(1));
-        Assert.Throws<ArgumentOutOfRangeException>(() => random.Below(0));
+        Assert.Equal(0, random.NextBelow(1));
+        Assert.Throws<ArgumentOutOfRangeException>(() => random.NextBelow(0));
     }
 
     [Fact]

@@ -22,13 +22,13 @@ internal static class Feeder
     }
 
     /// <summary>The fault, whatever the size of the chunks, which must not matter.</summary>
-    public static Fault? FaultOf(Func<ChunkParser> create, byte[] file)
+    public static FormatError? FaultOf(Func<ChunkParser> create, byte[] file)
     {
-        var whole = Run(create(), file).Fault;
+        var whole = Run(create(), file).Error;
         foreach (var chunk in (int[])[1, 3, 7, 64])
         {
-            var part = Run(create(), file, chunk).Fault;
-            Assert.Equal((whole is null, whole?.What), (part is null, part?.What));
+            var part = Run(create(), file, chunk).Error;
+            Assert.Equal((whole is null, whole?.Message), (part is null, part?.Message));
         }
         return whole;
     }

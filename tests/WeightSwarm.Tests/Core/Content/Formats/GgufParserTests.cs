@@ -16,7 +16,7 @@ public class GgufParserTests
         foreach (var chunk in (int[])[1, 9, 1000])
         {
             var parser = Feeder.Run(new GgufParser("f.gguf", file.Length), file, chunk);
-            Assert.Null(parser.Fault);
+            Assert.Null(parser.Error);
             Assert.Equal((version, "llama", 515), (parser.Version, parser.Architecture, parser.Totals.Parameters));
             Assert.Equal([new("Q4_K", 512, 288), new("F32", 3, 12)], parser.Totals.Dtypes.AsEnumerable());
         }
@@ -27,7 +27,7 @@ public class GgufParserTests
     {
         var file = GgufWriter.Small(3, false);
         for (var length = 0; length < file.Length; length++)
-            Assert.NotNull(Feeder.Run(new GgufParser("f.gguf", length), file.AsSpan(0, length)).Fault);
+            Assert.NotNull(Feeder.Run(new GgufParser("f.gguf", length), file.AsSpan(0, length)).Error);
     }
 
     [Fact]
@@ -37,15 +37,16 @@ public class GgufParserTests
         var fault = FaultOf(file);
         Assert.Equal(file.Length, fault!.Offset);
         Assert.Contains(
-            $"truncated: it ends here, and 'norm' reaches to {file.Length + 4}", fault.What, StringComparison.Ordinal);
+            $"truncated: it ends here, and 'norm' reaches to {file.Length + 4}", fault.Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
     public void Run_NewerVersion_IsNoFault()
     {
         var parser = Feeder.Run(new GgufParser("f", 24), new GgufWriter(4, false).Start(0, 0).Data(1, 0));
-        Assert.Null(parser.Fault);
-        Assert.False(parser.IsUnderstood);
+        Assert.Null(parser.Error);
+        Assert.False(parser.IsSupportedVersion);
     }
 
     [Fact]
@@ -93,7 +94,7 @@ public class GgufParserTests
     {
         var file = Tensor(1, [64], 77, 0, 100);
         var parser = Feeder.Run(new GgufParser("f", file.Length), file);
-        Assert.Null(parser.Fault);
+        Assert.Null(parser.Error);
         Assert.Equal([new("type_77", 64, 0)], parser.Totals.Dtypes.AsEnumerable());
     }
 
@@ -109,7 +110,7 @@ public class GgufParserTests
     {
         const int Length = 17_500_000;
         var file = New().Start(0, 1).Text("tokenizer.huggingface.json").U32(8).U64(Length).Data(1, Length);
-        Assert.Null(Feeder.Run(new GgufParser("f", file.Length), file, 1 << 18).Fault);
+        Assert.Null(Feeder.Run(new GgufParser("f", file.Length), file, 1 << 18).Error);
     }
 
     [Theory]
@@ -159,8 +160,9 @@ public class GgufParserTests
     {
         var fault = FaultOf(file);
         Assert.NotNull(fault);
-        Assert.Contains(what.Split('|'), part => fault.What.Contains(part, StringComparison.Ordinal));
+        Assert.Contains(what.Split('|'), part => fault.Message.Contains(part, StringComparison.Ordinal));
     }
 
-    private static Fault? FaultOf(byte[] file) => Feeder.FaultOf(() => new GgufParser("f.gguf", file.Length), file);
+    private static FormatError? FaultOf(byte[] file) =>
+        Feeder.FaultOf(() => new GgufParser("f.gguf", file.Length), file);
 }

@@ -16,7 +16,7 @@ public class LargestHeaderTests(ITestOutputHelper output)
     {
         const int Tensors = 1_500_000;
         var file = File(Tensors);
-        Assert.InRange(file.Length, 90_000_000, SafetensorsParser.LargestHeader);
+        Assert.InRange(file.Length, 90_000_000, SafetensorsParser.MaxHeaderBytes);
         var (kept, allocated) = Measure(file, Tensors);
         // With the parser less without it, one moment after the other: what other tests left goes before both.
         kept -= GC.GetTotalMemory(forceFullCollection: true);
@@ -33,7 +33,7 @@ public class LargestHeaderTests(ITestOutputHelper output)
         var allocated = GC.GetAllocatedBytesForCurrentThread();
         Feeder.Run(parser, file, 256 << 10);
         allocated = GC.GetAllocatedBytesForCurrentThread() - allocated;
-        Assert.Null(parser.Fault);
+        Assert.Null(parser.Error);
         Assert.Equal(tensors, parser.Totals.Parameters);
         var memory = GC.GetTotalMemory(forceFullCollection: true);
         GC.KeepAlive(parser);
@@ -44,7 +44,7 @@ public class LargestHeaderTests(ITestOutputHelper output)
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static byte[] File(int tensors)
     {
-        var text = new StringBuilder("{", capacity: (int)SafetensorsParser.LargestHeader);
+        var text = new StringBuilder("{", capacity: (int)SafetensorsParser.MaxHeaderBytes);
         for (var i = 0; i < tensors; i++)
             text.Append(CultureInfo.InvariantCulture, $"{(i == 0 ? "" : ",")}\"{i:x}\":")
                 .Append("""{"dtype":"U8","shape":[],"data_offsets":[""")

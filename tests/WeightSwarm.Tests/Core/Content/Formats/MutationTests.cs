@@ -50,14 +50,15 @@ public sealed class MutationTests(ITestOutputHelper output)
             WeightBytes.TorchPickle(), WeightBytes.Pickle("(S'id'\nios\nsystem\np0\ng0\n."),
             WeightBytes.Pickle(0x80, 4, 0x95, 9, 0, 0, 0, 0, 0, 0, 0, 0x8C, 2, "os", 0x94, 0x8C, 6, "system", 0x93,
                 0x94, "(", 0x8C, 1, "x", 0x86, 0x92, 0x8F, 0x28, "K", 1, 0x90, "e."),
-        ], _ => new PickleParser("f"), parser => Assert.InRange(((PickleParser)parser).Suspicious.Length, 0, 64));
+        ], _ => new PickleParser("f"),
+        parser => Assert.InRange(((PickleParser)parser).SuspiciousImports.Length, 0, 64));
 
     [Fact]
     public void ZipDirectories_Mutated_NeverThrow() => Check(
         [ZipBytes.Archive(false), ZipBytes.Archive(true)],
         _ => new NoParser(), file =>
         {
-            if (ZipEnd.Find(file, file.Length) is not { } end) return;
+            if (ZipEndRecord.Find(file, file.Length) is not { } end) return;
             Assert.InRange(end.Offset + end.Bytes, end.Offset, file.Length);
             var parser = Feeder.Run(new ZipDirectoryParser("f", end), file.AsSpan(0, (int)(end.Offset + end.Bytes)));
             Assert.All(parser.Members, m => Assert.InRange(m.Offset + m.Bytes, 0, file.Length));
@@ -69,10 +70,10 @@ public sealed class MutationTests(ITestOutputHelper output)
         _ => new NoParser(), file =>
         {
             var path = Encoding.UTF8.GetString(file);
-            var sets = ShardSets.Of([path]);
+            var sets = ShardSets.FromPaths([path]);
             Assert.InRange(sets.Missing.Length, 0, ShardSets.MaxNamed);
-            if (ShardName.Parse(path) is { } name) Assert.Equal(path, name.Sibling(name.Number));
-            Assert.True(Enum.IsDefined(FileForms.Of(path, file)));
+            if (ShardName.Parse(path) is { } name) Assert.Equal(path, name.GetSiblingPath(name.Number));
+            Assert.True(Enum.IsDefined(ModelFileClassifier.Classify(path, file)));
         });
 
     private void Check(byte[][] samples, Func<long, ChunkParser> create, Action<ChunkParser> whole) =>
@@ -94,8 +95,8 @@ public sealed class MutationTests(ITestOutputHelper output)
                 also(file);
                 var parser = Feed(create, file, random);
                 Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, MaxAllocated);
-                if (parser.Fault is null) whole?.Invoke(parser);
-                if (parser.Fault is null) accepted++;
+                if (parser.Error is null) whole?.Invoke(parser);
+                if (parser.Error is null) accepted++;
                 else refused++;
             }
             catch (Exception e)
@@ -127,7 +128,7 @@ public sealed class MutationTests(ITestOutputHelper output)
             var rest = file.AsSpan((int)parser.Offset);
             parser.Feed(rest[..Math.Min(chunk, rest.Length)]);
         }
-        Assert.True(parser.Fault is null || parser.Fault.What.Length is > 0 and < 1000);
+        Assert.True(parser.Error is null || parser.Error.Message.Length is > 0 and < 1000);
         return parser;
     }
 
@@ -141,10 +142,10 @@ public sealed class MutationTests(ITestOutputHelper output)
     {
         protected override int Consume(ReadOnlySpan<byte> window, bool isLast)
         {
-            Done();
+            Complete();
             return 0;
         }
 
-        protected override void Ended() => Done();
+        protected override void OnEndOfFile() => Complete();
     }
 }

@@ -12,8 +12,8 @@ public class OnnxParserTests
         foreach (var chunk in (int[])[1, 7, 1000])
         {
             var parser = Feeder.Run(new OnnxParser("m.onnx", file.Length), file, chunk);
-            Assert.Null(parser.Fault);
-            Assert.Equal([new("sub/v.data", 7), new("w.data", 4146)], parser.Needed.AsEnumerable());
+            Assert.Null(parser.Error);
+            Assert.Equal([new("sub/v.data", 7), new("w.data", 4146)], parser.RequiredFiles.AsEnumerable());
         }
     }
 
@@ -21,7 +21,7 @@ public class OnnxParserTests
     public void Run_PathOutOfTheModel_IsPassedOver()
     {
         var file = OnnxBytes.Model(("../../etc/passwd", 0, 1));
-        Assert.Empty(Feeder.Run(new OnnxParser("m.onnx", file.Length), file).Needed);
+        Assert.Empty(Feeder.Run(new OnnxParser("m.onnx", file.Length), file).RequiredFiles);
     }
 
     [Fact]
@@ -31,7 +31,7 @@ public class OnnxParserTests
         // Between two of its outermost fields a shorter file is a sound one, too.
         var sound = 0;
         for (var length = 1; length < file.Length; length++)
-            if (Feeder.Run(new OnnxParser("m.onnx", length), file.AsSpan(0, length)).Fault is null)
+            if (Feeder.Run(new OnnxParser("m.onnx", length), file.AsSpan(0, length)).Error is null)
                 sound++;
         Assert.Equal(1, sound);
     }

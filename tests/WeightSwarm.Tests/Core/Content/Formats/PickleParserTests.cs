@@ -9,7 +9,7 @@ public class PickleParserTests
     public void Run_Tensors_AreNoDanger()
     {
         var parser = Scan(WeightBytes.TorchPickle());
-        Assert.Equal((null, null), (parser.Fault, parser.Danger));
+        Assert.Equal((null, null), (parser.Error, parser.Danger));
     }
 
     [Fact]
@@ -19,10 +19,10 @@ public class PickleParserTests
         foreach (var chunk in (int[])[1, 7, 1000])
         {
             var parser = Feeder.Run(new PickleParser("f", file.Length), file, chunk);
-            Assert.Equal((null, null), (parser.Fault, parser.Danger));
+            Assert.Equal((null, null), (parser.Error, parser.Danger));
         }
         for (var length = 1; length < file.Length; length++)
-            Assert.NotNull(Feeder.Run(new PickleParser("f", length), file.AsSpan(0, length)).Fault);
+            Assert.NotNull(Feeder.Run(new PickleParser("f", length), file.AsSpan(0, length)).Error);
     }
 
     [Theory]
@@ -32,7 +32,7 @@ public class PickleParserTests
     {
         object[] number = magic == "TORCH" ? WeightBytes.TorchMagic : [magic];
         var file = WeightBytes.Pickle([.. number, ".", "K", 1, ".", "}.", "cos\nsystem\n(S'id'\ntR.", "]."]);
-        Assert.Equal(["os.system"], Scan(file).Suspicious.AsEnumerable());
+        Assert.Equal(["os.system"], Scan(file).SuspiciousImports.AsEnumerable());
     }
 
     [Fact]
@@ -46,8 +46,8 @@ public class PickleParserTests
             random.NextBytes(data);
             (data[0], data[1]) = (0x80, (byte)(2 + i % 4));
             var parser = Scan(data);
-            Assert.False(parser.Fault is not null && parser.IsMeant, $"seed {Seed}, file {i}");
-            Assert.False(parser.HasName, $"seed {Seed}, file {i}");
+            Assert.False(parser.Error is not null && parser.IsLikelyPickle, $"seed {Seed}, file {i}");
+            Assert.False(parser.HasImport, $"seed {Seed}, file {i}");
         }
     }
 
@@ -84,7 +84,7 @@ public class PickleParserTests
         foreach (var chunk in (int[])[1, 2, 1000])
         {
             var parser = Scan(pickle, chunk);
-            Assert.Contains(import, parser.Suspicious);
+            Assert.Contains(import, parser.SuspiciousImports);
             Assert.Contains(import, parser.Danger, StringComparison.Ordinal);
         }
     }
@@ -107,14 +107,14 @@ public class PickleParserTests
     public void Run_Truncated_IsAFault()
     {
         var pickle = WeightBytes.TorchPickle();
-        for (var length = 1; length < pickle.Length; length++) Assert.NotNull(Scan(pickle[..length]).Fault);
+        for (var length = 1; length < pickle.Length; length++) Assert.NotNull(Scan(pickle[..length]).Error);
     }
 
     [Fact]
     public void Run_NoOpcode_SaysWhere()
     {
-        var fault = Scan(WeightBytes.Pickle(0x80, 2, "K", 1, 0xFF)).Fault;
-        Assert.Equal((4, "a pickle has no opcode 0xFF"), (fault!.Offset, fault.What));
+        var fault = Scan(WeightBytes.Pickle(0x80, 2, "K", 1, 0xFF)).Error;
+        Assert.Equal((4, "a pickle has no opcode 0xFF"), (fault!.Offset, fault.Message));
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public class PickleParserTests
         Assert.Equal(11 + (1L << 40), parser.Offset);
         parser.Feed("."u8);
         parser.End();
-        Assert.Null(parser.Fault);
+        Assert.Null(parser.Error);
     }
 
     [Fact]

@@ -38,8 +38,8 @@ public class QuantisationTests
         ])
         {
             var parser = Feeder.Run(new ConfigParser("config.json"), Encoding.UTF8.GetBytes(text), 9);
-            Assert.Null(parser.Fault);
-            Assert.Equal(expected, parser.Quantisation.Parameters(name, dtype, 100));
+            Assert.Null(parser.Error);
+            Assert.Equal(expected, parser.Quantisation.CountParameters(name, dtype, 100));
         }
     }
 }

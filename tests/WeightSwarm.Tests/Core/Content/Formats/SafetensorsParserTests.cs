@@ -11,7 +11,7 @@ public class SafetensorsParserTests
         foreach (var chunk in (int[])[1, 5, 1000])
         {
             var parser = Feeder.Run(Parser(WeightBytes.SmallSafetensors(), out var file), file, chunk);
-            Assert.Null(parser.Fault);
+            Assert.Null(parser.Error);
             Assert.Equal((2, 10), (parser.Totals.Tensors, parser.Totals.Parameters));
             Assert.Equal([new("F16", 9, 18), new("F64", 1, 8)], parser.Totals.Dtypes.AsEnumerable());
         }
@@ -23,7 +23,7 @@ public class SafetensorsParserTests
         var parser = Parser(WeightBytes.SmallSafetensors(), out var file);
         parser.Feed(file.AsSpan(0, file.Length - 26));
         Assert.True(parser.IsDone);
-        Assert.Null(parser.Fault);
+        Assert.Null(parser.Error);
     }
 
     [Theory]
@@ -45,7 +45,7 @@ public class SafetensorsParserTests
     {
         var fault = FaultOf(WeightBytes.Safetensors(("the.tensor", dtype, [elements], bytes)));
         Assert.Contains(
-            $"'the.tensor' has {elements} elements of {dtype} and {bytes} bytes", fault!.What,
+            $"'the.tensor' has {elements} elements of {dtype} and {bytes} bytes", fault!.Message,
             StringComparison.Ordinal);
     }
 
@@ -56,7 +56,7 @@ public class SafetensorsParserTests
         var fault = FaultOf(file);
         Assert.Equal(("f.safetensors", (long)file.Length), (fault!.File, fault.Offset));
         Assert.Contains(
-            $"truncated: it ends here, and its tensors reach to {file.Length + 5}", fault.What,
+            $"truncated: it ends here, and its tensors reach to {file.Length + 5}", fault.Message,
             StringComparison.Ordinal);
     }
 
@@ -65,7 +65,7 @@ public class SafetensorsParserTests
     {
         byte[] file = [.. WeightBytes.SmallSafetensors(), 1, 2];
         var fault = FaultOf(file);
-        Assert.Equal((file.Length - 2, "2 bytes follow the last tensor"), (fault!.Offset, fault.What));
+        Assert.Equal((file.Length - 2, "2 bytes follow the last tensor"), (fault!.Offset, fault.Message));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public class SafetensorsParserTests
         for (var length = 0; length < file.Length; length++)
         {
             var part = file[..length];
-            Assert.NotNull(Feeder.Run(new SafetensorsParser("f.safetensors", length), part).Fault);
+            Assert.NotNull(Feeder.Run(new SafetensorsParser("f.safetensors", length), part).Error);
         }
     }
 
@@ -113,7 +113,7 @@ public class SafetensorsParserTests
     [InlineData("""{"a":{"dtype":"U8","shape":[2],"data_offsets":[0,2]}""", 2, "it is not JSON")]
     [InlineData(" {}", 0, "does not start with '{'")]
     public void Run_BrokenHeader_SaysWhatIsWrong(string header, int data, string what) =>
-        Assert.Contains(what, FaultOf(WeightBytes.Safetensors(header, data))!.What, StringComparison.Ordinal);
+        Assert.Contains(what, FaultOf(WeightBytes.Safetensors(header, data))!.Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("""{"__metadata__":null}""")]
@@ -129,8 +129,8 @@ public class SafetensorsParserTests
     {
         var parser = new SafetensorsParser("f", long.MaxValue);
         parser.Feed([.. BitConverter.GetBytes(length), (byte)'{']);
-        Assert.Equal(0, parser.Fault!.Offset);
-        Assert.Contains($"claims {length} bytes", parser.Fault.What, StringComparison.Ordinal);
+        Assert.Equal(0, parser.Error!.Offset);
+        Assert.Contains($"claims {length} bytes", parser.Error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -143,14 +143,14 @@ public class SafetensorsParserTests
     public void Run_LongMetadata_PassesUpToTheLimit()
     {
         Assert.Null(FaultOfText(3 << 20));
-        var fault = FaultOfText(JsonChunkParser.LongestToken + (1 << 20));
-        Assert.Contains("one value is longer than", fault!.What, StringComparison.Ordinal);
+        var fault = FaultOfText(JsonChunkParser.MaxTokenBytes + (1 << 20));
+        Assert.Contains("one value is longer than", fault!.Message, StringComparison.Ordinal);
     }
 
-    private static Fault? FaultOfText(int length)
+    private static FormatError? FaultOfText(int length)
     {
         var file = WeightBytes.Safetensors($$$"""{"__metadata__":{"x":"{{{new string('x', length)}}}"}}""", 0);
-        return Feeder.Run(new SafetensorsParser("f", file.Length), file, 1 << 16).Fault;
+        return Feeder.Run(new SafetensorsParser("f", file.Length), file, 1 << 16).Error;
     }
 
     [Fact]
@@ -167,6 +167,6 @@ public class SafetensorsParserTests
         return new SafetensorsParser("f.safetensors", bytes.Length);
     }
 
-    private static Fault? FaultOf(byte[] file) =>
+    private static FormatError? FaultOf(byte[] file) =>
         Feeder.FaultOf(() => new SafetensorsParser("f.safetensors", file.Length), file);
 }

@@ -13,7 +13,7 @@ public class ShardIndexParserTests(ITestOutputHelper output)
         foreach (var chunk in (int[])[1, 50, 10_000])
         {
             var parser = Feeder.Run(new ShardIndexParser("i"), WeightBytes.Index(5, 2), chunk);
-            Assert.Null(parser.Fault);
+            Assert.Null(parser.Error);
             Assert.Equal(
                 [new("model-00001-of-00002.safetensors", 3), new("model-00002-of-00002.safetensors", 2)],
                 parser.Shards.AsEnumerable());
@@ -34,7 +34,7 @@ public class ShardIndexParserTests(ITestOutputHelper output)
         output.WriteLine($"{file.Length} bytes in {watch.ElapsedMilliseconds} ms; allocated in all "
             + $"{GC.GetAllocatedBytesForCurrentThread() - before} bytes");
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4 << 20);
-        Assert.Null(parser.Fault);
+        Assert.Null(parser.Error);
         Assert.Equal((163, 500_000), (parser.Shards.Length, parser.Shards.Sum(s => s.Tensors)));
     }
 
@@ -51,10 +51,11 @@ public class ShardIndexParserTests(ITestOutputHelper output)
     public void Run_BrokenIndex_SaysWhatIsWrong(string text, string what)
     {
         var fault = Feeder.FaultOf(() => new ShardIndexParser("i"), Encoding.UTF8.GetBytes(text));
-        Assert.Contains(what, fault!.What, StringComparison.Ordinal);
+        Assert.Contains(what, fault!.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Run_TooManyFiles_IsAFault() => Assert.Contains("more than 10000 files",
-        Feeder.Run(new ShardIndexParser("i"), WeightBytes.Index(10_001, 10_001)).Fault!.What, StringComparison.Ordinal);
+        Feeder.Run(new ShardIndexParser("i"), WeightBytes.Index(10_001, 10_001)).Error!.Message,
+        StringComparison.Ordinal);
 }

@@ -14,7 +14,7 @@ public class ShardSetsTests
     public void Parse_NameOfAShard_HasItsNumbers(string path, int number, int total)
     {
         var name = ShardName.Parse(path);
-        Assert.Equal((number, total, path), (name!.Number, name.Total, name.Sibling(number)));
+        Assert.Equal((number, total, path), (name!.Number, name.Total, name.GetSiblingPath(number)));
     }
 
     [Theory]
@@ -32,7 +32,7 @@ public class ShardSetsTests
     [Fact]
     public void Of_MissingShards_NamesThem()
     {
-        var sets = ShardSets.Of(
+        var sets = ShardSets.FromPaths(
         [
             "d/m-00001-of-000004.safetensors", "d/m-00004-of-000004.safetensors", "d/x.safetensors",
             "e/m-00002-of-00002.gguf",
@@ -46,29 +46,30 @@ public class ShardSetsTests
     [Fact]
     public void Of_ShardsFromZero_TakesEitherTotal()
     {
-        Assert.Empty(ShardSets.Of(["m-00000-of-00002.safetensors", "m-00001-of-00002.safetensors"]).Missing);
-        Assert.Empty(ShardSets.Of(
+        Assert.Empty(ShardSets.FromPaths(["m-00000-of-00002.safetensors", "m-00001-of-00002.safetensors"]).Missing);
+        Assert.Empty(ShardSets.FromPaths(
             ["m-00000-of-00002.safetensors", "m-00001-of-00002.safetensors", "m-00002-of-00002.safetensors"]).Missing);
         Assert.Equal(
-            ["m-00001-of-00002.safetensors"], ShardSets.Of(["m-00000-of-00002.safetensors"]).Missing.AsEnumerable());
+            ["m-00001-of-00002.safetensors"],
+            ShardSets.FromPaths(["m-00000-of-00002.safetensors"]).Missing.AsEnumerable());
     }
 
     [Fact]
     public void Of_PiecesOfAFile_CountAsShards()
     {
-        var sets = ShardSets.Of(["X.gguf.part1of3", "X.gguf.part2of3"]);
+        var sets = ShardSets.FromPaths(["X.gguf.part1of3", "X.gguf.part2of3"]);
         Assert.Equal(2, sets.Present.Length);
         Assert.Equal((1, "X.gguf.part3of3"), (sets.MissingCount, Assert.Single(sets.Missing)));
     }
 
     [Fact]
     public void Of_OneNumberTwice_IsADuplicate() => Assert.Equal(["m-000001-of-00001.bin"],
-        ShardSets.Of(["m-00001-of-00001.bin", "m-000001-of-00001.bin"]).Duplicates.AsEnumerable());
+        ShardSets.FromPaths(["m-00001-of-00001.bin", "m-000001-of-00001.bin"]).Duplicates.AsEnumerable());
 
     [Fact]
     public void Of_EnormousTotal_NamesAFewAndCountsAll()
     {
-        var sets = ShardSets.Of(["m-000001-of-999999.bin"]);
+        var sets = ShardSets.FromPaths(["m-000001-of-999999.bin"]);
         Assert.Equal((999_998, ShardSets.MaxNamed), (sets.MissingCount, sets.Missing.Length));
     }
 }

@@ -81,11 +81,11 @@ public sealed class BencodeTests
     public void Accessors_WrongKind_SayNo()
     {
         var root = Read("d1:ai5e1:b2:xye", out _)!.Root;
-        Assert.True(root.TryGet("a"u8, out var number) && number.TryInteger(out var five) && five == 5);
-        Assert.True(root.TryGet("b"u8, out var text) && text.TryString(out var xy) && xy.Span.SequenceEqual("xy"u8));
+        Assert.True(root.TryGet("a"u8, out var number) && number.TryGetInteger(out var five) && five == 5);
+        Assert.True(root.TryGet("b"u8, out var text) && text.TryGetString(out var xy) && xy.Span.SequenceEqual("xy"u8));
         Assert.False(root.TryGet("c"u8, out _));
-        Assert.False(number.TryString(out _));
-        Assert.False(text.TryInteger(out _));
+        Assert.False(number.TryGetString(out _));
+        Assert.False(text.TryGetInteger(out _));
         Assert.False(text.TryGet("a"u8, out _));
         Assert.Empty(number.Items);
         Assert.Empty(root.Items);
@@ -116,7 +116,7 @@ public sealed class BencodeTests
         switch (node.Kind)
         {
             case BencodeKind.Number:
-                Assert.True(node.TryInteger(out var value));
+                Assert.True(node.TryGetInteger(out var value));
                 writer.Number(value);
                 break;
             case BencodeKind.Text:

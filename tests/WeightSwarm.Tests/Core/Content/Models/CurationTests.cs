@@ -39,7 +39,7 @@ public sealed class CurationTests
         Take(EntryOf(Alice, 1, change: e => e with { Copies = 9, Licence = "Apache-2.0" }));
         Take(EntryOf(Founder, 1, change: e => e with { Copies = 4 }));
         var model = View().Models.Single();
-        Assert.Equal((4, "MIT", true), (model.Entry.Copies, model.Entry.Licence, model.IsFounders));
+        Assert.Equal((4, "MIT", true), (model.Entry.Copies, model.Entry.Licence, model.IsFounderEntry));
         Take(EntryOf(Founder, 1, seq: 2, change: e => e with { Active = false }));
         Assert.Empty(View().Models);
     }
@@ -62,7 +62,7 @@ public sealed class CurationTests
         var entries = ((List<int>)[4, 5, 3, 1])
             .Select((size, at) => EntryOf(Alice, at, (ulong)at + 1, e => e with { Bytes = size * GiB })).ToList();
         var other = new SwarmViewBuilder(Bob.Id);
-        foreach (var record in entries.Append(charter)) other.Accepted(record, Now);
+        foreach (var record in entries.Append(charter)) other.OnAccepted(record, Now);
         foreach (var record in Enumerable.Reverse(entries).Prepend(charter)) Take(record);
 
         // 4 and 5 fit, 3 does not, 1 does.
@@ -94,7 +94,7 @@ public sealed class CurationTests
         };
         // The old one has two copies of three and the new one a single copy: by urgency alone it would be first. There
         // is room for one.
-        var own = SwarmFixture.Own(room: old.SliceBytes(0));
+        var own = SwarmFixture.Own(room: old.GetSliceBytes(0));
         var planner = new Planner();
         var now = SwarmFixture.Now;
         List<PlanStep> taken = [];
@@ -108,13 +108,13 @@ public sealed class CurationTests
 
     private static Record EntryOf(SimKey key, int number, ulong seq = 1, Func<Entry, Entry>? change = null)
     {
-        var model = Hash256.Of(Encoding.UTF8.GetBytes($"model {number}"));
+        var model = Hash256.Compute(Encoding.UTF8.GetBytes($"model {number}"));
         var entry = EntryValue($"org/model-{number}") with { ModelId = model };
         entry = change is null ? entry : change(entry);
-        return Of(key, RecordKind.Entry, model.ToArray(), RecordBodies.Entry(entry), 400 * Day, seq);
+        return Of(key, RecordKind.Entry, model.ToArray(), RecordBodies.MapEntry(entry), 400 * Day, seq);
     }
 
-    private void Take(Record record) => _views.Accepted(record, Now);
+    private void Take(Record record) => _views.OnAccepted(record, Now);
 
     private SwarmView View() => _views.Build(_ => null, [])!;
 }

@@ -14,7 +14,7 @@ public sealed class EntryFactsTests : IDisposable
 {
     private readonly NodeKey _key = NodeKey.Generate();
 
-    private static readonly Facts _facts = new()
+    private static readonly WeightFacts _facts = new()
     {
         Parameters = 1L << 60,
         Dtypes = [new("BF16", 5, 10), new("other", 1, 0)],
@@ -32,7 +32,7 @@ public sealed class EntryFactsTests : IDisposable
     [Fact]
     public void Facts_ThroughARecord_AreTheSame()
     {
-        var read = RecordBodies.Entry(RecordOf(RecordBodies.Entry(Entry(_facts)))).Facts!;
+        var read = RecordBodies.MapEntry(RecordOf(RecordBodies.MapEntry(Entry(_facts)))).Facts!;
         Assert.Equal(_facts.Dtypes.AsEnumerable(), read.Dtypes);
         Assert.Equal(_facts.Hazards.AsEnumerable(), read.Hazards);
         Assert.Equal(_facts.Missing.AsEnumerable(), read.Missing);
@@ -47,20 +47,20 @@ public sealed class EntryFactsTests : IDisposable
     [Fact]
     public void Missing_OfAnotherPrograms_IsReadAsFarAsItMakesSense()
     {
-        var body = RecordBodies.Entry(Entry(_facts));
+        var body = RecordBodies.MapEntry(Entry(_facts));
         body.Facts.Missing.Clear();
         body.Facts.Missing.AddRange(["../x", "\u001b[31m", "", "a", .. Enumerable.Repeat(new string('b', 200), 20)]);
         var record = RecordOf(body);
         Assert.True(RecordBodies.IsWellFormed(record));
         Assert.Equal(
             ["a", .. Enumerable.Repeat(new string('b', 200), 5)],
-            RecordBodies.Entry(record).Facts!.Missing.AsEnumerable());
+            RecordBodies.MapEntry(record).Facts!.Missing.AsEnumerable());
     }
 
     [Fact]
     public void Needed_OfAnotherPrograms_IsReadAsFarAsItMakesSense()
     {
-        var body = RecordBodies.Entry(Entry(_facts));
+        var body = RecordBodies.MapEntry(Entry(_facts));
         body.Facts.Needed.Clear();
         foreach (var name in new[] { "/etc/passwd", "\u001b[31m", "", "a/b" })
             body.Facts.Needed.Add(new V1.NeededModel { Model = name, Parts = { "No Label", "vae", "vae" } });
@@ -71,7 +71,7 @@ public sealed class EntryFactsTests : IDisposable
         body.Facts.MadeFrom.AddRange(Enumerable.Repeat("a/d", 90));
         var record = RecordOf(body);
         Assert.True(RecordBodies.IsWellFormed(record));
-        var related = RecordBodies.Entry(record).Facts!.Related;
+        var related = RecordBodies.MapEntry(record).Facts!.Related;
         Assert.Equal("a/b", related.Needed[0].Model);
         Assert.Equal(["vae"], related.Needed[0].Parts.AsEnumerable());
         Assert.Equal(6, related.Needed.Length);
@@ -80,7 +80,7 @@ public sealed class EntryFactsTests : IDisposable
 
     [Fact]
     public void Facts_OfAnOlderEntry_AreNull() =>
-        Assert.Null(RecordBodies.Entry(RecordOf(RecordBodies.Entry(Entry(null)))).Facts);
+        Assert.Null(RecordBodies.MapEntry(RecordOf(RecordBodies.MapEntry(Entry(null)))).Facts);
 
     [Fact]
     public void IsWellFormed_FactsBeyondTheirLimits_IsFalse()
@@ -107,34 +107,35 @@ public sealed class EntryFactsTests : IDisposable
         var facts = _facts with
         {
             Architecture = new string('x', 64),
-            Dtypes = [.. Enumerable.Repeat(new DtypeCount(new string('T', 16), 1L << 60, 1L << 60), Facts.MaxDtypes)],
+            Dtypes =
+                [.. Enumerable.Repeat(new DtypeCount(new string('T', 16), 1L << 60, 1L << 60), WeightFacts.MaxDtypes)],
             Hazards = [.. Enumerable.Repeat(new string('h', 32), 8)],
             Missing = [.. Enumerable.Repeat(new string('m', 128), 8)],
         };
         var entry = Entry(facts) with { SliceLeaves = [.. leaves], Pieces = 4096 * 64, Bytes = 4096L << 30 };
-        var record = RecordOf(RecordBodies.Entry(entry));
+        var record = RecordOf(RecordBodies.MapEntry(entry));
         Assert.True(RecordBodies.IsWellFormed(record));
         Assert.InRange(record.Bytes.Length, 12_000, EnvelopeCodec.MaxBytes);
     }
 
     private bool IsSound(Action<V1.Facts> change)
     {
-        var body = RecordBodies.Entry(Entry(_facts));
+        var body = RecordBodies.MapEntry(Entry(_facts));
         change(body.Facts);
         return RecordBodies.IsWellFormed(RecordOf(body));
     }
 
     private Record RecordOf(IMessage body) => EnvelopeCodec.Write(
-        _key, new NetworkId(Hash256.Of([1])), RecordKind.Entry, Hash256.Of([2]).ToArray(), body, 1, 1, 1000);
+        _key, new NetworkId(Hash256.Compute([1])), RecordKind.Entry, Hash256.Compute([2]).ToArray(), body, 1, 1, 1000);
 
-    private static Entry Entry(Facts? facts) => new()
+    private static Entry Entry(WeightFacts? facts) => new()
     {
-        ModelId = Hash256.Of([2]),
+        ModelId = Hash256.Compute([2]),
         Model = "org/model",
         Revision = "r",
         InfoHashV1 = [.. new byte[20]],
-        ManifestHash = Hash256.Of([3]),
-        MetainfoHash = Hash256.Of([4]),
+        ManifestHash = Hash256.Compute([3]),
+        MetainfoHash = Hash256.Compute([4]),
         MetainfoBytes = 1,
         PieceLength = 16 << 20,
         Pieces = 64,

@@ -14,14 +14,14 @@ public sealed class EntryOriginTests
     private const string Url = "https://hub.example/org/model/resolve/1/";
 
     [Fact]
-    public void Origin_ThroughARecord_IsTheSame() => Assert.Equal(Url, RecordBodies.Entry(RecordOf(Url)).Origin);
+    public void Origin_ThroughARecord_IsTheSame() => Assert.Equal(Url, RecordBodies.MapEntry(RecordOf(Url)).Origin);
 
     [Fact]
     public void IsWellFormed_OriginBeyondItsLimits_IsFalse()
     {
         Assert.True(RecordBodies.IsWellFormed(RecordOf("")));
-        Assert.True(RecordBodies.IsWellFormed(RecordOf(Url.PadRight(Origin.LongestText, 'a'))));
-        Assert.False(RecordBodies.IsWellFormed(RecordOf(Url.PadRight(Origin.LongestText + 1, 'a'))));
+        Assert.True(RecordBodies.IsWellFormed(RecordOf(Url.PadRight(Origin.MaxUrlLength, 'a'))));
+        Assert.False(RecordBodies.IsWellFormed(RecordOf(Url.PadRight(Origin.MaxUrlLength + 1, 'a'))));
         Assert.False(RecordBodies.IsWellFormed(RecordOf("https://h.example/\u001b[31m/")));
     }
 
@@ -34,7 +34,7 @@ public sealed class EntryOriginTests
         using var key = NodeKey.Generate();
         var entry = TestRecords.EntryValue("org/model") with { Origin = origin };
         return EnvelopeCodec.Write(
-            key, new NetworkId(Hash256.Of([1])), RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.Entry(entry),
-            1, 1, 1000);
+            key, new NetworkId(Hash256.Compute([1])), RecordKind.Entry, entry.ModelId.ToArray(),
+            RecordBodies.MapEntry(entry), 1, 1, 1000);
     }
 }

@@ -12,5 +12,5 @@ public class LicenceTextTests
     [InlineData("Our own terms\n\nYou may look at it.", null)]
     [InlineData("", null)]
     public void Read_BeginningOfALicence_IsWhatItIsCalled(string text, string? licence) =>
-        Assert.Equal(licence, LicenceText.Read(text));
+        Assert.Equal(licence, LicenceText.Identify(text));
 }

@@ -18,8 +18,8 @@ public sealed class ManifestTests
         Assert.True(read.Manifest is not null, read.Reason);
         Assert.Equal(manifest.Files.AsEnumerable(), read.Manifest.Files);
         Assert.Equal(manifest.Hash, read.Manifest.Hash);
-        Assert.Equal(Hash256.Of(manifest.ToBytes().Span), manifest.Hash);
-        Assert.Null(read.Manifest.Disagreement(metainfo));
+        Assert.Equal(Hash256.Compute(manifest.ToBytes().Span), manifest.Hash);
+        Assert.Null(read.Manifest.FindMismatch(metainfo));
         Assert.Equal((2 * K) + 6, manifest.Bytes);
     }
 
@@ -93,11 +93,11 @@ public sealed class ManifestTests
     {
         metainfo = MetainfoTests.Good(NaiveTorrent.Build(
             "n", K, ("d", []), ("a", [1, 2, 3, 4, 5]), ("b/c", NaiveTorrent.Content(1, (2 * K) + 1))));
-        return Manifest.Of(metainfo, [.. metainfo.Files.Select(f => Hash256.Of([(byte)f.Path[0]]))]);
+        return Manifest.Create(metainfo, [.. metainfo.Files.Select(f => Hash256.Compute([(byte)f.Path[0]]))]);
     }
 
     private static string Differs(Manifest manifest, params (string, byte[])[] files) =>
-        manifest.Disagreement(MetainfoTests.Good(NaiveTorrent.Build("n", K, files))) ?? "";
+        manifest.FindMismatch(MetainfoTests.Good(NaiveTorrent.Build("n", K, files))) ?? "";
 
     private static byte[] Files(Action<V1.ManifestFile> change)
     {

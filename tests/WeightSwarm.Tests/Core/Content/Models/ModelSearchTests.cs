@@ -57,7 +57,7 @@ public sealed class ModelSearchTests
     [InlineData("hf.co/Qwen/Qwen3-8B:Q4_K_M", "Qwen/Qwen3-8B")]
     [InlineData("qwen3-8b@v9", "Qwen/Qwen3-8B@5fa94bdc1dc1")]
     public void Near_AMisspeltName_IsWhatWasMeant(string text, string meant) =>
-        Assert.Equal(meant, ModelSearch.Near(text, _entries)[0]);
+        Assert.Equal(meant, ModelSearch.Suggest(text, _entries)[0]);
 
     [Fact]
     public void Apart_PartsOfOneCommit_AreToldByTheirInfoHash()
@@ -66,12 +66,13 @@ public sealed class ModelSearchTests
         [
             NamedEntry.Of("a/b", Commit, 0xAB), NamedEntry.Of("a/b", Commit, 0xCD), NamedEntry.Of("a/b", "r1", 3),
         ];
-        var texts = ModelSearch.Apart(entries).ToList();
+        var texts = ModelSearch.FormatDistinctNames(entries).ToList();
         Assert.Equal("a/b@r1", texts[2]);
         Assert.All(entries.Zip(texts), pair =>
             Assert.Same(pair.First, Assert.Single(ModelSearch.Find(pair.Second.Split(' ')[0], entries))));
     }
 
     [Fact]
-    public void Near_SomethingElse_IsNothing() => Assert.Empty(ModelSearch.Near("meta-llama/Llama-3.1-405B", _entries));
+    public void Near_SomethingElse_IsNothing() =>
+        Assert.Empty(ModelSearch.Suggest("meta-llama/Llama-3.1-405B", _entries));
 }

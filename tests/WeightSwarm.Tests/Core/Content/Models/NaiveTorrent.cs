@@ -36,7 +36,7 @@ internal static class NaiveTorrent
     }
 
     public static byte[] PiecesV1(byte[] stream, int pieceLength) =>
-        [.. stream.Chunk(pieceLength).SelectMany(piece => Sha1.Of(piece))];
+        [.. stream.Chunk(pieceLength).SelectMany(piece => Sha1.Compute(piece))];
 
     public static HashedFile Hash(string path, byte[] content, int pieceLength)
     {

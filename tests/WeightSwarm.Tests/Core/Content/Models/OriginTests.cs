@@ -11,7 +11,7 @@ public sealed class OriginTests
     [InlineData("https://h.example/x/", "ü/…", "https://h.example/x/%C3%BC/%E2%80%A6")]
     [InlineData("https://h.example/x/", "a..b/c+d&e", "https://h.example/x/a..b/c%2Bd%26e")]
     public void UrlOf_APath_IsEscapedSegmentBySegment(string origin, string path, string url) =>
-        Assert.Equal(url, Origin.Parse(origin, out _)!.UrlOf(path).AbsoluteUri);
+        Assert.Equal(url, Origin.Parse(origin, out _)!.GetFileUrl(path).AbsoluteUri);
 
     [Theory]
     [InlineData("https://hub.example/org/m/resolve/abc", "abc", "https://hub.example/org/m/resolve/")]
@@ -21,7 +21,7 @@ public sealed class OriginTests
     [InlineData("https://hub.example/abc/d/", "abc", null)]
     [InlineData("https://abc/", "abc", null)]
     public void Above_IsTheFolderThatATorrentOfThatNameLiesIn(string origin, string name, string? url) =>
-        Assert.Equal(url, Origin.Parse(origin, out _)!.Above(name)?.AbsoluteUri);
+        Assert.Equal(url, Origin.Parse(origin, out _)!.GetWebSeedUrl(name)?.AbsoluteUri);
 
     [Theory]
     [InlineData("/etc/", "the scheme file")]
@@ -42,7 +42,7 @@ public sealed class OriginTests
     [Fact]
     public void Parse_TooLong_IsRefused()
     {
-        var longest = "https://h.example/".PadRight(Origin.LongestText - 1, 'a') + "/";
+        var longest = "https://h.example/".PadRight(Origin.MaxUrlLength - 1, 'a') + "/";
         Assert.NotNull(Origin.Parse(longest, out _));
         Assert.Null(Origin.Parse(longest[..^1] + "a/", out _));
     }

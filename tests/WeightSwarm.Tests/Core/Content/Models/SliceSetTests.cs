@@ -8,7 +8,7 @@ public sealed class SliceSetTests
     [Fact]
     public void ToBitmap_HasTheLeastSignificantBitFirst()
     {
-        Assert.Equal([0b0000_0101, 0b0000_0001], SliceSet.Of([0, 2, 8]).ToBitmap());
+        Assert.Equal([0b0000_0101, 0b0000_0001], SliceSet.Create([0, 2, 8]).ToBitmap());
         Assert.Equal([0xFF, 0x01], SliceSet.All(9).ToBitmap());
         Assert.Empty(SliceSet.Empty.ToBitmap());
     }
@@ -31,7 +31,7 @@ public sealed class SliceSetTests
     public bool FromBitmap_OfToBitmap_IsTheSameSet(byte[] draws)
     {
         var slices = draws.Select(d => (int)d).Distinct().Order().ToList();
-        var set = SliceSet.Of(slices);
+        var set = SliceSet.Create(slices);
         return set.Slices.SequenceEqual(slices) && SliceSet.FromBitmap(set.ToBitmap(), 256).Equals(set) &&
             set.Count == slices.Count && slices.All(s => set.Contains(s));
     }
@@ -39,10 +39,10 @@ public sealed class SliceSetTests
     [Fact]
     public void WithAndWithout_LeaveTheOriginalAlone()
     {
-        var set = SliceSet.Of([1, 9]);
+        var set = SliceSet.Create([1, 9]);
         Assert.Equal([1, 5, 9], set.With(5).Slices);
         Assert.Equal([1], set.Without(9).Slices);
-        Assert.Equal(SliceSet.Of([1]), set.Without(9));
+        Assert.Equal(SliceSet.Create([1]), set.Without(9));
         Assert.Equal([1, 9], set.Slices);
         Assert.False(set.Contains(1000));
     }

@@ -11,23 +11,23 @@ public sealed class EntryProofTests
     [Fact]
     public void Hash_IsCarried_AndAnyOtherLengthIsNone()
     {
-        var proof = Hash256.Of("proof"u8);
-        var body = EntryBodies.Entry(Entry(proof));
+        var proof = Hash256.Compute("proof"u8);
+        var body = EntryBodies.Map(Entry(proof));
         Assert.Equal(proof, Back(body).ProofHash);
 
-        Assert.Empty(EntryBodies.Entry(Entry(null)).ProofHash);
-        Assert.Null(Back(EntryBodies.Entry(Entry(null))).ProofHash);
+        Assert.Empty(EntryBodies.Map(Entry(null)).ProofHash);
+        Assert.Null(Back(EntryBodies.Map(Entry(null))).ProofHash);
 
         body.ProofHash = ByteString.CopyFrom(1, 2, 3);
         Assert.Null(Back(body).ProofHash);
-        Assert.True(EntryBodies.IsSound(body, body.InfoHashV2.Span), "an entry is refused for its proof");
+        Assert.True(EntryBodies.IsValid(body, body.InfoHashV2.Span), "an entry is refused for its proof");
     }
 
-    private static Entry Back(V1.Entry body) => EntryBodies.Entry(V1.Entry.Parser.ParseFrom(body.ToByteArray()));
+    private static Entry Back(V1.Entry body) => EntryBodies.Map(V1.Entry.Parser.ParseFrom(body.ToByteArray()));
 
     private static Entry Entry(Hash256? proof) => new()
     {
-        ModelId = Hash256.Of("model"u8),
+        ModelId = Hash256.Compute("model"u8),
         Model = "org/model",
         Revision = "main",
         InfoHashV1 = [.. new byte[20]],

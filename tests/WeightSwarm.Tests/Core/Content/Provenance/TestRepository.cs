@@ -25,15 +25,15 @@ internal sealed class TestRepository
     {
         var bytes = Encoding.UTF8.GetBytes(text);
         _items[path] = (mode, Keep(_blobs, "blob", bytes));
-        if (isInModel) Add(path, Hash256.Of(bytes), bytes.Length);
+        if (isInModel) Add(path, Hash256.Compute(bytes), bytes.Length);
         return this;
     }
 
     /// <summary>A file for which a pointer stands in the repository.</summary>
     public TestRepository Large(string path, long bytes, string mode = "100644")
     {
-        var sha256 = Hash256.Of(Encoding.UTF8.GetBytes(path));
-        _items[path] = (mode, Keep(_blobs, "blob", GitObject.PointerTo(sha256, bytes)));
+        var sha256 = Hash256.Compute(Encoding.UTF8.GetBytes(path));
+        _items[path] = (mode, Keep(_blobs, "blob", GitObject.CreateLfsPointer(sha256, bytes)));
         Add(path, sha256, bytes);
         return this;
     }
@@ -79,7 +79,7 @@ internal sealed class TestRepository
             id => followsLinks ? Of(_blobs, id) : null);
     }
 
-    public string Revision => GitObject.IdOf("commit", Commit());
+    public string Revision => GitObject.ComputeId("commit", Commit());
 
     private static ReadOnlyMemory<byte>? Of(Dictionary<string, byte[]> objects, string id)
     {
@@ -89,7 +89,7 @@ internal sealed class TestRepository
 
     private static string Keep(Dictionary<string, byte[]> objects, string type, byte[] bytes)
     {
-        var id = GitObject.IdOf(type, bytes);
+        var id = GitObject.ComputeId(type, bytes);
         objects[id] = bytes;
         return id;
     }

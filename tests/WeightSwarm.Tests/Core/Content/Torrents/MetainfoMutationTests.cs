@@ -54,12 +54,12 @@ public sealed class MetainfoMutationTests(ITestOutputHelper output)
 
     private static void AssertWhole(Metainfo metainfo)
     {
-        Assert.Equal(metainfo.Bytes, Enumerable.Range(0, metainfo.Pieces).Sum(metainfo.PieceBytes));
-        Assert.All(metainfo.Files, file => Assert.Null(ModelPath.Fault(file.Path)));
+        Assert.Equal(metainfo.Bytes, Enumerable.Range(0, metainfo.Pieces).Sum(metainfo.GetPieceBytes));
+        Assert.All(metainfo.Files, file => Assert.Null(ModelPath.Validate(file.Path)));
         for (var piece = 0; piece < metainfo.Pieces; piece++)
         {
-            Assert.Equal(metainfo.IsHybrid ? 20 : 0, metainfo.PieceHashV1(piece).Length);
-            Assert.False(metainfo.PieceHashV2(piece).IsZero);
+            Assert.Equal(metainfo.IsHybrid ? 20 : 0, metainfo.GetPieceHashV1(piece).Length);
+            Assert.False(metainfo.GetPieceHashV2(piece).IsZero);
         }
         Assert.Equal(metainfo.InfoHashV2, Metainfo.Parse(metainfo.ToEngineBytes()).Metainfo!.InfoHashV2);
     }

@@ -10,7 +10,7 @@ public sealed class MetainfoTests
     private const int K = 16384;
 
     // What libtorrent 2.0.8 makes of these files (name "n", pieces of 32 KiB).
-    private static readonly (string, byte[])[] Golden =
+    private static readonly (string, byte[])[] _golden =
     [
         ("b", Repeat('x', (K * 3) + 5)), ("a", Repeat('y', 1)), ("dir/z", Repeat('z', 2 * K)), ("dir.x", []),
         ("dir-y/q", Repeat('q', 5 * K)), ("empty", []), ("Zed", Repeat('1', K)), ("last", []),
@@ -19,7 +19,7 @@ public sealed class MetainfoTests
     [Fact]
     public void Build_KnownFiles_HasLibtorrentsInfoHashes()
     {
-        var metainfo = Good(NaiveTorrent.Build("n", 2 * K, Golden));
+        var metainfo = Good(NaiveTorrent.Build("n", 2 * K, _golden));
         Assert.Equal("2ac11d3f821b89739d7d8077f01a3fe36a00ea49",
             Convert.ToHexStringLower(metainfo.InfoHashV1.AsSpan()));
         Assert.Equal("f6c5295378d1218b3f32b78c1504bad44ef3c9b857aa041b973bb39b1809141d",
@@ -29,16 +29,17 @@ public sealed class MetainfoTests
     [Fact]
     public void Parse_KnownFiles_PlacesThemInTreeOrder()
     {
-        var metainfo = Good(NaiveTorrent.Build("n", 2 * K, Golden));
+        var metainfo = Good(NaiveTorrent.Build("n", 2 * K, _golden));
         Assert.Equal(
             ["Zed", "a", "b", "dir/z", "dir-y/q", "dir.x", "empty", "last"], metainfo.Files.Select(f => f.Path));
         Assert.Equal([0, 1, 2, 4, 5, 8, 8, 8], metainfo.Files.Select(f => f.FirstPiece));
         Assert.Equal([1, 1, 2, 1, 3, 0, 0, 0], metainfo.Files.Select(f => f.Pieces));
         Assert.Equal([K, (2 * K) - 1, K - 5, 0, K, 0, 0, 0], metainfo.Files.Select(f => f.PadBytes));
         Assert.Equal(8, metainfo.Pieces);
-        Assert.Equal([0, 1, 2, 2, 3, 4, 4, 4], Enumerable.Range(0, 8).Select(metainfo.FileOf));
-        Assert.Equal([K, 1, 2 * K, K + 5, 2 * K, 2 * K, 2 * K, K], Enumerable.Range(0, 8).Select(metainfo.PieceBytes));
-        Assert.All(Enumerable.Range(0, 8), piece => Assert.Equal(2 * K, metainfo.PieceV1Bytes(piece)));
+        Assert.Equal([0, 1, 2, 2, 3, 4, 4, 4], Enumerable.Range(0, 8).Select(metainfo.GetFileIndex));
+        Assert.Equal(
+            [K, 1, 2 * K, K + 5, 2 * K, 2 * K, 2 * K, K], Enumerable.Range(0, 8).Select(metainfo.GetPieceBytes));
+        Assert.All(Enumerable.Range(0, 8), piece => Assert.Equal(2 * K, metainfo.GetPieceV1Bytes(piece)));
     }
 
     [Fact]
@@ -49,12 +50,13 @@ public sealed class MetainfoTests
         var stream = NaiveTorrent.Stream([files[0].Item2, files[1].Item2], 2 * K);
         for (var piece = 0; piece < metainfo.Pieces; piece++)
         {
-            var bytes = stream.AsSpan(piece * 2 * K, (int)metainfo.PieceV1Bytes(piece));
-            Assert.Equal(Sha1.Of(bytes), metainfo.PieceHashV1(piece).ToArray());
-            var leaves = bytes[..(int)metainfo.PieceBytes(piece)].ToArray().Chunk(K)
-                .SelectMany(leaf => MerkleTree.Leaf(leaf).ToArray()).ToArray();
-            var root = piece == 0 ? MerkleTree.SmallFileRoot(leaves) : MerkleTree.PieceHash(leaves, 2 * K);
-            Assert.Equal(root, metainfo.PieceHashV2(piece));
+            var bytes = stream.AsSpan(piece * 2 * K, (int)metainfo.GetPieceV1Bytes(piece));
+            Assert.Equal(Sha1.Compute(bytes), metainfo.GetPieceHashV1(piece).ToArray());
+            var leaves = bytes[..(int)metainfo.GetPieceBytes(piece)].ToArray().Chunk(K)
+                .SelectMany(leaf => MerkleTree.HashLeaf(leaf).ToArray()).ToArray();
+            var root = piece == 0 ? MerkleTree.ComputeSmallFileRoot(leaves)
+                : MerkleTree.ComputePieceHash(leaves, 2 * K);
+            Assert.Equal(root, metainfo.GetPieceHashV2(piece));
         }
     }
 
@@ -63,7 +65,7 @@ public sealed class MetainfoTests
     {
         var metainfo = Good(NaiveTorrent.Build("n", 2 * K, ("d/b", Repeat('x', 7))));
         Assert.Equal(0, metainfo.Files[0].PadBytes);
-        Assert.Equal(7, metainfo.PieceV1Bytes(0));
+        Assert.Equal(7, metainfo.GetPieceV1Bytes(0));
     }
 
     [Fact]
@@ -71,8 +73,8 @@ public sealed class MetainfoTests
     {
         var same = NaiveTorrent.Content(3, 5 * K);
         var metainfo = Good(NaiveTorrent.Build("n", 2 * K, ("a", same), ("b", same)));
-        Assert.Equal(metainfo.PieceLayer(metainfo.Files[0]).ToArray(),
-            metainfo.PieceLayer(metainfo.Files[1]).ToArray());
+        Assert.Equal(metainfo.GetPieceLayer(metainfo.Files[0]).ToArray(),
+            metainfo.GetPieceLayer(metainfo.Files[1]).ToArray());
     }
 
     [Fact]
@@ -82,7 +84,7 @@ public sealed class MetainfoTests
         var (_, bytes) = NaiveTorrent.Build("n", 2 * K, ("a", Repeat('a', 5)), ("b", Repeat('b', 7)));
         var old = Replace(bytes, "d4:attr1:p6:lengthi32761e4:pathl4:.pad5:32761eee", "e");
         var metainfo = Good((Metainfo.Parse(old), old));
-        Assert.Equal(7, metainfo.PieceV1Bytes(1));
+        Assert.Equal(7, metainfo.GetPieceV1Bytes(1));
     }
 
     [Fact]
@@ -90,7 +92,7 @@ public sealed class MetainfoTests
     {
         var metainfo = Good((Metainfo.Parse(V2Alone("a")), []));
         Assert.False(metainfo.IsHybrid);
-        Assert.True(metainfo.PieceHashV1(0).IsEmpty);
+        Assert.True(metainfo.GetPieceHashV1(0).IsEmpty);
         Assert.Equal(1, metainfo.Pieces);
     }
 
@@ -183,7 +185,7 @@ public sealed class MetainfoTests
     public void Parse_WrongPieceLayer_IsRefused()
     {
         var (result, bytes) = NaiveTorrent.Build("n", 2 * K, ("a", NaiveTorrent.Content(1, 5 * K)));
-        var layer = Encoding.Latin1.GetString(Good((result, bytes)).PieceLayer(result.Metainfo!.Files[0]));
+        var layer = Encoding.Latin1.GetString(Good((result, bytes)).GetPieceLayer(result.Metainfo!.Files[0]));
         Refused(Replace(bytes, layer, layer[..95] + (char)(layer[95] ^ 1)), "does not lead to its pieces root");
         Refused(Replace(bytes, "96:" + layer, "64:" + layer[..64]), "has 64 bytes, not 3 hashes");
         var root = Encoding.Latin1.GetString(result.Metainfo!.Files[0].PiecesRoot.ToArray());
@@ -261,7 +263,7 @@ public sealed class MetainfoTests
 
     private static byte[] V2Alone(string file)
     {
-        var root = Encoding.Latin1.GetString(MerkleTree.Leaf("hello"u8).ToArray());
+        var root = Encoding.Latin1.GetString(MerkleTree.HashLeaf("hello"u8).ToArray());
         return NaiveTorrent.Ascii($"d4:infod9:file treed1:{file}d0:d6:lengthi5e11:pieces root32:{root}eee"
             + "12:meta versioni2e4:name1:n12:piece lengthi32768ee12:piece layersdee");
     }

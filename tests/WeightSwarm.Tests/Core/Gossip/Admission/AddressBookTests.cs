@@ -9,10 +9,10 @@ public sealed class AddressBookTests
     private readonly AddressBook<Entry> _book = new(Secret(1));
     private readonly SplitMix64 _random = new(5);
 
-    private sealed class Entry(string address) : IBookEntry
+    private sealed class Entry(string address) : IAddressBookEntry
     {
         public IPEndPoint EndPoint { get; } = new(IPAddress.Parse(address), 7000);
-        public BookPlace? Place { get; set; }
+        public AddressBookSlot? Place { get; set; }
         public bool IsBad { get; set; }
     }
 
@@ -40,9 +40,9 @@ public sealed class AddressBookTests
         {
             var entry = new Entry($"203.0.{i / 256}.{i % 256}");
             _book.Add(entry, null);
-            _book.Answered(entry);
+            _book.MarkTried(entry);
         }
-        Assert.InRange(_book.Tried, 256, 8 * 64);
+        Assert.InRange(_book.TriedCount, 256, 8 * 64);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class AddressBookTests
         var wanted = At(4_321);
         for (var i = 0; i < 3_000; i++) _book.Add(At(i), null);
         Assert.True(_book.Add(wanted, null));
-        _book.Answered(wanted);
+        _book.MarkTried(wanted);
         Assert.Same(wanted, _book.Draw(_random, e => e == wanted));
         _book.Remove(wanted);
         Assert.Null(_book.Draw(_random, e => e == wanted));
@@ -97,7 +97,7 @@ public sealed class AddressBookTests
 
     private (Entry First, Entry Second) TwoOfOnePlace()
     {
-        Dictionary<BookPlace, Entry> places = [];
+        Dictionary<AddressBookSlot, Entry> places = [];
         for (var i = 0; ; i++)
         {
             var entry = At(i);

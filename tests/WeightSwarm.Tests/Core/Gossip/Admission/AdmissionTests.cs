@@ -44,7 +44,7 @@ public sealed class AdmissionTests
         var outputs = _bench.Frame(session, PushOf(Tampered(NodeRecord(1))));
         Assert.Contains("BadSignature", CloseOf(outputs, session), StringComparison.Ordinal);
         Assert.Null(BanOf(outputs, 2));
-        Assert.Equal(-10, _bench.Core.ScoreOf(Peer(2)));
+        Assert.Equal(-10, _bench.Core.GetPeerScore(Peer(2)));
         session = _bench.Linked(2);
         outputs = _bench.Frame(session, PushOf([1, 2, 3]));
         Assert.StartsWith("banned for 60 s", CloseOf(outputs, session), StringComparison.Ordinal);
@@ -83,8 +83,8 @@ public sealed class AdmissionTests
         _bench.Handle(new CoreInput.Bootstrap([AddressOf(2)]));
         var session = _bench.Greeted(2, outbound: true);
         for (var i = 0; i < 2; i++)
-            _bench.Handle(new CoreInput.Offended(
-                session, Peer(2), AddressOf(2).Address, Offence.Malformed, "bytes that are no frame"));
+            _bench.Handle(new CoreInput.ViolationDetected(
+                session, Peer(2), AddressOf(2).Address, Violation.Malformed, "bytes that are no frame"));
         Assert.Empty(_bench.Ticks(50_000).OfType<CoreOutput.Dial>());
         Assert.NotEmpty(_bench.Ticks(20_000).OfType<CoreOutput.Dial>());
     }
@@ -98,7 +98,7 @@ public sealed class AdmissionTests
         session = _bench.Linked(3);
         var wants = new V1.Frame { Want = new V1.Want { Ids = ByteString.CopyFrom(new byte[1025 * 32]) } };
         Assert.Contains("wanted ids", CloseOf(_bench.Frame(session, wants), session), StringComparison.Ordinal);
-        Assert.Equal(2, _bench.Core.Offences[Offence.Oversized]);
+        Assert.Equal(2, _bench.Core.Violations[Violation.Oversized]);
     }
 
     [Fact]
@@ -123,8 +123,8 @@ public sealed class AdmissionTests
         var one = TestRecords.NodeRecord(author, 5, _bench.Now.UnixMs, 30_000, 1);
         var two = TestRecords.NodeRecord(author, 5, _bench.Now.UnixMs, 30_000, 2);
         Assert.Null(CloseOf(_bench.Frame(relay, Push(one, two)), relay));
-        Assert.Equal(0, _bench.Core.ScoreOf(Peer(2)));
-        Assert.Equal(-10, _bench.Core.ScoreOf(Peer(3)));
+        Assert.Equal(0, _bench.Core.GetPeerScore(Peer(2)));
+        Assert.Equal(-10, _bench.Core.GetPeerScore(Peer(3)));
     }
 
     [Fact]
@@ -133,8 +133,8 @@ public sealed class AdmissionTests
         var session = _bench.Linked(2);
         _bench.Frame(session, Push(NodeRecord(1, 2)));
         for (var i = 0; i < 1_000; i++) _bench.Frame(session, Push(NodeRecord(1, 2), NodeRecord(1, 1)));
-        Assert.Equal(0, _bench.Core.ScoreOf(Peer(2)));
-        Assert.Empty(_bench.Core.Offences);
+        Assert.Equal(0, _bench.Core.GetPeerScore(Peer(2)));
+        Assert.Empty(_bench.Core.Violations);
     }
 
     [Fact]
@@ -176,7 +176,7 @@ public sealed class AdmissionTests
         for (; BanOf(outputs, 2) is null && frames < 20_000; frames++)
             outputs = _bench.Frame(session, FloodFrames[kind]);
         Assert.NotNull(BanOf(outputs, 2));
-        Assert.Equal(40, _bench.Core.Offences[Offence.OverBudget]);
+        Assert.Equal(40, _bench.Core.Violations[Violation.OverBudget]);
         Assert.Empty(_bench.Core.Peers);
     }
 
@@ -202,7 +202,7 @@ public sealed class AdmissionTests
         var relay = _bench.Linked(2);
         for (ulong seq = 1; seq <= 100; seq++) _bench.Frame(relay, Push(NodeRecord(1, seq)));
         Assert.Equal(16UL, _bench.Core.Records.Single(r => r.Kind == RecordKind.Node).Seq);
-        Assert.Empty(_bench.Core.Offences);
+        Assert.Empty(_bench.Core.Violations);
         _bench.Ticks(1_000);
         _bench.Frame(relay, Push(NodeRecord(1, 101)));
         Assert.Equal(101UL, _bench.Core.Records.Single(r => r.Kind == RecordKind.Node).Seq);
@@ -221,13 +221,14 @@ public sealed class AdmissionTests
         var missed = Enumerable.Range(5_000, 4_096).Select(i => NodeRecord(i)).ToList();
         foreach (var some in missed.Chunk(500)) _bench.Frame(session, Push(some));
         Assert.Equal(8_192, _bench.Core.Nodes.Count);
-        Assert.Empty(_bench.Core.Offences);
+        Assert.Empty(_bench.Core.Violations);
     }
 
     [Fact]
     public void Strangers_AreCountedWhenTheyAreAccepted_AndNotByForgeries()
     {
-        var (budget, limits) = (new AuthorBudget(), AdmissionLimits.Of(WeightSwarm.Core.Common.Policies.Pace.Real));
+        var (budget, limits) =
+            (new AuthorBudget(), AdmissionLimits.Create(WeightSwarm.Core.Common.Policies.Timings.Real));
         var now = _bench.Now.MonotonicMs;
         var record = NodeRecord(1);
         for (var i = 0; i < 1 << 19; i++) Assert.True(budget.Allows(record, known: false, limits, now));

@@ -10,7 +10,7 @@ public sealed class BanListTests
 
     private readonly BanList _bans = new();
 
-    private static NodeId Peer(int number) => NodeId.Of([(byte)number, (byte)(number >> 8)]);
+    private static NodeId Peer(int number) => NodeId.FromPublicKey([(byte)number, (byte)(number >> 8)]);
 
     [Fact]
     public void Add_LastsAMinuteAndTwiceAsLongEachTime()
@@ -20,8 +20,8 @@ public sealed class BanListTests
         {
             var ban = _bans.Add(Peer(1), IPAddress.Loopback, "why", now);
             Assert.Equal(now + minutes * Minute, ban.UntilMs);
-            Assert.Same(ban, _bans.Of(Peer(1), ban.UntilMs - 1));
-            Assert.Null(_bans.Of(Peer(1), ban.UntilMs));
+            Assert.Same(ban, _bans.Find(Peer(1), ban.UntilMs - 1));
+            Assert.Null(_bans.Find(Peer(1), ban.UntilMs));
             now = ban.UntilMs;
         }
         now += 25 * 60 * Minute;
@@ -46,8 +46,8 @@ public sealed class BanListTests
     public void Refuses_TheHostOfABannedPeerWhereItIsPublic(string banned, string asked, bool refused)
     {
         var ban = _bans.Add(Peer(1), IPAddress.Parse(banned), "why", Now);
-        Assert.Equal(refused, _bans.Refuses(IPAddress.Parse(asked), Now));
-        Assert.False(_bans.Refuses(IPAddress.Parse(asked), ban.UntilMs));
+        Assert.Equal(refused, _bans.IsBanned(IPAddress.Parse(asked), Now));
+        Assert.False(_bans.IsBanned(IPAddress.Parse(asked), ban.UntilMs));
     }
 
     [Fact]
@@ -57,17 +57,17 @@ public sealed class BanListTests
         // Many keys at one address are one host.
         for (var key = 0; key < 20; key++) _bans.Add(Peer(key), IPAddress.Parse("203.0.113.1"), "why", Now);
         _bans.Add(Peer(20), IPAddress.Parse("203.0.113.2"), "why", Now);
-        Assert.False(_bans.Refuses(other, Now));
+        Assert.False(_bans.IsBanned(other, Now));
         _bans.Add(Peer(21), IPAddress.Parse("203.0.113.3"), "why", Now);
-        Assert.True(_bans.Refuses(other, Now));
-        Assert.False(_bans.Refuses(IPAddress.Parse("203.0.114.99"), Now));
+        Assert.True(_bans.IsBanned(other, Now));
+        Assert.False(_bans.IsBanned(IPAddress.Parse("203.0.114.99"), Now));
     }
 
     [Fact]
     public void Add_OfFarTooMany_KeepsABoundedNumber()
     {
         for (var peer = 0; peer < 6_000; peer++) _bans.Add(Peer(peer), IPAddress.Loopback, "why", Now + peer);
-        Assert.Equal(4096, _bans.InForce(Now + 6_000).Count());
-        Assert.NotNull(_bans.Of(Peer(5_999), Now + 6_000));
+        Assert.Equal(4096, _bans.GetActive(Now + 6_000).Count());
+        Assert.NotNull(_bans.Find(Peer(5_999), Now + 6_000));
     }
 }

@@ -10,8 +10,9 @@ public sealed class EvictionTests
 {
     private const ulong Secret = 42;
 
-    private static Guest Of(long id, byte network, long openedMs, long rttMs = 200, long broughtMs = long.MinValue) =>
-        new(new SessionId(id), AddressGroup.WideOf(new IPAddress([20, network, 1, (byte)id])), openedMs, rttMs,
+    private static EvictionCandidate Of(
+        long id, byte network, long openedMs, long rttMs = 200, long broughtMs = long.MinValue) =>
+        new(new SessionId(id), AddressGroup.GetWideRange(new IPAddress([20, network, 1, (byte)id])), openedMs, rttMs,
             broughtMs);
 
     [Fact]
@@ -35,13 +36,14 @@ public sealed class EvictionTests
         for (var round = 0; round < 200; round++)
         {
             var guests = Enumerable.Range(1, 60).Select(n => Of(
-                n, (byte)random.Below(5), random.Below(1_000), random.Below(300),
-                random.Below(2) == 0 ? long.MinValue : random.Below(1_000))).ToList();
+                n, (byte)random.NextBelow(5), random.NextBelow(1_000), random.NextBelow(300),
+                random.NextBelow(2) == 0 ? long.MinValue : random.NextBelow(1_000))).ToList();
             var chosen = Eviction.Choose(guests, random.Next());
             var gone = guests.Single(g => g.Session == chosen);
             Assert.True(guests.Count(g => g.RttMs <= gone.RttMs) > 8, $"seed {seed}: one of the nearest goes");
             Assert.True(
-                guests.Count(g => g.BroughtMs >= gone.BroughtMs) > 4, $"seed {seed}: one of the most useful goes");
+                guests.Count(g => g.LastDeliveryMs >= gone.LastDeliveryMs) > 4,
+                $"seed {seed}: one of the most useful goes");
             // At most sixteen are kept for other reasons, and half of the rest for this one.
             Assert.True(guests.Count(g => g.OpenedMs <= gone.OpenedMs) > 22, $"seed {seed}: one of the oldest goes");
         }

@@ -14,7 +14,7 @@ public sealed class HonestTrafficTests
     [InlineData("trim")]
     public void Run_OfHonestNodes_ScoresNobody(string name)
     {
-        var found = Offences(name, out var closes);
+        var found = Violations(name, out var closes);
         Assert.True(found.Length == 0, $"{name} seed 1: {found}");
         Assert.DoesNotContain(closes, reason => reason.Contains("banned", StringComparison.Ordinal));
     }
@@ -23,20 +23,20 @@ public sealed class HonestTrafficTests
     [Fact]
     public void Run_WithWrongClocks_BansNobody()
     {
-        var found = Offences("clock-skew", out var closes);
+        var found = Violations("clock-skew", out var closes);
         Assert.True(found.Length == 0 || found.StartsWith("Future", StringComparison.Ordinal), found);
         Assert.DoesNotContain(closes, reason => reason.Contains("banned", StringComparison.Ordinal));
     }
 
-    private static string Offences(string name, out IReadOnlyList<string> closes)
+    private static string Violations(string name, out IReadOnlyList<string> closes)
     {
         var scenario = ScenarioList.All.Single(s => s.Name == name);
         using var world = scenario.Build(1, scenario.DefaultNodes, null);
         scenario.Run(world, new SortedDictionary<string, long>(StringComparer.Ordinal));
         closes = [.. world.Metrics.Closes.Keys];
-        SortedDictionary<Offence, long> all = [];
-        foreach (var (offence, count) in world.Nodes.Where(n => n.Up).SelectMany(n => n.Core.Offences))
-            all[offence] = all.GetValueOrDefault(offence) + count;
+        SortedDictionary<Violation, long> all = [];
+        foreach (var (violation, count) in world.Nodes.Where(n => n.Up).SelectMany(n => n.Core.Violations))
+            all[violation] = all.GetValueOrDefault(violation) + count;
         return string.Join(", ", all.Select(o => $"{o.Key} {o.Value}"));
     }
 }

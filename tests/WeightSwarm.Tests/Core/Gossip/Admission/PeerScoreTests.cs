@@ -10,61 +10,61 @@ public sealed class PeerScoreTests
     private readonly PeerScore _score = new();
 
     [Fact]
-    public void At_OfANewPeer_IsZero() => Assert.Equal(0, _score.At(Now));
+    public void At_OfANewPeer_IsZero() => Assert.Equal(0, _score.GetPoints(Now));
 
     [Theory]
-    [InlineData(1, -10, Standing.Unlinked)]
-    [InlineData(2, -40, Standing.Banned)]
-    [InlineData(3, -90, Standing.Banned)]
-    public void Invalid_CountsByItsSquare(int times, int points, Standing standing)
+    [InlineData(1, -10, PeerStatus.Unlinked)]
+    [InlineData(2, -40, PeerStatus.Banned)]
+    [InlineData(3, -90, PeerStatus.Banned)]
+    public void Invalid_CountsByItsSquare(int times, int points, PeerStatus standing)
     {
-        for (var i = 0; i < times; i++) _score.Did(Offence.BadSignature, Now);
-        Assert.Equal(points, _score.At(Now));
-        Assert.Equal(standing, PeerScore.StandingOf(_score.At(Now)));
+        for (var i = 0; i < times; i++) _score.RecordViolation(Violation.BadSignature, Now);
+        Assert.Equal(points, _score.GetPoints(Now));
+        Assert.Equal(standing, PeerScore.GetStatus(_score.GetPoints(Now)));
     }
 
     [Fact]
     public void Lapses_CountOneByOne()
     {
-        for (var i = 0; i < 39; i++) _score.Did(Offence.OverBudget, Now);
-        Assert.Equal(Standing.Ignored, PeerScore.StandingOf(_score.At(Now)));
-        _score.Did(Offence.BrokenPromise, Now);
-        Assert.Equal(Standing.Banned, PeerScore.StandingOf(_score.At(Now)));
+        for (var i = 0; i < 39; i++) _score.RecordViolation(Violation.OverBudget, Now);
+        Assert.Equal(PeerStatus.Ignored, PeerScore.GetStatus(_score.GetPoints(Now)));
+        _score.RecordViolation(Violation.BrokenPromise, Now);
+        Assert.Equal(PeerStatus.Banned, PeerScore.GetStatus(_score.GetPoints(Now)));
     }
 
     [Fact]
     public void Future_IsNeverEnoughForABan()
     {
-        for (var i = 0; i < 10_000; i++) _score.Did(Offence.Future, Now);
-        Assert.Equal(Standing.Unlinked, PeerScore.StandingOf(_score.At(Now)));
+        for (var i = 0; i < 10_000; i++) _score.RecordViolation(Violation.Future, Now);
+        Assert.Equal(PeerStatus.Unlinked, PeerScore.GetStatus(_score.GetPoints(Now)));
     }
 
     [Fact]
     public void Deliveries_AreCapped()
     {
-        for (var i = 0; i < 10_000; i++) _score.Delivered(Now);
-        Assert.Equal(20, _score.At(Now));
-        _score.Did(Offence.Malformed, Now);
-        _score.Did(Offence.Malformed, Now);
-        _score.Did(Offence.Malformed, Now);
-        Assert.Equal(Standing.Banned, PeerScore.StandingOf(_score.At(Now)));
+        for (var i = 0; i < 10_000; i++) _score.RecordDelivery(Now);
+        Assert.Equal(20, _score.GetPoints(Now));
+        _score.RecordViolation(Violation.Malformed, Now);
+        _score.RecordViolation(Violation.Malformed, Now);
+        _score.RecordViolation(Violation.Malformed, Now);
+        Assert.Equal(PeerStatus.Banned, PeerScore.GetStatus(_score.GetPoints(Now)));
     }
 
     [Fact]
     public void At_ElevenMinutesLater_IsHalf()
     {
-        for (var i = 0; i < 30; i++) _score.Did(Offence.OverBudget, Now);
-        Assert.InRange(_score.At(Now + 11 * Minute), -16, -14);
-        Assert.Equal(0, _score.At(Now + 24 * 60 * Minute));
+        for (var i = 0; i < 30; i++) _score.RecordViolation(Violation.OverBudget, Now);
+        Assert.InRange(_score.GetPoints(Now + 11 * Minute), -16, -14);
+        Assert.Equal(0, _score.GetPoints(Now + 24 * 60 * Minute));
     }
 
     [Fact]
     public void Settle_LeavesOneInvalidMessageOnTheAccount()
     {
-        for (var i = 0; i < 5; i++) _score.Did(Offence.Malformed, Now);
-        _score.Settle(Now);
-        Assert.Equal(-10, _score.At(Now));
-        _score.Did(Offence.Malformed, Now);
-        Assert.Equal(Standing.Banned, PeerScore.StandingOf(_score.At(Now)));
+        for (var i = 0; i < 5; i++) _score.RecordViolation(Violation.Malformed, Now);
+        _score.ResetAfterBan(Now);
+        Assert.Equal(-10, _score.GetPoints(Now));
+        _score.RecordViolation(Violation.Malformed, Now);
+        Assert.Equal(PeerStatus.Banned, PeerScore.GetStatus(_score.GetPoints(Now)));
     }
 }

@@ -35,9 +35,9 @@ public sealed class TokenBucketTests
         var bucket = new TokenBucket();
         var rate = new TokenRate(50, 7_300);
         List<(long AtMs, long Sum)> passed = [(0, 0)];
-        for (long now = 0, sum = 0; passed.Count < 2_000; now += (long)random.Below(300))
+        for (long now = 0, sum = 0; passed.Count < 2_000; now += (long)random.NextBelow(300))
         {
-            var tokens = (long)random.Below(9);
+            var tokens = (long)random.NextBelow(9);
             if (!bucket.TryTake(rate, tokens, now)) continue;
             passed.Add((now, sum += tokens));
         }

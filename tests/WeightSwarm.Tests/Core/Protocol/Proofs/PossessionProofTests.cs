@@ -19,10 +19,10 @@ public sealed class PossessionProofTests
             var expected = _model.LeavesOf(slice);
             foreach (var layout in new[] { _model.ByManifest, _model.ByTorrent })
             {
-                var runs = layout.RunsOf(slice);
+                var runs = layout.GetRuns(slice);
                 Assert.Equal(expected, runs.SelectMany(r => Enumerable.Range(0, (int)r.Leaves)
-                    .Select(i => new LeafPlace(r.File, r.FirstLeaf + i))));
-                Assert.Equal(expected.Count, layout.CountOf(slice));
+                    .Select(i => new LeafPosition(r.File, r.FirstLeaf + i))));
+                Assert.Equal(expected.Count, layout.CountLeaves(slice));
             }
         }
     }
@@ -31,14 +31,14 @@ public sealed class PossessionProofTests
     [InlineData(-1)]
     [InlineData(5)]
     [InlineData(int.MaxValue)]
-    public void Layout_SliceThatIsNone_HasNoLeaf(int slice) => Assert.Empty(_model.ByManifest.RunsOf(slice));
+    public void Layout_SliceThatIsNone_HasNoLeaf(int slice) => Assert.Empty(_model.ByManifest.GetRuns(slice));
 
     [Fact]
     public void Proof_OfEveryLeafOfEverySlice_IsAccepted()
     {
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
             foreach (var place in _model.LeavesOf(slice))
-                Assert.Null(PossessionProof.Fault(_model.ByManifest, [place], [_model.Prove(place)]));
+                Assert.Null(PossessionProof.FindFault(_model.ByManifest, [place], [_model.Prove(place)]));
     }
 
     [Fact]
@@ -47,30 +47,30 @@ public sealed class PossessionProofTests
         var places = Enumerable.Range(0, _model.Entry.Slices).SelectMany(_model.LeavesOf).ToList();
         foreach (var asked in places)
             foreach (var shown in places.Where(p => p != asked))
-                Assert.NotNull(PossessionProof.Fault(_model.ByManifest, [asked], [_model.Prove(shown)]));
+                Assert.NotNull(PossessionProof.FindFault(_model.ByManifest, [asked], [_model.Prove(shown)]));
     }
 
     [Fact]
     public void Proof_InnerNodeAsALeaf_IsRefused()
     {
         // The two children of an inner node are 64 bytes whose hash leads to the root with fewer uncles.
-        var place = new LeafPlace(6, 0);
+        var place = new LeafPosition(6, 0);
         var honest = _model.Prove(place);
         var pair = new byte[2 * Hash256.Size];
-        Hash256.Of(honest.Block.Span).CopyTo(pair);
+        Hash256.Compute(honest.Block.Span).CopyTo(pair);
         honest.Uncles[0].CopyTo(pair.AsSpan(Hash256.Size));
         var forged = new LeafProof(pair, honest.Uncles.RemoveAt(0));
-        Assert.NotNull(PossessionProof.Fault(_model.ByManifest, [place], [forged]));
+        Assert.NotNull(PossessionProof.FindFault(_model.ByManifest, [place], [forged]));
     }
 
     [Fact]
     public void Fault_WrongNumberOfLeaves_IsNamed()
     {
         var place = _model.LeavesOf(0)[0];
-        Assert.Equal("0 leaves are shown, 1 were asked for", PossessionProof.Fault(_model.ByManifest, [place], []));
-        Assert.NotNull(PossessionProof.Fault(
+        Assert.Equal("0 leaves are shown, 1 were asked for", PossessionProof.FindFault(_model.ByManifest, [place], []));
+        Assert.NotNull(PossessionProof.FindFault(
             _model.ByManifest, [place], [_model.Prove(place), _model.Prove(place)]));
-        Assert.NotNull(PossessionProof.Fault(_model.ByManifest, [], []));
+        Assert.NotNull(PossessionProof.FindFault(_model.ByManifest, [], []));
     }
 
     [Fact]
@@ -79,8 +79,8 @@ public sealed class PossessionProofTests
         var nonce = new Nonce(42);
         for (var slice = 0; slice < _model.Entry.Slices; slice++)
         {
-            var drawn = LeafDraw.Of(_model.ByManifest, nonce, _model.Entry.ModelId, slice, 3);
-            Assert.Equal<LeafPlace>(drawn, LeafDraw.Of(_model.ByTorrent, nonce, _model.Entry.ModelId, slice, 3));
+            var drawn = LeafDraw.Select(_model.ByManifest, nonce, _model.Entry.ModelId, slice, 3);
+            Assert.Equal<LeafPosition>(drawn, LeafDraw.Select(_model.ByTorrent, nonce, _model.Entry.ModelId, slice, 3));
             Assert.Equal(Math.Min(3, _model.LeavesOf(slice).Count), drawn.Distinct().Count());
             Assert.All(drawn, place => Assert.Contains(place, _model.LeavesOf(slice)));
         }
@@ -93,7 +93,7 @@ public sealed class PossessionProofTests
         var hits = leaves.ToDictionary(l => l, _ => 0);
         const int draws = 6_000;
         for (var i = 0; i < draws; i++)
-            foreach (var place in LeafDraw.Of(_model.ByManifest, new Nonce((UInt128)i), _model.Entry.ModelId, 2, 1))
+            foreach (var place in LeafDraw.Select(_model.ByManifest, new Nonce((UInt128)i), _model.Entry.ModelId, 2, 1))
                 hits[place]++;
         var expected = draws / leaves.Count;
         Assert.All(hits.Values, count => Assert.InRange(count, expected * 3 / 4, expected * 5 / 4));
@@ -103,10 +103,10 @@ public sealed class PossessionProofTests
     public void Draw_MoreThanThereAre_DrawsAllOnce()
     {
         var last = _model.Entry.Slices - 1;
-        var drawn = LeafDraw.Of(_model.ByManifest, new Nonce(1), _model.Entry.ModelId, last, LeafDraw.Most);
-        Assert.Equal(_model.LeavesOf(last), drawn.Order(Comparer<LeafPlace>.Create(
+        var drawn = LeafDraw.Select(_model.ByManifest, new Nonce(1), _model.Entry.ModelId, last, LeafDraw.MaxLeaves);
+        Assert.Equal(_model.LeavesOf(last), drawn.Order(Comparer<LeafPosition>.Create(
             (a, b) => (a.File, a.Leaf).CompareTo((b.File, b.Leaf)))));
-        Assert.True(drawn.Length <= LeafDraw.Most);
+        Assert.True(drawn.Length <= LeafDraw.MaxLeaves);
     }
 
     [Fact]
@@ -117,9 +117,9 @@ public sealed class PossessionProofTests
         var places = Enumerable.Range(0, _model.Entry.Slices).SelectMany(_model.LeavesOf).ToList();
         for (var i = 0; i < 4_000; i++)
         {
-            var place = places[(int)random.Below(places.Count)];
+            var place = places[(int)random.NextBelow(places.Count)];
             var mutant = Mutate(_model.Prove(place), random);
-            Assert.True(PossessionProof.Fault(_model.ByManifest, [place], [mutant]) is not null,
+            Assert.True(PossessionProof.FindFault(_model.ByManifest, [place], [mutant]) is not null,
                 $"mutant {i} of seed {seed} of {place} is accepted");
         }
     }
@@ -127,24 +127,24 @@ public sealed class PossessionProofTests
     private static LeafProof Mutate(LeafProof proof, SplitMix64 random)
     {
         var block = proof.Block.ToArray();
-        switch (random.Below(proof.Uncles.IsEmpty ? 3 : 6))
+        switch (random.NextBelow(proof.Uncles.IsEmpty ? 3 : 6))
         {
             case 0:
-                block[random.Below(block.Length)] ^= (byte)(1 << (int)random.Below(8));
+                block[random.NextBelow(block.Length)] ^= (byte)(1 << (int)random.NextBelow(8));
                 return proof with { Block = block };
-            case 1: return proof with { Block = block.AsMemory(0, (int)random.Below(block.Length)) };
+            case 1: return proof with { Block = block.AsMemory(0, (int)random.NextBelow(block.Length)) };
             case 2: return proof with { Block = (byte[])[.. block, (byte)random.Next()] };
             case 3: return proof with { Uncles = Flip(proof.Uncles, random) };
-            case 4: return proof with { Uncles = proof.Uncles.RemoveAt((int)random.Below(proof.Uncles.Length)) };
+            case 4: return proof with { Uncles = proof.Uncles.RemoveAt((int)random.NextBelow(proof.Uncles.Length)) };
             default: return proof with { Uncles = proof.Uncles.Add(proof.Uncles[^1]) };
         }
     }
 
     private static ImmutableArray<Hash256> Flip(ImmutableArray<Hash256> uncles, SplitMix64 random)
     {
-        var at = (int)random.Below(uncles.Length);
+        var at = (int)random.NextBelow(uncles.Length);
         var bytes = uncles[at].ToArray();
-        bytes[random.Below(bytes.Length)] ^= (byte)(1 << (int)random.Below(8));
+        bytes[random.NextBelow(bytes.Length)] ^= (byte)(1 << (int)random.NextBelow(8));
         return uncles.SetItem(at, new Hash256(bytes));
     }
 }

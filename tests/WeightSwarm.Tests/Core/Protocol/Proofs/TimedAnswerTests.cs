@@ -6,16 +6,16 @@ namespace WeightSwarm.Tests.Core.Protocol.Proofs;
 
 public sealed class TimedAnswerTests
 {
-    private static readonly Hash256 _hash = Hash256.Of("spans"u8);
+    private static readonly Hash256 _hash = Hash256.Compute("spans"u8);
 
     private static TimedChallenge Challenge(int nonce = 7, int slice = 1) =>
-        new(new Nonce((UInt128)nonce), Hash256.Of("model"u8), slice, 16);
+        new(new Nonce((UInt128)nonce), Hash256.Compute("model"u8), slice, 16);
 
     private static V1.Answer Answer(V1.AnswerState state = V1.AnswerState.Held, Hash256? hash = null) =>
-        TimedAnswer.Make(TestRecords.Bob, TestRecords.Network, Challenge(), state, hash);
+        TimedAnswer.Create(TestRecords.Bob, TestRecords.Network, Challenge(), state, hash);
 
     private static TimedOutcome Judge(V1.Answer answer, bool isLate = false, TimedChallenge? challenge = null) =>
-        TimedAnswer.Judge(answer, TestRecords.Bob.Id, TestRecords.Network, TestRecords.Bob, challenge ?? Challenge(),
+        TimedAnswer.Check(answer, TestRecords.Bob.Id, TestRecords.Network, TestRecords.Bob, challenge ?? Challenge(),
             _hash, isLate);
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class TimedAnswerTests
     [Fact]
     public void Judge_AnotherHashOrNone_IsDifferent()
     {
-        Assert.Equal(TimedOutcome.Different, Judge(Answer(hash: Hash256.Of("other"u8)), isLate: true));
+        Assert.Equal(TimedOutcome.Different, Judge(Answer(hash: Hash256.Compute("other"u8)), isLate: true));
         Assert.Equal(TimedOutcome.Different, Judge(Answer()));
     }
 
@@ -47,9 +47,9 @@ public sealed class TimedAnswerTests
         Assert.Equal(TimedOutcome.Unknown, Judge(Answer(hash: _hash), challenge: Challenge(nonce: 8)));
         Assert.Equal(TimedOutcome.Unknown, Judge(Answer(hash: _hash), challenge: Challenge(slice: 2)));
         var changed = Answer(hash: _hash);
-        changed.Hash = Answer(hash: Hash256.Of("other"u8)).Hash;
+        changed.Hash = Answer(hash: Hash256.Compute("other"u8)).Hash;
         Assert.Equal(TimedOutcome.Unknown, Judge(changed));
-        var of = TimedAnswer.Make(TestRecords.Alice, TestRecords.Network, Challenge(), V1.AnswerState.Held, _hash);
+        var of = TimedAnswer.Create(TestRecords.Alice, TestRecords.Network, Challenge(), V1.AnswerState.Held, _hash);
         Assert.Equal(TimedOutcome.Unknown, Judge(of));
     }
 
@@ -57,13 +57,13 @@ public sealed class TimedAnswerTests
     [Fact]
     public void InTimeMs_OfAWholeChallenge_IsMoreThanADiskTakesAndLessThanALine()
     {
-        const long bytes = (long)SpanDraw.Most * SpanDraw.LeavesPerSpan << 14;
+        const long bytes = (long)SpanDraw.MaxSpans * SpanDraw.LeavesPerSpan << 14;
         Assert.Equal(64 << 20, bytes);
-        Assert.Equal(2_342, TimedAnswer.InTimeMs(bytes));
-        Assert.InRange(TimedAnswer.InTimeMs(bytes), bytes / 50_000, bytes / 12_500);
+        Assert.Equal(2_342, TimedAnswer.GetTimeLimitMs(bytes));
+        Assert.InRange(TimedAnswer.GetTimeLimitMs(bytes), bytes / 50_000, bytes / 12_500);
         // The smallest slice that is asked for.
-        const long least = (long)SpanDraw.LeastLeaves << 14;
-        Assert.InRange(TimedAnswer.InTimeMs(least), least / 50_000, least / 12_500);
+        const long least = (long)SpanDraw.MinLeaves << 14;
+        Assert.InRange(TimedAnswer.GetTimeLimitMs(least), least / 50_000, least / 12_500);
     }
 
     [Fact]

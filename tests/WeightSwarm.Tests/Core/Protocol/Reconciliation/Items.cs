@@ -13,7 +13,7 @@ internal static class Items
     public static List<IndexItem> Random(SplitMix64 random, int count, int days = 3)
     {
         var items = new List<IndexItem>(count);
-        for (int i = 0; i < count; i++) items.Add(One(random, Today - (uint)random.Below(days)));
+        for (int i = 0; i < count; i++) items.Add(One(random, Today - (uint)random.NextBelow(days)));
         return items;
     }
 

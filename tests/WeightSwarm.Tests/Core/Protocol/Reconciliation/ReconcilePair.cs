@@ -75,7 +75,7 @@ internal sealed class ReconcilePair
     public static List<IndexItem> ItemsOf(RecordIndex index)
     {
         var items = new List<IndexItem>((int)index.Count);
-        for (long i = 0; i < index.Count; i++) items.Add(index.At(i));
+        for (long i = 0; i < index.Count; i++) items.Add(index.GetAt(i));
         return items;
     }
 

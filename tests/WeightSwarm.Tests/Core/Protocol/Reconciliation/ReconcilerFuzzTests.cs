@@ -22,8 +22,8 @@ public sealed class ReconcilerFuzzTests
         int parsed = 0, malformed = 0;
         for (int i = 0; i < Messages; i++)
         {
-            byte[] seed = seeds[(int)random.Below(seeds.Count)];
-            Reconcile? message = random.Below(4) == 0
+            byte[] seed = seeds[(int)random.NextBelow(seeds.Count)];
+            Reconcile? message = random.NextBelow(4) == 0
                 ? TryParse(MutateBytes(random, seed))
                 : MutateFields(random, Reconcile.Parser.ParseFrom(seed));
             if (message is null) continue;
@@ -56,13 +56,13 @@ public sealed class ReconcilerFuzzTests
     {
         var message = new Reconcile { Salt = ByteString.CopyFrom(ReconcilePair.Salt(random.Next())) };
         var ends = new SortedSet<IndexItem>();
-        for (long i = 1 + random.Below(1_000); i > 0; i--) ends.Add(items[(int)random.Below(items.Count)]);
+        for (long i = 1 + random.NextBelow(1_000); i > 0; i--) ends.Add(items[(int)random.NextBelow(items.Count)]);
         IndexItem at = default;
         foreach (IndexItem end in ends)
         {
             var range = new V1.Range { UntilDays = end.Day - at.Day, UntilId = ByteString.CopyFrom(end.Id.ToArray()) };
-            if (random.Below(3) == 0) range.Skip = true;
-            else if (random.Below(20) == 0) range.Ids = Bytes(random, 0, exactly: 32 * (int)random.Below(2));
+            if (random.NextBelow(3) == 0) range.Skip = true;
+            else if (random.NextBelow(20) == 0) range.Ids = Bytes(random, 0, exactly: 32 * (int)random.NextBelow(2));
             else range.Fingerprint = Bytes(random, 0, exactly: Fingerprint.Size);
             message.Ranges.Add(range);
             at = end;
@@ -118,30 +118,30 @@ public sealed class ReconcilerFuzzTests
         var odd = new Reconcile { Salt = ByteString.CopyFrom(ReconcilePair.Salt(2)) };
         odd.Ranges.Add(new V1.Range { UntilDays = Items.Today, Ids = ByteString.Empty });
         odd.Ranges.Add(new V1.Range { UntilDays = 1, UntilId = ByteString.CopyFrom(1), Skip = true });
-        odd.Ranges.Add(new V1.Range { Ids = ByteString.CopyFrom(ours.At(ours.Count - 1).Id.ToArray()) });
+        odd.Ranges.Add(new V1.Range { Ids = ByteString.CopyFrom(ours.GetAt(ours.Count - 1).Id.ToArray()) });
         seeds.Add(odd.ToByteArray());
         return seeds;
     }
 
     private static Reconcile MutateFields(SplitMix64 random, Reconcile message)
     {
-        for (long edits = random.Below(3); edits >= 0; edits--)
+        for (long edits = random.NextBelow(3); edits >= 0; edits--)
         {
-            if (random.Below(30) == 0) message.Salt = Bytes(random, 17);
-            if (random.Below(30) == 0) message.Answer = !message.Answer;
+            if (random.NextBelow(30) == 0) message.Salt = Bytes(random, 17);
+            if (random.NextBelow(30) == 0) message.Answer = !message.Answer;
             if (message.Ranges.Count == 0) continue;
-            V1.Range range = message.Ranges[(int)random.Below(message.Ranges.Count)];
-            switch (random.Below(9))
+            V1.Range range = message.Ranges[(int)random.NextBelow(message.Ranges.Count)];
+            switch (random.NextBelow(9))
             {
-                case 0: range.UntilDays = (uint)random.Next() >> (int)random.Below(32); break;
-                case 1: range.UntilDays += (uint)random.Below(3) - 1; break;
+                case 0: range.UntilDays = (uint)random.Next() >> (int)random.NextBelow(32); break;
+                case 1: range.UntilDays += (uint)random.NextBelow(3) - 1; break;
                 case 2: range.UntilId = Bytes(random, 34); break;
-                case 3: range.Fingerprint = Bytes(random, random.Below(4) == 0 ? 14 : 0, exactly: 12); break;
-                case 4: range.Ids = Bytes(random, 0, exactly: 32 * (int)random.Below(3)); break;
-                case 5: range.Skip = random.Below(9) > 0; break;
+                case 3: range.Fingerprint = Bytes(random, random.NextBelow(4) == 0 ? 14 : 0, exactly: 12); break;
+                case 4: range.Ids = Bytes(random, 0, exactly: 32 * (int)random.NextBelow(3)); break;
+                case 5: range.Skip = random.NextBelow(9) > 0; break;
                 case 6: range.Ids = ByteString.Empty; break;
                 case 7: message.Ranges.Remove(range); break;
-                default: message.Ranges.Insert((int)random.Below(message.Ranges.Count), range.Clone()); break;
+                default: message.Ranges.Insert((int)random.NextBelow(message.Ranges.Count), range.Clone()); break;
             }
         }
         return message;
@@ -149,7 +149,7 @@ public sealed class ReconcilerFuzzTests
 
     private static ByteString Bytes(SplitMix64 random, int below, int exactly = 0)
     {
-        var bytes = new byte[below > 0 ? random.Below(below) : exactly];
+        var bytes = new byte[below > 0 ? random.NextBelow(below) : exactly];
         for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)random.Next();
         return ByteString.CopyFrom(bytes);
     }
@@ -157,19 +157,19 @@ public sealed class ReconcilerFuzzTests
     private static byte[] MutateBytes(SplitMix64 random, byte[] seed)
     {
         List<byte> bytes = [.. seed];
-        for (long edits = random.Below(4); edits >= 0 && bytes.Count > 0; edits--)
+        for (long edits = random.NextBelow(4); edits >= 0 && bytes.Count > 0; edits--)
         {
-            int at = (int)random.Below(bytes.Count);
-            switch (random.Below(6))
+            int at = (int)random.NextBelow(bytes.Count);
+            switch (random.NextBelow(6))
             {
                 case 0: bytes[at] = (byte)random.Next(); break;
-                case 1: bytes[at] ^= (byte)(1 << (int)random.Below(8)); break;
-                case 2: bytes[at] = (byte)(bytes[at] + random.Below(3) - 1); break;
+                case 1: bytes[at] ^= (byte)(1 << (int)random.NextBelow(8)); break;
+                case 2: bytes[at] = (byte)(bytes[at] + random.NextBelow(3) - 1); break;
                 case 3: bytes.Insert(at, (byte)random.Next()); break;
                 case 4: bytes.RemoveAt(at); break;
                 default:
-                    int length = (int)Math.Min(random.Below(60), bytes.Count - at);
-                    bytes.InsertRange((int)random.Below(bytes.Count), bytes.GetRange(at, length));
+                    int length = (int)Math.Min(random.NextBelow(60), bytes.Count - at);
+                    bytes.InsertRange((int)random.NextBelow(bytes.Count), bytes.GetRange(at, length));
                     break;
             }
         }

@@ -61,9 +61,9 @@ public sealed class ReconcilerTests
         for (ulong seed = 100; seed < 160; seed++)
         {
             var random = new SplitMix64(seed);
-            List<IndexItem> common = Items.Random(random, (int)random.Below(1L << (int)random.Below(14)), 5);
-            List<IndexItem> left = Items.Random(random, (int)random.Below(1L << (int)random.Below(11)), 5);
-            List<IndexItem> right = Items.Random(random, (int)random.Below(1L << (int)random.Below(11)), 5);
+            List<IndexItem> common = Items.Random(random, (int)random.NextBelow(1L << (int)random.NextBelow(14)), 5);
+            List<IndexItem> left = Items.Random(random, (int)random.NextBelow(1L << (int)random.NextBelow(11)), 5);
+            List<IndexItem> right = Items.Random(random, (int)random.NextBelow(1L << (int)random.NextBelow(11)), 5);
             var pair = new ReconcilePair([.. common, .. left], [.. common, .. right]);
             string seen = $"seed {seed}: {common.Count} in common, {left.Count} and {right.Count} alone";
             try

@@ -8,7 +8,7 @@ namespace WeightSwarm.Tests.Core.Protocol.Reconciliation;
 
 public sealed class RecordIndexTests
 {
-    private static readonly BigInteger Prime = (BigInteger.One << 127) - 1;
+    private static readonly BigInteger _prime = (BigInteger.One << 127) - 1;
 
     [Theory]
     [InlineData(1)]
@@ -36,7 +36,7 @@ public sealed class RecordIndexTests
         Assert.Equal(0, index.Count);
         Assert.Equal(0, index.Rank(RangeBound.End));
         Assert.True(index.Add(items[7]));
-        Assert.Equal(items[7], index.At(0));
+        Assert.Equal(items[7], index.GetAt(0));
     }
 
     [Fact]
@@ -66,9 +66,9 @@ public sealed class RecordIndexTests
         FingerprintKey key = FingerprintKey.From(salt);
         for (int i = 0; i < 50; i++)
         {
-            int from = (int)random.Below(701), to = from + (int)random.Below(701 - from);
+            int from = (int)random.NextBelow(701), to = from + (int)random.NextBelow(701 - from);
             byte[] expected = Expected(items[from..to], salt);
-            Assert.Equal(expected, index.Fingerprint(from, to, key).ToArray());
+            Assert.Equal(expected, index.ComputeFingerprint(from, to, key).ToArray());
         }
     }
 
@@ -86,7 +86,7 @@ public sealed class RecordIndexTests
         for (ulong session = 0; session < 200; session++)
         {
             byte[] salt = ReconcilePair.Salt(session);
-            Fingerprint whole = Items.Index(items).Fingerprint(0, items.Count, FingerprintKey.From(salt));
+            Fingerprint whole = Items.Index(items).ComputeFingerprint(0, items.Count, FingerprintKey.From(salt));
             Assert.Equal(Expected([.. items], salt), whole.ToArray());
         }
     }
@@ -97,12 +97,12 @@ public sealed class RecordIndexTests
         List<IndexItem> items = Items.Random(new SplitMix64(7), 300);
         FingerprintKey key = FingerprintKey.From(ReconcilePair.Salt(1));
         RecordIndex index = Items.Index(items);
-        Fingerprint whole = index.Fingerprint(0, 300, key);
-        Fingerprint otherSalt = index.Fingerprint(0, 300, FingerprintKey.From(ReconcilePair.Salt(2)));
+        Fingerprint whole = index.ComputeFingerprint(0, 300, key);
+        Fingerprint otherSalt = index.ComputeFingerprint(0, 300, FingerprintKey.From(ReconcilePair.Salt(2)));
         index.Remove(items[10]);
-        Fingerprint without = index.Fingerprint(0, 299, key);
-        index.Add(items[10] with { Id = Hash256.Of([1]) });
-        Fingerprint replaced = index.Fingerprint(0, 300, key);
+        Fingerprint without = index.ComputeFingerprint(0, 299, key);
+        index.Add(items[10] with { Id = Hash256.Compute([1]) });
+        Fingerprint replaced = index.ComputeFingerprint(0, 300, key);
         Assert.Equal(4, new HashSet<Fingerprint> { whole, otherSalt, without, replaced }.Count);
     }
 
@@ -111,19 +111,19 @@ public sealed class RecordIndexTests
     public void Fingerprint_UnderATrustingKey_IsThatOfTheItemsOfTheRange()
     {
         var random = new SplitMix64(8);
-        FingerprintKey key = FingerprintKey.Trusting(ReconcilePair.Salt(1));
+        FingerprintKey key = FingerprintKey.CreateTrusting(ReconcilePair.Salt(1));
         List<IndexItem> gone = Items.Random(random, 4_000), items = Items.Random(random, 1_500);
         RecordIndex index = Items.Index([.. gone[..2_000], .. items, .. gone[2_000..]]);
         foreach (IndexItem item in gone) Assert.True(index.Remove(item));
         items.Sort();
         for (int i = 0; i < 200; i++)
         {
-            int from = (int)random.Below(items.Count), to = from + 1 + (int)random.Below(items.Count - from);
+            int from = (int)random.NextBelow(items.Count), to = from + 1 + (int)random.NextBelow(items.Count - from);
             RecordIndex part = Items.Index(items[from..to]);
-            Assert.Equal(part.Fingerprint(0, to - from, key), index.Fingerprint(from, to, key));
+            Assert.Equal(part.ComputeFingerprint(0, to - from, key), index.ComputeFingerprint(from, to, key));
             IndexItem last = items[to - 1];
-            Assert.True(part.Remove(last) && part.Add(last with { Id = Hash256.Of([1]) }));
-            Assert.NotEqual(part.Fingerprint(0, to - from, key), index.Fingerprint(from, to, key));
+            Assert.True(part.Remove(last) && part.Add(last with { Id = Hash256.Compute([1]) }));
+            Assert.NotEqual(part.ComputeFingerprint(0, to - from, key), index.ComputeFingerprint(from, to, key));
         }
     }
 
@@ -131,8 +131,8 @@ public sealed class RecordIndexTests
     public void At_RankBeyondTheItems_IsRefused()
     {
         RecordIndex index = Items.Index(Items.Random(new SplitMix64(8), 3));
-        Assert.Throws<ArgumentOutOfRangeException>(() => index.At(3));
-        Assert.Throws<ArgumentOutOfRangeException>(() => index.At(-1));
+        Assert.Throws<ArgumentOutOfRangeException>(() => index.GetAt(3));
+        Assert.Throws<ArgumentOutOfRangeException>(() => index.GetAt(-1));
     }
 
     [Fact]
@@ -158,15 +158,15 @@ public sealed class RecordIndexTests
 
     private static void Step(SplitMix64 random, RecordIndex index, SortedSet<IndexItem> model, int growth)
     {
-        if (random.Below(100) < growth)
+        if (random.NextBelow(100) < growth)
         {
-            IndexItem item = Items.One(random, (uint)random.Below(4));
+            IndexItem item = Items.One(random, (uint)random.NextBelow(4));
             Assert.Equal(model.Add(item), index.Add(item));
             Assert.False(index.Add(item));
         }
         else if (index.Count > 0)
         {
-            IndexItem item = index.At(random.Below(index.Count));
+            IndexItem item = index.GetAt(random.NextBelow(index.Count));
             Assert.Equal(model.Remove(item), index.Remove(item));
             Assert.False(index.Remove(item));
         }
@@ -181,7 +181,7 @@ public sealed class RecordIndexTests
         foreach (IndexItem item in items)
         {
             byte[] id = item.Id.ToArray();
-            product = product * (z + Big(id.AsSpan(16)) + (y * Big(id.AsSpan(0, 16)))) % Prime;
+            product = product * (z + Big(id.AsSpan(16)) + (y * Big(id.AsSpan(0, 16)))) % _prime;
         }
         var input = new byte[24];
         product.TryWriteBytes(input, out _, isUnsigned: true);

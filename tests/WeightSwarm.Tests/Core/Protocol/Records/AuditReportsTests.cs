@@ -12,38 +12,39 @@ namespace WeightSwarm.Tests.Core.Protocol.Records;
 
 public sealed class AuditReportsTests
 {
-    private static readonly Pace _pace = Pace.Drill;
+    private static readonly Timings _timings = Timings.Drill;
     private static readonly Entry _model = SwarmFixture.Model(0, 40);
 
-    private readonly AuditBook _book = new();
+    private readonly AuditTracker _book = new();
 
     private static CopyKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
 
-    private void Pass(CopyKey copy, long agoMs) => _book.Enter(
-        copy, ReceiptOutcome.Proven, 1, new AuditMoment(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _pace);
+    private void Pass(CopyKey copy, long agoMs) => _book.RecordOutcome(
+        copy, ChallengeOutcome.Proven, 1, new AuditContext(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
 
     private Record Report(int author = 9) => EnvelopeCodec.Write(
         new SimKey(7, author), TestRecords.Network, RecordKind.AuditReport, [],
-        AuditReports.Write(_book.Copies, SwarmFixture.Now.UnixMs, _pace), 1, SwarmFixture.Now.UnixMs, 20_000);
+        AuditReports.Write(_book.Copies, SwarmFixture.Now.UnixMs, _timings), 1, SwarmFixture.Now.UnixMs, 20_000);
 
     [Fact]
     public void Write_PassesOfTheWindow_AreReadBackToAnEighthOfAPeriod()
     {
         Pass(Copy(2, 0), 0);
         Pass(Copy(2, 33), 100);
-        Pass(Copy(3, 0), _pace.AuditMs);
-        Pass(Copy(4, 0), AuditReports.WindowMs(_pace));
+        Pass(Copy(3, 0), _timings.AuditMs);
+        Pass(Copy(4, 0), AuditReports.GetWindowMs(_timings));
         var report = Report();
-        var part = _pace.AuditMs / AuditReports.PartsPerPeriod;
-        Assert.Equal(SwarmFixture.Now.UnixMs - part, AuditReports.PassedMs(report, Copy(2, 0), _pace));
-        Assert.Equal(SwarmFixture.Now.UnixMs - part, AuditReports.PassedMs(report, Copy(2, 33), _pace));
-        Assert.Equal(SwarmFixture.Now.UnixMs - _pace.AuditMs - part, AuditReports.PassedMs(report, Copy(3, 0), _pace));
+        var part = _timings.AuditMs / AuditReports.PartsPerPeriod;
+        Assert.Equal(SwarmFixture.Now.UnixMs - part, AuditReports.GetPassedMs(report, Copy(2, 0), _timings));
+        Assert.Equal(SwarmFixture.Now.UnixMs - part, AuditReports.GetPassedMs(report, Copy(2, 33), _timings));
+        Assert.Equal(
+            SwarmFixture.Now.UnixMs - _timings.AuditMs - part, AuditReports.GetPassedMs(report, Copy(3, 0), _timings));
         // Too old to be told; a slice, a holder and a model that nobody passed.
-        Assert.Equal(0, AuditReports.PassedMs(report, Copy(4, 0), _pace));
-        Assert.Equal(0, AuditReports.PassedMs(report, Copy(2, 1), _pace));
-        Assert.Equal(0, AuditReports.PassedMs(report, Copy(5, 0), _pace));
-        Assert.Equal(0, AuditReports.PassedMs(
-            report, Copy(2, 0) with { Model = SwarmFixture.Model(1, 1).ModelId }, _pace));
+        Assert.Equal(0, AuditReports.GetPassedMs(report, Copy(4, 0), _timings));
+        Assert.Equal(0, AuditReports.GetPassedMs(report, Copy(2, 1), _timings));
+        Assert.Equal(0, AuditReports.GetPassedMs(report, Copy(5, 0), _timings));
+        Assert.Equal(0, AuditReports.GetPassedMs(
+            report, Copy(2, 0) with { Model = SwarmFixture.Model(1, 1).ModelId }, _timings));
         Assert.True(RecordBodies.IsWellFormed(report));
     }
 
@@ -51,11 +52,12 @@ public sealed class AuditReportsTests
     public void Write_OfACopyThatFailedSince_DoesNotSayThatItPassed()
     {
         Pass(Copy(2, 0), 0);
-        _book.Enter(
-            Copy(2, 0), ReceiptOutcome.Failed, 1, new AuditMoment(SwarmFixture.Now.UnixMs, true, 0, false), _pace);
+        _book.RecordOutcome(
+            Copy(2, 0), ChallengeOutcome.Failed, 1, new AuditContext(SwarmFixture.Now.UnixMs, true, 0, false),
+            _timings);
         Pass(Copy(2, 1), 0);
-        Assert.Equal(0, AuditReports.PassedMs(Report(), Copy(2, 0), _pace));
-        Assert.True(AuditReports.PassedMs(Report(), Copy(2, 1), _pace) > 0);
+        Assert.Equal(0, AuditReports.GetPassedMs(Report(), Copy(2, 0), _timings));
+        Assert.True(AuditReports.GetPassedMs(Report(), Copy(2, 1), _timings) > 0);
     }
 
     [Fact]
@@ -64,8 +66,8 @@ public sealed class AuditReportsTests
         for (var holder = 0; holder < 2_000; holder++) Pass(Copy(holder, holder % 40), 7 * holder);
         var report = Report();
         Assert.InRange(report.Bytes.Length, 8_000, EnvelopeCodec.MaxBytes);
-        Assert.True(AuditReports.PassedMs(report, Copy(1, 1), _pace) > 0);
-        Assert.Equal(0, AuditReports.PassedMs(report, Copy(1_999, 1_999 % 40), _pace));
+        Assert.True(AuditReports.GetPassedMs(report, Copy(1, 1), _timings) > 0);
+        Assert.Equal(0, AuditReports.GetPassedMs(report, Copy(1_999, 1_999 % 40), _timings));
         Assert.True(RecordBodies.IsWellFormed(report));
     }
 

@@ -43,15 +43,15 @@ public sealed class CatalogueRenewalTests
     {
         byte[] unknownField = [0xF8, 0x07, 0x01];
         var entry = EntryValue("org/a");
-        var body = V1.Entry.Parser.ParseFrom([.. RecordBodies.Entry(entry).ToByteArray(), .. unknownField]);
-        var original = _founder.MakePermanent(RecordKind.Entry, entry.ModelId.ToArray(), body, null, Now);
+        var body = V1.Entry.Parser.ParseFrom([.. RecordBodies.MapEntry(entry).ToByteArray(), .. unknownField]);
+        var original = _founder.CreatePermanent(RecordKind.Entry, entry.ModelId.ToArray(), body, null, Now);
         var (set, record) = (new RecordSet(Network, Founder), original);
         for (var day = 200; day < 30 * 366; day += 200)
         {
             record = _founder.Renew(record, At(day), Skew);
             Assert.Equal(Acceptance.Accepted, set.Offer(record, Now.Plus(day * Day)));
         }
-        Assert.Equal(RecordBodies.EntryDates(original), RecordBodies.EntryDates(record));
+        Assert.Equal(RecordBodies.ReadEntryDates(original), RecordBodies.ReadEntryDates(record));
         Assert.True(record.Body.EndsWith(unknownField));
     }
 
@@ -68,9 +68,10 @@ public sealed class CatalogueRenewalTests
     public void Renewal_KeepsTheBudgetOrder()
     {
         var (first, second) = (Write("org/a", 1, day: 0), Write("org/b", 2, day: 0));
-        var entries = new[] { _founder.Renew(first, At(200), Skew), second }.Select(RecordBodies.CuratedEntry).ToList();
+        var entries = new[] { _founder.Renew(first, At(200), Skew), second }.Select(RecordBodies.ReadCuratedEntry)
+            .ToList();
         var charter = new Charter("test", [Curator(Founder, "", budget: entries[0].Entry.Bytes)], Policy.Default);
-        Assert.Equal([true, false], entries.Select(Curation.Of(charter, entries).Counts));
+        Assert.Equal([true, false], entries.Select(Curation.Compute(charter, entries).IsWithinBudget));
     }
 
     [Theory]
@@ -80,20 +81,20 @@ public sealed class CatalogueRenewalTests
     [InlineData(20, false, true)]
     public void Handover_AfterATheftOnDay10_GoesByTheOriginalDate(int day, bool active, bool? keptActive)
     {
-        var renewed = RecordBodies.CuratedEntry(_founder.Renew(Write("org/a", 1, day, active), At(300), Skew));
+        var renewed = RecordBodies.ReadCuratedEntry(_founder.Renew(Write("org/a", 1, day, active), At(300), Skew));
         Assert.Equal(keptActive, CuratorHandover.Decide(renewed, isWithinBudget: true, At(10))?.Active);
     }
 
     [Fact]
     public void Handover_DropsAnEntryOverTheBudget() => Assert.Null(CuratorHandover.Decide(
-        RecordBodies.CuratedEntry(Write("org/a", 1, day: 0)), isWithinBudget: false, sinceMs: 0));
+        RecordBodies.ReadCuratedEntry(Write("org/a", 1, day: 0)), isWithinBudget: false, sinceMs: 0));
 
     private static long At(int day) => Now.UnixMs + day * Day;
 
     private Record Write(string name, int id, int day, bool active = true)
     {
-        var entry = EntryValue(name) with { ModelId = Hash256.Of(BitConverter.GetBytes(id)), Active = active };
-        return _founder.MakePermanent(
-            RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.Entry(entry), null, Now.Plus(day * Day));
+        var entry = EntryValue(name) with { ModelId = Hash256.Compute(BitConverter.GetBytes(id)), Active = active };
+        return _founder.CreatePermanent(
+            RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), null, Now.Plus(day * Day));
     }
 }

@@ -19,7 +19,7 @@ public sealed class EnvelopeCodecTests
         Signature = ByteString.CopyFrom(1, 2, 3),
     };
 
-    private static NetworkId Network { get; } = new(Hash256.Of("network"u8));
+    private static NetworkId Network { get; } = new(Hash256.Compute("network"u8));
 
     [Fact]
     public void Id_OfAKnownEnvelope_IsTheHashOfTheSpecifiedBytes()
@@ -38,8 +38,8 @@ public sealed class EnvelopeCodecTests
         Assert.Equal((RecordKind.Holding, 5UL), (record.Kind, record.Seq));
         Assert.Equal((1_800_000_000_000, 3_600_000), (record.IssuedMs, record.TtlMs));
         Assert.Equal(20_833U, record.IssuedDay);
-        Assert.Equal(NodeId.Of(Sample().Author.Span), record.Author);
-        Assert.Equal(RecordKey.Of(record.Author, RecordKind.Holding, Sample().Subject.Span), record.Key);
+        Assert.Equal(NodeId.FromPublicKey(Sample().Author.Span), record.Author);
+        Assert.Equal(RecordKey.Create(record.Author, RecordKind.Holding, Sample().Subject.Span), record.Key);
     }
 
     /// <summary>The parts lie where they lie: protobuf does not say in which order fields come.</summary>
@@ -127,7 +127,7 @@ public sealed class EnvelopeCodecTests
             key, Network, RecordKind.Node, [1, 2], new V1.Node { FreeBytes = 7 }, 9, 1_800_000_000_000, 3_600_000);
         var verifier = new EcdsaVerifier();
         Assert.True(EnvelopeCodec.IsSigned(record, Network, verifier));
-        Assert.False(EnvelopeCodec.IsSigned(record, new NetworkId(Hash256.Of("other"u8)), verifier));
+        Assert.False(EnvelopeCodec.IsSigned(record, new NetworkId(Hash256.Compute("other"u8)), verifier));
         foreach (var (name, change) in Changes())
         {
             var envelope = V1.Envelope.Parser.ParseFrom(record.Bytes.Span);

@@ -82,14 +82,14 @@ public sealed class RecordSetTests
     [Fact]
     public void Offer_AnEntryOfAnotherModel_IsMalformed()
     {
-        var body = RecordBodies.Entry(EntryValue("a/b"));
+        var body = RecordBodies.MapEntry(EntryValue("a/b"));
         Assert.Equal(Acceptance.Malformed, _set.Offer(Of(Founder, RecordKind.Entry, new byte[32], body), Now));
     }
 
     [Fact]
     public void Offer_ASliceOfMoreLeavesThanAnIntHolds_IsMalformed()
     {
-        var body = RecordBodies.Entry(EntryValue("a/b"));
+        var body = RecordBodies.MapEntry(EntryValue("a/b"));
         (body.PieceLength, body.PiecesPerSlice, body.Pieces) = (256 << 20, 1 << 24, 1 << 24);
         body.SliceLeaves.Clear();
         body.SliceLeaves.Add(uint.MaxValue);
@@ -117,9 +117,10 @@ public sealed class RecordSetTests
     }
 
     [Fact]
-    public void Offer_UnderTheDrillPace_AllowsTheDrillsSkew()
+    public void Offer_UnderTheDrillTimings_AllowsTheDrillsSkew()
     {
-        Assert.Equal(Acceptance.Accepted, _set.Offer(Charter(Founder, Policy.Default with { Pace = Pace.Drill }), Now));
+        Assert.Equal(
+            Acceptance.Accepted, _set.Offer(Charter(Founder, Policy.Default with { Timings = Timings.Drill }), Now));
         Assert.Equal(Acceptance.Future, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs + 5_001), Now));
         Assert.Equal(Acceptance.Accepted, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs + 5_000), Now));
     }
@@ -136,7 +137,7 @@ public sealed class RecordSetTests
     public void Offer_ALongerLeaseThanItsKindAllows_IsRefused()
     {
         Assert.Equal(Acceptance.TooLongLived, _set.Offer(NodeRecord(Alice, 1, Now.UnixMs, 72 * Hour + 1000), Now));
-        var body = RecordBodies.Charter("test", Policy.Default);
+        var body = RecordBodies.MapCharter("test", Policy.Default);
         Assert.Equal(Acceptance.TooLongLived, _set.Offer(
             Of(Founder, RecordKind.Charter, [], body, 400 * Day + 1000), Now));
         Assert.Equal(Acceptance.Accepted, _set.Offer(Of(Founder, RecordKind.Charter, [], body, 400 * Day), Now));
@@ -153,8 +154,8 @@ public sealed class RecordSetTests
         _set.Offer(Charter(Founder, Policy.Default, Curator(Alice, "org/"), Curator(Bob, "", Now.UnixMs + 1)), Now);
         Assert.Equal(Acceptance.NotAuthorised, _set.Offer(Entry(Alice, "other/model"), Now));
         Assert.Equal(Acceptance.Accepted, _set.Offer(Entry(Alice, "org/model"), Now));
-        var late = Of(Bob, RecordKind.Entry, Hash256.Of("model"u8).ToArray(),
-            RecordBodies.Entry(EntryValue("org/model")), 400 * Day, issuedMs: Now.UnixMs + 1);
+        var late = Of(Bob, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(),
+            RecordBodies.MapEntry(EntryValue("org/model")), 400 * Day, issuedMs: Now.UnixMs + 1);
         Assert.Equal(Acceptance.NotAuthorised, _set.Offer(late, Now.Plus(1)));
         Assert.Equal(Acceptance.Accepted, _set.Offer(Entry(Bob, "org/model"), Now.Plus(Day)));
         Assert.Equal(Acceptance.Accepted, _set.Offer(Entry(Founder, "any/model"), Now));

@@ -14,7 +14,7 @@ public sealed class RenewalTests
     private readonly RecordSet _set = new(Network, Alice);
     private readonly Record _node = NodeRecord(Alice, 1, Now.UnixMs);
 
-    private static byte[] Model(int number) => Hash256.Of([(byte)number]).ToArray();
+    private static byte[] Model(int number) => Hash256.Compute([(byte)number]).ToArray();
 
     private static Record Holding(SimKey key, int model, Instant at) =>
         Of(key, RecordKind.Holding, Model(model), new V1.Holding(), Lease, (ulong)at.UnixMs, at.UnixMs);
@@ -22,7 +22,7 @@ public sealed class RenewalTests
     private static Record Renewal(SimKey key, Instant at, params Record[] listed) => Page(key, 0, at, listed);
 
     private static Record Page(SimKey key, int page, Instant at, params Record[] listed) => Of(
-        key, RecordKind.Renewal, Renewals.Subject(page).ToArray(), Renewals.Write(listed.Select(r => r.Id.Prefix)),
+        key, RecordKind.Renewal, Renewals.GetSubject(page).ToArray(), Renewals.Write(listed.Select(r => r.Id.Prefix)),
         Lease, (ulong)at.UnixMs, at.UnixMs);
 
     private void Take(Record record, Instant at) => Assert.Equal(Acceptance.Accepted, _set.Offer(record, at));
@@ -164,7 +164,7 @@ public sealed class RenewalTests
         var ahead = Now.Plus(Hour);
         Take(_node, Now);
         Take(Renewal(Alice, ahead, _node), ahead);
-        Assert.Single(_set.TakeOutFuture(Alice.Id, new Instant(ahead.MonotonicMs, Now.UnixMs)));
+        Assert.Single(_set.RemoveFutureDated(Alice.Id, new Instant(ahead.MonotonicMs, Now.UnixMs)));
         Assert.Contains(_node.Id, Gone(Now.Plus(Lease + Skew + Hour)));
     }
 
@@ -234,9 +234,9 @@ public sealed class RenewalTests
         {
             var at = Now.Plus(hour * Hour);
             foreach (var key in new[] { Alice, Bob })
-                if (random.Below(8) == 0) said.Add(Holding(key, (int)random.Below(6), at));
-                else if (random.Below(12) == 0)
-                    said.Add(Page(key, (int)random.Below(2), at, [.. said.Where(_ => random.Below(3) > 0)]));
+                if (random.NextBelow(8) == 0) said.Add(Holding(key, (int)random.NextBelow(6), at));
+                else if (random.NextBelow(12) == 0)
+                    said.Add(Page(key, (int)random.NextBelow(2), at, [.. said.Where(_ => random.NextBelow(3) > 0)]));
         }
         return said;
     }

@@ -18,7 +18,7 @@ public sealed class ReplayTests
     private const int Days = 90, Authors = 12, PerDay = 4;
     private const ulong Seed = 20_270_601;
 
-    private static readonly Hash256 _model = Hash256.Of("model"u8);
+    private static readonly Hash256 _model = Hash256.Compute("model"u8);
 
     private readonly RecordSet _records = new(Network, Alice);
     private readonly List<Record> _kept = [];
@@ -26,14 +26,14 @@ public sealed class ReplayTests
 
     public ReplayTests()
     {
-        Say(Founder, RecordKind.Charter, [], RecordBodies.Charter("x", Policy.Default), 400 * Day);
+        Say(Founder, RecordKind.Charter, [], RecordBodies.MapCharter("x", Policy.Default), 400 * Day);
         for (var step = 0; step < Days * PerDay; step++)
         {
             _records.Expire(_now);
             for (var author = 1; author <= Authors; author++) SpeakOf(new SimKey(7, author), step, author);
             for (var author = 1; author <= Authors; author++) RenewOf(new SimKey(7, Authors + author), step, author);
             if (step % 40 == 0)
-                Say(Founder, RecordKind.Entry, _model.ToArray(), RecordBodies.Entry(EntryValue("a/b")), 400 * Day);
+                Say(Founder, RecordKind.Entry, _model.ToArray(), RecordBodies.MapEntry(EntryValue("a/b")), 400 * Day);
             _now = _now.Plus(Day / PerDay);
         }
         _records.Expire(_now);
@@ -76,7 +76,7 @@ public sealed class ReplayTests
     {
         var bench = new CoreBench(drill: false);
         bench.SetClock(_now.UnixMs);
-        bench.Handle(new CoreInput.Restored([.. _records.Records.Select(r => r.Bytes)]));
+        bench.Handle(new CoreInput.RecordsRestored([.. _records.Records.Select(r => r.Bytes)]));
         var session = bench.Linked(200);
         List<CoreOutput> outputs = [];
         foreach (var some in _kept.Chunk(100)) outputs.AddRange(bench.Frame(session, CoreBench.Push(some)));
@@ -103,7 +103,7 @@ public sealed class ReplayTests
             Say(key, RecordKind.Node, [], new V1.Node { FreeBytes = (ulong)step }, 72 * Hour);
         for (var model = 0; model < 4; model++)
             if ((step + author) % (11 + 7 * model) == 0)
-                Say(key, RecordKind.Holding, Hash256.Of([(byte)model]).ToArray(),
+                Say(key, RecordKind.Holding, Hash256.Compute([(byte)model]).ToArray(),
                     new V1.Holding { LastScrubDay = (uint)step }, 72 * Hour);
         if ((step + author) % PerDay != 0) return;
         var standing = _records.Records.Where(r => r.Author == key.Id && Renewals.MayRenew(r.Kind))
@@ -111,7 +111,7 @@ public sealed class ReplayTests
         Say(key, RecordKind.Renewal, [], Renewals.Write(standing), 72 * Hour);
     }
 
-    private static byte[] SliceOf(int slice) => RecordBodies.SliceSubject(_model, slice);
+    private static byte[] SliceOf(int slice) => RecordBodies.CreateSliceSubject(_model, slice);
 
     private void Say(SimKey key, RecordKind kind, byte[] subject, IMessage body, long ttlMs)
     {

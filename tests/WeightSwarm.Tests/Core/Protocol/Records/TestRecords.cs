@@ -33,22 +33,24 @@ internal static class TestRecords
         Charter(key, 1, policy, curators);
 
     public static Record Charter(SimKey key, ulong seq, Policy policy, params Curator[] curators) => Of(
-        key, RecordKind.Charter, [], RecordBodies.Charter(new Charter("test", [.. curators], policy)), 400 * Day, seq);
+        key, RecordKind.Charter, [], RecordBodies.MapCharter(new Charter("test", [.. curators], policy)), 400 * Day,
+        seq);
 
     public static Curator Curator(SimKey key, string scope, long expiresMs = 0, long budget = 0) =>
         new([.. key.PublicKey], expiresMs, scope, budget);
 
     public static Record Entry(SimKey key, string model) =>
-        Of(key, RecordKind.Entry, Hash256.Of("model"u8).ToArray(), RecordBodies.Entry(EntryValue(model)), 400 * Day);
+        Of(key, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(), RecordBodies.MapEntry(EntryValue(model)),
+            400 * Day);
 
     public static Entry EntryValue(string model) => new()
     {
-        ModelId = Hash256.Of("model"u8),
+        ModelId = Hash256.Compute("model"u8),
         Model = model,
         Revision = "1",
         InfoHashV1 = [.. new byte[20]],
-        ManifestHash = Hash256.Of("manifest"u8),
-        MetainfoHash = Hash256.Of("metainfo"u8),
+        ManifestHash = Hash256.Compute("manifest"u8),
+        MetainfoHash = Hash256.Compute("metainfo"u8),
         MetainfoBytes = 1000,
         PieceLength = 1 << 20,
         Pieces = 16,

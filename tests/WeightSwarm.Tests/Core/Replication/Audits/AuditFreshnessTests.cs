@@ -17,23 +17,24 @@ public sealed class AuditFreshnessTests
 {
     private const int Slices = 40;
 
-    private static readonly Pace _pace = Pace.Drill;
+    private static readonly Timings _timings = Timings.Drill;
     private static readonly Entry _model = SwarmFixture.Model(0, Slices);
 
-    private readonly AuditBook _book = new();
+    private readonly AuditTracker _book = new();
 
     private static CopyKey Copy(int holder, int slice) => new(SwarmFixture.Id(holder), _model.ModelId, slice);
 
     private static int[] All => [.. Enumerable.Range(0, Slices)];
 
-    private void Enter(CopyKey copy, ReceiptOutcome outcome, long agoMs = 0) =>
-        _book.Enter(copy, outcome, 1, new AuditMoment(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _pace);
+    private void Enter(CopyKey copy, ChallengeOutcome outcome, long agoMs = 0) =>
+        _book.RecordOutcome(
+            copy, outcome, 1, new AuditContext(SwarmFixture.Now.UnixMs - agoMs, true, 0, false), _timings);
 
-    private void Pass(CopyKey copy, long agoMs) => Enter(copy, ReceiptOutcome.Proven, agoMs);
+    private void Pass(CopyKey copy, long agoMs) => Enter(copy, ChallengeOutcome.Proven, agoMs);
 
     private Record Report(long agoMs = 0) => EnvelopeCodec.Write(
         new SimKey(7, 9), TestRecords.Network, RecordKind.AuditReport, [],
-        AuditReports.Write(_book.Copies, SwarmFixture.Now.UnixMs - agoMs, _pace), 1, SwarmFixture.Now.UnixMs - agoMs,
+        AuditReports.Write(_book.Copies, SwarmFixture.Now.UnixMs - agoMs, _timings), 1, SwarmFixture.Now.UnixMs - agoMs,
         20_000);
 
     /// <summary>Twelve nodes, of which the first looks; it and the second hold all.</summary>
@@ -44,8 +45,8 @@ public sealed class AuditFreshnessTests
     private static ImmutableArray<NodeId> Drawn(SwarmView view, CopyKey copy)
     {
         var schedule = new AuditSchedule(view, SwarmFixture.Now);
-        var epoch = AuditSchedule.EpochOf(copy, SwarmFixture.Now.UnixMs, _pace);
-        return [.. Enumerable.Range(0, 3).SelectMany(b => schedule.AuditorsOf(copy, epoch - b)).Distinct()];
+        var epoch = AuditSchedule.GetEpoch(copy, SwarmFixture.Now.UnixMs, _timings);
+        return [.. Enumerable.Range(0, 3).SelectMany(b => schedule.GetAuditors(copy, epoch - b)).Distinct()];
     }
 
     /// <summary>What speaks for a copy; whatever that is, it is verified by what was read or audited lately, and by
@@ -55,7 +56,7 @@ public sealed class AuditFreshnessTests
 
     private static CopyEvidence Of(AuditFreshness seen, CopyKey copy)
     {
-        var evidence = seen.EvidenceOf(copy);
+        var evidence = seen.GetEvidence(copy);
         Assert.Equal(evidence is CopyEvidence.Own or CopyEvidence.Audited, seen.IsVerified(copy));
         return evidence;
     }
@@ -70,8 +71,9 @@ public sealed class AuditFreshnessTests
         Assert.InRange(drawn.Length, 3, 9);
         foreach (var node in view.Nodes.Keys)
         {
-            var fresh = new AuditFreshness(view, new AuditBook(), id => id == node ? report : null, SwarmFixture.Now);
-            Assert.Equal(drawn.Contains(node) ? CopyEvidence.Audited : CopyEvidence.None, fresh.EvidenceOf(copy));
+            var fresh = new AuditFreshness(
+                view, new AuditTracker(), id => id == node ? report : null, SwarmFixture.Now);
+            Assert.Equal(drawn.Contains(node) ? CopyEvidence.Audited : CopyEvidence.None, fresh.GetEvidence(copy));
             Assert.Equal(drawn.Contains(node), fresh.IsVerified(copy));
         }
     }
@@ -80,9 +82,9 @@ public sealed class AuditFreshnessTests
     public void EvidenceOf_OfAnOldReport_IsStale()
     {
         var (view, copy) = (Twelve(), Copy(2, 0));
-        Pass(copy, 2 * _pace.AuditMs);
-        var report = Report(agoMs: 2 * _pace.AuditMs);
-        var seen = new AuditFreshness(view, new AuditBook(), _ => report, SwarmFixture.Now);
+        Pass(copy, 2 * _timings.AuditMs);
+        var report = Report(agoMs: 2 * _timings.AuditMs);
+        var seen = new AuditFreshness(view, new AuditTracker(), _ => report, SwarmFixture.Now);
         Assert.Equal(CopyEvidence.Stale, Of(seen, copy));
         Assert.Equal(CopyEvidence.None, Of(seen, Copy(2, 1)));
     }
@@ -91,8 +93,8 @@ public sealed class AuditFreshnessTests
     public void EvidenceOf_OfOwnAudits_LastsTwoPeriods()
     {
         var view = Twelve();
-        Pass(Copy(2, 0), 2 * _pace.AuditMs - 1);
-        Pass(Copy(2, 1), 2 * _pace.AuditMs);
+        Pass(Copy(2, 0), 2 * _timings.AuditMs - 1);
+        Pass(Copy(2, 1), 2 * _timings.AuditMs);
         Assert.Equal(CopyEvidence.Audited, Of(view, Copy(2, 0)));
         Assert.Equal(CopyEvidence.Stale, Of(view, Copy(2, 1)));
         Assert.Equal(CopyEvidence.None, Of(view, Copy(2, 2)));
@@ -101,17 +103,17 @@ public sealed class AuditFreshnessTests
     [Fact]
     public void EvidenceOf_WithAWallClockThatWasSetBack_IsStale()
     {
-        Pass(Copy(2, 0), -_pace.ClockSkewMs);
-        Pass(Copy(2, 1), -_pace.ClockSkewMs - 1);
+        Pass(Copy(2, 0), -_timings.ClockSkewMs);
+        Pass(Copy(2, 1), -_timings.ClockSkewMs - 1);
         Assert.Equal(CopyEvidence.Audited, Of(Twelve(), Copy(2, 0)));
         Assert.Equal(CopyEvidence.Stale, Of(Twelve(), Copy(2, 1)));
     }
 
     [Theory]
-    [InlineData(ReceiptOutcome.Offline)]
-    [InlineData(ReceiptOutcome.Unknown)]
-    [InlineData(ReceiptOutcome.NotHeld)]
-    public void EvidenceOf_AfterAnAuditThatShowedNothing_IsWhatItWas(ReceiptOutcome outcome)
+    [InlineData(ChallengeOutcome.Offline)]
+    [InlineData(ChallengeOutcome.Unknown)]
+    [InlineData(ChallengeOutcome.NotHeld)]
+    public void EvidenceOf_AfterAnAuditThatShowedNothing_IsWhatItWas(ChallengeOutcome outcome)
     {
         Pass(Copy(2, 0), 100);
         Enter(Copy(2, 0), outcome);
@@ -124,9 +126,9 @@ public sealed class AuditFreshnessTests
     public void EvidenceOf_ACopyThatFailed_IsFailedUntilItHasCreditAgain()
     {
         Pass(Copy(2, 0), 100);
-        Enter(Copy(2, 0), ReceiptOutcome.Failed);
+        Enter(Copy(2, 0), ChallengeOutcome.Failed);
         Assert.Equal(CopyEvidence.Failed, Of(Twelve(), Copy(2, 0)));
-        for (var leaf = 0; leaf < AuditBook.ClearingLeaves; leaf++)
+        for (var leaf = 0; leaf < AuditTracker.ClearingLeaves; leaf++)
         {
             Assert.Equal(CopyEvidence.Failed, Of(Twelve(), Copy(2, 0)));
             Pass(Copy(2, 0), 0);
@@ -167,7 +169,7 @@ public sealed class AuditFreshnessTests
         Assert.Equal(1, Verified(view with { FailedAudits = view.FailedAudits.Add(Copy(2, 5), 1) }));
         _book.Forget(Copy(2, 39));
         Assert.Equal(1, Verified(view));
-        Pass(Copy(2, 39), 2 * _pace.AuditMs);
+        Pass(Copy(2, 39), 2 * _timings.AuditMs);
         Assert.Equal(1, Verified(view));
     }
 
@@ -186,5 +188,5 @@ public sealed class AuditFreshnessTests
     }
 
     private int Verified(SwarmView view) =>
-        new AuditFreshness(view, _book, _ => null, SwarmFixture.Now).Fewest(view.Models)[_model.ModelId];
+        new AuditFreshness(view, _book, _ => null, SwarmFixture.Now).CountMinVerified(view.Models)[_model.ModelId];
 }

@@ -7,14 +7,14 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 
 public sealed class AuditScheduleTests
 {
-    private static readonly Pace _pace = Pace.Real;
+    private static readonly Timings _timings = Timings.Real;
 
     private static CopyKey Copy(int holder, int slice) =>
         new(SwarmFixture.Id(holder), SwarmFixture.Model(0, 64).ModelId, slice);
 
     private static SwarmFixture Subnets(int nodes, int perSubnet)
     {
-        var swarm = new SwarmFixture().Wanting(3, DomainRule.Subnet, _pace);
+        var swarm = new SwarmFixture().Wanting(3, DomainRule.Subnet, _timings);
         for (var node = 1; node <= nodes; node++) swarm.Node(node, subnet: $"v4:10.0.{node / perSubnet}.0/24");
         return swarm;
     }
@@ -26,7 +26,7 @@ public sealed class AuditScheduleTests
         for (var slice = 0; slice < 64; slice++)
         {
             var holder = 1 + slice % 40;
-            var auditors = schedule.AuditorsOf(Copy(holder, slice), 7);
+            var auditors = schedule.GetAuditors(Copy(holder, slice), 7);
             Assert.Equal(3, auditors.Length);
             int[] subnets = [.. Enumerable.Range(1, 40).Where(n => auditors.Contains(SwarmFixture.Id(n)))
                 .Select(n => n / 4)];
@@ -39,17 +39,17 @@ public sealed class AuditScheduleTests
     public void AuditorsOf_TwoDomainsBesideTheHolders_AreTwo()
     {
         var schedule = new AuditSchedule(Subnets(11, 4).SeenBy(1), SwarmFixture.Now);
-        Assert.Equal(2, schedule.AuditorsOf(Copy(5, 0), 0).Length);
+        Assert.Equal(2, schedule.GetAuditors(Copy(5, 0), 0).Length);
     }
 
     [Fact]
     public void AuditorsOf_WithNodesOnProbation_LeavesThemOut()
     {
-        var swarm = new SwarmFixture().Wanting(3, DomainRule.Subnet, _pace).Node(1, subnet: "v4:10.0.1.0/24")
+        var swarm = new SwarmFixture().Wanting(3, DomainRule.Subnet, _timings).Node(1, subnet: "v4:10.0.1.0/24")
             .Node(2, subnet: "v4:10.0.2.0/24");
         for (var node = 3; node < 30; node++) swarm.Young(node, $"v4:10.1.{node}.0/24");
         var schedule = new AuditSchedule(swarm.SeenBy(1), SwarmFixture.Now);
-        Assert.Equal(SwarmFixture.Id(1), Assert.Single(schedule.AuditorsOf(Copy(2, 0), 0)));
+        Assert.Equal(SwarmFixture.Id(1), Assert.Single(schedule.GetAuditors(Copy(2, 0), 0)));
     }
 
     [Fact]
@@ -61,9 +61,9 @@ public sealed class AuditScheduleTests
             for (var slice = 0; slice < 40; slice++)
             {
                 var copy = Copy(1 + slice % 7, slice);
-                var auditors = schedule.AuditorsOf(copy, slice / 8);
+                var auditors = schedule.GetAuditors(copy, slice / 8);
                 foreach (var node in view.Nodes.Keys)
-                    Assert.Equal(auditors.IndexOf(node), schedule.PlaceOf(node, copy, slice / 8));
+                    Assert.Equal(auditors.IndexOf(node), schedule.GetAuditorRank(node, copy, slice / 8));
             }
         }
     }
@@ -73,11 +73,11 @@ public sealed class AuditScheduleTests
     {
         const int Nodes = 30, Epochs = 2_000;
         var schedule = new AuditSchedule(
-            new SwarmFixture().Wanting(3, pace: _pace).Nodes(1, Nodes).SeenBy(1), SwarmFixture.Now);
+            new SwarmFixture().Wanting(3, timings: _timings).Nodes(1, Nodes).SeenBy(1), SwarmFixture.Now);
         var duties = new SortedDictionary<int, int>();
         for (var epoch = 0; epoch < Epochs; epoch++)
         {
-            var first = schedule.AuditorsOf(Copy(1, 0), epoch)[0];
+            var first = schedule.GetAuditors(Copy(1, 0), epoch)[0];
             var number = Enumerable.Range(1, Nodes).Single(n => SwarmFixture.Id(n) == first);
             duties[number] = duties.GetValueOrDefault(number) + 1;
         }
@@ -94,15 +94,15 @@ public sealed class AuditScheduleTests
         for (var slice = 0; slice < 256; slice++)
         {
             var copy = Copy(2, slice);
-            var epoch = AuditSchedule.EpochOf(copy, SwarmFixture.Now.UnixMs, _pace);
-            var start = AuditSchedule.StartMs(copy, epoch, _pace);
-            Assert.InRange(SwarmFixture.Now.UnixMs, start, start + _pace.AuditMs - 1);
-            offsets.Add(start % _pace.AuditMs);
-            var due = AuditSchedule.DueMs(copy, epoch, 0, _pace);
-            jitters.Add((due - start) * 24 / _pace.AuditMs);
-            Assert.InRange(due, start, start + _pace.AuditMs / 3 - 1);
-            Assert.Equal(due + _pace.AuditMs / 3, AuditSchedule.DueMs(copy, epoch, 1, _pace));
-            Assert.Equal(due + 2 * _pace.AuditMs / 3, AuditSchedule.DueMs(copy, epoch, 2, _pace));
+            var epoch = AuditSchedule.GetEpoch(copy, SwarmFixture.Now.UnixMs, _timings);
+            var start = AuditSchedule.GetStartMs(copy, epoch, _timings);
+            Assert.InRange(SwarmFixture.Now.UnixMs, start, start + _timings.AuditMs - 1);
+            offsets.Add(start % _timings.AuditMs);
+            var due = AuditSchedule.GetDueMs(copy, epoch, 0, _timings);
+            jitters.Add((due - start) * 24 / _timings.AuditMs);
+            Assert.InRange(due, start, start + _timings.AuditMs / 3 - 1);
+            Assert.Equal(due + _timings.AuditMs / 3, AuditSchedule.GetDueMs(copy, epoch, 1, _timings));
+            Assert.Equal(due + 2 * _timings.AuditMs / 3, AuditSchedule.GetDueMs(copy, epoch, 2, _timings));
         }
         // Spread over the day: epochs begin at six moments, and the first turns fill their thirds.
         Assert.Equal(6, offsets.Count);
@@ -112,14 +112,14 @@ public sealed class AuditScheduleTests
     [Fact]
     public void NextBeginningMs_IsTheFirstMomentAtWhichAnEpochChanges()
     {
-        var next = AuditSchedule.NextBeginningMs(SwarmFixture.Now.UnixMs, _pace);
-        Assert.InRange(next, SwarmFixture.Now.UnixMs + 1, SwarmFixture.Now.UnixMs + _pace.AuditMs / 6);
+        var next = AuditSchedule.GetNextEpochStartMs(SwarmFixture.Now.UnixMs, _timings);
+        Assert.InRange(next, SwarmFixture.Now.UnixMs + 1, SwarmFixture.Now.UnixMs + _timings.AuditMs / 6);
         var begun = 0;
         for (var slice = 0; slice < 64; slice++)
         {
-            var before = AuditSchedule.EpochOf(Copy(2, slice), SwarmFixture.Now.UnixMs, _pace);
-            Assert.Equal(before, AuditSchedule.EpochOf(Copy(2, slice), next - 1, _pace));
-            begun += (int)(AuditSchedule.EpochOf(Copy(2, slice), next, _pace) - before);
+            var before = AuditSchedule.GetEpoch(Copy(2, slice), SwarmFixture.Now.UnixMs, _timings);
+            Assert.Equal(before, AuditSchedule.GetEpoch(Copy(2, slice), next - 1, _timings));
+            begun += (int)(AuditSchedule.GetEpoch(Copy(2, slice), next, _timings) - before);
         }
         Assert.InRange(begun, 1, 63);
     }

@@ -18,7 +18,7 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 public sealed class AuditStateTests
 {
     private const int Peer = 2;
-    private static readonly Pace _pace = Pace.Drill;
+    private static readonly Timings _timings = Timings.Drill;
 
     private readonly CoreBench _bench = new();
     private readonly Entry _entry = TestRecords.EntryValue("org/model");
@@ -29,12 +29,12 @@ public sealed class AuditStateTests
 
     public AuditStateTests()
     {
-        _bench.Handle(new CoreInput.Described(new SelfDescription(
+        _bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription(
             [(new System.Net.IPAddress([10, 0, 1, 1]), 7000, 7001)], "", "", false, "1", 1)));
         _bench.Handle(new CoreInput.Publish(TestRecords.Entry(TestRecords.Founder, "org/model")));
         _session = _bench.Linked(Peer);
         SayNode();
-        Pass(_pace.StartupQuietMs + 2 * _pace.PlanMs);
+        Pass(_timings.StartupQuietMs + 2 * _timings.PlanMs);
     }
 
     private static NodeId Holder => new SimKey(7, Peer).Id;
@@ -55,7 +55,7 @@ public sealed class AuditStateTests
 
     private void Claim(params int[] slices) => Say(RecordKind.Holding, _entry.ModelId.ToArray(), new V1.Holding
     {
-        Verified = ByteString.CopyFrom(SliceSet.Of(_claimed = slices).ToBitmap()),
+        Verified = ByteString.CopyFrom(SliceSet.Create(_claimed = slices).ToBitmap()),
     });
 
     private void Renew()
@@ -65,7 +65,7 @@ public sealed class AuditStateTests
     }
 
     /// <summary>Time passes, the peer answering every ping, renewing its lease, and every challenge thus.</summary>
-    private List<CoreOutput> Pass(long ms, Func<CoreOutput.AskAudit, ReceiptOutcome?>? answer = null)
+    private List<CoreOutput> Pass(long ms, Func<CoreOutput.RequestAudit, ChallengeOutcome?>? answer = null)
     {
         List<CoreOutput> all = [];
         for (var passed = 0L; passed < ms; passed += 100)
@@ -78,23 +78,23 @@ public sealed class AuditStateTests
                 {
                     Pong = new V1.Pong { Nonce = ping.Frame.Ping.Nonce, UnixMs = (ulong)_bench.Now.UnixMs },
                 });
-            foreach (var ask in outputs.OfType<CoreOutput.AskAudit>())
+            foreach (var ask in outputs.OfType<CoreOutput.RequestAudit>())
                 if (answer?.Invoke(ask) is { } outcome)
                     all.AddRange(_bench.Handle(new CoreInput.AuditEnded(ask.Copy, ask.Nonce, outcome, "other bytes")));
         }
         return all;
     }
 
-    private static List<CoreOutput.AskAudit> Asked(IEnumerable<CoreOutput> outputs) =>
-        [.. outputs.OfType<CoreOutput.AskAudit>()];
+    private static List<CoreOutput.RequestAudit> Asked(IEnumerable<CoreOutput> outputs) =>
+        [.. outputs.OfType<CoreOutput.RequestAudit>()];
 
     [Fact]
     public void FirstHolding_IsAuditedAtOnceWithManyLeaves_ThenOnceInAPeriodWithOne()
     {
         Claim(0);
-        var first = Asked(Pass(2 * _pace.PlanMs, _ => ReceiptOutcome.Proven));
-        Assert.Equal((Copy(0), LeafDraw.Most), Assert.Single(first.Select(a => (a.Copy, a.Leaves))));
-        var later = Asked(Pass(6 * _pace.AuditMs, _ => ReceiptOutcome.Proven));
+        var first = Asked(Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven));
+        Assert.Equal((Copy(0), LeafDraw.MaxLeaves), Assert.Single(first.Select(a => (a.Copy, a.Leaves))));
+        var later = Asked(Pass(6 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
         Assert.All(later, a => Assert.Equal((Copy(0), 1), (a.Copy, a.Leaves)));
         Assert.InRange(later.Count, 5, 7);
         Assert.Equal(later.Count, later.Select(a => a.Nonce).Distinct().Count());
@@ -104,32 +104,33 @@ public sealed class AuditStateTests
     public void Deadline_OfAChallenge_GrowsWithItsBytes()
     {
         Claim(0);
-        var ask = Asked(Pass(2 * _pace.PlanMs))[0];
+        var ask = Asked(Pass(2 * _timings.PlanMs))[0];
         // Eight leaves of 17,200 bytes at 50 kB/s.
-        Assert.Equal(_pace.AuditPatienceMs + 2_752, ask.WithinMs);
+        Assert.Equal(_timings.AuditTimeoutMs + 2_752, ask.TimeoutMs);
     }
 
     [Fact]
     public void WrongBytes_TakeTheCopyOutOfTheCount_AndHaveAllOthersOfTheHolderAudited()
     {
         Claim(0, 1, 2);
-        Pass(2 * _pace.PlanMs, _ => ReceiptOutcome.Proven);
-        var outputs = Pass(_pace.AuditMs, a => a.Copy.Slice == 1 ? ReceiptOutcome.Failed : ReceiptOutcome.Proven);
+        Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
+        var outputs = Pass(
+            _timings.AuditMs, a => a.Copy.Slice == 1 ? ChallengeOutcome.Failed : ChallengeOutcome.Proven);
         Assert.Equal([Copy(1)], _bench.Core.Audits.Failed.Keys);
         Assert.True(_bench.Core.View!.FailedAudits.ContainsKey(Copy(1)));
-        var bursts = Asked(outputs).Where(a => a.Leaves == LeafDraw.Most).ToList();
+        var bursts = Asked(outputs).Where(a => a.Leaves == LeafDraw.MaxLeaves).ToList();
         Assert.Equal(2, bursts.Count(a => a.Copy == Copy(0)));
         Assert.Equal(2, bursts.Count(a => a.Copy == Copy(2)));
-        Assert.Contains(outputs, o => o is CoreOutput.AuditsKept { Audits.HasCredit: false } k && k.Copy == Copy(1));
+        Assert.Contains(outputs, o => o is CoreOutput.SaveAudits { Audits.HasCredit: false } k && k.Copy == Copy(1));
     }
 
     [Fact]
     public void CopyThatFailed_ShowsALeafAndThenSixteen_CountsAgain()
     {
         Claim(0);
-        Pass(2 * _pace.PlanMs, _ => ReceiptOutcome.Failed);
+        Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Failed);
         Assert.Single(_bench.Core.Audits.Failed);
-        var retried = Asked(Pass(3 * _pace.AuditMs, _ => ReceiptOutcome.Proven));
+        var retried = Asked(Pass(3 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
         Assert.Equal([1, 8, 8], retried.Take(3).Select(a => a.Leaves));
         Assert.Empty(_bench.Core.Audits.Failed);
         Assert.Empty(_bench.Core.View!.FailedAudits);
@@ -139,19 +140,19 @@ public sealed class AuditStateTests
     public void CopyThatGoesOnFailing_IsTriedMoreAndMoreRarely()
     {
         Claim(0);
-        var tries = Asked(Pass(32 * _pace.AuditMs, _ => ReceiptOutcome.Failed));
+        var tries = Asked(Pass(32 * _timings.AuditMs, _ => ChallengeOutcome.Failed));
         // At once, then after 1, 2, 4, 8 and 16 periods, and a little.
         Assert.InRange(tries.Count, 5, 6);
         Assert.All(tries.Skip(1), a => Assert.Equal(1, a.Leaves));
     }
 
     [Theory]
-    [InlineData(ReceiptOutcome.Offline)]
-    [InlineData(ReceiptOutcome.Unknown)]
-    public void Silence_IsAskedForAgainAFewTimes_AndTakesNothing(ReceiptOutcome outcome)
+    [InlineData(ChallengeOutcome.Offline)]
+    [InlineData(ChallengeOutcome.Unknown)]
+    public void Silence_IsAskedForAgainAFewTimes_AndTakesNothing(ChallengeOutcome outcome)
     {
         Claim(0);
-        var asked = Asked(Pass(4 * _pace.AuditMs, _ => outcome));
+        var asked = Asked(Pass(4 * _timings.AuditMs, _ => outcome));
         Assert.InRange(asked.Count, 6, 5 * 3);
         Assert.Empty(_bench.Core.Audits.Failed);
     }
@@ -160,9 +161,9 @@ public sealed class AuditStateTests
     public void Denial_OfWhatIsClaimed_FailsOnlyTheSecondTime()
     {
         Claim(0);
-        Pass(_pace.AuditConfirmMs / 2, _ => ReceiptOutcome.NotHeld);
+        Pass(_timings.AuditConfirmMs / 2, _ => ChallengeOutcome.NotHeld);
         Assert.Empty(_bench.Core.Audits.Failed);
-        Pass(2 * _pace.AuditConfirmMs, _ => ReceiptOutcome.NotHeld);
+        Pass(2 * _timings.AuditConfirmMs, _ => ChallengeOutcome.NotHeld);
         Assert.Single(_bench.Core.Audits.Failed);
     }
 
@@ -170,9 +171,9 @@ public sealed class AuditStateTests
     public void Denial_OfWhatIsTakenBack_IsNoFailure()
     {
         Claim(0);
-        Pass(_pace.AuditConfirmMs / 2, _ => ReceiptOutcome.NotHeld);
+        Pass(_timings.AuditConfirmMs / 2, _ => ChallengeOutcome.NotHeld);
         Claim(1);
-        Pass(3 * _pace.AuditConfirmMs, a => a.Copy.Slice == 0 ? ReceiptOutcome.NotHeld : ReceiptOutcome.Proven);
+        Pass(3 * _timings.AuditConfirmMs, a => a.Copy.Slice == 0 ? ChallengeOutcome.NotHeld : ChallengeOutcome.Proven);
         Assert.Empty(_bench.Core.Audits.Failed);
     }
 
@@ -180,12 +181,12 @@ public sealed class AuditStateTests
     public void Restart_OfTheHolder_BringsFourLeavesButNotSoonAgain()
     {
         Claim(0);
-        Pass(2 * _pace.PlanMs, _ => ReceiptOutcome.Proven);
+        Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
         _started = 2;
-        var first = Asked(Pass(2 * _pace.AuditMs, _ => ReceiptOutcome.Proven));
+        var first = Asked(Pass(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
         Assert.Single(first, a => a.Leaves == 4);
         _started = 3;
-        var second = Asked(Pass(2 * _pace.AuditMs, _ => ReceiptOutcome.Proven));
+        var second = Asked(Pass(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven));
         Assert.DoesNotContain(second, a => a.Leaves == 4);
     }
 
@@ -193,8 +194,8 @@ public sealed class AuditStateTests
     public void Report_ComesSoonAfterTheFirstPass_AndFourTimesInAPeriodAtMost()
     {
         Claim(0, 1, 2, 3);
-        Assert.Single(Reports(Pass(2 * _pace.PlanMs, _ => ReceiptOutcome.Proven)));
-        Assert.InRange(Reports(Pass(4 * _pace.AuditMs, _ => ReceiptOutcome.Proven)).Count, 4, 16);
+        Assert.Single(Reports(Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven)));
+        Assert.InRange(Reports(Pass(4 * _timings.AuditMs, _ => ChallengeOutcome.Proven)).Count, 4, 16);
 
         static List<WeightSwarm.Core.Protocol.Records.Record> Reports(IEnumerable<CoreOutput> outputs) =>
             [.. outputs.OfType<CoreOutput.Persist>().Select(p => p.Record).Where(
@@ -205,7 +206,7 @@ public sealed class AuditStateTests
     public void Remembered_OfAnEarlierRun_KeepsAFailedCopyFailed()
     {
         Claim(0);
-        _bench.Handle(new CoreInput.AuditsRemembered([KeyValuePair.Create(
+        _bench.Handle(new CoreInput.AuditsRestored([KeyValuePair.Create(
             Copy(0), CopyAudits.None with { FailedMs = _bench.Now.UnixMs, Fails = 1 })]));
         Assert.True(_bench.Core.View!.FailedAudits.ContainsKey(Copy(0)));
     }
@@ -214,49 +215,49 @@ public sealed class AuditStateTests
     public void Results_DatedInTheFuture_DoNotSuppressAudits()
     {
         Claim(0, 1);
-        Pass(2 * _pace.AuditMs, _ => ReceiptOutcome.Proven);
+        Pass(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven);
         var future = _bench.Now.UnixMs + 365 * TestRecords.Day;
-        _bench.Handle(new CoreInput.AuditsRemembered([
+        _bench.Handle(new CoreInput.AuditsRestored([
             KeyValuePair.Create(Copy(0), CopyAudits.None with { PassedMs = future }),
             KeyValuePair.Create(Copy(1), CopyAudits.None with { FailedMs = future, Fails = 1 })]));
 
-        Pass(4 * _pace.AuditMs, _ => ReceiptOutcome.Proven);
+        Pass(4 * _timings.AuditMs, _ => ChallengeOutcome.Proven);
 
-        Assert.True(_bench.Core.Audits.Of(Copy(0)).Passes >= 2);
+        Assert.True(_bench.Core.Audits.Get(Copy(0)).Passes >= 2);
         Assert.Empty(_bench.Core.Audits.Failed);
     }
 
     [Fact]
     public void Report_AfterTheClockIsSetBack_OmitsPassesFromTheFuture()
     {
-        _bench.Handle(new CoreInput.AuditsRemembered([KeyValuePair.Create(
+        _bench.Handle(new CoreInput.AuditsRestored([KeyValuePair.Create(
             Copy(1), CopyAudits.None with { PassedMs = _bench.Now.UnixMs + 365 * TestRecords.Day })]));
         Claim(0);
 
-        var report = Pass(2 * _pace.PlanMs, _ => ReceiptOutcome.Proven).OfType<CoreOutput.Persist>()
+        var report = Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven).OfType<CoreOutput.Persist>()
             .Last(output => output.Record.Kind == RecordKind.AuditReport).Record;
 
-        Assert.NotEqual(0, AuditReports.PassedMs(report, Copy(0), _pace));
-        Assert.Equal(0, AuditReports.PassedMs(report, Copy(1), _pace));
+        Assert.NotEqual(0, AuditReports.GetPassedMs(report, Copy(0), _timings));
+        Assert.Equal(0, AuditReports.GetPassedMs(report, Copy(1), _timings));
     }
 
     [Fact]
     public void Restart_WithAnEarlierClock_IsNoticed()
     {
         Claim(0);
-        Pass(2 * _pace.PlanMs, _ => ReceiptOutcome.Proven);
+        Pass(2 * _timings.PlanMs, _ => ChallengeOutcome.Proven);
         _started = 0;
-        Assert.Single(Asked(Pass(2 * _pace.AuditMs, _ => ReceiptOutcome.Proven)), ask => ask.Leaves == 4);
+        Assert.Single(Asked(Pass(2 * _timings.AuditMs, _ => ChallengeOutcome.Proven)), ask => ask.Leaves == 4);
     }
 
     [Fact]
     public void Ended_WithAnotherNonce_IsIgnored()
     {
         Claim(0);
-        var ask = Asked(Pass(2 * _pace.PlanMs))[0];
-        _bench.Handle(new CoreInput.AuditEnded(ask.Copy, new Nonce(5), ReceiptOutcome.Failed, "x"));
+        var ask = Asked(Pass(2 * _timings.PlanMs))[0];
+        _bench.Handle(new CoreInput.AuditEnded(ask.Copy, new Nonce(5), ChallengeOutcome.Failed, "x"));
         Assert.Empty(_bench.Core.Audits.Failed);
-        _bench.Handle(new CoreInput.AuditEnded(ask.Copy, ask.Nonce, ReceiptOutcome.Failed, "x"));
+        _bench.Handle(new CoreInput.AuditEnded(ask.Copy, ask.Nonce, ChallengeOutcome.Failed, "x"));
         Assert.Single(_bench.Core.Audits.Failed);
     }
 }

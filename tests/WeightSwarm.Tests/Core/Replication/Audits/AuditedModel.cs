@@ -28,8 +28,8 @@ internal sealed class AuditedModel
         var (result, bytes) = NaiveTorrent.Build(
             "model", PieceBytes, [.. _files.Select((f, i) => (f.Path, _contents[i]))]);
         Metainfo = result.Metainfo ?? throw new InvalidOperationException(result.Reason);
-        Manifest = Manifest.Of(Metainfo, [.. _contents.Select(c => Hash256.Of(c))]);
-        var layout = SliceLayout.For(Metainfo, PieceBytes * PiecesPerSlice);
+        Manifest = Manifest.Create(Metainfo, [.. _contents.Select(c => Hash256.Compute(c))]);
+        var layout = SliceLayout.Compute(Metainfo, PieceBytes * PiecesPerSlice);
         Entry = new Entry
         {
             ModelId = Metainfo.InfoHashV2,
@@ -37,7 +37,7 @@ internal sealed class AuditedModel
             Revision = "1",
             InfoHashV1 = Metainfo.InfoHashV1,
             ManifestHash = Manifest.Hash,
-            MetainfoHash = Hash256.Of(bytes),
+            MetainfoHash = Hash256.Compute(bytes),
             MetainfoBytes = bytes.Length,
             PieceLength = PieceBytes,
             Pieces = Metainfo.Pieces,
@@ -47,41 +47,41 @@ internal sealed class AuditedModel
             Licence = "MIT",
             SliceLeaves = layout.SliceLeaves,
         };
-        ByTorrent = SliceLeaves.Of(Metainfo, PiecesPerSlice);
-        ByManifest = SliceLeaves.Of(Manifest, Entry);
+        ByTorrent = SliceLeafMap.Create(Metainfo, PiecesPerSlice);
+        ByManifest = SliceLeafMap.Create(Manifest, Entry);
     }
 
     public Metainfo Metainfo { get; }
     public Manifest Manifest { get; }
     public Entry Entry { get; }
-    public SliceLeaves ByTorrent { get; }
-    public SliceLeaves ByManifest { get; }
+    public SliceLeafMap ByTorrent { get; }
+    public SliceLeafMap ByManifest { get; }
 
     /// <summary>The bytes of a file, by its index.</summary>
     public ReadOnlySpan<byte> ContentOf(int file) => _contents[file];
 
     /// <summary>All leaves of a slice, found by walking over its pieces.</summary>
-    public List<LeafPlace> LeavesOf(int slice)
+    public List<LeafPosition> LeavesOf(int slice)
     {
-        var (first, count) = Entry.PiecesOf(slice);
-        List<LeafPlace> leaves = [];
+        var (first, count) = Entry.GetPieceRange(slice);
+        List<LeafPosition> leaves = [];
         for (var piece = first; piece < first + count; piece++)
         {
-            var file = Metainfo.FileOf(piece);
+            var file = Metainfo.GetFileIndex(piece);
             var firstLeaf = (piece - Metainfo.Files[file].FirstPiece) * (PieceBytes / NaiveTorrent.Leaf);
-            for (var at = 0L; at < Metainfo.PieceBytes(piece); at += NaiveTorrent.Leaf)
-                leaves.Add(new LeafPlace(file, firstLeaf + at / NaiveTorrent.Leaf));
+            for (var at = 0L; at < Metainfo.GetPieceBytes(piece); at += NaiveTorrent.Leaf)
+                leaves.Add(new LeafPosition(file, firstLeaf + at / NaiveTorrent.Leaf));
         }
         return leaves;
     }
 
     /// <summary>The proof that an honest holder gives.</summary>
-    public LeafProof Prove(LeafPlace place)
+    public LeafProof Prove(LeafPosition place)
     {
         var file = Metainfo.Files[place.File];
         var pieceInFile = (int)(place.Leaf / (PieceBytes / NaiveTorrent.Leaf));
         var piece = _contents[place.File].AsMemory(
-            pieceInFile * PieceBytes, (int)Metainfo.PieceBytes(file.FirstPiece + pieceInFile));
+            pieceInFile * PieceBytes, (int)Metainfo.GetPieceBytes(file.FirstPiece + pieceInFile));
         return PossessionProof.Prove(Metainfo, ByTorrent, place, piece);
     }
 }

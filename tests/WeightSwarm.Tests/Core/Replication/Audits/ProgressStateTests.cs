@@ -19,9 +19,9 @@ public sealed class ProgressStateTests
 {
     private const long Minute = 60_000;
 
-    private static readonly Hash256 _model = Hash256.Of("model"u8);
-    private static readonly Pace _pace = Pace.Real;
-    private static readonly long _ttl = _pace.U0.ClaimTtlMs;
+    private static readonly Hash256 _model = Hash256.Compute("model"u8);
+    private static readonly Timings _timings = Timings.Real;
+    private static readonly long _ttl = _timings.U0.ClaimTtlMs;
 
     private readonly SwarmViewBuilder _views = new(Founder.Id);
     private readonly Outbox _outbox = new();
@@ -32,15 +32,16 @@ public sealed class ProgressStateTests
     public ProgressStateTests()
     {
         _state = new ProgressState(_outbox, _views, new byte[32]);
-        _views.Accepted(Charter(Founder, Policy.Default, Curator(Alice, "")), _now);
+        _views.OnAccepted(Charter(Founder, Policy.Default, Curator(Alice, "")), _now);
         var entry = EntryValue("org/model") with { ModelId = _model };
-        _views.Accepted(Of(Alice, RecordKind.Entry, _model.ToArray(), RecordBodies.Entry(entry), 400 * Day, 1), _now);
+        _views.OnAccepted(
+            Of(Alice, RecordKind.Entry, _model.ToArray(), RecordBodies.MapEntry(entry), 400 * Day, 1), _now);
         foreach (var key in (SimKey[])[Alice, Bob])
-            _views.Accepted(Of(key, RecordKind.Node, [], new V1.Node(), 400 * Day, 1), _now);
+            _views.OnAccepted(Of(key, RecordKind.Node, [], new V1.Node(), 400 * Day, 1), _now);
     }
 
     [Fact]
-    public void Tend_AsksForWhatIsNew_OnceHalfThePatienceIsOver()
+    public void Tend_AsksForWhatIsNew_OnceHalfTheTimeoutIsOver()
     {
         Claim(0, 0);
         Pass(Minute);
@@ -48,17 +49,17 @@ public sealed class ProgressStateTests
         Pass(2 * Minute);
         Doubt(0);
         var ask = Assert.Single(Asks());
-        Assert.Equal((Copy(0), PartMap.Read([0b111])), (ask.Claim, ask.Parts));
-        Assert.Equal(_pace.AuditPatienceMs + 348, ask.WithinMs);
+        Assert.Equal((Copy(0), SliceProgressMap.FromBitmap([0b111])), (ask.Claim, ask.Parts));
+        Assert.Equal(_timings.AuditTimeoutMs + 348, ask.TimeoutMs);
         // While an answer is awaited nothing else is asked of her.
         Claim(0, 9, 0b1111);
         Assert.Empty(Asks());
-        End(ask, ReceiptOutcome.Proven);
+        End(ask, ChallengeOutcome.Proven);
         Assert.Empty(Asks());
         Pass(_ttl / 4 - 1);
         Assert.Empty(Asks());
         Pass(1);
-        Assert.Equal(PartMap.Read([0b1000]), Assert.Single(Asks()).Parts);
+        Assert.Equal(SliceProgressMap.FromBitmap([0b1000]), Assert.Single(Asks()).Parts);
         Assert.Equal((2, 1), _state.Count);
     }
 
@@ -74,14 +75,14 @@ public sealed class ProgressStateTests
         var ask = Assert.Single(Asks());
         Pass(1_000);
         Claim(0, 9, 0b1111);
-        End(ask, ReceiptOutcome.Proven);
-        Assert.Equal((saidMs, true, false), (Seen(0).ProgressAtMs, Seen(0).IsDoubted, Seen(0).IsDisproved));
+        End(ask, ChallengeOutcome.Proven);
+        Assert.Equal((saidMs, true, false), (Seen(0).ProgressAtMs, Seen(0).IsSuspect, Seen(0).IsDisproved));
     }
 
     [Theory]
-    [InlineData(ReceiptOutcome.Offline)]
-    [InlineData(ReceiptOutcome.Unknown)]
-    public void Progress_OfWhichNothingIsShown_BuysNothing_AndIsAskedForAgainAndAgain(ReceiptOutcome outcome)
+    [InlineData(ChallengeOutcome.Offline)]
+    [InlineData(ChallengeOutcome.Unknown)]
+    public void Progress_OfWhichNothingIsShown_BuysNothing_AndIsAskedForAgainAndAgain(ChallengeOutcome outcome)
     {
         Claim(0, 0);
         Pass(_ttl / 2);
@@ -103,7 +104,7 @@ public sealed class ProgressStateTests
         Assert.Equal(6, asked);
         // The first proof makes it good.
         Pass(4 * Minute);
-        End(Assert.Single(Asks()), ReceiptOutcome.Proven);
+        End(Assert.Single(Asks()), ChallengeOutcome.Proven);
         Assert.True(Seen(0).ProgressAtMs > beganMs + 3_000_000);
     }
 
@@ -128,7 +129,7 @@ public sealed class ProgressStateTests
     public void Claim_ThatShowsOtherBytes_CountsForNothing()
     {
         var ask = AskedFor(0);
-        End(ask, ReceiptOutcome.Failed);
+        End(ask, ChallengeOutcome.Failed);
         Assert.True(Seen(0).IsDisproved);
         Claim(0, 50, 255, 255, 255);
         Pass(_ttl);
@@ -139,12 +140,12 @@ public sealed class ProgressStateTests
     [Fact]
     public void Claim_IsFoundFalse_ByTheSecondDenialAndNotTheFirst()
     {
-        End(AskedFor(0), ReceiptOutcome.NotHeld);
+        End(AskedFor(0), ChallengeOutcome.NotHeld);
         Assert.False(Seen(0).IsDisproved);
         Pass(Minute - 1);
         Assert.Empty(Asks());
         Pass(1);
-        End(Assert.Single(Asks()), ReceiptOutcome.NotHeld);
+        End(Assert.Single(Asks()), ChallengeOutcome.NotHeld);
         Assert.True(Seen(0).IsDisproved);
     }
 
@@ -153,7 +154,7 @@ public sealed class ProgressStateTests
     {
         var ask = AskedFor(0);
         Say(0, new V1.Claim { Cancelled = true });
-        End(ask, ReceiptOutcome.Failed);
+        End(ask, ChallengeOutcome.Failed);
         Claim(0, 50, 255);
         Assert.False(Seen(0).IsDisproved);
     }
@@ -162,7 +163,8 @@ public sealed class ProgressStateTests
     public void Ended_WithAnotherNonce_IsNothing()
     {
         var ask = AskedFor(0);
-        _state.Ended(new CoreInput.ProgressEnded(ask.Claim, new Nonce(1), ReceiptOutcome.Failed, ""), _pace, _now);
+        _state.OnChallengeEnded(
+            new CoreInput.ProgressEnded(ask.Claim, new Nonce(1), ChallengeOutcome.Failed, ""), _timings, _now);
         Assert.False(Seen(0).IsDisproved);
     }
 
@@ -175,13 +177,13 @@ public sealed class ProgressStateTests
         foreach (var slice in slices) Claim(slice, 5, 1);
         Doubt(slices);
         var first = Assert.Single(Asks());
-        End(first, ReceiptOutcome.Proven);
+        End(first, ChallengeOutcome.Proven);
         var four = Asks();
         Assert.Equal(4, four.Count);
-        foreach (var ask in four) End(ask, ReceiptOutcome.Proven);
+        foreach (var ask in four) End(ask, ChallengeOutcome.Proven);
         var rest = Asks();
         Assert.Equal(3, rest.Count);
-        End(rest[0], ReceiptOutcome.Offline);
+        End(rest[0], ChallengeOutcome.Offline);
         Assert.Empty(Asks());
         Assert.Equal(8, four.Concat(rest).Append(first).Select(ask => ask.Nonce).Distinct().Count());
         Assert.Equal(8, four.Concat(rest).Append(first).Select(ask => ask.Claim).Distinct().Count());
@@ -198,15 +200,15 @@ public sealed class ProgressStateTests
         Assert.True(_state.NextDueMs <= _now.MonotonicMs);
         var ask = Assert.Single(Asks());
         Assert.Equal(long.MaxValue, _state.NextDueMs);
-        End(ask, ReceiptOutcome.Offline);
-        Assert.Equal(_now.MonotonicMs + _pace.PlanMs, _state.NextDueMs);
+        End(ask, ChallengeOutcome.Offline);
+        Assert.Equal(_now.MonotonicMs + _timings.PlanMs, _state.NextDueMs);
     }
 
     [Theory]
-    [InlineData(ReceiptOutcome.Failed, true)]
-    [InlineData(ReceiptOutcome.Offline, false)]
-    [InlineData(ReceiptOutcome.Proven, false)]
-    public void Claimant_WhoLied_IsNotWaitedFor_WhenOthersMakeWhatItClaimed(ReceiptOutcome outcome, bool breaks)
+    [InlineData(ChallengeOutcome.Failed, true)]
+    [InlineData(ChallengeOutcome.Offline, false)]
+    [InlineData(ChallengeOutcome.Proven, false)]
+    public void Claimant_WhoLied_IsNotWaitedFor_WhenOthersMakeWhatItClaimed(ChallengeOutcome outcome, bool breaks)
     {
         for (var slice = 0; slice < 3; slice++) Claim(slice, 0);
         Pass(_ttl / 2);
@@ -228,16 +230,16 @@ public sealed class ProgressStateTests
         for (var percent = 1; percent < 8; percent++)
         {
             for (var slice = 0; slice < 4; slice++) Claim(slice, percent, (byte)percent);
-            foreach (var ask in Asks()) End(ask, ReceiptOutcome.Offline);
+            foreach (var ask in Asks()) End(ask, ChallengeOutcome.Offline);
             Pass(Minute);
         }
         // Of the fourth nobody asked; its word is what it was.
         Hold(Bob, 4);
         Assert.True(View().Nodes[Alice.Id].BreaksClaims);
-        Assert.False(Seen(3).IsDoubted);
+        Assert.False(Seen(3).IsSuspect);
     }
 
-    private CoreOutput.AskProgress AskedFor(int slice)
+    private CoreOutput.RequestProgressProof AskedFor(int slice)
     {
         Claim(slice, 0);
         Pass(_ttl / 2);
@@ -249,16 +251,16 @@ public sealed class ProgressStateTests
     private static CopyKey Copy(int slice) => new(Alice.Id, _model, slice);
 
     private void Doubt(params int[] slices) =>
-        _state.Doubt([.. slices.Select(slice => new ClaimDoubt(Copy(slice), _ttl))], _now);
+        _state.SetClaimsToCheck([.. slices.Select(slice => new ClaimCheck(Copy(slice), _ttl))], _now);
 
-    private List<CoreOutput.AskProgress> Asks()
+    private List<CoreOutput.RequestProgressProof> Asks()
     {
-        _state.Update(_pace, _now);
-        return [.. _outbox.Drain().OfType<CoreOutput.AskProgress>()];
+        _state.Update(_timings, _now);
+        return [.. _outbox.Drain().OfType<CoreOutput.RequestProgressProof>()];
     }
 
-    private void End(CoreOutput.AskProgress ask, ReceiptOutcome outcome) =>
-        _state.Ended(new CoreInput.ProgressEnded(ask.Claim, ask.Nonce, outcome, ""), _pace, _now);
+    private void End(CoreOutput.RequestProgressProof ask, ChallengeOutcome outcome) =>
+        _state.OnChallengeEnded(new CoreInput.ProgressEnded(ask.Claim, ask.Nonce, outcome, ""), _timings, _now);
 
     private void Pass(long ms) => _now = _now.Plus(ms);
 
@@ -268,10 +270,10 @@ public sealed class ProgressStateTests
         Parts = ByteString.CopyFrom(parts),
     });
 
-    private void Say(int slice, V1.Claim body) => _views.Accepted(
-        Of(Alice, RecordKind.Claim, RecordBodies.SliceSubject(_model, slice), body, 400 * Day, ++_seq), _now);
+    private void Say(int slice, V1.Claim body) => _views.OnAccepted(
+        Of(Alice, RecordKind.Claim, RecordBodies.CreateSliceSubject(_model, slice), body, 400 * Day, ++_seq), _now);
 
-    private void Hold(SimKey key, int slices) => _views.Accepted(
+    private void Hold(SimKey key, int slices) => _views.OnAccepted(
         Of(key, RecordKind.Holding, _model.ToArray(), new V1.Holding
         {
             Verified = ByteString.CopyFrom(SliceSet.All(slices).ToBitmap()),

@@ -15,7 +15,7 @@ namespace WeightSwarm.Tests.Core.Replication.Audits;
 public sealed class TimedCoreTests
 {
     private const int Peer = 2;
-    private static readonly Pace _pace = Pace.Drill;
+    private static readonly Timings _timings = Timings.Drill;
 
     private readonly CoreBench _bench = new();
     private readonly SessionId _session;
@@ -32,12 +32,12 @@ public sealed class TimedCoreTests
 
     public TimedCoreTests()
     {
-        _bench.Handle(new CoreInput.Described(new SelfDescription(
+        _bench.Handle(new CoreInput.DescriptionChanged(new SelfDescription(
             [(new System.Net.IPAddress([10, 0, 1, 1]), 7000, 7001)], "", "", false, "1", 1)));
         _bench.Handle(new CoreInput.Publish(TestRecords.Of(TestRecords.Founder, RecordKind.Entry,
-            _entry.ModelId.ToArray(), RecordBodies.Entry(_entry), 400L * 86_400_000)));
+            _entry.ModelId.ToArray(), RecordBodies.MapEntry(_entry), 400L * 86_400_000)));
         _session = _bench.Linked(Peer);
-        _bench.Handle(new CoreInput.SlicesHeld(_entry.ModelId, SliceSet.Of([0, 1]), true));
+        _bench.Handle(new CoreInput.SlicesHeld(_entry.ModelId, SliceSet.Create([0, 1]), true));
     }
 
     private CopyKey Copy(int slice) => new(new SimKey(7, Peer).Id, _entry.ModelId, slice);
@@ -48,7 +48,7 @@ public sealed class TimedCoreTests
             _seq = Math.Max(_seq + 1, (ulong)_bench.Now.UnixMs), _bench.Now.UnixMs, 30_000)));
 
     /// <summary>Time passes; the peer lives and holds slice 0, and every challenge ends thus.</summary>
-    private List<CoreOutput> Pass(long ms, TimedOutcome timed, ReceiptOutcome audit)
+    private List<CoreOutput> Pass(long ms, TimedOutcome timed, ChallengeOutcome audit)
     {
         List<CoreOutput> all = [];
         for (var passed = 0L; passed < ms; passed += 100)
@@ -58,7 +58,7 @@ public sealed class TimedCoreTests
                 Say(RecordKind.Node, [], new V1.Node { FreeBytes = 1, StartedMs = 1 });
                 Say(RecordKind.Holding, _entry.ModelId.ToArray(), new V1.Holding
                 {
-                    Verified = ByteString.CopyFrom(SliceSet.Of([0]).ToBitmap()),
+                    Verified = ByteString.CopyFrom(SliceSet.Create([0]).ToBitmap()),
                 });
             }
             var outputs = _bench.Ticks(100);
@@ -68,9 +68,9 @@ public sealed class TimedCoreTests
                 {
                     Pong = new V1.Pong { Nonce = ping.Frame.Ping.Nonce, UnixMs = (ulong)_bench.Now.UnixMs },
                 });
-            foreach (var ask in outputs.OfType<CoreOutput.AskTimed>())
+            foreach (var ask in outputs.OfType<CoreOutput.RequestTimedHash>())
                 all.AddRange(_bench.Handle(new CoreInput.TimedEnded(ask.Copy, ask.Nonce, timed)));
-            foreach (var ask in outputs.OfType<CoreOutput.AskAudit>())
+            foreach (var ask in outputs.OfType<CoreOutput.RequestAudit>())
                 all.AddRange(_bench.Handle(new CoreInput.AuditEnded(ask.Copy, ask.Nonce, audit, "other bytes")));
         }
         return all;
@@ -83,11 +83,11 @@ public sealed class TimedCoreTests
     [InlineData(TimedOutcome.Unknown)]
     public void Ended_WithoutOtherBytes_AsksForNoLeaves(TimedOutcome outcome)
     {
-        var outputs = Pass(2 * _pace.TimedMs + _pace.StartupQuietMs, outcome, ReceiptOutcome.Proven);
-        var asked = outputs.OfType<CoreOutput.AskTimed>().ToList();
+        var outputs = Pass(2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, outcome, ChallengeOutcome.Proven);
+        var asked = outputs.OfType<CoreOutput.RequestTimedHash>().ToList();
         Assert.InRange(asked.Count, 1, 2);
         Assert.All(asked, ask => Assert.Equal(Copy(0), ask.Copy));
-        Assert.DoesNotContain(outputs.OfType<CoreOutput.AskAudit>(), ask => ask.Leaves == LeafDraw.Most);
+        Assert.DoesNotContain(outputs.OfType<CoreOutput.RequestAudit>(), ask => ask.Leaves == LeafDraw.MaxLeaves);
         Assert.Empty(_bench.Core.Audits.Failed);
     }
 
@@ -95,10 +95,10 @@ public sealed class TimedCoreTests
     public void Ended_WithAnotherHash_IsSettledByLeaves()
     {
         var outputs = Pass(
-            2 * _pace.TimedMs + _pace.StartupQuietMs, TimedOutcome.Different, ReceiptOutcome.Proven);
-        Assert.NotEmpty(outputs.OfType<CoreOutput.AskTimed>());
-        Assert.InRange(outputs.OfType<CoreOutput.AskAudit>().Count(ask => ask.Leaves == LeafDraw.Most), 2, 4);
+            2 * _timings.TimedChallengeMs + _timings.StartupQuietMs, TimedOutcome.Different, ChallengeOutcome.Proven);
+        Assert.NotEmpty(outputs.OfType<CoreOutput.RequestTimedHash>());
+        Assert.InRange(outputs.OfType<CoreOutput.RequestAudit>().Count(ask => ask.Leaves == LeafDraw.MaxLeaves), 2, 4);
         Assert.Empty(_bench.Core.Audits.Failed);
-        Assert.True(_bench.Core.TimedHashes.Of(Copy(0)).Different > 0);
+        Assert.True(_bench.Core.TimedHashes.Get(Copy(0)).Different > 0);
     }
 }

@@ -10,10 +10,10 @@ namespace WeightSwarm.Tests.Core.Replication.Holdings;
 
 public sealed class ReleaseRuleTests
 {
-    private static readonly Pace _pace = Pace.Real;
+    private static readonly Timings _timings = Timings.Real;
     private static readonly Instant _start = new(1_000_000, 1_800_000_000_000);
 
-    private readonly ReleaseRule _rule = new(SwarmFixture.Id(1), _pace, new SplitMix64(7));
+    private readonly ReleaseRule _rule = new(SwarmFixture.Id(1), _timings, new SplitMix64(7));
 
     private static Release Wanted(ReleaseReason reason = ReleaseReason.Drain, long dueMs = 0) =>
         new() { Model = default, Slice = 0, Reason = reason, DueMs = dueMs };
@@ -31,30 +31,30 @@ public sealed class ReleaseRuleTests
 
     private Release Announced(ReleaseFacts facts, ReleaseReason reason = ReleaseReason.Drain)
     {
-        var (release, act) = _rule.Next(Wanted(reason), facts, _start);
-        Assert.Equal(ReleaseAct.Announce, act);
+        var (release, act) = _rule.Advance(Wanted(reason), facts, _start);
+        Assert.Equal(ReleaseAction.Announce, act);
         return release;
     }
 
     private Release Collecting(ReleaseFacts facts, ReleaseReason reason = ReleaseReason.Drain)
     {
-        var (release, act) = _rule.Next(Announced(facts, reason), facts, _start.Plus(_pace.ReleaseWaitMs));
-        Assert.Equal(ReleaseAct.Ask, act);
+        var (release, act) = _rule.Advance(Announced(facts, reason), facts, _start.Plus(_timings.ReleaseWaitMs));
+        Assert.Equal(ReleaseAction.Challenge, act);
         return release;
     }
 
     private static Release Proven(Release release, params int[] nodes) => nodes.Aggregate(release, (r, node) =>
-        ReleaseRule.Receive(r, SwarmFixture.Id(node), ReceiptOutcome.Proven, ticketMs: 0));
+        ReleaseRule.RecordProof(r, SwarmFixture.Id(node), ChallengeOutcome.Proven, ticketMs: 0));
 
     private ReleaseStep Decide(Release release, ReleaseFacts facts, long afterMs = 1) =>
-        _rule.Next(release, facts, _start.Plus(_pace.ReleaseWaitMs + afterMs));
+        _rule.Advance(release, facts, _start.Plus(_timings.ReleaseWaitMs + afterMs));
 
     [Fact]
     public void Waiting_TooFewCopiesElsewhere_Waits()
     {
-        var (release, act) = _rule.Next(Wanted(), Facts(2), _start);
-        Assert.Equal((ReleaseAct.None, ReleasePhase.Waiting), (act, release.Phase));
-        Assert.Equal("waits for copies elsewhere: 2 of 3 seen", release.Words);
+        var (release, act) = _rule.Advance(Wanted(), Facts(2), _start);
+        Assert.Equal((ReleaseAction.None, ReleasePhase.Waiting), (act, release.Phase));
+        Assert.Equal("waits for copies elsewhere: 2 of 3 seen", release.StatusText);
     }
 
     [Theory]
@@ -64,41 +64,44 @@ public sealed class ReleaseRuleTests
     [InlineData(ReleaseReason.LowSpace, 3)]
     public void Waiting_EnoughCopiesElsewhere_Announces(ReleaseReason reason, int needed)
     {
-        Assert.Equal(ReleaseAct.None, _rule.Next(Wanted(reason), Facts(needed - 1), _start).Act);
+        Assert.Equal(ReleaseAction.None, _rule.Advance(Wanted(reason), Facts(needed - 1), _start).Action);
         var release = Announced(Facts(needed), reason);
         Assert.Equal(new ReleaseTicket(_start.UnixMs, SwarmFixture.Id(1)), release.Ticket);
-        Assert.Equal(_start.MonotonicMs + _pace.ReleaseWaitMs, release.DueMs);
+        Assert.Equal(_start.MonotonicMs + _timings.ReleaseWaitMs, release.DueMs);
     }
 
     [Fact]
     public void Waiting_BeforeItsTurn_Waits() => Assert.Equal(
-        "waits for its turn", _rule.Next(Wanted(dueMs: _start.MonotonicMs + 1), Facts(3), _start).Release.Words);
+        "waits for its turn",
+        _rule.Advance(Wanted(dueMs: _start.MonotonicMs + 1), Facts(3), _start).Release.StatusText);
 
     [Fact]
     public void Waiting_CopiesThatAreBeingReleased_DoNotCount() => Assert.Equal(
-        ReleaseAct.None, _rule.Next(Wanted(), Facts(3, Ticket(2, 900)), _start).Act);
+        ReleaseAction.None, _rule.Advance(Wanted(), Facts(3, Ticket(2, 900)), _start).Action);
 
     [Fact]
     public void Waiting_OthersOfItsOwnAreOut_Waits() => Assert.Equal(
-        ReleaseAct.None, _rule.Next(Wanted(), Facts(3) with { MayAnnounce = false }, _start).Act);
+        ReleaseAction.None, _rule.Advance(Wanted(), Facts(3) with { MayAnnounce = false }, _start).Action);
 
     [Fact]
     public void Waiting_ForbiddenOrCutOff_Waits()
     {
-        var (release, act) = _rule.Next(Wanted(), Facts(3) with { Forbidden = "the breaker is open" }, _start);
-        Assert.Equal((ReleaseAct.None, "the breaker is open"), (act, release.Words));
-        Assert.Equal(ReleaseAct.None, _rule.Next(Wanted(), Facts(3) with { MonitorsCut = true }, _start).Act);
+        var (release, act) = _rule.Advance(Wanted(), Facts(3) with { BlockedReason = "the breaker is open" }, _start);
+        Assert.Equal((ReleaseAction.None, "the breaker is open"), (act, release.StatusText));
+        Assert.Equal(
+            ReleaseAction.None, _rule.Advance(Wanted(), Facts(3) with { MonitorsUnreachable = true }, _start).Action);
     }
 
     [Fact]
     public void Waiting_NoLongerWanted_IsDropped() => Assert.Equal(
-        ReleaseAct.Drop, _rule.Next(Wanted(), Facts(3) with { Wanted = false }, _start).Act);
+        ReleaseAction.Drop, _rule.Advance(Wanted(), Facts(3) with { Wanted = false }, _start).Action);
 
     [Fact]
     public void Announced_BeforeTheWaitIsOver_Waits()
     {
         var release = Announced(Facts(3));
-        Assert.Equal(ReleaseAct.None, _rule.Next(release, Facts(3), _start.Plus(_pace.ReleaseWaitMs - 1)).Act);
+        Assert.Equal(
+            ReleaseAction.None, _rule.Advance(release, Facts(3), _start.Plus(_timings.ReleaseWaitMs - 1)).Action);
     }
 
     [Fact]
@@ -106,7 +109,7 @@ public sealed class ReleaseRuleTests
     {
         var facts = Facts(5);
         facts = facts with { Holders = facts.Holders.SetItem(0, facts.Holders[0] with { Counts = false }) };
-        Assert.Equal([3, 4, 5, 6], Collecting(facts).Asked.Select(NumberOf));
+        Assert.Equal([3, 4, 5, 6], Collecting(facts).Challenged.Select(NumberOf));
     }
 
     [Theory]
@@ -119,37 +122,38 @@ public sealed class ReleaseRuleTests
         var release = Announced(Facts(3));
         var facts = what switch
         {
-            "forbidden" => Facts(3) with { Forbidden = "the breaker is open" },
-            "monitors" => Facts(3) with { MonitorsCut = true },
+            "forbidden" => Facts(3) with { BlockedReason = "the breaker is open" },
+            "monitors" => Facts(3) with { MonitorsUnreachable = true },
             "neighbours" => Facts(3) with { Neighbours = 2 },
             _ => Facts(3) with { Wanted = false },
         };
         var now = _start.Plus(1000);
-        var (next, act) = _rule.Next(release, facts, now);
-        Assert.Equal((ReleaseAct.Withdraw, ReleasePhase.BackingOff), (act, next.Phase));
-        Assert.InRange(next.DueMs - now.MonotonicMs, _pace.ReleaseBackoffMs, 2 * _pace.ReleaseBackoffMs - 1);
+        var (next, act) = _rule.Advance(release, facts, now);
+        Assert.Equal((ReleaseAction.Withdraw, ReleasePhase.BackingOff), (act, next.Phase));
+        Assert.InRange(next.DueMs - now.MonotonicMs, _timings.ReleaseBackoffMs, 2 * _timings.ReleaseBackoffMs - 1);
     }
 
     [Fact]
-    public void Announced_HalfOfTheNeighboursLeft_GoesOn() => Assert.Equal(ReleaseAct.None,
-        _rule.Next(Announced(Facts(3)), Facts(3) with { Neighbours = 3 }, _start.Plus(1000)).Act);
+    public void Announced_HalfOfTheNeighboursLeft_GoesOn() => Assert.Equal(ReleaseAction.None,
+        _rule.Advance(Announced(Facts(3)), Facts(3) with { Neighbours = 3 }, _start.Plus(1000)).Action);
 
     [Fact]
     public void Announced_MachineSlept_Withdraws()
     {
         // The monotonic clock stands still while a machine sleeps; the wall clock does not.
         var woken = new Instant(_start.MonotonicMs + 60_000, _start.UnixMs + 12 * 3_600_000);
-        Assert.Equal(ReleaseAct.Withdraw, _rule.Next(Announced(Facts(3)), Facts(3), woken).Act);
+        Assert.Equal(ReleaseAction.Withdraw, _rule.Advance(Announced(Facts(3)), Facts(3), woken).Action);
         var setBack = new Instant(_start.MonotonicMs + 60_000, _start.UnixMs - 3_600_000);
-        Assert.Equal(ReleaseAct.Withdraw, _rule.Next(Announced(Facts(3)), Facts(3), setBack).Act);
+        Assert.Equal(ReleaseAction.Withdraw, _rule.Advance(Announced(Facts(3)), Facts(3), setBack).Action);
     }
 
     [Fact]
     public void Announced_EveryOtherHolderHasASmallerTicket_WithdrawsUnasked()
     {
         var facts = Facts(3, Ticket(2, -1), Ticket(3, -2), Ticket(4, -3));
-        var (release, act) = _rule.Next(Announced(Facts(3)), facts, _start.Plus(_pace.ReleaseWaitMs));
-        Assert.Equal((ReleaseAct.Withdraw, "only 0 of 3 copies elsewhere could be proven"), (act, release.Words));
+        var (release, act) = _rule.Advance(Announced(Facts(3)), facts, _start.Plus(_timings.ReleaseWaitMs));
+        Assert.Equal(
+            (ReleaseAction.Withdraw, "only 0 of 3 copies elsewhere could be proven"), (act, release.StatusText));
     }
 
     [Fact]
@@ -157,21 +161,21 @@ public sealed class ReleaseRuleTests
     {
         var facts = Facts(4);
         var release = Proven(Collecting(facts), 2, 3);
-        Assert.Equal(ReleaseAct.None, Decide(release, facts).Act);
-        Assert.Equal(ReleaseAct.GiveUp, Decide(Proven(release, 5), facts).Act);
+        Assert.Equal(ReleaseAction.None, Decide(release, facts).Action);
+        Assert.Equal(ReleaseAction.Complete, Decide(Proven(release, 5), facts).Action);
     }
 
     [Theory]
-    [InlineData(ReceiptOutcome.Failed)]
-    [InlineData(ReceiptOutcome.NotHeld)]
-    [InlineData(ReceiptOutcome.Unknown)]
-    [InlineData(ReceiptOutcome.Offline)]
-    public void Collecting_AnythingButProven_DoesNotCount(ReceiptOutcome outcome)
+    [InlineData(ChallengeOutcome.Failed)]
+    [InlineData(ChallengeOutcome.NotHeld)]
+    [InlineData(ChallengeOutcome.Unknown)]
+    [InlineData(ChallengeOutcome.Offline)]
+    public void Collecting_AnythingButProven_DoesNotCount(ChallengeOutcome outcome)
     {
         var facts = Facts(3);
         var release = Proven(Collecting(facts), 2, 3);
-        release = ReleaseRule.Receive(release, SwarmFixture.Id(4), outcome, ticketMs: 0);
-        Assert.Equal(ReleaseAct.Withdraw, Decide(release, facts).Act);
+        release = ReleaseRule.RecordProof(release, SwarmFixture.Id(4), outcome, ticketMs: 0);
+        Assert.Equal(ReleaseAction.Withdraw, Decide(release, facts).Action);
     }
 
     [Fact]
@@ -179,8 +183,8 @@ public sealed class ReleaseRuleTests
     {
         var facts = Facts(3);
         var release = Proven(Collecting(facts), 2, 3);
-        Assert.Equal(ReleaseAct.None, Decide(release, facts, _pace.ReceiptMs - 1).Act);
-        Assert.Equal(ReleaseAct.Withdraw, Decide(release, facts, _pace.ReceiptMs).Act);
+        Assert.Equal(ReleaseAction.None, Decide(release, facts, _timings.ProofValidityMs - 1).Action);
+        Assert.Equal(ReleaseAction.Withdraw, Decide(release, facts, _timings.ProofValidityMs).Action);
     }
 
     [Fact]
@@ -188,8 +192,8 @@ public sealed class ReleaseRuleTests
     {
         var facts = Facts(3);
         var release = Proven(Collecting(facts), 2, 3, 4);
-        Assert.Equal(ReleaseAct.GiveUp, Decide(release, facts, _pace.ReceiptMs).Act);
-        Assert.Equal(ReleaseAct.Withdraw, Decide(release, facts, _pace.ReceiptMs + 1).Act);
+        Assert.Equal(ReleaseAction.Complete, Decide(release, facts, _timings.ProofValidityMs).Action);
+        Assert.Equal(ReleaseAction.Withdraw, Decide(release, facts, _timings.ProofValidityMs + 1).Action);
     }
 
     [Fact]
@@ -197,8 +201,8 @@ public sealed class ReleaseRuleTests
     {
         var facts = Facts(3);
         var release = Proven(Collecting(facts), 2, 3, 4);
-        Assert.Equal(ReleaseAct.Withdraw, Decide(release, Facts(3, Ticket(4, -1))).Act);
-        Assert.Equal(ReleaseAct.GiveUp, Decide(release, Facts(3, Ticket(4, +1))).Act);
+        Assert.Equal(ReleaseAction.Withdraw, Decide(release, Facts(3, Ticket(4, -1))).Action);
+        Assert.Equal(ReleaseAction.Complete, Decide(release, Facts(3, Ticket(4, +1))).Action);
     }
 
     [Fact]
@@ -206,19 +210,19 @@ public sealed class ReleaseRuleTests
     {
         var facts = Facts(3);
         var release = Proven(Collecting(facts), 2, 3);
-        var smaller = ReleaseRule.Receive(release, SwarmFixture.Id(4), ReceiptOutcome.Proven, _start.UnixMs - 1);
-        Assert.Equal(ReleaseAct.Withdraw, Decide(smaller, facts).Act);
-        var larger = ReleaseRule.Receive(release, SwarmFixture.Id(4), ReceiptOutcome.Proven, _start.UnixMs + 1);
-        Assert.Equal(ReleaseAct.GiveUp, Decide(larger, facts).Act);
+        var smaller = ReleaseRule.RecordProof(release, SwarmFixture.Id(4), ChallengeOutcome.Proven, _start.UnixMs - 1);
+        Assert.Equal(ReleaseAction.Withdraw, Decide(smaller, facts).Action);
+        var larger = ReleaseRule.RecordProof(release, SwarmFixture.Id(4), ChallengeOutcome.Proven, _start.UnixMs + 1);
+        Assert.Equal(ReleaseAction.Complete, Decide(larger, facts).Action);
     }
 
     [Fact]
     public void Collecting_SmallerTicketWithdrawnMeanwhile_StaysExcluded()
     {
-        var seen = _rule.Next(Announced(Facts(3)), Facts(3, Ticket(4, -1)), _start.Plus(1000)).Release;
-        var asking = _rule.Next(seen, Facts(3), _start.Plus(_pace.ReleaseWaitMs)).Release;
-        Assert.DoesNotContain(SwarmFixture.Id(4), asking.Asked);
-        Assert.Equal(ReleaseAct.Withdraw, Decide(Proven(asking, 2, 3), Facts(3)).Act);
+        var seen = _rule.Advance(Announced(Facts(3)), Facts(3, Ticket(4, -1)), _start.Plus(1000)).Release;
+        var asking = _rule.Advance(seen, Facts(3), _start.Plus(_timings.ReleaseWaitMs)).Release;
+        Assert.DoesNotContain(SwarmFixture.Id(4), asking.Challenged);
+        Assert.Equal(ReleaseAction.Withdraw, Decide(Proven(asking, 2, 3), Facts(3)).Action);
     }
 
     [Fact]
@@ -227,8 +231,8 @@ public sealed class ReleaseRuleTests
         var facts = Facts(3);
         var release = Proven(Collecting(facts), 2, 3, 4);
         // This node is the smallest, so the other's ticket is the larger one.
-        Assert.Equal(ReleaseAct.GiveUp, Decide(release, Facts(3, Ticket(4, 0))).Act);
-        Assert.Equal(ReleaseAct.Withdraw, Decide(release, Facts(3, Ticket(0, 0), Ticket(4, -1))).Act);
+        Assert.Equal(ReleaseAction.Complete, Decide(release, Facts(3, Ticket(4, 0))).Action);
+        Assert.Equal(ReleaseAction.Withdraw, Decide(release, Facts(3, Ticket(0, 0), Ticket(4, -1))).Action);
     }
 
     [Fact]
@@ -240,29 +244,29 @@ public sealed class ReleaseRuleTests
             Holders = [.. facts.Holders.Select((h, i) => h with { Domains = i < 2 ? ["site attic"] : ["site barn"] })],
         };
         var release = Collecting(Facts(3));
-        Assert.Equal(ReleaseAct.Withdraw, Decide(Proven(release, 2, 3, 4), facts).Act);
+        Assert.Equal(ReleaseAction.Withdraw, Decide(Proven(release, 2, 3, 4), facts).Action);
     }
 
     [Fact]
     public void Receive_UnaskedOrAnsweredTwice_ChangesNothing()
     {
         var release = Collecting(Facts(3));
-        Assert.Same(release, ReleaseRule.Receive(release, SwarmFixture.Id(9), ReceiptOutcome.Proven, 0));
-        var failed = ReleaseRule.Receive(release, SwarmFixture.Id(2), ReceiptOutcome.Failed, 0);
-        Assert.Same(failed, ReleaseRule.Receive(failed, SwarmFixture.Id(2), ReceiptOutcome.Proven, 0));
+        Assert.Same(release, ReleaseRule.RecordProof(release, SwarmFixture.Id(9), ChallengeOutcome.Proven, 0));
+        var failed = ReleaseRule.RecordProof(release, SwarmFixture.Id(2), ChallengeOutcome.Failed, 0);
+        Assert.Same(failed, ReleaseRule.RecordProof(failed, SwarmFixture.Id(2), ChallengeOutcome.Proven, 0));
         var announced = Announced(Facts(3));
-        Assert.Same(announced, ReleaseRule.Receive(announced, SwarmFixture.Id(2), ReceiptOutcome.Proven, 0));
+        Assert.Same(announced, ReleaseRule.RecordProof(announced, SwarmFixture.Id(2), ChallengeOutcome.Proven, 0));
     }
 
     [Fact]
     public void BackingOff_TriesAgainWithANewTicketAndNoOldReceipts()
     {
-        var withdrawn = Decide(Proven(Collecting(Facts(3)), 2, 3), Facts(3), _pace.ReceiptMs).Release;
+        var withdrawn = Decide(Proven(Collecting(Facts(3)), 2, 3), Facts(3), _timings.ProofValidityMs).Release;
         var due = _start.Plus(withdrawn.DueMs - _start.MonotonicMs);
-        Assert.Equal(ReleaseAct.None, _rule.Next(withdrawn, Facts(3), due.Plus(-1)).Act);
-        var (again, act) = _rule.Next(withdrawn, Facts(3), due);
-        Assert.Equal((ReleaseAct.Announce, due.UnixMs), (act, again.Ticket.IssuedMs));
-        Assert.Empty(again.Receipts);
+        Assert.Equal(ReleaseAction.None, _rule.Advance(withdrawn, Facts(3), due.Plus(-1)).Action);
+        var (again, act) = _rule.Advance(withdrawn, Facts(3), due);
+        Assert.Equal((ReleaseAction.Announce, due.UnixMs), (act, again.Ticket.IssuedMs));
+        Assert.Empty(again.Proofs);
     }
 
     [Theory]
@@ -272,10 +276,12 @@ public sealed class ReleaseRuleTests
     [InlineData(ReleasePhase.BackingOff)]
     public void Deadline_Passed_OwnerWinsInEveryPhase(ReleasePhase phase)
     {
-        var facts = Facts(0) with { OwnerWins = true, Forbidden = "the breaker is open", MonitorsCut = true };
-        Assert.Equal(ReleaseAct.GiveUpUnproven, _rule.Next(Wanted() with { Phase = phase }, facts, _start).Act);
-        Assert.NotEqual(ReleaseAct.GiveUpUnproven,
-            _rule.Next(Wanted() with { Phase = phase }, facts with { Wanted = false }, _start).Act);
+        var facts = Facts(
+            0) with { DeadlinePassed = true, BlockedReason = "the breaker is open", MonitorsUnreachable = true };
+        Assert.Equal(
+            ReleaseAction.CompleteUnproven, _rule.Advance(Wanted() with { Phase = phase }, facts, _start).Action);
+        Assert.NotEqual(ReleaseAction.CompleteUnproven,
+            _rule.Advance(Wanted() with { Phase = phase }, facts with { Wanted = false }, _start).Action);
     }
 
     private static int NumberOf(WeightSwarm.Core.Common.Identity.NodeId id) =>

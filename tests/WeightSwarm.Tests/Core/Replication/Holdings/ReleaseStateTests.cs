@@ -19,7 +19,7 @@ namespace WeightSwarm.Tests.Core.Replication.Holdings;
 /// </summary>
 public sealed class ReleaseStateTests
 {
-    private static readonly Pace _pace = Pace.Drill;
+    private static readonly Timings _timings = Timings.Drill;
 
     private readonly CoreBench _bench = new();
     private readonly Entry _entry = TestRecords.EntryValue("org/model");
@@ -31,7 +31,7 @@ public sealed class ReleaseStateTests
     private void Begin(params int[] peers)
     {
         _bench.Handle(new CoreInput.SlicesHeld(Model, SliceSet.All(4), InPlace: false));
-        _bench.Handle(new CoreInput.TakenUp());
+        _bench.Handle(new CoreInput.StartupLoadCompleted());
         Meet(peers);
     }
 
@@ -59,7 +59,7 @@ public sealed class ReleaseStateTests
                 Verified = Google.Protobuf.ByteString.CopyFrom(SliceSet.All(4).ToBitmap()),
             });
         }
-        Pass(_pace.StartupQuietMs + 200);
+        Pass(_timings.StartupQuietMs + 200);
     }
 
     private void Say(int peer, RecordKind kind, byte[] subject, Google.Protobuf.IMessage body) =>
@@ -89,8 +89,8 @@ public sealed class ReleaseStateTests
             "/donation", ReleaseReason.Drain, bytes, deadlineUnixMs,
             ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(Model, SliceSet.All(4)))]));
 
-    private List<CoreOutput> Answer(IEnumerable<CoreOutput> outputs, ReceiptOutcome outcome) =>
-        [.. outputs.OfType<CoreOutput.AskReceipt>().SelectMany(ask => _bench.Handle(new CoreInput.ReceiptArrived(
+    private List<CoreOutput> Answer(IEnumerable<CoreOutput> outputs, ChallengeOutcome outcome) =>
+        [.. outputs.OfType<CoreOutput.RequestProof>().SelectMany(ask => _bench.Handle(new CoreInput.ProofEnded(
             ask.Holder, ask.Model, ask.Slice, ask.Nonce, outcome, 0)))];
 
     private static List<Record> Kept(IEnumerable<CoreOutput> outputs, RecordKind kind) =>
@@ -103,10 +103,10 @@ public sealed class ReleaseStateTests
     public void Fetch_BeforeAllOfEarlierRunsIsTakenUp_Waits()
     {
         Meet(2);
-        _bench.Handle(new CoreInput.RoomChanged(1L << 40, 1L << 40, 1L << 40));
-        Assert.Empty(Pass(5 * _pace.StartupQuietMs).OfType<CoreOutput.StartFetch>());
-        _bench.Handle(new CoreInput.TakenUp());
-        var fetched = Pass(4 * _pace.StartupQuietMs).OfType<CoreOutput.StartFetch>();
+        _bench.Handle(new CoreInput.CapacityChanged(1L << 40, 1L << 40, 1L << 40));
+        Assert.Empty(Pass(5 * _timings.StartupQuietMs).OfType<CoreOutput.StartFetch>());
+        _bench.Handle(new CoreInput.StartupLoadCompleted());
+        var fetched = Pass(4 * _timings.StartupQuietMs).OfType<CoreOutput.StartFetch>();
         Assert.Equal([0, 1, 2, 3], fetched.Select(fetch => fetch.Slice).Distinct().Order());
     }
 
@@ -115,19 +115,19 @@ public sealed class ReleaseStateTests
     {
         Begin(2, 3);
         Demand();
-        var outputs = Pass(_pace.ReleaseStepMs + _pace.PlanMs + _pace.ReleaseWaitMs + 500);
+        var outputs = Pass(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
         Assert.Equal(4, Kept(outputs, RecordKind.ReleaseIntent).Count);
-        Assert.Equal(8, outputs.OfType<CoreOutput.AskReceipt>().Count());
-        Assert.Equal(8, outputs.OfType<CoreOutput.AskReceipt>().Select(a => a.Nonce).Distinct().Count());
+        Assert.Equal(8, outputs.OfType<CoreOutput.RequestProof>().Count());
+        Assert.Equal(8, outputs.OfType<CoreOutput.RequestProof>().Select(a => a.Nonce).Distinct().Count());
 
-        var after = Answer(outputs, ReceiptOutcome.Proven);
+        var after = Answer(outputs, ChallengeOutcome.Proven);
         Assert.Equal([0, 1, 2, 3], after.OfType<CoreOutput.MoveToTrash>().Select(m => m.Slice).Order());
         Assert.All(after.OfType<CoreOutput.MoveToTrash>(), m => Assert.Equal((2, false), (m.CopiesLeft, m.Unproven)));
         foreach (var move in after.OfType<CoreOutput.MoveToTrash>())
         {
             var said = after.Take(after.IndexOf(move)).OfType<CoreOutput.Persist>()
                 .Last(p => p.Record.Kind == RecordKind.Holding);
-            var body = RecordBodies.Holding(said.Record);
+            var body = RecordBodies.ReadHolding(said.Record);
             Assert.False(SliceSet.FromBitmap(body.Verified.Span, 4).Contains(move.Slice));
             Assert.True(SliceSet.FromBitmap(body.Trash.Span, 4).Contains(move.Slice));
         }
@@ -141,10 +141,10 @@ public sealed class ReleaseStateTests
     {
         Begin(2, 3);
         Demand();
-        var outputs = Pass(_pace.ReleaseStepMs + _pace.PlanMs + _pace.ReleaseWaitMs + 500);
-        var after = Answer(outputs, ReceiptOutcome.Failed);
+        var outputs = Pass(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
+        var after = Answer(outputs, ChallengeOutcome.Failed);
         Assert.Empty(after.OfType<CoreOutput.MoveToTrash>());
-        Assert.Equal(4, Kept(after, RecordKind.ReleaseIntent).Count(r => RecordBodies.ReleaseIntent(r).Cancelled));
+        Assert.Equal(4, Kept(after, RecordKind.ReleaseIntent).Count(r => RecordBodies.ReadReleaseIntent(r).Cancelled));
         Assert.All(_bench.Core.Releases, r => Assert.Equal(ReleasePhase.BackingOff, r.Phase));
         Assert.Equal(4, _bench.Core.Held[Model].Count);
     }
@@ -154,10 +154,10 @@ public sealed class ReleaseStateTests
     {
         Begin(2, 3);
         Demand();
-        var outputs = Pass(_pace.ReleaseStepMs + _pace.PlanMs + _pace.ReleaseWaitMs + 500);
-        foreach (var ask in outputs.OfType<CoreOutput.AskReceipt>())
-            Assert.Empty(_bench.Handle(new CoreInput.ReceiptArrived(
-                ask.Holder, ask.Model, ask.Slice, new Nonce(ask.Nonce.Value + 1), ReceiptOutcome.Proven, 0)));
+        var outputs = Pass(_timings.ReleaseStepMs + _timings.PlanMs + _timings.ReleaseWaitMs + 500);
+        foreach (var ask in outputs.OfType<CoreOutput.RequestProof>())
+            Assert.Empty(_bench.Handle(new CoreInput.ProofEnded(
+                ask.Holder, ask.Model, ask.Slice, new Nonce(ask.Nonce.Value + 1), ChallengeOutcome.Proven, 0)));
         Assert.Equal(4, _bench.Core.Held[Model].Count);
     }
 
@@ -168,16 +168,16 @@ public sealed class ReleaseStateTests
         Demand();
         var outputs = Pass(2_000);
         Assert.Empty(Kept(outputs, RecordKind.ReleaseIntent));
-        var holding = RecordBodies.Holding(Kept(outputs, RecordKind.Holding)[^1]);
+        var holding = RecordBodies.ReadHolding(Kept(outputs, RecordKind.Holding)[^1]);
         Assert.Equal(SliceSet.All(4), SliceSet.FromBitmap(holding.Releasing.Span, 4));
-        Assert.All(_bench.Core.Releases, r => Assert.Equal("waits for copies elsewhere: 1 of 2 seen", r.Words));
+        Assert.All(_bench.Core.Releases, r => Assert.Equal("waits for copies elsewhere: 1 of 2 seen", r.StatusText));
     }
 
     [Fact]
     public void Demand_ForFewBytes_TakesAsFewSlicesAsThatAndStaysWithThem()
     {
         Begin(2);
-        Demand(bytes: _entry.SliceBytes(0) + 1);
+        Demand(bytes: _entry.GetSliceBytes(0) + 1);
         Pass(1_500);
         var chosen = _bench.Core.Releases.Select(r => r.Slice).ToList();
         Assert.Equal(2, chosen.Count);
@@ -196,7 +196,7 @@ public sealed class ReleaseStateTests
         Assert.Empty(Pass(3_500).OfType<CoreOutput.MoveToTrash>());
         var outputs = Pass(2_000);
         Assert.Equal(4, outputs.OfType<CoreOutput.MoveToTrash>().Count(m => m.Unproven && m.CopiesLeft == 1));
-        var intents = Kept(outputs, RecordKind.ReleaseIntent).Select(RecordBodies.ReleaseIntent).ToList();
+        var intents = Kept(outputs, RecordKind.ReleaseIntent).Select(RecordBodies.ReadReleaseIntent).ToList();
         Assert.All(intents, i => Assert.Equal((true, 1u, "drain"), (i.Unproven, i.CopiesLeft, i.Reason)));
         Assert.Equal(4, intents.Count);
     }
@@ -209,19 +209,19 @@ public sealed class ReleaseStateTests
         Pass(1_500);
         _bench.SetClock(_bench.Now.UnixMs + 10 * 3_600_000);
         Assert.Empty(Pass(2_000).OfType<CoreOutput.MoveToTrash>());
-        Assert.NotNull(_bench.Core.WhyClockSuspect);
+        Assert.NotNull(_bench.Core.ClockSuspectReason);
     }
 
     [Fact]
     public void Restart_IntentOfAnEarlierRun_IsTakenBack()
     {
         var intent = EnvelopeCodec.Write(
-            TestRecords.Alice, TestRecords.Network, RecordKind.ReleaseIntent, RecordBodies.SliceSubject(Model, 2),
+            TestRecords.Alice, TestRecords.Network, RecordKind.ReleaseIntent, RecordBodies.CreateSliceSubject(Model, 2),
             new V1.ReleaseIntent { TicketMs = 5 }, 1, _bench.Now.UnixMs, 20_000);
-        _bench.Handle(new CoreInput.Restored([intent.Bytes]));
+        _bench.Handle(new CoreInput.RecordsRestored([intent.Bytes]));
         Begin(2, 3);
         Assert.DoesNotContain(_bench.Core.Records, r =>
-            r.Kind == RecordKind.ReleaseIntent && !RecordBodies.ReleaseIntent(r).Cancelled);
+            r.Kind == RecordKind.ReleaseIntent && !RecordBodies.ReadReleaseIntent(r).Cancelled);
     }
 
     [Fact]
@@ -237,9 +237,9 @@ public sealed class ReleaseStateTests
     public void Trim_MoreThanTheMarginForLongEnough_ReleasesOnlyWithItsOwnTurn()
     {
         Begin(2, 3, 4, 5);
-        var outputs = Pass(_pace.EntrySettleMs + _pace.SurplusMs + 8_000);
-        var intents = Kept(outputs, RecordKind.ReleaseIntent).Where(r => !RecordBodies.ReleaseIntent(r).Cancelled);
-        Assert.Equal([0, 1, 2, 3], intents.Select(RecordBodies.SliceOf).Distinct().Order());
+        var outputs = Pass(_timings.EntrySettleMs + _timings.SurplusMs + 8_000);
+        var intents = Kept(outputs, RecordKind.ReleaseIntent).Where(r => !RecordBodies.ReadReleaseIntent(r).Cancelled);
+        Assert.Equal([0, 1, 2, 3], intents.Select(RecordBodies.GetSlice).Distinct().Order());
         Assert.Empty(outputs.OfType<CoreOutput.MoveToTrash>());
         // The others do not prove: it keeps everything.
         Assert.Equal(4, _bench.Core.Held[Model].Count);
@@ -250,11 +250,11 @@ public sealed class ReleaseStateTests
     {
         Begin(2, 3, 4, 5, 6, 7);
         _bench.Handle(new CoreInput.OriginSeen(Model, new OriginFinding(OriginState.Gone, "", 1, 1)));
-        Assert.Empty(Kept(Pass(_pace.EntrySettleMs + _pace.SurplusMs + 8_000), RecordKind.ReleaseIntent));
+        Assert.Empty(Kept(Pass(_timings.EntrySettleMs + _timings.SurplusMs + 8_000), RecordKind.ReleaseIntent));
         Assert.Empty(_bench.Core.Releases);
 
         _bench.Handle(new CoreInput.OriginSeen(Model, new OriginFinding(OriginState.There, "", 2, 2)));
-        Pass(_pace.SurplusMs + 2_000);
+        Pass(_timings.SurplusMs + 2_000);
         Assert.Equal(4, _bench.Core.Releases.Length);
     }
 
@@ -262,12 +262,12 @@ public sealed class ReleaseStateTests
     public void Trim_AfterTheWantedCopiesWereLowered_WaitsAgain()
     {
         Begin(2, 3, 4, 5);
-        Pass(_pace.SurplusMs + 2_000);
+        Pass(_timings.SurplusMs + 2_000);
         Assert.Equal(4, _bench.Core.Releases.Length);
 
         var lowered = _bench.Core.Charter!.Policy with { Copies = 1 };
         _bench.Handle(new CoreInput.Publish(TestRecords.Charter(TestRecords.Founder, seq: 2, lowered)));
-        Pass(_pace.SurplusMs - 1_000);
+        Pass(_timings.SurplusMs - 1_000);
         Assert.Empty(_bench.Core.Releases);
         Pass(4_000);
         Assert.Equal(4, _bench.Core.Releases.Length);
@@ -277,7 +277,7 @@ public sealed class ReleaseStateTests
     public void Trim_AtTheMargin_WantsNothing()
     {
         Begin(2, 3, 4);
-        Pass(_pace.EntrySettleMs + _pace.SurplusMs + 8_000);
+        Pass(_timings.EntrySettleMs + _timings.SurplusMs + 8_000);
         Assert.Empty(_bench.Core.Releases);
     }
 }

@@ -19,19 +19,19 @@ internal sealed class WatchedModel
 
     private readonly RecordSet _records = new(TestRecords.Network, TestRecords.Founder);
     private readonly SwarmViewBuilder _views = new(TestRecords.Founder.Id);
-    private readonly OriginDuty[] _duties;
+    private readonly OriginCheckScheduler[] _duties;
     private ulong _seq;
 
     public WatchedModel(int holders, int copies = 5)
     {
         Holders = [.. Enumerable.Range(1, holders).Select(number => new SimKey(7, number))
-            .OrderBy(key => OriginView.LotOf(_entry.ModelId, key.Id))];
-        _duties = [.. Holders.Select(_ => new OriginDuty())];
-        Offer(TestRecords.Charter(TestRecords.Founder, new Policy(copies, Pace.Real, DomainRule.Node, 1 << 30)));
-        Offer(TestRecords.Of(TestRecords.Founder, RecordKind.Entry, Id, RecordBodies.Entry(_entry), 400 * Day));
+            .OrderBy(key => OriginView.ComputeScore(_entry.ModelId, key.Id))];
+        _duties = [.. Holders.Select(_ => new OriginCheckScheduler())];
+        Offer(TestRecords.Charter(TestRecords.Founder, new Policy(copies, Timings.Real, DomainRule.Node, 1 << 30)));
+        Offer(TestRecords.Of(TestRecords.Founder, RecordKind.Entry, Id, RecordBodies.MapEntry(_entry), 400 * Day));
         // Past the set, so that they need no renewals.
         var holding = new V1.Holding { Verified = ByteString.CopyFrom(SliceSet.All(4).ToBitmap()) };
-        foreach (var key in Holders) _views.Accepted(TestRecords.Of(key, RecordKind.Holding, Id, holding), Now);
+        foreach (var key in Holders) _views.OnAccepted(TestRecords.Of(key, RecordKind.Holding, Id, holding), Now);
     }
 
     public static byte[] Id => _entry.ModelId.ToArray();
@@ -51,15 +51,15 @@ internal sealed class WatchedModel
 
     public OriginState? Believed => View.Models[0].Origin.Verdict?.State;
 
-    public int Target => View.Models[0].Target(View.Policy);
+    public int Target => View.Models[0].GetTarget(View.Policy);
 
     private static long Day => TestRecords.Day;
 
-    public void Restart(int holder) => _duties[holder] = new OriginDuty();
+    public void Restart(int holder) => _duties[holder] = new OriginCheckScheduler();
 
     /// <summary>Publishes a report; fails unless it is accepted.</summary>
     public void Report(SimKey author, byte[] subject, IMessage body) => Offer(
-        TestRecords.Of(author, RecordKind.OriginReport, subject, body, Pace.Real.LeaseTtlMs, ++_seq, Now.UnixMs));
+        TestRecords.Of(author, RecordKind.OriginReport, subject, body, Timings.Real.LeaseTtlMs, ++_seq, Now.UnixMs));
 
     /// <summary>Lets time pass; answers all that was believed meanwhile, in order.</summary>
     public List<OriginState?> Pass(long ms)
@@ -67,7 +67,7 @@ internal sealed class WatchedModel
         List<OriginState?> believed = [Believed];
         for (var end = Now.UnixMs + ms; Now.UnixMs < end; Now = Now.Plus(10 * TestRecords.Minute))
         {
-            foreach (var record in _records.Expire(Now)) _views.Ended(record, Now);
+            foreach (var record in _records.Expire(Now)) _views.OnExpired(record, Now);
             for (var holder = 0; holder < Holders.Count; holder++) Turn(holder);
             if (Believed != believed[^1]) believed.Add(Believed);
         }
@@ -77,15 +77,16 @@ internal sealed class WatchedModel
     private void Turn(int holder)
     {
         var (duty, key) = (_duties[holder], Holders[holder]);
-        if (Sees(holder) is not { } state || duty.Next(View with { Self = key.Id }, Now) is not { } task) return;
-        if (task.IsLook) Looks.Add((holder, Now.UnixMs));
-        if ((task.IsLook ? duty.Seen(task, state, "", Pace.Real, Now) : task.Own) is { } finding)
+        if (Sees(holder) is not { } state || duty.TakeNextTask(View with { Self = key.Id }, Now) is not { } task)
+            return;
+        if (task.IsCheck) Looks.Add((holder, Now.UnixMs));
+        if ((task.IsCheck ? duty.OnChecked(task, state, "", Timings.Real, Now) : task.Own) is { } finding)
             Report(key, Id, OriginReports.Write(finding));
     }
 
     private void Offer(Record record)
     {
         Assert.Equal(Acceptance.Accepted, _records.Offer(record, Now));
-        _views.Accepted(record, Now);
+        _views.OnAccepted(record, Now);
     }
 }

@@ -17,7 +17,7 @@ internal sealed record LoopSetting
     public int Slices { get; init; } = 1;
     public long SliceBytes { get; init; } = 64 << 20;
     public int Copies { get; init; } = 3;
-    public Pace Pace { get; init; } = Pace.Drill;
+    public Timings Timings { get; init; } = Timings.Drill;
     public long Room { get; init; } = 10_000_000_000;
     /// <summary>Room of node 0, which holds everything at the start.</summary>
     public long FirstRoom { get; init; } = 10_000_000_000;
@@ -109,12 +109,12 @@ internal sealed class ClosedLoop
     private void PlanAt(Member member)
     {
         member.NextPlanMs += _setting.PlanMs;
-        var own = new OwnSituation
+        var own = new LocalSituation
         {
-            RoomBytes = member.Room,
+            FreeBytes = member.Room,
             DonatedBytes = member.Room,
-            Fetching = OfModel(SliceSet.Of(member.Fetching.Keys)),
-            Held = OfModel(SliceSet.Of(member.Held)),
+            Fetching = OfModel(SliceSet.Create(member.Fetching.Keys)),
+            Held = OfModel(SliceSet.Create(member.Held)),
         };
         foreach (var step in member.Planner.Plan(ViewOf(member), own, new Instant(_now, _now)).Steps)
         {
@@ -168,7 +168,7 @@ internal sealed class ClosedLoop
         foreach (var reader in _members)
         {
             if (reader == author || reader.Number % _setting.Parts != author.Number % _setting.Parts) continue;
-            var due = Math.Max(_now + _random.Below(_setting.LongestDelayMs + 1), author.LastLetter[reader.Number]);
+            var due = Math.Max(_now + _random.NextBelow(_setting.LongestDelayMs + 1), author.LastLetter[reader.Number]);
             author.LastLetter[reader.Number] = due;
             _mail.Enqueue(() => news(reader), (due, _letters++));
         }
@@ -180,15 +180,15 @@ internal sealed class ClosedLoop
     {
         Version = _now,
         Self = SwarmFixture.Id(member.Number),
-        Policy = new Policy(_setting.Copies, _setting.Pace, Domains, _setting.SliceBytes),
-        EpochSalt = Hash256.Of(BitConverter.GetBytes(_setting.Seed)),
+        Policy = new Policy(_setting.Copies, _setting.Timings, Domains, _setting.SliceBytes),
+        EpochSalt = Hash256.Compute(BitConverter.GetBytes(_setting.Seed)),
         Nodes = member.Nodes ??= NodesOf(member),
         Models =
         [
             new ModelView(
                 _entry,
                 [.. member.KnownHeld.GroupBy(h => h.Node).Select(g => new Holder(
-                    SwarmFixture.Id(g.Key), SliceSet.Of(g.Select(h => h.Slice)), SliceSet.Empty, false))],
+                    SwarmFixture.Id(g.Key), SliceSet.Create(g.Select(h => h.Slice)), SliceSet.Empty, false))],
                 [.. member.KnownClaims.Values]),
         ],
     };
@@ -205,7 +205,7 @@ internal sealed class ClosedLoop
 
     private void TellRoom(Member member)
     {
-        var room = Quantity.Quantise(member.Room);
+        var room = SizeQuantiser.Quantise(member.Room);
         Tell(member, m =>
         {
             m.KnownRoom[member.Number] = room;
@@ -220,12 +220,12 @@ internal sealed class ClosedLoop
             Number = number;
             Room = number < setting.FirstHolders ? setting.FirstRoom : setting.Room;
             KnownRoom = [.. Enumerable.Range(0, setting.Nodes).Select(n =>
-                Quantity.Quantise(n < setting.FirstHolders ? setting.FirstRoom : setting.Room))];
+                SizeQuantiser.Quantise(n < setting.FirstHolders ? setting.FirstRoom : setting.Room))];
             LastLetter = new long[setting.Nodes];
-            Dead = random.Below(100) < setting.DeadPercent;
-            NextPlanMs = 1_000_000 + random.Below(setting.PlanMs) + random.Below(setting.SkewMs + 1);
+            Dead = random.NextBelow(100) < setting.DeadPercent;
+            NextPlanMs = 1_000_000 + random.NextBelow(setting.PlanMs) + random.NextBelow(setting.SkewMs + 1);
             Lacks = [.. Enumerable.Range(setting.FirstHolders, setting.Nodes - setting.FirstHolders)
-                .Where(_ => random.Below(100) < setting.MissingPercent)];
+                .Where(_ => random.NextBelow(100) < setting.MissingPercent)];
         }
 
         public int Number { get; }

@@ -18,7 +18,8 @@ public sealed class ConsentTests
 
     private static PlanStep StepOf(SwarmFixture swarm, int node, params DeclineRule[] own) =>
         Assert.Single(new Planner().Plan(
-            swarm.SeenBy(node), SwarmFixture.Own() with { Declines = new Declines([.. own]) }, SwarmFixture.Now).Steps);
+            swarm.SeenBy(node), SwarmFixture.Own() with { Declines = new DeclineRuleSet([.. own]) },
+            SwarmFixture.Now).Steps);
 
     [Fact]
     public void Plan_OfANodeThatDeclines_IsBlockedWithItsReason()
@@ -33,9 +34,9 @@ public sealed class ConsentTests
         // Of five that could take it the one in the last place acts at once when all the others decline.
         var swarm = OneSlice().Nodes(1, 5);
         var last = Enumerable.Range(1, 5).MaxBy(n => StepOf(swarm, n).DueInMs);
-        Assert.InRange(StepOf(swarm, last).DueInMs, 4 * Pace.Drill.U0.StepMs, long.MaxValue);
+        Assert.InRange(StepOf(swarm, last).DueInMs, 4 * Timings.Drill.U0.StepMs, long.MaxValue);
         foreach (var other in Enumerable.Range(1, 5).Where(n => n != last)) swarm.Declining(other, _noMit);
-        Assert.InRange(StepOf(swarm, last).DueInMs, 0, Pace.Drill.U0.StepMs / 5);
+        Assert.InRange(StepOf(swarm, last).DueInMs, 0, Timings.Drill.U0.StepMs / 5);
     }
 
     [Fact]
@@ -51,7 +52,7 @@ public sealed class ConsentTests
     public void Plan_FetchOfADeclinedModel_IsCancelled_AndARepairIsNot()
     {
         var swarm = OneSlice().Node(1).Claims(1, 0, progress: 95);
-        var own = SwarmFixture.Own(fetching: SliceSet.All(1)) with { Declines = new Declines([_noMit]) };
+        var own = SwarmFixture.Own(fetching: SliceSet.All(1)) with { Declines = new DeclineRuleSet([_noMit]) };
         var step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
         Assert.Equal(PlanAction.Cancel, step.Action);
         var repair = SwarmFixture.Own(
@@ -64,7 +65,7 @@ public sealed class ConsentTests
     public void Plan_OfWhatIsHeldAndDeclined_KeepsIt_AndItCounts()
     {
         var swarm = OneSlice().Node(1).Holds(1, 0).Declining(1, _noMit);
-        var own = SwarmFixture.Own(held: SliceSet.All(1)) with { Declines = new Declines([_noMit]) };
+        var own = SwarmFixture.Own(held: SliceSet.All(1)) with { Declines = new DeclineRuleSet([_noMit]) };
         var step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), own, SwarmFixture.Now).Steps);
         Assert.Equal((PlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
     }
@@ -124,6 +125,6 @@ public sealed class ConsentTests
     private static string? WhyNobody(SwarmFixture swarm)
     {
         var view = swarm.SeenBy(9);
-        return new Unwanted(view, SwarmFixture.Now).WhyNobody(view.Models[0]);
+        return new UnplaceableSlices(view, SwarmFixture.Now).Explain(view.Models[0]);
     }
 }

@@ -58,7 +58,7 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
         Copies = 3 + need,
         MissingPercent = missing,
         DeadPercent = dead,
-        Pace = Pace.Drill with { U2 = new TakeWaits(1_000, 10_000, 600_000) },
+        Timings = Timings.Drill with { U2 = new AcquireDelays(1_000, 10_000, 600_000) },
         LongestDelayMs = 900,
         SkewMs = 5_000,
         TransferMs = 20_000,

@@ -16,12 +16,12 @@ public sealed class PlannerTests
         new SwarmFixture().Wanting(copies, domains).With(SwarmFixture.Model(0, 1)).Node(1).Node(9).Holds(9, 0);
 
     private static PlanStep Step(
-        SwarmFixture swarm, OwnSituation? own = null, long afterMs = 0, Planner? planner = null) =>
+        SwarmFixture swarm, LocalSituation? own = null, long afterMs = 0, Planner? planner = null) =>
         Assert.Single((planner ?? new Planner())
             .Plan(swarm.SeenBy(1), own ?? SwarmFixture.Own(), SwarmFixture.Now.Plus(afterMs)).Steps);
 
     /// <summary>What the same planner says once every wait of its turn is over.</summary>
-    private static PlanStep StepWhenDue(SwarmFixture swarm, OwnSituation? own = null)
+    private static PlanStep StepWhenDue(SwarmFixture swarm, LocalSituation? own = null)
     {
         var planner = new Planner();
         var step = Step(swarm, own, 0, planner);
@@ -52,7 +52,7 @@ public sealed class PlannerTests
     {
         var step = Step(OneSlice());
         Assert.Equal(PlanAction.Wait, step.Action);
-        Assert.InRange(step.DueInMs, 0, Pace.Drill.U0.StepMs / 5);
+        Assert.InRange(step.DueInMs, 0, Timings.Drill.U0.StepMs / 5);
     }
 
     [Fact]
@@ -172,11 +172,11 @@ public sealed class PlannerTests
         var swarm = OneSlice().Node(2);
         var model = SwarmFixture.Model(0, 1).ModelId;
         var rooms = ImmutableSortedDictionary<Hash256, long>.Empty.Add(model, 14_200_000);
-        var step = Step(swarm, SwarmFixture.Own() with { ModelRooms = rooms });
+        var step = Step(swarm, SwarmFixture.Own() with { FreeBytesByModel = rooms });
         const string reason = "no room where the model lies already: the part takes 67.1 MB, 14.2 MB are free there";
         Assert.Equal((PlanAction.Blocked, reason), (step.Action, step.Reason));
         var other = rooms.Remove(model).Add(SwarmFixture.Model(1, 1).ModelId, 0);
-        Assert.NotEqual(PlanAction.Blocked, Step(swarm, SwarmFixture.Own() with { ModelRooms = other }).Action);
+        Assert.NotEqual(PlanAction.Blocked, Step(swarm, SwarmFixture.Own() with { FreeBytesByModel = other }).Action);
     }
 
     [Theory]
@@ -250,13 +250,13 @@ public sealed class PlannerTests
         var own = gate == "health" ? SwarmFixture.Own() with { Health = 3 }
             : SwarmFixture.Own() with { InStartupQuiet = true };
         var step = Step(OneSlice(), own, 5_000);
-        Assert.Equal((PlanAction.Wait, reason, Pace.Drill.PlanMs), (step.Action, step.Reason, step.DueInMs));
+        Assert.Equal((PlanAction.Wait, reason, Timings.Drill.PlanMs), (step.Action, step.Reason, step.DueInMs));
     }
 
     [Fact]
     public void Plan_StormBreakerOpen_RunsOnlyUrgentWork()
     {
-        var own = SwarmFixture.Own() with { StormBreakerOpen = true };
+        var own = SwarmFixture.Own() with { CircuitBreakerOpen = true };
         Assert.Equal(PlanAction.Take, StepWhenDue(OneSlice(4), own).Action);
         Assert.Equal(PlanAction.Take, StepWhenDue(OneSlice(4).Node(8).Holds(8, 0), own).Action);
         var step = StepWhenDue(OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0), own);
@@ -270,7 +270,7 @@ public sealed class PlannerTests
         var planner = new Planner();
         var swarm = OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0);
         Step(swarm, null, 0, planner);
-        Step(swarm, SwarmFixture.Own() with { StormBreakerOpen = true }, 5_000, planner);
+        Step(swarm, SwarmFixture.Own() with { CircuitBreakerOpen = true }, 5_000, planner);
         Assert.Equal("waits 1 s to be sure of it", Step(swarm, null, 9_000, planner).Reason);
     }
 
@@ -346,13 +346,13 @@ public sealed class PlannerTests
         Assert.Equal(16, Taken(small, SwarmFixture.Own(room: 90L << 30)));
         Assert.Equal(4, Taken(small, SwarmFixture.Own(room: 90L << 30) with { ClaimLimit = 1 }));
         Assert.Equal(0, Taken(small, SwarmFixture.Own(room: 90L << 30) with { ClaimLimit = 0 }));
-        Assert.Equal(14, Taken(small, SwarmFixture.Own(room: 90L << 30, fetching: SliceSet.Of([0, 1]))));
+        Assert.Equal(14, Taken(small, SwarmFixture.Own(room: 90L << 30, fetching: SliceSet.Create([0, 1]))));
         var half = new SwarmFixture().Wanting(2).With(SwarmFixture.Model(0, 40, 256 << 20)).Node(1).Node(9)
             .Holds(9, holder);
         Assert.Equal(4, Taken(half, SwarmFixture.Own(room: 90L << 30)));
-        Assert.Equal(16, Taken(half, SwarmFixture.Own(room: 1L << 40) with { StormBreakerOpen = true }));
+        Assert.Equal(16, Taken(half, SwarmFixture.Own(room: 1L << 40) with { CircuitBreakerOpen = true }));
         half = half.Wanting(3).Node(8).Holds(8, holder);
-        Assert.Equal(4, Taken(half, SwarmFixture.Own(room: 1L << 40) with { StormBreakerOpen = true }));
+        Assert.Equal(4, Taken(half, SwarmFixture.Own(room: 1L << 40) with { CircuitBreakerOpen = true }));
     }
 
     [Fact]
@@ -363,7 +363,7 @@ public sealed class PlannerTests
         Assert.Equal(1, Taken(swarm, SwarmFixture.Own(room: 90L << 30)));
     }
 
-    private static int Taken(SwarmFixture swarm, OwnSituation own)
+    private static int Taken(SwarmFixture swarm, LocalSituation own)
     {
         var planner = new Planner();
         planner.Plan(swarm.SeenBy(1), own, SwarmFixture.Now);

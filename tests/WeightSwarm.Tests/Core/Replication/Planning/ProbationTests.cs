@@ -86,7 +86,7 @@ public sealed class ProbationTests
         var swarm = Five().Node(1).Node(2, free: 0).Holds(2, 0);
         for (var i = 0; i < 1000; i++) swarm.Young(1000 + i);
         var step = Assert.Single(new Planner().Plan(swarm.SeenBy(1), SwarmFixture.Own(), SwarmFixture.Now).Steps);
-        Assert.InRange(step.DueInMs, 0, Pace.Drill.U0.StepMs);
+        Assert.InRange(step.DueInMs, 0, Timings.Drill.U0.StepMs);
     }
 
     [Theory]
@@ -98,7 +98,7 @@ public sealed class ProbationTests
         var holders = Enumerable.Range(0, young)
             .Select(i => new ReleaseHolder(SwarmFixture.Id(i), [], true, OnProbation: true))
             .Concat(Enumerable.Range(100, old).Select(i => new ReleaseHolder(SwarmFixture.Id(i), [], true)));
-        Assert.Equal(relied, ReleaseRule.Seen(new ReleaseFacts { Target = 5, Holders = [.. holders] }));
+        Assert.Equal(relied, ReleaseRule.CountSeen(new ReleaseFacts { Target = 5, Holders = [.. holders] }));
     }
 
     /// <summary>What ModelTally says that it proves, over drawn networks: the young vanish, so many copies are
@@ -117,18 +117,19 @@ public sealed class ProbationTests
             var view = swarm.SeenBy(1);
             var count = SliceCounter.Explain(view.Models[0], 0, view, SwarmFixture.Now);
             if (count.Need > 0) continue;
-            var left = count.Copies.Count(c => c.Counted && !view.Nodes[c.Node].IsYoung(SwarmFixture.Now));
+            var left = count.Copies.Count(c => c.Counted && !view.Nodes[c.Node].IsOnProbation(SwarmFixture.Now));
             var holding = count.Copies.Where(c => c.Counted).Select(c => c.Node).ToHashSet();
             var could = left + view.Nodes.Values
-                .Where(n => n.FreeBytes > 0 && !n.IsYoung(SwarmFixture.Now)).SelectMany(n => n.Subnets)
+                .Where(n => n.FreeBytes > 0 && !n.IsOnProbation(SwarmFixture.Now)).SelectMany(n => n.Subnets)
                 .Except(
-                    holding.Where(h => !view.Nodes[h].IsYoung(SwarmFixture.Now)).SelectMany(h => view.Nodes[h].Subnets))
+                    holding.Where(h => !view.Nodes[h].IsOnProbation(SwarmFixture.Now))
+                        .SelectMany(h => view.Nodes[h].Subnets))
                 .Distinct().Count();
             Assert.True(left >= Math.Min(wanted - wanted / 3, could),
                 $"trial {trial}: {left} left of {wanted} wanted, {could} could be");
         }
 
-        int Draw(int below) => (int)random.Below(below);
+        int Draw(int below) => (int)random.NextBelow(below);
         string Net() => $"v4:203.0.{Draw(40)}.0/24";
     }
 

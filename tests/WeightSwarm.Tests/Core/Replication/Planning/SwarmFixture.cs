@@ -22,7 +22,7 @@ internal sealed class SwarmFixture
     private readonly List<(int Model, Holder Holder)> _holders = [];
     private readonly List<(int Model, SliceClaim Claim)> _claims = [];
     private readonly List<Entry> _entries = [];
-    private Policy _policy = new(3, Pace.Drill, DomainRule.Node, 64 << 20);
+    private Policy _policy = new(3, Timings.Drill, DomainRule.Node, 64 << 20);
 
     public static Instant Now => new(NowMs, 1_800_000_000_000);
 
@@ -53,9 +53,9 @@ internal sealed class SwarmFixture
         SliceLeaves = [.. Enumerable.Repeat((int)(sliceBytes >> 14), slices)],
     };
 
-    public SwarmFixture Wanting(int copies, DomainRule domains = DomainRule.Node, Pace? pace = null)
+    public SwarmFixture Wanting(int copies, DomainRule domains = DomainRule.Node, Timings? timings = null)
     {
-        _policy = _policy with { Copies = copies, Domains = domains, Pace = pace ?? Pace.Drill };
+        _policy = _policy with { Copies = copies, Domains = domains, Timings = timings ?? Timings.Drill };
         return this;
     }
 
@@ -95,14 +95,14 @@ internal sealed class SwarmFixture
     public SwarmFixture Young(int number, string subnet = "")
     {
         Node(number, subnet: subnet);
-        _nodes[Id(number)] = _nodes[Id(number)] with { YoungUntilMs = NowMs + 180_000 };
+        _nodes[Id(number)] = _nodes[Id(number)] with { ProbationEndMs = NowMs + 180_000 };
         return this;
     }
 
     /// <summary>A node that is there already declines models.</summary>
     public SwarmFixture Declining(int number, params DeclineRule[] rules)
     {
-        _nodes[Id(number)] = _nodes[Id(number)] with { Declines = new Declines([.. rules]) };
+        _nodes[Id(number)] = _nodes[Id(number)] with { Declines = new DeclineRuleSet([.. rules]) };
         return this;
     }
 
@@ -116,16 +116,16 @@ internal sealed class SwarmFixture
 
     public SwarmFixture Holding(int node, int[] slices, int[] releasing, int model = 0)
     {
-        _holders.Add((model, new Holder(Id(node), SliceSet.Of(slices), SliceSet.Of(releasing), false)));
+        _holders.Add((model, new Holder(Id(node), SliceSet.Create(slices), SliceSet.Create(releasing), false)));
         return this;
     }
 
     /// <summary>Holds slices of the first model on a volume that has been away for so long.</summary>
     public SwarmFixture HoldsAway(int node, long awayMs, params int[] slices)
     {
-        _holders.Add((0, new Holder(Id(node), SliceSet.Of(slices), SliceSet.Empty, false)
+        _holders.Add((0, new Holder(Id(node), SliceSet.Create(slices), SliceSet.Empty, false)
         {
-            Away = SliceSet.Of(slices),
+            Away = SliceSet.Create(slices),
             AwaySinceMs = Now.UnixMs - awayMs,
         }));
         return this;
@@ -133,7 +133,8 @@ internal sealed class SwarmFixture
 
     public SwarmFixture Trashes(int node, params int[] slices)
     {
-        _holders.Add((0, new Holder(Id(node), SliceSet.Empty, SliceSet.Empty, false) { Trash = SliceSet.Of(slices) }));
+        _holders.Add(
+            (0, new Holder(Id(node), SliceSet.Empty, SliceSet.Empty, false) { Trash = SliceSet.Create(slices) }));
         return this;
     }
 
@@ -149,7 +150,7 @@ internal sealed class SwarmFixture
         Version = 1,
         Self = Id(viewer),
         Policy = _policy,
-        EpochSalt = Hash256.Of("a salt"u8),
+        EpochSalt = Hash256.Compute("a salt"u8),
         Nodes = _nodes.ToImmutableSortedDictionary(),
         Models = [.. _entries.Select((entry, at) => new ModelView(
             entry,
@@ -157,10 +158,10 @@ internal sealed class SwarmFixture
             [.. _claims.Where(c => c.Model == at).Select(c => c.Claim).OrderBy(c => c.Slice).ThenBy(c => c.Node)]))],
     };
 
-    public static OwnSituation Own(
+    public static LocalSituation Own(
         long room = 100 * Gigabyte, SliceSet? fetching = null, SliceSet? held = null) => new()
         {
-            RoomBytes = room,
+            FreeBytes = room,
             DonatedBytes = 200 * Gigabyte,
             Fetching = OfFirstModel(fetching),
             Held = OfFirstModel(held),

@@ -22,7 +22,7 @@ internal sealed class CatalogueBench
     public static Entry CreateEntry(int number)
     {
         var name = FormattableString.Invariant($"org/m{number}");
-        return TestRecords.EntryValue(name) with { ModelId = Hash256.Of(Encoding.UTF8.GetBytes(name)) };
+        return TestRecords.EntryValue(name) with { ModelId = Hash256.Compute(Encoding.UTF8.GetBytes(name)) };
     }
 
     public void Publish(SimKey key, RecordKind kind, byte[] subject, IMessage body, long ttlMs)
@@ -33,10 +33,10 @@ internal sealed class CatalogueBench
     }
 
     public void Catalogue(SimKey key, Entry entry) =>
-        Publish(key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.Entry(entry), RecordSet.CatalogueTtlMs);
+        Publish(key, RecordKind.Entry, entry.ModelId.ToArray(), RecordBodies.MapEntry(entry), RecordSet.CatalogueTtlMs);
 
     public void ChangeCharter(Func<Charter, Charter> change) => Publish(
-        TestRecords.Founder, RecordKind.Charter, [], RecordBodies.Charter(change(Core.Charter!)),
+        TestRecords.Founder, RecordKind.Charter, [], RecordBodies.MapCharter(change(Core.Charter!)),
         RecordSet.CatalogueTtlMs);
 
     public void Advance(long ms)

@@ -40,13 +40,13 @@ public sealed class NetworkChangeTests
     {
         var bench = _node.Bench;
         bench.Handle(new CoreInput.Publish(bench.NodeRecord(2, 1, CoreBench.AddressOf(2))));
-        _node.Advance(2 * Pace.Drill.SettleMs);
+        _node.Advance(2 * Timings.Drill.SettleMs);
         _node.ChangeCharter(charter => charter with { Policy = charter.Policy with { Domains = DomainRule.Subnet } });
         bench.Handle(new CoreInput.Publish(bench.NodeRecord(3, 1, CoreBench.AddressOf(3))));
 
         var nodes = _node.Core.View!.Nodes;
-        Assert.False(nodes[new SimKey(7, 2).Id].IsYoung(bench.Now));
-        Assert.True(nodes[new SimKey(7, 3).Id].IsYoung(bench.Now));
+        Assert.False(nodes[new SimKey(7, 2).Id].IsOnProbation(bench.Now));
+        Assert.True(nodes[new SimKey(7, 3).Id].IsOnProbation(bench.Now));
     }
 
     [Fact]
@@ -56,16 +56,17 @@ public sealed class NetworkChangeTests
         void Announce(long ttlMs)
         {
             _node.Publish(bob, RecordKind.Node, [], new V1.Node(), ttlMs);
-            _node.Publish(bob, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.Proposal(entry, ""), ttlMs);
+            _node.Publish(
+                bob, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, ""), ttlMs);
         }
-        Announce(Pace.Drill.LeaseTtlMs);
+        Announce(Timings.Drill.LeaseTtlMs);
 
         Announce(RecordSet.RetractionTtlMs);
         Assert.DoesNotContain(bob.Id, _node.Core.View!.Nodes.Keys);
         Assert.Empty(_node.Core.Proposals);
 
-        Announce(Pace.Drill.LeaseTtlMs);
-        _node.Advance(Pace.Drill.LeaseTtlMs / 2);
+        Announce(Timings.Drill.LeaseTtlMs);
+        _node.Advance(Timings.Drill.LeaseTtlMs / 2);
         Assert.Contains(bob.Id, _node.Core.View!.Nodes.Keys);
         Assert.Single(_node.Core.Proposals);
     }
@@ -78,13 +79,13 @@ public sealed class NetworkChangeTests
         var (founder, now) = (new SimKey(7, 9), _node.Bench.Now);
         var network = new NetworkId(founder.Id.Hash);
         var charter = new RecordDraft(
-            RecordKind.Charter, default, RecordBodies.Charter("next", _node.Core.Charter!.Policy),
+            RecordKind.Charter, default, RecordBodies.MapCharter("next", _node.Core.Charter!.Policy),
             RecordSet.CatalogueTtlMs);
         var records = RecordDraft.SignAll(
             [charter, .. SuccessorCatalogue.Draft(_node.Core)], founder, network, (ulong)now.UnixMs, now.UnixMs);
         var core = new SwarmCore(
-            new CoreParts(network, TestRecords.Alice, TestRecords.Alice, new SimDisk(1), 1, new byte[32]), now);
-        core.Handle(new CoreInput.Restored([.. records.Select(record => record.Bytes)]), now);
+            new CoreDependencies(network, TestRecords.Alice, TestRecords.Alice, new SimDisk(1), 1, new byte[32]), now);
+        core.Handle(new CoreInput.RecordsRestored([.. records.Select(record => record.Bytes)]), now);
         return core;
     }
 }

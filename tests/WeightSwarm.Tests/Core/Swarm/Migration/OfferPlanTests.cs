@@ -12,7 +12,7 @@ public sealed class OfferPlanTests
     private readonly List<Offer> _offers = [];
     private readonly HashSet<Hash256> _shared = [];
 
-    private List<Entry> Open => [.. _node.Core.Proposals.Where(p => p.Refusal is null).Select(p => p.Entry)];
+    private List<Entry> Open => [.. _node.Core.Proposals.Where(p => p.RejectionReason is null).Select(p => p.Entry)];
 
     [Theory]
     [InlineData(1)]
@@ -25,7 +25,7 @@ public sealed class OfferPlanTests
         for (var left = 50; left > 0; left--)
         {
             var open = Open;
-            Assert.Equal(Math.Min(left, Proposal.MaxOfOne), open.Count);
+            Assert.Equal(Math.Min(left, Proposal.MaxPerProposer), open.Count);
             var decided = open[random.Next(open.Count)];
             if (random.Next(2) == 0) Refuse(decided);
             else _node.Catalogue(TestRecords.Founder, decided);
@@ -75,7 +75,7 @@ public sealed class OfferPlanTests
         _node.Advance(200 * TestRecords.Day);
         RunRound();
         Assert.Equal("org/m1", Assert.Single(Open).Model);
-        Assert.Equal("too large", _offers[0].Refusal);
+        Assert.Equal("too large", _offers[0].RejectionReason);
     }
 
     [Theory]
@@ -124,7 +124,7 @@ public sealed class OfferPlanTests
     }
 
     private void Refuse(Entry entry) => _node.Publish(
-        TestRecords.Founder, RecordKind.Refusal, RecordBodies.RefusalSubject(entry.ModelId, _node.Core.Self),
+        TestRecords.Founder, RecordKind.Refusal, RecordBodies.CreateRefusalSubject(entry.ModelId, _node.Core.Self),
         new V1.Refusal { Model = entry.Model, Reason = "too large" }, RecordSet.ProposalTtlMs);
 
     private OfferPlan RunRound(bool isFounder = false)
@@ -138,5 +138,5 @@ public sealed class OfferPlanTests
     }
 
     private void Propose(Entry entry, long ttlMs) => _node.Publish(
-        TestRecords.Alice, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.Proposal(entry, ""), ttlMs);
+        TestRecords.Alice, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, ""), ttlMs);
 }

@@ -47,8 +47,8 @@ public sealed class CommitProofsTests : IDisposable
     [Fact]
     public async Task Model_WithoutAProof_HasNoProblem()
     {
-        var finding = await _proofs.LookAsync(Content(null), [], _ => null, isHashed: false, default);
-        Assert.Equal((null, "", false), (finding.Proof, finding.Problem, finding.IsRefused));
+        var finding = await _proofs.VerifyAsync(Content(null), [], _ => null, isHashed: false, default);
+        Assert.Equal((null, "", false), (finding.Proof, finding.Problem, finding.IsRejected));
     }
 
     [Fact]
@@ -56,25 +56,25 @@ public sealed class CommitProofsTests : IDisposable
     {
         var other = new TestRepository().Small("config.json", "{}").Large("other.bin", 1);
         var finding = await LookAsync(other.Proof().ToBytes(), "{}");
-        Assert.True(finding.IsRefused);
+        Assert.True(finding.IsRejected);
         Assert.Contains(other.Revision, finding.Problem, StringComparison.Ordinal);
 
         // A small file shows it only by its bytes.
-        _repository.InModel("config.json", Hash256.Of("[]"u8), 2);
+        _repository.InModel("config.json", Hash256.Compute("[]"u8), 2);
         finding = await LookAsync(_repository.Proof().ToBytes(), "[]");
-        Assert.True(finding.IsRefused);
+        Assert.True(finding.IsRejected);
         Assert.Contains("'config.json' is another file in the commit", finding.Problem, StringComparison.Ordinal);
 
         // The same proof may be right for another model.
-        _repository.InModel("config.json", Hash256.Of("{}"u8), 2);
+        _repository.InModel("config.json", Hash256.Compute("{}"u8), 2);
         Assert.NotNull((await LookAsync(_repository.Proof().ToBytes(), "{}", model: "another")).Proof);
     }
 
-    private async Task<ProofFinding> LookAsync(byte[] proof, string config, string model = "model")
+    private async Task<CommitProofResult> LookAsync(byte[] proof, string config, string model = "model")
     {
         var path = Path.Combine(_folder, "config.json");
         await File.WriteAllTextAsync(path, config);
-        return await _proofs.LookAsync(
+        return await _proofs.VerifyAsync(
             Content(_store.Put(proof), model), [], file => file.Path == "config.json" ? path : null, isHashed: false,
             default);
     }
@@ -84,7 +84,7 @@ public sealed class CommitProofsTests : IDisposable
         var manifest = _repository.Manifest();
         var entry = new Entry
         {
-            ModelId = Hash256.Of(System.Text.Encoding.UTF8.GetBytes(model)),
+            ModelId = Hash256.Compute(System.Text.Encoding.UTF8.GetBytes(model)),
             Model = "org/" + model,
             Revision = _repository.Revision,
             InfoHashV1 = [.. new byte[20]],

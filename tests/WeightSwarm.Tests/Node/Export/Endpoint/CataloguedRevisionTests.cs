@@ -20,7 +20,7 @@ public class CataloguedRevisionTests
     [Fact]
     public void Revisions_OfAModel_AreOnePerCommit_TheNewestFirst()
     {
-        var revisions = CataloguedRevision.Of("org/Model", _catalogue);
+        var revisions = CataloguedRevision.FindAll("org/Model", _catalogue);
         Assert.Equal([_new, _old, string.Concat(Enumerable.Repeat("04", 20))], revisions.Select(r => r.Commit));
         Assert.Equal([1, 2, 1], revisions.Select(r => r.Entries.Length));
     }
@@ -36,7 +36,7 @@ public class CataloguedRevisionTests
     [InlineData("v2", null)]
     public void Revision_IsFound_ByWhatToolsCallIt(string name, int? place)
     {
-        var revisions = CataloguedRevision.Of("org/Model", _catalogue);
+        var revisions = CataloguedRevision.FindAll("org/Model", _catalogue);
         Assert.Same(place is { } at ? revisions[at] : null, CataloguedRevision.Find(revisions, name));
     }
 
@@ -46,7 +46,7 @@ public class CataloguedRevisionTests
     [InlineData("twin", 0)]
     [InlineData("org/none", 0)]
     public void Model_IsMeant_ByANameThatOnlyItHas(string name, int revisions) =>
-        Assert.Equal(revisions, CataloguedRevision.Of(name, _catalogue).Count);
+        Assert.Equal(revisions, CataloguedRevision.FindAll(name, _catalogue).Count);
 
     private static ModelView View(string model, string revision, byte id, long addedMs) => new(
         new Entry

@@ -13,7 +13,7 @@ public class HubTargetTests
     [InlineData("/api/models/org/model/refs?include_prs=1", "refs", "org/model", "", "")]
     [InlineData("/api/models/gpt2/revision/main", "revision", "gpt2", "main", "")]
     public void Target_OfAModel_IsRead(string target, string verb, string model, string revision, string path) =>
-        Assert.Equal(new HubTarget(verb, model, revision, path), HubTarget.Of(target));
+        Assert.Equal(new HubTarget(verb, model, revision, path), HubTarget.Parse(target));
 
     [Theory]
     [InlineData("/")]
@@ -23,5 +23,5 @@ public class HubTargetTests
     [InlineData("/api/models/")]
     [InlineData("/api/datasets/org/data")]
     [InlineData("/datasets/org/data/resolve/main/x")]
-    public void Target_OfNoModel_IsNull(string target) => Assert.Null(HubTarget.Of(target));
+    public void Target_OfNoModel_IsNull(string target) => Assert.Null(HubTarget.Parse(target));
 }

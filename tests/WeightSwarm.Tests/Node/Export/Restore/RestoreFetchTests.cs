@@ -11,12 +11,12 @@ namespace WeightSwarm.Tests.Node.Export.Restore;
 /// <summary>With real engines, whose bans are what is tested.</summary>
 public sealed class RestoreFetchTests : EngineContract<LibtorrentMaker>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(1);
 
     private readonly ModelContent _content = ScrubbedModel.At("/").Content;
 
     [Fact]
-    public async Task OnlyHolderSentAWrongPiece_AndMendsIt_TheRestoreEnds()
+    public async Task OnlyHolderSentAWrongPiece_AndRepairsIt_TheRestoreEnds()
     {
         var held = Path.Combine(Folder.Make("holder"), _content.Metainfo.Name);
         ScrubbedModel.Write(held);
@@ -34,15 +34,15 @@ public sealed class RestoreFetchTests : EngineContract<LibtorrentMaker>
             LibtorrentMaker.Options with { Settings = ["enable_incoming_tcp=0"] });
         using var staging = RestoreStaging.Open(_content.Entry, Folder.Make("target"));
         var fetch = new RestoreFetch(
-            engine, RestoreSelection.Of(_content, []), staging, new Clock(TimeProvider.System), _ => { });
+            engine, RestoreSelection.Create(_content, []), staging, new Clock(TimeProvider.System), _ => { });
 
         var running = fetch.RunAsync(
-            _ => Task.FromResult(new RestoreSources([holder.Address], TooFew: false)), Patience, default);
-        await Eventually.True(() => fetch.GotWrongPiece, Patience, () => "no wrong piece came");
+            _ => Task.FromResult(new RestoreSources([holder.Address], NeedsOrigin: false)), _timeout, default);
+        await Eventually.True(() => fetch.ReceivedCorruptPiece, _timeout, () => "no wrong piece came");
         PutFirstByte(held, right);
 
         Assert.True(await running);
-        Assert.False(fetch.GotWrongPiece, "it ended although no ban was lifted");
+        Assert.False(fetch.ReceivedCorruptPiece, "it ended although no ban was lifted");
         Assert.All(ScrubbedModel.Files, file => Assert.Equal(
             file.Content, File.ReadAllBytes(Path.Combine(staging.Files, _content.Metainfo.Name, file.Path))));
     }

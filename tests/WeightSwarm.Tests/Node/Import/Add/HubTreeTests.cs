@@ -21,6 +21,6 @@ public sealed class HubTreeTests : IDisposable
             $".cache/huggingface/trees/{commit}.json",
             Encoding.UTF8.GetBytes($$"""{"files": {"a": { }, "{{second}}": { } } }"""));
 
-        Assert.Equal(files, HubTree.Of(_folder.Root, commit)?.Files.Length);
+        Assert.Equal(files, HubTree.Load(_folder.Root, commit)?.Files.Length);
     }
 }

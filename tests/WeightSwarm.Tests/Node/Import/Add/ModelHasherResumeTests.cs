@@ -36,11 +36,11 @@ public sealed class ModelHasherResumeTests : IDisposable
     {
         await CutShort();
         // Were the file read again, it would get its own hash back.
-        var forged = Kept(_a) with { Sha256 = Hash256.Of("forged"u8) };
-        _store.Ingest.Keep(new IngestKey("n", 2 * K, true), [forged]);
+        var forged = Kept(_a) with { Sha256 = Hash256.Compute("forged"u8) };
+        _store.Ingest.Save(new IngestKey("n", 2 * K, true), [forged]);
         var model = await Hash("n");
         Assert.Equal(forged.Sha256, model.Manifest.Files[0].Sha256);
-        Assert.Equal(forged.Bytes, model.KeptBytes);
+        Assert.Equal(forged.Bytes, model.ReusedBytes);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class ModelHasherResumeTests : IDisposable
         var expected = await Hash("n", keep: false);
         await CutShort();
         var resumed = await Hash("n");
-        Assert.True(resumed.KeptBytes > 0);
+        Assert.True(resumed.ReusedBytes > 0);
         Assert.Equal(expected.MetainfoBytes.ToArray(), resumed.MetainfoBytes.ToArray());
         Assert.Equal(expected.Manifest.Hash, resumed.Manifest.Hash);
     }
@@ -59,7 +59,7 @@ public sealed class ModelHasherResumeTests : IDisposable
     {
         var first = await Hash("n");
         var second = await Hash("n");
-        Assert.Equal((0, first.Bytes), (first.KeptBytes, second.KeptBytes));
+        Assert.Equal((0, first.Bytes), (first.ReusedBytes, second.ReusedBytes));
         Assert.Equal(first.MetainfoBytes.ToArray(), second.MetainfoBytes.ToArray());
     }
 
@@ -79,24 +79,24 @@ public sealed class ModelHasherResumeTests : IDisposable
         var expected = await Hash("n", keep: false);
         var resumed = await Hash("n");
         Assert.Equal(expected.MetainfoBytes.ToArray(), resumed.MetainfoBytes.ToArray());
-        Assert.Equal(0, resumed.KeptBytes);
+        Assert.Equal(0, resumed.ReusedBytes);
     }
 
     [Fact]
     public async Task Hash_UnderAnotherName_ReadsEverything()
     {
         await CutShort();
-        Assert.Equal(0, (await Hash("other")).KeptBytes);
+        Assert.Equal(0, (await Hash("other")).ReusedBytes);
     }
 
     [Fact]
     public async Task Hash_WithKeptHashesOfAnotherSize_ReadsTheFile()
     {
         var expected = await Hash("n");
-        _store.Ingest.Keep(new IngestKey("n", 2 * K, true), [Kept(_a) with { Layer = new byte[32] }]);
+        _store.Ingest.Save(new IngestKey("n", 2 * K, true), [Kept(_a) with { Layer = new byte[32] }]);
         var again = await Hash("n");
         Assert.Equal(expected.MetainfoBytes.ToArray(), again.MetainfoBytes.ToArray());
-        Assert.Equal(40 * K, again.KeptBytes);
+        Assert.Equal(40 * K, again.ReusedBytes);
     }
 
     /// <summary>One thread takes the files piece by piece in turn: when b is half through, a is finished.</summary>

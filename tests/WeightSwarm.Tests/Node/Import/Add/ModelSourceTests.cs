@@ -22,7 +22,7 @@ public sealed class ModelSourceTests : IDisposable
     public void At_AnyPlaceOfAHubCache_IsItsSnapshot(string path)
     {
         Snapshot("models--org--m", Commit);
-        var source = Assert.Single(ModelSource.At(_folder.Path(path), ""));
+        var source = Assert.Single(ModelSource.FindAll(_folder.Path(path), ""));
         Assert.Equal(
             (_folder.Path($"models--org--m/snapshots/{Commit}"), "org/m", Commit),
             (source.Path, source.Name, source.Commit));
@@ -35,7 +35,7 @@ public sealed class ModelSourceTests : IDisposable
     {
         Snapshot("models--org--m", Commit);
         var path = _folder.Path($"models--org--m/snapshots/{Commit}/w.bin");
-        Assert.Equal(new ModelSource(path, "org/m", Commit), Assert.Single(ModelSource.At(path, "")));
+        Assert.Equal(new ModelSource(path, "org/m", Commit), Assert.Single(ModelSource.FindAll(path, "")));
     }
 
     [Fact]
@@ -44,10 +44,10 @@ public sealed class ModelSourceTests : IDisposable
         Snapshot("models--org--m", Commit);
         Snapshot("models--org--m", Later);
         var repository = _folder.Path("models--org--m");
-        Assert.Equal(Later, ModelSource.At(repository, "")[0].Commit);
-        Assert.Equal(Commit, ModelSource.At(repository, Commit[..7])[0].Commit);
+        Assert.Equal(Later, ModelSource.FindAll(repository, "")[0].Commit);
+        Assert.Equal(Commit, ModelSource.FindAll(repository, Commit[..7])[0].Commit);
         File.Delete(_folder.Path("models--org--m/refs/main"));
-        var refusal = Assert.Throws<ControlException>(() => ModelSource.At(repository, ""));
+        var refusal = Assert.Throws<ControlException>(() => ModelSource.FindAll(repository, ""));
         Assert.Contains(Commit, refusal.Message, StringComparison.Ordinal);
         Assert.Contains("--revision", refusal.Message, StringComparison.Ordinal);
     }
@@ -59,7 +59,8 @@ public sealed class ModelSourceTests : IDisposable
         Snapshot("hub/models--org--other", Later);
         _folder.Write("hub/datasets--org--d/snapshots/x/data", [1]);
         foreach (var path in new[] { "hub", "" })
-            Assert.Equal(["org/m", "org/other"], ModelSource.At(_folder.Path(path), "").Select(source => source.Name));
+            Assert.Equal(
+                ["org/m", "org/other"], ModelSource.FindAll(_folder.Path(path), "").Select(source => source.Name));
     }
 
     [Fact]
@@ -68,11 +69,11 @@ public sealed class ModelSourceTests : IDisposable
         Snapshot("models--org--m", Commit);
         var snapshot = _folder.Path($"models--org--m/snapshots/{Commit}");
         _folder.Write($"models--org--m/blobs/{Commit[..8]}.incomplete", [1]);
-        HubCache.CheckWhole(snapshot);
+        HubCache.CheckComplete(snapshot);
         var unfinished = _folder.Write("models--org--m/blobs/abcd.incomplete", [1]);
-        var refusal = Assert.Throws<ControlException>(() => HubCache.CheckWhole(snapshot));
+        var refusal = Assert.Throws<ControlException>(() => HubCache.CheckComplete(snapshot));
         Assert.Contains(unfinished, refusal.Message, StringComparison.Ordinal);
-        HubCache.CheckWhole(Path.Combine(snapshot, "w.bin"));
+        HubCache.CheckComplete(Path.Combine(snapshot, "w.bin"));
     }
 
     [Fact]
@@ -80,7 +81,7 @@ public sealed class ModelSourceTests : IDisposable
     {
         Snapshot("models--org--m", Commit);
         File.CreateSymbolicLink(_folder.Path("mine"), _folder.Path($"models--org--m/snapshots/{Commit}"));
-        Assert.Equal("org/m", Assert.Single(ModelSource.At(_folder.Path("mine/"), "")).Name);
+        Assert.Equal("org/m", Assert.Single(ModelSource.FindAll(_folder.Path("mine/"), "")).Name);
     }
 
     [Fact]
@@ -88,7 +89,7 @@ public sealed class ModelSourceTests : IDisposable
     {
         _folder.Write("plain/w.bin", [1]);
         File.CreateSymbolicLink(_folder.Path("org--m"), _folder.Path("plain"));
-        var source = Assert.Single(ModelSource.At(_folder.Path("org--m"), ""));
+        var source = Assert.Single(ModelSource.FindAll(_folder.Path("org--m"), ""));
         Assert.Equal(new ModelSource(_folder.Path("plain"), "org/m", ""), source);
     }
 
@@ -100,15 +101,15 @@ public sealed class ModelSourceTests : IDisposable
         Git("remote", "add", "origin", "https://huggingface.co/org/Cloned.git");
         Git("add", ".");
         Git("-c", "user.name=a", "-c", "user.email=a@example.org", "commit", "-qm", "first");
-        Assert.Equal("org/Cloned", ModelSource.At(_folder.Path("clone"), "")[0].Name);
-        Assert.Equal(40, GitClone.CommitOf(FolderScan.Run(_folder.Path("clone")))?.Length);
+        Assert.Equal("org/Cloned", ModelSource.FindAll(_folder.Path("clone"), "")[0].Name);
+        Assert.Equal(40, GitClone.FindCommit(FolderScan.Run(_folder.Path("clone")))?.Length);
         Git("worktree", "add", "-q", _folder.Path("second"), "HEAD");
-        Assert.Equal("org/Cloned", ModelSource.At(_folder.Path("second"), "")[0].Name);
-        Assert.Equal(40, GitClone.CommitOf(FolderScan.Run(_folder.Path("second")))?.Length);
+        Assert.Equal("org/Cloned", ModelSource.FindAll(_folder.Path("second"), "")[0].Name);
+        Assert.Equal(40, GitClone.FindCommit(FolderScan.Run(_folder.Path("second")))?.Length);
         Git("remote", "set-url", "origin", "file:///srv/git/m.git");
-        Assert.Equal("", ModelSource.At(_folder.Path("clone"), "")[0].Name);
+        Assert.Equal("", ModelSource.FindAll(_folder.Path("clone"), "")[0].Name);
         File.WriteAllBytes(file, [1, 2, 3, 4]);
-        Assert.Null(GitClone.CommitOf(FolderScan.Run(_folder.Path("clone"))));
+        Assert.Null(GitClone.FindCommit(FolderScan.Run(_folder.Path("clone"))));
     }
 
     [Fact]
@@ -117,10 +118,10 @@ public sealed class ModelSourceTests : IDisposable
         var file = _folder.Write("org/m/w.bin", [1, 2, 3]);
         _folder.Write("org/m/.cache/huggingface/download/w.bin.metadata", [.. System.Text.Encoding.ASCII.GetBytes(
             $"{Commit}\nabcd\n{DateTimeOffset.UnixEpoch.AddYears(99).ToUnixTimeSeconds()}.25\n")]);
-        Assert.Equal("org/m", ModelSource.At(_folder.Path("org/m"), "")[0].Name);
-        Assert.Equal(Commit, HubDownload.CommitOf(FolderScan.Run(_folder.Path("org/m"))));
+        Assert.Equal("org/m", ModelSource.FindAll(_folder.Path("org/m"), "")[0].Name);
+        Assert.Equal(Commit, HubDownloadMetadata.FindCommit(FolderScan.Run(_folder.Path("org/m"))));
         File.SetLastWriteTimeUtc(file, DateTime.UnixEpoch.AddYears(100));
-        Assert.Null(HubDownload.CommitOf(FolderScan.Run(_folder.Path("org/m"))));
+        Assert.Null(HubDownloadMetadata.FindCommit(FolderScan.Run(_folder.Path("org/m"))));
     }
 
     [Theory]
@@ -133,7 +134,7 @@ public sealed class ModelSourceTests : IDisposable
     {
         _folder.Write($"{path}/w.bin", [1]);
         _folder.Write($"{path}/README.md", System.Text.Encoding.UTF8.GetBytes(card));
-        Assert.Equal(name, ModelSource.At(_folder.Path(path), "")[0].Name);
+        Assert.Equal(name, ModelSource.FindAll(_folder.Path(path), "")[0].Name);
     }
 
     private void Snapshot(string repository, string commit)

@@ -37,7 +37,7 @@ public sealed class PatternCheckTests : IDisposable
 
     private string[] Run(string[] include, string[] exclude)
     {
-        var order = new AddOrder(_folder.Root, "", "", "", 0) { Include = include, Exclude = exclude };
-        return [.. PatternCheck.Run(order, FolderScan.Run(_folder.Root, new FileChoice(include, exclude)))];
+        var order = new AddModelRequest(_folder.Root, "", "", "", 0) { Include = include, Exclude = exclude };
+        return [.. PatternCheck.Run(order, FolderScan.Run(_folder.Root, new ModelFileFilter(include, exclude)))];
     }
 }

@@ -22,8 +22,8 @@ public sealed class RestoreTests : IDisposable
     public RestoreTests()
     {
         var metainfo = MetainfoTests.Good(NaiveTorrent.Build("n", K, _files));
-        var sha256 = metainfo.Files.Select(f => Hash256.Of(_files.Single(g => g.Path == f.Path).Content));
-        _manifest = Manifest.Of(metainfo, [.. sha256]);
+        var sha256 = metainfo.Files.Select(f => Hash256.Compute(_files.Single(g => g.Path == f.Path).Content));
+        _manifest = Manifest.Create(metainfo, [.. sha256]);
         foreach (var (path, content) in _files) _folder.Write($"stage/{path}", content);
     }
 

@@ -12,30 +12,31 @@ public sealed class UnchangedNotesTests
     [InlineData(0, 5, "", "")]
     [InlineData(3, 3, Url, Url)]
     public void Of_WishesThatTheEntryFulfils_SaysNothing(int copies, int ordered, string origin, string wanted) =>
-        Assert.Empty(UnchangedNotes.Of(
+        Assert.Empty(UnchangedNotes.Format(
             TestRecords.EntryValue("a/b") with { Copies = copies, Origin = origin }, 5, ordered, wanted));
 
     [Theory]
     [InlineData(0, 2, "still 5 copies are wanted, not 2")]
     [InlineData(3, 5, "still 3 copies are wanted, not 5")]
     public void Of_OtherCopies_SaysHowManyAreWantedStill(int copies, int ordered, string note) => Assert.Contains(
-        note, Assert.Single(UnchangedNotes.Of(TestRecords.EntryValue("a/b") with { Copies = copies }, 5, ordered, "")),
+        note, Assert.Single(
+            UnchangedNotes.Format(TestRecords.EntryValue("a/b") with { Copies = copies }, 5, ordered, "")),
         StringComparison.Ordinal);
 
     [Fact]
     public void Of_AnotherLicence_NamesBoth()
     {
         var entry = TestRecords.EntryValue("a/b") with { Licence = "GPL-3.0-only" };
-        Assert.Empty(UnchangedNotes.Of(entry, 5, 0, "", "GPL-3.0"));
+        Assert.Empty(UnchangedNotes.Format(entry, 5, 0, "", "GPL-3.0"));
         Assert.Equal(
             "warning: it is catalogued with the licence GPL-3.0-only, not MIT",
-            Assert.Single(UnchangedNotes.Of(entry, 5, 0, "", "MIT")));
+            Assert.Single(UnchangedNotes.Format(entry, 5, 0, "", "MIT")));
     }
 
     [Theory]
     [InlineData("", "without an origin")]
     [InlineData("https://example.org/b/", "with the origin https://example.org/b/")]
     public void Of_AnotherOrigin_SaysWhichIsRecorded(string recorded, string note) => Assert.EndsWith(
-        note, Assert.Single(UnchangedNotes.Of(TestRecords.EntryValue("a/b") with { Origin = recorded }, 5, 0, Url)),
+        note, Assert.Single(UnchangedNotes.Format(TestRecords.EntryValue("a/b") with { Origin = recorded }, 5, 0, Url)),
         StringComparison.Ordinal);
 }

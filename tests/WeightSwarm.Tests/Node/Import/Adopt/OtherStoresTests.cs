@@ -33,7 +33,7 @@ public sealed class OtherStoresTests : IDisposable
             (model.Name, model.Revision, model.Licence, model.Source));
         Assert.Equal(["model.gguf", "LICENSE", "params.json"], model.Files.Select(file => file.Path));
         Assert.Equal(
-            (ToolStores.OllamaBlob(_folder.Root, _weights), hash), (model.Files[0].Place, model.Files[0].Sha256));
+            (ToolStores.OllamaBlob(_folder.Root, _weights), hash), (model.Files[0].FullPath, model.Files[0].Sha256));
         Assert.False(model.IsPlain);
     }
 
@@ -45,7 +45,7 @@ public sealed class OtherStoresTests : IDisposable
         var model = Assert.Single(Run().Models);
         // Without what Ollama adds, so that it is the same as the hub's.
         Assert.Equal(("org/Tiny-GGUF", "Tiny-Q4_K_M.gguf"), (model.Name, Assert.Single(model.Files).Path));
-        File.Delete(model.Files[0].Place);
+        File.Delete(model.Files[0].FullPath);
         Assert.Equal(["Tiny-Q4_K_M.gguf"], Assert.Single(Run().Models).Missing.AsEnumerable());
     }
 
@@ -110,7 +110,7 @@ public sealed class OtherStoresTests : IDisposable
     public void InUse_IsWhatAVariableNames_ElseWhatIsThere_ElseWhatWouldBeMade()
     {
         var variables = new Dictionary<string, string>();
-        string? InUse(string tool) => UsualStores.InUse(tool, variables.GetValueOrDefault, _folder.Root);
+        string? InUse(string tool) => KnownStores.FindActive(tool, variables.GetValueOrDefault, _folder.Root);
         Assert.Equal(_folder.Path(".lmstudio/models"), InUse("LM Studio"));
         Directory.CreateDirectory(_folder.Path(".cache/lm-studio/models"));
         Assert.Equal(_folder.Path(".cache/lm-studio/models"), InUse("LM Studio"));
@@ -118,19 +118,19 @@ public sealed class OtherStoresTests : IDisposable
         Assert.Equal(_folder.Path(".cache/huggingface/hub"), InUse("Hugging Face"));
         variables["HF_HOME"] = "/data/hf";
         Assert.Equal("/data/hf/hub", InUse("Hugging Face"));
-        Assert.Null(UsualStores.InUse("LM Studio", _ => null, ""));
+        Assert.Null(KnownStores.FindActive("LM Studio", _ => null, ""));
     }
 
     [Fact]
     public void Of_Variables_GoBeforeTheUsualPlaces_WhichAreLookedAtAllTheSame()
     {
         var variables = new Dictionary<string, string> { ["HF_HOME"] = "/data/hf", ["OLLAMA_MODELS"] = "~/ollama/" };
-        var paths = UsualStores.Of(variables.GetValueOrDefault, "/home/ann").Select(store => store.Path).ToList();
+        var paths = KnownStores.List(variables.GetValueOrDefault, "/home/ann").Select(store => store.Path).ToList();
         Assert.Contains("/data/hf/hub", paths);
         Assert.Contains("/home/ann/.cache/huggingface/hub", paths);
         Assert.Contains("/home/ann/ollama", paths);
         Assert.Contains("/home/ann/.lmstudio/models", paths);
-        Assert.DoesNotContain(UsualStores.Of(_ => null, ""), store => !Path.IsPathRooted(store.Path));
+        Assert.DoesNotContain(KnownStores.List(_ => null, ""), store => !Path.IsPathRooted(store.Path));
     }
 
     private SearchResult Run() => MachineSearch.Run([new ModelStore("x", _folder.Root)]);

@@ -55,7 +55,7 @@ public sealed class DonatedFilesCheckTests : IDisposable
     }
 
     private static AddPlan Plan(string path, bool force) =>
-        AddPlan.Of(new AddOrder(path, "org/other", "MIT", "", 0, force), default);
+        AddPlan.Create(new AddModelRequest(path, "org/other", "MIT", "", 0, force), default);
 
     private static void AssertRejected(string path, bool force) =>
         Assert.Equal("donated-files", Assert.Throws<ControlException>(() => Plan(path, force)).Code);

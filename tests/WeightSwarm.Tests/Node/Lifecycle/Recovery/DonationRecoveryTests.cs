@@ -26,7 +26,8 @@ public sealed class DonationRecoveryTests : IDisposable
         var volumes = new FakeVolumes();
         volumes.Add(_disk.Root, device: 1, total: 100 * Quota, free: 50 * Quota);
         _store = StoreFiles.Open(_state);
-        _ledger = new DonationLedger(_store.Donations, NodeId.Of("self"u8), _state.Root, volumes, StoreFiles.Time);
+        _ledger = new DonationLedger(
+            _store.Donations, NodeId.FromPublicKey("self"u8), _state.Root, volumes, StoreFiles.Time);
         _writer = new MetadataWriter(_store, _ledger);
     }
 
@@ -43,7 +44,7 @@ public sealed class DonationRecoveryTests : IDisposable
     public void Writer_StaysWithinTheQuota_AndAccountsForItsFiles()
     {
         var (id, folder) = DonateWithoutMetadata();
-        var used = _ledger.Look(id)!.UsedBytes;
+        var used = _ledger.GetStatus(id)!.UsedBytes;
         _ledger.Donate(used, Donation);
         var missing = _writer.Write(Content, id, folder, null);
         Assert.Equal(used, DonationFolder.CountBytes(Donation, default));
@@ -53,7 +54,7 @@ public sealed class DonationRecoveryTests : IDisposable
 
         Assert.Equal(0, _writer.Write(Content, id, folder, null));
         Assert.NotNull(new DiskModel(Content.Entry.ModelId, [folder]).Load().Content);
-        Assert.Equal(DonationFolder.CountBytes(Donation, default), _ledger.Look(id)!.UsedBytes);
+        Assert.Equal(DonationFolder.CountBytes(Donation, default), _ledger.GetStatus(id)!.UsedBytes);
     }
 
     [Fact]
@@ -95,9 +96,9 @@ public sealed class DonationRecoveryTests : IDisposable
     {
         var (id, folder) = DonateWithoutMetadata();
         using var founder = new EcdsaKey();
-        var network = new NetworkId(NodeId.Of(founder.PublicKey).Hash);
+        var network = new NetworkId(NodeId.FromPublicKey(founder.PublicKey).Hash);
         var record = EnvelopeCodec.Write(
-            founder, network, RecordKind.Entry, Content.Entry.ModelId.ToArray(), RecordBodies.Entry(Content.Entry),
+            founder, network, RecordKind.Entry, Content.Entry.ModelId.ToArray(), RecordBodies.MapEntry(Content.Entry),
             seq: 1, issuedMs: 1, ttlMs: 1000);
         int CountSecrets() => Directory.GetFiles(Donation, "*", SearchOption.AllDirectories).Count(path =>
             File.ReadAllBytes(path).AsSpan().IndexOf(founder.PublicKey) >= 0
@@ -127,14 +128,14 @@ public sealed class DonationRecoveryTests : IDisposable
     public void TakeOver_WithoutAUsableMarker_DetectsCutFiles(string? marker)
     {
         var folder = Write(Donation, ..6, cut: 3);
-        if (marker is not null) File.WriteAllText(DonationMarker.PathIn(Donation), marker);
+        if (marker is not null) File.WriteAllText(DonationMarker.GetPath(Donation), marker);
         var refusal = _ledger.Donate(Quota, Donation).Message;
         Assert.Contains($"donate 10MB {Donation} --take-over", refusal);
         Assert.DoesNotContain("delete", refusal);
         Assert.Equal(DonateOutcome.SmallerThanContents, TakeOver(Piece).Outcome);
 
         Assert.Empty(new MetadataImporter(_store).Import(Donation, default));
-        Assert.True(_ledger.CutsFiles(TakeOver(Quota).Donation!.Id));
+        Assert.True(_ledger.UsesSliceFiles(TakeOver(Quota).Donation!.Id));
         Assert.Equal(3, DiskFiles.Open(Content, areCut: true, folder).SlicePieces);
     }
 
@@ -142,17 +143,17 @@ public sealed class DonationRecoveryTests : IDisposable
     public void TakeOver_OfOwnDonationWithoutMarker_DistrustsTheStore()
     {
         var (id, _) = DonateWithoutMetadata();
-        File.Delete(DonationMarker.PathIn(Donation));
-        Assert.Contains("--take-over", _ledger.Look(id)!.Reason);
+        File.Delete(DonationMarker.GetPath(Donation));
+        Assert.Contains("--take-over", _ledger.GetStatus(id)!.Reason);
         Assert.Equal(id, TakeOver(Quota).Donation!.Id);
-        Assert.True(_ledger.RaiseGeneration(id));
+        Assert.True(_ledger.IncrementGeneration(id));
     }
 
     [Fact]
     public void TakeOver_OfAnotherDiskAtAKnownPath_IsRejected()
     {
         DonateWithoutMetadata();
-        DonationMarker.For(NodeId.Of("other"u8), Guid.NewGuid()).Write(Donation);
+        DonationMarker.Create(NodeId.FromPublicKey("other"u8), Guid.NewGuid()).Write(Donation);
         Assert.Equal(DonateOutcome.Overlaps, TakeOver(Quota).Outcome);
     }
 

@@ -30,16 +30,16 @@ internal static class TestDisks
     {
         var content = cut == 0 ? Content : CreateContent(cut);
         var (metainfo, layout) = (content.Metainfo, DiskFiles.Of(content, cut > 0));
-        var folder = DonationFolder.OfModel(donation, content.Entry.ModelId);
+        var folder = DonationFolder.GetModelFolder(donation, content.Entry.ModelId);
         foreach (var piece in Enumerable.Range(0, metainfo.Pieces).Take(pieces))
         {
-            var (stored, index) = (layout.Of(piece), metainfo.FileOf(piece));
+            var (stored, index) = (layout.Of(piece), metainfo.GetFileIndex(piece));
             var path = Path.Combine(folder, TorrentName, stored.Path);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);
             RandomAccess.SetLength(file, stored.Bytes);
             var bytes = Files[index].Content.AsSpan(
-                (piece - metainfo.Files[index].FirstPiece) * Piece, (int)metainfo.PieceBytes(piece));
+                (piece - metainfo.Files[index].FirstPiece) * Piece, (int)metainfo.GetPieceBytes(piece));
             RandomAccess.Write(file, bytes, (piece - stored.FirstPiece) * Piece);
         }
         if (!metadata) return folder;
@@ -64,18 +64,18 @@ internal static class TestDisks
     private static ModelContent CreateContent(int slicePieces)
     {
         var metainfo = MetainfoTests.Good(NaiveTorrent.Build(TorrentName, Piece, Files));
-        var manifest = Manifest.Of(metainfo, [.. Files.Select(file => Hash256.Of(file.Content))]);
+        var manifest = Manifest.Create(metainfo, [.. Files.Select(file => Hash256.Compute(file.Content))]);
         var entry = ScrubbedModel.At("").Content.Entry with
         {
             ModelId = metainfo.InfoHashV2,
             InfoHashV1 = metainfo.InfoHashV1,
             ManifestHash = manifest.Hash,
-            MetainfoHash = Hash256.Of(Torrent),
+            MetainfoHash = Hash256.Compute(Torrent),
             MetainfoBytes = Torrent.Length,
             Pieces = metainfo.Pieces,
             PiecesPerSlice = slicePieces,
             Bytes = metainfo.Bytes,
-            SliceLeaves = SliceLayout.For(metainfo, slicePieces * Piece).SliceLeaves,
+            SliceLeaves = SliceLayout.Compute(metainfo, slicePieces * Piece).SliceLeaves,
         };
         return new ModelContent(entry, manifest, metainfo);
     }

@@ -29,12 +29,13 @@ public sealed class WrongClockTests
         // To a clock that is behind, what others say comes from the future.
         Assert.Equal(byMs > 0, _bench.Core.Nodes.ContainsKey(new SimKey(7, Newcomer).Id));
         Assert.Equal(-byMs, _bench.Core.PeersAheadMs);
-        var trouble = Assert.Single(SelfTroubles.Of(_bench.Core), t => t.Kind == TroubleKinds.ClockWrong);
-        Assert.Contains($"3 days {(byMs > 0 ? "ahead of" : "behind")}", trouble.Text, StringComparison.Ordinal);
+        var diagnostic =
+            Assert.Single(SelfDiagnostics.CheckCore(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
+        Assert.Contains($"3 days {(byMs > 0 ? "ahead of" : "behind")}", diagnostic.Text, StringComparison.Ordinal);
 
         SetClock(0);
         Hear(liars: 0);
-        Assert.DoesNotContain(SelfTroubles.Of(_bench.Core), t => t.Kind == TroubleKinds.ClockWrong);
+        Assert.DoesNotContain(SelfDiagnostics.CheckCore(_bench.Core), t => t.Kind == DiagnosticKinds.ClockWrong);
     }
 
     [Fact]
@@ -47,7 +48,7 @@ public sealed class WrongClockTests
         Assert.Equal(0, _bench.Core.PeersAheadMs);
         Hear(liars: 0);
         foreach (var peer in _peers) _bench.Handle(new CoreInput.SessionClosed(peer));
-        _bench.Ticks(3 * Pace.Drill.ProbeMs);
+        _bench.Ticks(3 * Timings.Drill.ProbeMs);
         Assert.Equal(-3 * TestRecords.Day, _bench.Core.PeersAheadMs);
     }
 
@@ -72,7 +73,7 @@ public sealed class WrongClockTests
     {
         for (var n = 0; n < 3; n++)
         {
-            _bench.Ticks(Pace.Drill.ProbeMs);
+            _bench.Ticks(Timings.Drill.ProbeMs);
             foreach (var (at, peer) in _peers.Index())
                 _bench.Frame(peer, new V1.Frame
                 {

@@ -10,15 +10,15 @@ public sealed class NoticeRuleTests
 {
     private const long Minute = 60_000, Hour = 60 * Minute;
 
-    private readonly NoticeTimes _times = NoticeTimes.Of(Pace.Real);
-    private Sightings _seen = new();
-    private Told _told = Told.Nothing;
+    private readonly NoticeTimes _times = NoticeTimes.FromTimings(Timings.Real);
+    private AlertTracker _seen = new();
+    private NotificationHistory _told = NotificationHistory.Empty;
     private long _nowMs = 1_800_000_000_000;
     private long _monotonicMs = 86_400_000;
     private bool _isReachable = true;
 
     [Fact]
-    public void Trouble_IsToldOnce_AndOnceThatItIsOver()
+    public void Diagnostic_IsToldOnce_AndOnceThatItIsOver()
     {
         var away = Away("/a");
         Assert.Equal(["+donation-away"], Run(24 * Hour, _ => [away]));
@@ -27,7 +27,7 @@ public sealed class NoticeRuleTests
     }
 
     [Fact]
-    public void Trouble_OfAMoment_IsNotTold() => Assert.Empty(Run(Hour, minute => minute < 3 ? [Away("/a")] : []));
+    public void Diagnostic_OfAMoment_IsNotTold() => Assert.Empty(Run(Hour, minute => minute < 3 ? [Away("/a")] : []));
 
     [Fact]
     public void Storm_IsOneMessage()
@@ -60,7 +60,7 @@ public sealed class NoticeRuleTests
     public void Restart_RepeatsNothing()
     {
         Assert.Single(Run(Hour, _ => [Away("/a")]));
-        _seen = new Sightings();
+        _seen = new AlertTracker();
         // The first looks of a daemon that just started find less than there is.
         Assert.Empty(Run(Hour, minute => minute < 5 ? [] : [Away("/a")]));
     }
@@ -76,12 +76,12 @@ public sealed class NoticeRuleTests
     }
 
     [Fact]
-    public void AnotherModelAtRisk_IsNews_ThoughTheTroubleIsTheSame()
+    public void AnotherModelAtRisk_IsNews_ThoughTheDiagnosticIsTheSame()
     {
         Run(Hour, _ => [AtRisk("org/a")]);
         var message = Assert.Single(Run(Hour, _ => [AtRisk("org/a", "org/b")]));
         Assert.Equal("+model-at-risk", message);
-        Assert.Equal("org/b", _told.Troubles.Single(trouble => trouble.ToldMs == _told.SentMs).About);
+        Assert.Equal("org/b", _told.Diagnostics.Single(diagnostic => diagnostic.NotifiedMs == _told.SentMs).About);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class NoticeRuleTests
 
     [Fact]
     public void Notes_AreNeverTold() => Assert.Empty(Run(
-        24 * Hour, _ => [new Trouble(TroubleKinds.PortsClosed, "", "Closed", "Open them")]));
+        24 * Hour, _ => [new Diagnostic(DiagnosticKinds.PortsClosed, "", "Closed", "Open them")]));
 
     [Fact]
     public void Danger_ReportedWithTheClockAhead_IsStillRepeatedWeekly()
@@ -104,8 +104,9 @@ public sealed class NoticeRuleTests
     [Fact]
     public void Retry_AfterTheClockIsSetBack_IsNotPostponed()
     {
-        var (deliveries, receiver) = (new Deliveries(), new Receiver("https://example.org/hook", IsForLife: false));
-        deliveries.Fail(receiver, "timeout", _times, _nowMs);
+        var (deliveries, receiver) =
+            (new DeliveryTracker(), new Receiver("https://example.org/hook", IsHeartbeat: false));
+        deliveries.RecordFailure(receiver, "timeout", _times, _nowMs);
         Assert.True(deliveries.IsBackingOff(receiver.Address, _times, _nowMs));
         Assert.False(deliveries.IsBackingOff(receiver.Address, _times, _nowMs - 300 * 24 * Hour));
     }
@@ -119,30 +120,31 @@ public sealed class NoticeRuleTests
     }
 
     /// <summary>Looks each minute; answers the messages, + for what began and - for what is over.</summary>
-    private List<string> Run(long ms, Func<long, Trouble[]> present)
+    private List<string> Run(long ms, Func<long, Diagnostic[]> present)
     {
         var messages = new List<string>();
         for (var minute = 0L; minute * Minute < ms; minute++)
         {
             _nowMs += Minute;
             _monotonicMs += Minute;
-            var matters = Matter.Of(present(minute));
-            _seen.Look(matters, _monotonicMs, _times.GapMs);
-            if (NoticeRule.Due(_told, matters, _seen, _times, _monotonicMs, _nowMs) is not { } news || !_isReachable)
+            var matters = Alert.FromDiagnostics(present(minute));
+            _seen.Record(matters, _monotonicMs, _times.GapMs);
+            if (NoticeRule.GetDueChanges(_told, matters, _seen, _times, _monotonicMs, _nowMs) is not { } news
+                || !_isReachable)
                 continue;
-            _told = NoticeRule.After(_told, news, _times, _nowMs);
+            _told = NoticeRule.RecordDelivery(_told, news, _times, _nowMs);
             messages.Add(string.Concat(
-                news.Begun.Select(m => $"+{m.Trouble.Kind.Name}").Concat(news.Over.Select(t => $"-{t.Name}"))));
+                news.Raised.Select(m => $"+{m.Diagnostic.Kind.Name}").Concat(news.Resolved.Select(t => $"-{t.Name}"))));
         }
         return messages;
     }
 
-    private static Trouble Away(string path) =>
-        new(TroubleKinds.DonationAway, path, $"The donation {path} is away", "Mount it: `sudo mount -a`");
+    private static Diagnostic Away(string path) =>
+        new(DiagnosticKinds.DonationUnavailable, path, $"The donation {path} is away", "Mount it: `sudo mount -a`");
 
-    private static Trouble AtRisk(params string[] models) =>
-        new(TroubleKinds.ModelAtRisk, "", $"{models.Length} at risk", "See `weightswarm why MODEL`")
+    private static Diagnostic AtRisk(params string[] models) =>
+        new(DiagnosticKinds.ModelAtRisk, "", $"{models.Length} at risk", "See `weightswarm why MODEL`")
         {
-            Things = models,
+            Items = models,
         };
 }

@@ -9,17 +9,17 @@ namespace WeightSwarm.Tests.Node.Monitoring.Notifications;
 /// <summary>What people read on their phone, and programs get.</summary>
 public sealed class NoticeTests
 {
-    private static readonly Trouble _away = new(
-        TroubleKinds.DonationAway, "/mnt/usb", "The donation /mnt/usb is away: there is no such folder",
+    private static readonly Diagnostic _away = new(
+        DiagnosticKinds.DonationUnavailable, "/mnt/usb", "The donation /mnt/usb is away: there is no such folder",
         "Mount it: `sudo mount -a`")
     {
         SinceMs = 1_714_979_289_010,
     };
 
     [Fact]
-    public void OneTrouble_SaysWhatWhichAndHow()
+    public void OneDiagnostic_SaysWhatWhichAndHow()
     {
-        var notice = Notice.Of(new News([.. Matter.Of([_away])], [], 0), "nas");
+        var notice = Notice.FromChanges(new AlertChanges([.. Alert.FromDiagnostics([_away])], [], 0), "nas");
         Assert.Equal("""
             WeightSwarm on nas: donation away
 
@@ -30,15 +30,15 @@ public sealed class NoticeTests
     [Fact]
     public void Several_ComeTogether_WithWhatIsOver_AndWhatElseThereIs()
     {
-        var risk = new Trouble(
-            TroubleKinds.ModelAtRisk, "", "2 models with one copy or none: org/a, org/b",
+        var risk = new Diagnostic(
+            DiagnosticKinds.ModelAtRisk, "", "2 models with one copy or none: org/a, org/b",
             "Look: `weightswarm why org/a`")
         {
-            Things = ["org/a", "org/b"],
+            Items = ["org/a", "org/b"],
         };
-        var news = new News(
-            [Matter.Of([risk])[1], .. Matter.Of([_away])],
-            [new ToldTrouble("disk-full", "/srv", "The donation /srv takes nothing new", 1, 1, 0)], 1);
+        var news = new AlertChanges(
+            [Alert.FromDiagnostics([risk])[1], .. Alert.FromDiagnostics([_away])],
+            [new NotifiedProblem("disk-full", "/srv", "The donation /srv takes nothing new", 1, 1, 0)], 1);
         Assert.Equal("""
             WeightSwarm on nas: model at risk, donation away; disk full: over
 
@@ -49,20 +49,21 @@ public sealed class NoticeTests
             It is over: The donation /srv takes nothing new.
 
             1 other thing may need you: `weightswarm status`.
-            """, Notice.Of(news, "nas").Text);
+            """, Notice.FromChanges(news, "nas").Text);
     }
 
     [Fact]
     public void LastOneOver_MeansAllIsWell() => Assert.StartsWith(
         "WeightSwarm on nas: all is well again\n",
-        Notice.Of(new News([], [new ToldTrouble("disk-full", "/srv", "Full", 1, 1, 0)], 0), "nas").Text,
+        Notice.FromChanges(new AlertChanges([], [new NotifiedProblem("disk-full", "/srv", "Full", 1, 1, 0)], 0), "nas")
+            .Text,
         StringComparison.Ordinal);
 
     [Fact]
     public void Storm_StaysShort()
     {
         var storm = Enumerable.Range(0, 500).Select(disk => _away with { About = $"/{disk}" });
-        var notice = Notice.Of(new News([.. Matter.Of(storm)], [], 0), "nas");
+        var notice = Notice.FromChanges(new AlertChanges([.. Alert.FromDiagnostics(storm)], [], 0), "nas");
         Assert.InRange(notice.Text.Length, 100, 2000);
         Assert.Contains("490 other things", notice.Text, StringComparison.Ordinal);
     }
@@ -70,10 +71,11 @@ public sealed class NoticeTests
     [Fact]
     public void ManyThatAreOver_AreOneLine()
     {
-        var over = Enumerable.Range(0, 5).Select(n => new ToldTrouble("model-at-risk", $"org/{n}", "At risk", 1, 1, 0));
+        var over = Enumerable.Range(0, 5)
+            .Select(n => new NotifiedProblem("model-at-risk", $"org/{n}", "At risk", 1, 1, 0));
         Assert.EndsWith(
             "\n\nIt is over for org/0, org/1, org/2 and 2 more: model at risk.",
-            Notice.Of(new News([], [.. over], 0), "nas").Text, StringComparison.Ordinal);
+            Notice.FromChanges(new AlertChanges([], [.. over], 0), "nas").Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -83,7 +85,8 @@ public sealed class NoticeTests
         {
             Text = "The hub says\r\nBcc: all@example.org\r\n\r\n<!channel> @everyone \u202Eevil",
         };
-        var notice = Notice.Of(new News([.. Matter.Of([hostile])], [], 0), "nas\r\nBcc: x");
+        var notice = Notice.FromChanges(
+            new AlertChanges([.. Alert.FromDiagnostics([hostile])], [], 0), "nas\r\nBcc: x");
         Assert.DoesNotContain('\r', notice.Text);
         Assert.DoesNotContain('\n', notice.Title);
         Assert.Equal(3, notice.Text.Split('\n').Length);
@@ -94,20 +97,20 @@ public sealed class NoticeTests
     }
 
     [Fact]
-    public void Json_HasTheTextOfChatTools_AndTheTroublesOfDoctor()
+    public void Json_HasTheTextOfChatTools_AndTheDiagnosticsOfDoctor()
     {
-        var json = Json(Notice.Of(new News([.. Matter.Of([_away])], [], 0), "nas"));
+        var json = Json(Notice.FromChanges(new AlertChanges([.. Alert.FromDiagnostics([_away])], [], 0), "nas"));
         Assert.Equal("weightswarm.notice/1", json.GetProperty("schema").GetString());
         Assert.Equal("attention", json.GetProperty("gravity").GetString());
         Assert.StartsWith("WeightSwarm on nas: ", json.GetProperty("text").GetString(), StringComparison.Ordinal);
-        var trouble = json.GetProperty("troubles")[0];
+        var diagnostic = json.GetProperty("troubles")[0];
         Assert.Equal(
             ["name", "gravity", "about", "text", "remedy", "command", "since"],
-            trouble.EnumerateObject().Select(field => field.Name));
-        Assert.Equal("sudo mount -a", trouble.GetProperty("command").GetString());
-        Assert.Equal("2024-05-06T07:08:09.010Z", trouble.GetProperty("since").GetString());
+            diagnostic.EnumerateObject().Select(field => field.Name));
+        Assert.Equal("sudo mount -a", diagnostic.GetProperty("command").GetString());
+        Assert.Equal("2024-05-06T07:08:09.010Z", diagnostic.GetProperty("since").GetString());
     }
 
     private static JsonElement Json(Notice notice) =>
-        JsonDocument.Parse(Encoding.UTF8.GetString(NoticeJson.Of(notice, "node", 1))).RootElement;
+        JsonDocument.Parse(Encoding.UTF8.GetString(NoticeJson.Serialize(notice, "node", 1))).RootElement;
 }

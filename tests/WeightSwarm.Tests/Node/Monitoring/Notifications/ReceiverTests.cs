@@ -38,28 +38,28 @@ public sealed class ReceiverTests : IDisposable
     [Fact]
     public void Store_KeepsWhoWasToldWhat_AndForgetsItWithTheReceiver()
     {
-        var told = new Told(5, 7, [new ToldTrouble("disk-full", "/srv", "Full", 5, 2, 0)]);
+        var told = new NotificationHistory(5, 7, [new NotifiedProblem("disk-full", "/srv", "Full", 5, 2, 0)]);
         using (var store = StoreFiles.Open(_folder))
         {
             store.Notices.Add(new Receiver("a@example.org"));
-            store.Notices.Add(new Receiver("https://example.org/", IsForLife: true));
+            store.Notices.Add(new Receiver("https://example.org/", IsHeartbeat: true));
             store.Notices.Save("a@example.org", told);
         }
         using var again = StoreFiles.Open(_folder);
         Assert.Equal(
-            [new Receiver("a@example.org"), new Receiver("https://example.org/", IsForLife: true)],
-            again.Notices.Receivers());
-        var read = again.Notices.ToldTo("a@example.org");
+            [new Receiver("a@example.org"), new Receiver("https://example.org/", IsHeartbeat: true)],
+            again.Notices.ListReceivers());
+        var read = again.Notices.GetHistory("a@example.org");
         Assert.Equal((told.SentMs, told.GapMs), (read.SentMs, read.GapMs));
-        Assert.Equal(told.Troubles.AsEnumerable(), read.Troubles);
+        Assert.Equal(told.Diagnostics.AsEnumerable(), read.Diagnostics);
         again.Notices.Remove("a@example.org");
-        Assert.Single(again.Notices.Receivers());
-        Assert.Empty(again.Notices.ToldTo("a@example.org").Troubles);
+        Assert.Single(again.Notices.ListReceivers());
+        Assert.Empty(again.Notices.GetHistory("a@example.org").Diagnostics);
     }
 
     [Fact]
     public void Shell_IsNoReceiver() =>
-        Assert.Contains("take the message for commands", CommandRunner.Fault("/bin/sh"), StringComparison.Ordinal);
+        Assert.Contains("take the message for commands", CommandRunner.GetFault("/bin/sh"), StringComparison.Ordinal);
 
     [Fact]
     public async Task Program_GetsTheMessage_AsItIs()
@@ -68,7 +68,7 @@ public sealed class ReceiverTests : IDisposable
         File.WriteAllText(
             program, $"#!/bin/sh\n{{ cat; echo \"$#\"; echo \"$WEIGHTSWARM_TITLE\"; }} >'{got}'\necho thanks\n");
         File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        var notice = new Notice("$(touch /x) `id`", "a;b & \"c\" 'd'", new News([], [], 0));
+        var notice = new Notice("$(touch /x) `id`", "a;b & \"c\" 'd'", new AlertChanges([], [], 0));
         var delivery = await CommandRunner.RunAsync(program, notice, CancellationToken.None);
         Assert.Equal(new Delivery(true, "ended with 0: thanks"), delivery);
         Assert.Equal($"{notice.Text}\n0\n{notice.Title}\n", File.ReadAllText(got));

@@ -40,7 +40,7 @@ public sealed class DhtScheduleTests
         _now += 60_000;
         Assert.False(_schedule.IsDue(_now, alone: false, Port));
         Assert.True(_schedule.IsDue(_now, alone: true, Port));
-        _schedule.Done(_now, nodes: 5);
+        _schedule.OnRoundCompleted(_now, nodes: 5);
         Assert.Equal(2_000, Round(alone: true, nodes: 5));
     }
 
@@ -61,7 +61,7 @@ public sealed class DhtScheduleTests
             _now += 1_000;
             Assert.True(_now - start < Day, "no round for a day");
         }
-        _schedule.Done(_now, nodes);
+        _schedule.OnRoundCompleted(_now, nodes);
         return _now - start;
     }
 }

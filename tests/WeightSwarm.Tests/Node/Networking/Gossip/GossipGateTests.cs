@@ -24,24 +24,24 @@ public sealed class GossipGateTests : IDisposable
     public void Dispose() => _gate.Dispose();
 
     private Ban Ban(IPAddress remote) =>
-        new(NodeId.Of("peer"u8), remote, _clock.Now.MonotonicMs + 60_000, 1, "why");
+        new(NodeId.FromPublicKey("peer"u8), remote, _clock.Now.MonotonicMs + 60_000, 1, "why");
 
     [Fact]
     public void TryEnter_OfABannedAddress_IsRefused_AndItsNeighboursAreNot()
     {
-        _gate.Put(Ban(_public));
+        _gate.AddBan(Ban(_public));
         Assert.False(_gate.TryEnter(_public));
-        Assert.True(_gate.Refuses(_public));
-        Assert.True(_gate.Refuses(NodeId.Of("peer"u8)));
+        Assert.True(_gate.IsBanned(_public));
+        Assert.True(_gate.IsBanned(NodeId.FromPublicKey("peer"u8)));
         Assert.True(_gate.TryEnter(_other));
     }
 
     [Fact]
     public void TryEnter_OnLoopback_IsOpenToOthersWhenOneIsBanned()
     {
-        _gate.Put(Ban(IPAddress.Loopback));
+        _gate.AddBan(Ban(IPAddress.Loopback));
         Assert.True(_gate.TryEnter(IPAddress.Loopback));
-        Assert.True(_gate.Refuses(NodeId.Of("peer"u8)));
+        Assert.True(_gate.IsBanned(NodeId.FromPublicKey("peer"u8)));
     }
 
     [Fact]
@@ -68,8 +68,9 @@ public sealed class GossipGateTests : IDisposable
     public void KeyOf_TakesAllAddressesOfAnIPv6HostForOne()
     {
         Assert.Equal(
-            GossipGate.KeyOf(IPAddress.Parse("2001:db8::1")), GossipGate.KeyOf(IPAddress.Parse("2001:db8::2:3:4:5")));
-        Assert.Equal(_public, GossipGate.KeyOf(IPAddress.Parse("::ffff:203.0.113.7")));
-        Assert.Equal(IPAddress.IPv6Loopback, GossipGate.KeyOf(IPAddress.IPv6Loopback));
+            GossipGate.GetHostKey(IPAddress.Parse("2001:db8::1")),
+            GossipGate.GetHostKey(IPAddress.Parse("2001:db8::2:3:4:5")));
+        Assert.Equal(_public, GossipGate.GetHostKey(IPAddress.Parse("::ffff:203.0.113.7")));
+        Assert.Equal(IPAddress.IPv6Loopback, GossipGate.GetHostKey(IPAddress.IPv6Loopback));
     }
 }

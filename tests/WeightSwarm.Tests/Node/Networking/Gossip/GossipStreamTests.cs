@@ -10,10 +10,10 @@ namespace WeightSwarm.Tests.Node.Networking.Gossip;
 
 public sealed class GossipStreamTests
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     private readonly Channel<Frame> _incoming = Channel.CreateUnbounded<Frame>();
-    private readonly List<(Offence Offence, string What)> _offences = [];
+    private readonly List<(Violation Offence, string What)> _violations = [];
     private readonly Queue<Action> _waiting = new();
 
     /// <summary>An answer that took long finds its stream gone; that must not end the daemon.</summary>
@@ -36,8 +36,8 @@ public sealed class GossipStreamTests
         using var stream = Stream(new Reader(_incoming), new Writer(stuck: true), TimeSpan.FromMilliseconds(50));
         var running = stream.RunAsync(Sink(), CancellationToken.None);
         stream.Send(new Frame { Ping = new Ping() });
-        await running.WaitAsync(_patience);
-        Assert.Equal(Offence.SlowReader, Assert.Single(_offences).Offence);
+        await running.WaitAsync(_timeout);
+        Assert.Equal(Violation.SlowReader, Assert.Single(_violations).Offence);
     }
 
     [Fact]
@@ -49,9 +49,9 @@ public sealed class GossipStreamTests
         {
             ContentPart = new ContentPart { Data = Google.Protobuf.ByteString.CopyFrom(new byte[128 * 1024]) },
         };
-        for (var i = 0; i <= GossipStream.QueuedBytes / (128 * 1024); i++) stream.Send(part);
-        await running.WaitAsync(_patience);
-        Assert.Equal(Offence.SlowReader, Assert.Single(_offences).Offence);
+        for (var i = 0; i <= GossipStream.MaxQueuedBytes / (128 * 1024); i++) stream.Send(part);
+        await running.WaitAsync(_timeout);
+        Assert.Equal(Violation.SlowReader, Assert.Single(_violations).Offence);
     }
 
     [Fact]
@@ -68,10 +68,10 @@ public sealed class GossipStreamTests
         _waiting.Dequeue()();
         _waiting.Dequeue()();
         await Support.Eventually.True(
-            () => _incoming.Reader.Count == 83, _patience, () => $"{_incoming.Reader.Count} frames unread");
+            () => _incoming.Reader.Count == 83, _timeout, () => $"{_incoming.Reader.Count} frames unread");
         await stop.CancelAsync();
-        await running.WaitAsync(_patience);
-        Assert.Empty(_offences);
+        await running.WaitAsync(_timeout);
+        Assert.Empty(_violations);
     }
 
     [Fact]
@@ -82,20 +82,21 @@ public sealed class GossipStreamTests
         var running = stream.RunAsync(Sink(), CancellationToken.None);
         stream.Close("banned");
         for (var i = 0; i < 100; i++) _incoming.Writer.TryWrite(new Frame());
-        await running.WaitAsync(_patience);
+        await running.WaitAsync(_timeout);
         Assert.Equal("banned", writer.Written.Single().Close.Reason);
         Assert.Empty(_waiting);
     }
 
     private static GossipStream Stream(
-        IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer, TimeSpan? patience = null) =>
-        new(new SessionId(1), NodeId.Of("peer"u8), true, new IPEndPoint(IPAddress.Loopback, 1), reader, writer)
+        IAsyncStreamReader<Frame> reader, IAsyncStreamWriter<Frame> writer, TimeSpan? timeout = null) =>
+        new(new SessionId(1), NodeId.FromPublicKey("peer"u8), true, new IPEndPoint(IPAddress.Loopback, 1), reader,
+            writer)
         {
-            Patience = patience ?? TimeSpan.FromSeconds(10),
+            Patience = timeout ?? TimeSpan.FromSeconds(10),
         };
 
     private StreamSink Sink() =>
-        new((_, handled) => _waiting.Enqueue(handled), (offence, what) => _offences.Add((offence, what)));
+        new((_, handled) => _waiting.Enqueue(handled), (violation, what) => _violations.Add((violation, what)));
 
     private sealed class Reader(Channel<Frame> frames) : IAsyncStreamReader<Frame>
     {

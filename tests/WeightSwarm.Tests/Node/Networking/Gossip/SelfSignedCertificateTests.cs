@@ -12,17 +12,17 @@ namespace WeightSwarm.Tests.Node.Networking.Gossip;
 
 public sealed class SelfSignedCertificateTests
 {
-    private static readonly ManualTime Time = new(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+    private static readonly ManualTime _time = new(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
 
     [Fact]
     public void Create_Key_HasItsIdAndItsYears()
     {
         using var key = NodeKey.Generate();
-        using var certificate = SelfSignedCertificate.Create(key, Time);
+        using var certificate = SelfSignedCertificate.Create(key, _time);
         Assert.Equal($"CN={key.Id}", certificate.Subject);
         Assert.Equal(key.PublicKey, certificate.PublicKey.ExportSubjectPublicKeyInfo());
         Assert.True(certificate.HasPrivateKey);
-        var now = Time.GetUtcNow().UtcDateTime;
+        var now = _time.GetUtcNow().UtcDateTime;
         Assert.InRange(certificate.NotBefore.ToUniversalTime(), now.AddDays(-1).AddSeconds(-2), now.AddDays(-1));
         Assert.InRange(certificate.NotAfter.ToUniversalTime(), now.AddYears(10).AddSeconds(-2), now.AddYears(10));
     }
@@ -32,8 +32,8 @@ public sealed class SelfSignedCertificateTests
     {
         using var serverKey = NodeKey.Generate();
         using var clientKey = NodeKey.Generate();
-        using var serverCertificate = SelfSignedCertificate.Create(serverKey, Time);
-        using var clientCertificate = SelfSignedCertificate.Create(clientKey, Time);
+        using var serverCertificate = SelfSignedCertificate.Create(serverKey, _time);
+        using var clientCertificate = SelfSignedCertificate.Create(clientKey, _time);
         serverKey.Dispose();
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -71,7 +71,7 @@ public sealed class SelfSignedCertificateTests
 
     private static bool See(X509Certificate? certificate, out NodeId? id)
     {
-        id = certificate is X509Certificate2 c ? NodeId.Of(c.PublicKey.ExportSubjectPublicKeyInfo()) : null;
+        id = certificate is X509Certificate2 c ? NodeId.FromPublicKey(c.PublicKey.ExportSubjectPublicKeyInfo()) : null;
         return id is not null;
     }
 }

@@ -44,8 +44,8 @@ public class HubPlanTests
     {
         string[] paths = [".env", ".gitattributes", "README.md", "a/m-Q4.gguf", "a/m-Q8.gguf", .. more];
         ImmutableArray<HubFile> all = [.. paths.Select(path => new HubFile(path, 10, "", ""))];
-        return HubPlan.Of(
-            new HubOrder("org/m", "", "", "", files, "", 0, false, ""), new HubChoice(Hub.Public, "org/m", ""),
-            new HubModel("org/m", Commit, ["mit"], "", false, all));
+        return HubPlan.Create(
+            new HubAddRequest("org/m", "", "", "", files, "", 0, false, ""),
+            new HubModelReference(Hub.Public, "org/m", ""), new HubModel("org/m", Commit, ["mit"], "", false, all));
     }
 }

@@ -18,7 +18,7 @@ public sealed class DiskFilesTests : IDisposable
 
     private ModelContent Content => new(_model.Entry, _model.Manifest, _model.Metainfo);
 
-    private DiskFiles Cut => DiskFiles.Cut(_model.Metainfo, _model.Entry);
+    private DiskFiles Cut => DiskFiles.CreateCut(_model.Metainfo, _model.Entry);
 
     private string PathOf(DiskFile file) => Path.Combine(_folder.Root, "save", _model.Metainfo.Name, file.Path);
 
@@ -26,7 +26,7 @@ public sealed class DiskFilesTests : IDisposable
     {
         var index = file.Pieces == 0
             ? Enumerable.Range(0, _model.Metainfo.Files.Length).First(i => _model.Metainfo.Files[i].Path == file.Path)
-            : _model.Metainfo.FileOf(file.FirstPiece);
+            : _model.Metainfo.GetFileIndex(file.FirstPiece);
         var start = (file.FirstPiece - _model.Metainfo.Files[index].FirstPiece) * _model.Metainfo.PieceLength;
         return _model.ContentOf(index).Slice((int)start, (int)file.Bytes).ToArray();
     }
@@ -43,7 +43,7 @@ public sealed class DiskFilesTests : IDisposable
     [Fact]
     public void Whole_IsAsTheTorrent() => Assert.Equal(
         _model.Metainfo.Files.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)),
-        DiskFiles.Whole(_model.Metainfo).All.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)));
+        DiskFiles.CreateUncut(_model.Metainfo).All.Select(f => (f.Path, f.Bytes, f.FirstPiece, f.Pieces)));
 
     [Fact]
     public void Cut_HasEveryPieceOnce_AndNoFileInTwoSlices()
@@ -55,7 +55,8 @@ public sealed class DiskFilesTests : IDisposable
         foreach (var file in Cut.All.Where(file => file.Pieces > 0))
         {
             Assert.Equal(
-                _model.Entry.SliceOf(file.FirstPiece), _model.Entry.SliceOf(file.FirstPiece + file.Pieces - 1));
+                _model.Entry.GetSliceIndex(file.FirstPiece),
+                _model.Entry.GetSliceIndex(file.FirstPiece + file.Pieces - 1));
             Assert.All(Enumerable.Range(file.FirstPiece, file.Pieces), piece => Assert.Equal(file, Cut.Of(piece)));
         }
         Assert.Contains(Cut.All, file => file.Path == "g/slice-00003");
@@ -65,7 +66,7 @@ public sealed class DiskFilesTests : IDisposable
     [Fact]
     public void ArrivedFiles_AreCutWhereSlicesEnd_AndOthersAreDeleted()
     {
-        foreach (var file in DiskFiles.Whole(_model.Metainfo).All)
+        foreach (var file in DiskFiles.CreateUncut(_model.Metainfo).All)
         {
             var path = _folder.At("new", file.Path);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
@@ -88,11 +89,11 @@ public sealed class DiskFilesTests : IDisposable
         {
             WriteAll();
             var all = Enumerable.Range(0, _model.Entry.Slices).ToList();
-            var gone = SliceSet.Of(all.Where(_ => random.Below(2) == 0));
-            var kept = SliceSet.Of(all.Except(gone.Slices));
+            var gone = SliceSet.Create(all.Where(_ => random.NextBelow(2) == 0));
+            var kept = SliceSet.Create(all.Except(gone.Slices));
             Assert.Equal(0, SliceEraser.Erase(Content, Cut, _folder.At("save"), gone, kept));
             foreach (var file in Cut.All.Where(file => file.Pieces > 0))
-                if (kept.Contains(_model.Entry.SliceOf(file.FirstPiece)))
+                if (kept.Contains(_model.Entry.GetSliceIndex(file.FirstPiece)))
                     Assert.Equal(BytesOf(file), File.ReadAllBytes(PathOf(file)));
                 else Assert.False(File.Exists(PathOf(file)), $"{file.Path} is still there (round {round})");
         }

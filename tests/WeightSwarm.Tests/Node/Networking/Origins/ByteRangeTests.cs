@@ -14,7 +14,7 @@ public sealed class ByteRangeTests
     [InlineData("bytes=-10", 90, 99)]
     [InlineData("bytes=-1000", 0, 99)]
     public void Asked_OfAHundredBytes_IsCutToThem(string? header, long first, long last) =>
-        Assert.Equal(new ByteRange(first, last), ByteRange.Asked(header, 100));
+        Assert.Equal(new ByteRange(first, last), ByteRange.Parse(header, 100));
 
     [Theory]
     [InlineData("bytes=100-")]
@@ -26,8 +26,8 @@ public sealed class ByteRangeTests
     [InlineData("bytes=+0-1")]
     [InlineData("bytes=99999999999999999999-")]
     [InlineData("pieces=0-1")]
-    public void Asked_WhatCannotBeAnswered_IsNull(string header) => Assert.Null(ByteRange.Asked(header, 100));
+    public void Asked_WhatCannotBeAnswered_IsNull(string header) => Assert.Null(ByteRange.Parse(header, 100));
 
     [Fact]
-    public void Asked_OfAnEmptyFile_IsNull() => Assert.Null(ByteRange.Asked(null, 0));
+    public void Asked_OfAnEmptyFile_IsNull() => Assert.Null(ByteRange.Parse(null, 0));
 }

@@ -13,7 +13,7 @@ public sealed class RedirectRuleTests
     [InlineData("/api/resolve-cache/a", "https://hub.example/api/resolve-cache/a")]
     [InlineData("b.bin", "https://hub.example/org/m/resolve/1/b.bin")]
     public void Next_GoodLocation_IsFollowed(string location, string url) =>
-        Assert.Equal(url, RedirectRule.Next(_from, location, out _)!.AbsoluteUri);
+        Assert.Equal(url, RedirectRule.GetTarget(_from, location, out _)!.AbsoluteUri);
 
     [Theory]
     [InlineData("http://cdn.example/x", "from https to http")]
@@ -24,7 +24,7 @@ public sealed class RedirectRuleTests
     [InlineData("https://xn--\u00fc.invalid/x", "no URL")]
     public void Next_BadLocation_IsNotFollowed(string location, string fault)
     {
-        Assert.Null(RedirectRule.Next(_from, location, out var found));
+        Assert.Null(RedirectRule.GetTarget(_from, location, out var found));
         Assert.Contains(fault, found, StringComparison.Ordinal);
     }
 
@@ -39,7 +39,7 @@ public sealed class RedirectRuleTests
     [InlineData("X-Amz-Expires=99999999999999999999", 600_000)]
     [InlineData("", 600_000)]
     public void LifetimeMs_OfASignedUrl_IsShorterThanItsSignature(string query, long ms) =>
-        Assert.Equal(ms, RedirectRule.LifetimeMs(new Uri($"https://cdn.example/x?{query}"), NowUnixMs));
+        Assert.Equal(ms, RedirectRule.GetLifetimeMs(new Uri($"https://cdn.example/x?{query}"), NowUnixMs));
 
     [Theory]
     [InlineData("Retry-After", "120", 120_000)]
@@ -54,6 +54,6 @@ public sealed class RedirectRuleTests
         response.Headers.TryAddWithoutValidation(header, value);
         var now = DateTimeOffset.FromUnixTimeMilliseconds(NowUnixMs);
         Assert.Equal("2027-01-15T08:00:00", now.ToString("s", CultureInfo.InvariantCulture));
-        Assert.Equal(ms, RetryAfter.Ms(response.Headers, now));
+        Assert.Equal(ms, RetryAfter.GetDelayMs(response.Headers, now));
     }
 }

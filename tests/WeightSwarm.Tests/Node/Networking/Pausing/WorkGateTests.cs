@@ -16,20 +16,20 @@ public sealed class WorkGateTests : IDisposable
     public void OwnersPause_OutlivesTheStore_AndEndsByItself()
     {
         using (var store = NodeStore.Open(_folder.Root, _time))
-            new OwnersPause(store, new Clock(_time)).Set(new PauseOrder(Noon + 2 * Hour));
+            new ManualPause(store, new Clock(_time)).Set(new NodePauseRequest(Noon + 2 * Hour));
         using var again = NodeStore.Open(_folder.Root, _time);
-        var pause = new OwnersPause(again, new Clock(_time));
+        var pause = new ManualPause(again, new Clock(_time));
         using var gate = new WorkGate([pause]);
         Assert.Equal(Noon + 2 * Hour, Assert.Single(gate.Reasons).UntilMs);
         _time.UnixMs += 2 * Hour - 1;
-        gate.Look();
+        gate.Refresh();
         Assert.True(gate.IsPaused);
         _time.UnixMs += 1;
-        gate.Look();
+        gate.Refresh();
         Assert.False(gate.IsPaused);
         // Only the wall clock advanced, and it turns out to have been wrong.
         _time.UnixMs = Noon;
-        gate.Look();
+        gate.Refresh();
         Assert.True(gate.IsPaused);
     }
 
@@ -37,12 +37,12 @@ public sealed class WorkGateTests : IDisposable
     public void OwnersPause_WithoutAnEnd_LastsUntilResume()
     {
         using var store = NodeStore.Open(_folder.Root, _time);
-        var pause = new OwnersPause(store, new Clock(_time));
-        pause.Set(new PauseOrder(null));
+        var pause = new ManualPause(store, new Clock(_time));
+        pause.Set(new NodePauseRequest(null));
         _time.UnixMs += 10_000 * Hour;
-        Assert.Null(pause.Look()!.UntilMs);
+        Assert.Null(pause.Check()!.UntilMs);
         pause.Set(null);
-        Assert.Null(pause.Look());
+        Assert.Null(pause.Check());
         Assert.Null(store.Pause.Get());
     }
 
@@ -51,23 +51,23 @@ public sealed class WorkGateTests : IDisposable
     {
         var time = new ManualTime(Noon + 9000 * Hour);
         using var store = NodeStore.Open(_folder.Root, time);
-        new OwnersPause(store, new Clock(time)).Set(new PauseOrder(time.UnixMs + 2 * Hour));
+        new ManualPause(store, new Clock(time)).Set(new NodePauseRequest(time.UnixMs + 2 * Hour));
         time.UnixMs = Noon;
-        var pause = new OwnersPause(store, new Clock(time));
-        Assert.Equal(Noon + 2 * Hour, pause.Look()?.UntilMs);
+        var pause = new ManualPause(store, new Clock(time));
+        Assert.Equal(Noon + 2 * Hour, pause.Check()?.UntilMs);
         time.Advance(2 * Hour);
-        Assert.Null(pause.Look());
-        Assert.Null(new OwnersPause(store, new Clock(time)).Look());
+        Assert.Null(pause.Check());
+        Assert.Null(new ManualPause(store, new Clock(time)).Check());
     }
 
     [Fact]
     public void OwnersPause_ThatHasEnded_DoesNotReturnWithABootInThePast()
     {
         using var store = NodeStore.Open(_folder.Root, _time);
-        store.Pause.Save(new PauseOrder(Noon - Hour));
-        Assert.Null(new OwnersPause(store, new Clock(_time)).Look());
+        store.Pause.Save(new NodePauseRequest(Noon - Hour));
+        Assert.Null(new ManualPause(store, new Clock(_time)).Check());
         _time.UnixMs = 30_000;
-        Assert.Null(new OwnersPause(store, new Clock(_time)).Look());
+        Assert.Null(new ManualPause(store, new Clock(_time)).Check());
     }
 
     [Fact]
@@ -75,20 +75,20 @@ public sealed class WorkGateTests : IDisposable
     {
         var (a, b) = (new Source("a"), new Source("b"));
         using var gate = new WorkGate([a, b]);
-        var (moving, open) = (gate.Moving, gate.OpenAsync(default));
+        var (moving, open) = (gate.PauseToken, gate.WaitUntilOpenAsync(default));
         Assert.True(open.IsCompletedSuccessfully);
         (a.IsOn, b.IsOn) = (true, true);
-        gate.Look();
+        gate.Refresh();
         Assert.True(moving.IsCancellationRequested);
         Assert.Equal(["a", "b"], gate.Reasons.Select(reason => reason.Name));
-        var waiting = gate.OpenAsync(default);
+        var waiting = gate.WaitUntilOpenAsync(default);
         a.IsOn = false;
-        gate.Look();
+        gate.Refresh();
         Assert.False(waiting.IsCompleted);
         b.IsOn = false;
-        gate.Look();
+        gate.Refresh();
         Assert.True(waiting.IsCompletedSuccessfully);
-        Assert.False(gate.Moving.IsCancellationRequested);
+        Assert.False(gate.PauseToken.IsCancellationRequested);
     }
 
     public void Dispose() => _folder.Dispose();
@@ -97,6 +97,6 @@ public sealed class WorkGateTests : IDisposable
     {
         public bool IsOn { get; set; }
 
-        public PauseReason? Look() => IsOn ? new PauseReason(name, "", "") : null;
+        public PauseReason? Check() => IsOn ? new PauseReason(name, "", "") : null;
     }
 }

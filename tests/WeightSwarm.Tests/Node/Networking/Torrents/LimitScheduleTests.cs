@@ -10,12 +10,12 @@ public class LimitScheduleTests
 
     [Fact]
     public void At_WithoutRules_IsUnlimitedForEver() => Assert.Equal(
-        new LimitDecision(default, "", null), LimitSchedule.Unlimited.At(Utc("2026-11-21T12:00"), _berlin));
+        new LimitDecision(default, "", null), LimitSchedule.Unlimited.Evaluate(Utc("2026-11-21T12:00"), _berlin));
 
     [Fact]
     public void At_DefaultAlone_NeverChanges() => Assert.Equal(
         new LimitDecision(new RateLimits(5, 0), "", null),
-        Schedule(Rule(5, null)).At(Utc("2026-11-21T12:00"), _berlin));
+        Schedule(Rule(5, null)).Evaluate(Utc("2026-11-21T12:00"), _berlin));
 
     [Theory]
     // 2026-11-20 is a Friday; Berlin is an hour ahead.
@@ -25,7 +25,7 @@ public class LimitScheduleTests
     [InlineData("2026-11-22T12:00", 9, "2026-11-23T07:00")]
     public void At_OverAWeek_KnowsWhatHoldsAndUntilWhen(string now, int up, string next)
     {
-        var decision = Schedule(Rule(9, 9), Rule(1, null, "mon-fri 08:00-18:00")).At(Utc(now), _berlin);
+        var decision = Schedule(Rule(9, 9), Rule(1, null, "mon-fri 08:00-18:00")).Evaluate(Utc(now), _berlin);
         Assert.Equal((new RateLimits(up, 9), Utc(next)), (decision.Limits, decision.NextChange));
     }
 
@@ -40,7 +40,7 @@ public class LimitScheduleTests
     [InlineData("01:00-02:30", "2026-10-25T00:31", "2026-10-25T01:00")]
     [InlineData("01:00-02:30", "2026-10-25T01:00", "2026-10-25T01:30")]
     public void At_WhenTheClocksChange_FollowsTheClockOnTheWall(string window, string now, string next) =>
-        Assert.Equal(Utc(next), Schedule(Rule(7, 7, window)).At(Utc(now), _berlin).NextChange);
+        Assert.Equal(Utc(next), Schedule(Rule(7, 7, window)).Evaluate(Utc(now), _berlin).NextChange);
 
     [Fact]
     public void At_SeveralRulesHold_TheFirstThatNamesARateDecidesEachDirection()
@@ -48,17 +48,17 @@ public class LimitScheduleTests
         var schedule = Schedule(Rule(3, 3), Rule(1, null, "mon-fri 08:00-18:00"), Rule(2, 2, "fri"));
         Assert.Equal(
             (new RateLimits(1, 2), "mon-fri 08:00-18:00"),
-            schedule.At(Utc("2026-11-20T12:00"), _berlin) is var d ? (d.Limits, d.When) : default);
+            schedule.Evaluate(Utc("2026-11-20T12:00"), _berlin) is var d ? (d.Limits, d.When) : default);
     }
 
     [Fact]
     public void At_RuleThatLiftsTheDefault_IsUnlimited() => Assert.Equal(
         new RateLimits(0, 3),
-        Schedule(Rule(3, 3), Rule(0, null, "sat,sun")).At(Utc("2026-11-21T12:00"), _berlin).Limits);
+        Schedule(Rule(3, 3), Rule(0, null, "sat,sun")).Evaluate(Utc("2026-11-21T12:00"), _berlin).Limits);
 
     [Fact]
     public void At_RuleThatSaysTheSame_IsNoChange() => Assert.Null(
-        Schedule(Rule(3, 3), Rule(3, 3, "fri")).At(Utc("2026-11-20T12:00"), _berlin).NextChange);
+        Schedule(Rule(3, 3), Rule(3, 3, "fri")).Evaluate(Utc("2026-11-20T12:00"), _berlin).NextChange);
 
     [Fact]
     public void With_SameWindows_ChangesTheRuleWhereItStands()
@@ -76,11 +76,11 @@ public class LimitScheduleTests
         var now = Utc("2026-01-01T00:00");
         for (var changes = 0; changes < 60; changes++)
         {
-            var decision = schedule.At(now, _berlin);
+            var decision = schedule.Evaluate(now, _berlin);
             var next = decision.NextChange!.Value;
-            Assert.NotEqual(decision.Limits, schedule.At(next, _berlin).Limits);
+            Assert.NotEqual(decision.Limits, schedule.Evaluate(next, _berlin).Limits);
             var last = next.AddMinutes(-1) < now ? now : next.AddMinutes(-1);
-            Assert.Equal(decision.Limits, schedule.At(last, _berlin).Limits);
+            Assert.Equal(decision.Limits, schedule.Evaluate(last, _berlin).Limits);
             now = next;
         }
     }

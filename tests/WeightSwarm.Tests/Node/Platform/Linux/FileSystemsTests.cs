@@ -17,16 +17,16 @@ public class FileSystemsTests
     [Fact]
     public void SubvolumesOfOneBtrfs_AreOneFileSystem()
     {
-        Assert.Equal(45UL, FileSystems.NumberOf(41, _mounts));
-        Assert.Equal(45UL, FileSystems.NumberOf(42, _mounts));
-        Assert.Equal(98UL << 32, FileSystems.NumberOf(36, _mounts));
-        Assert.Null(FileSystems.NumberOf(4, _mounts));
+        Assert.Equal(45UL, FileSystems.GetId(41, _mounts));
+        Assert.Equal(45UL, FileSystems.GetId(42, _mounts));
+        Assert.Equal(98UL << 32, FileSystems.GetId(36, _mounts));
+        Assert.Null(FileSystems.GetId(4, _mounts));
     }
 
     [Fact]
     public void DataSetsOfOneZfsPool_ShareItsSpace()
     {
-        Assert.Equal(FileSystems.NumberOf(43, _mounts), FileSystems.NumberOf(44, _mounts));
-        Assert.NotEqual(FileSystems.NumberOf(43, _mounts), FileSystems.NumberOf(45, _mounts));
+        Assert.Equal(FileSystems.GetId(43, _mounts), FileSystems.GetId(44, _mounts));
+        Assert.NotEqual(FileSystems.GetId(43, _mounts), FileSystems.GetId(45, _mounts));
     }
 }

@@ -17,15 +17,15 @@ public sealed class OpenFlagsTests : IDisposable
     [InlineData(Architecture.X64, 0x4000, 0x10000, 0x20000)]
     [InlineData(Architecture.Arm64, 0x10000, 0x4000, 0x8000)]
     public void On_EachProcessor_AreItsOwn(Architecture processor, int direct, int folder, int noFollow) =>
-        Assert.Equal(new OpenFlags(direct, folder, noFollow), OpenFlags.On(processor));
+        Assert.Equal(new OpenFlags(direct, folder, noFollow), OpenFlags.ForArchitecture(processor));
 
     [Fact]
     public void Here_MeanWhatTheySay()
     {
         File.WriteAllText(_folder.At("file"), "");
         File.CreateSymbolicLink(_folder.At("link"), _folder.At("file"));
-        Assert.Equal(LinuxFiles.NotAFolder, ErrorOf("file", OpenFlags.Here.Folder));
-        Assert.Equal(TooManyLinks, ErrorOf("link", OpenFlags.Here.NoFollow));
+        Assert.Equal(LinuxFiles.NotAFolder, ErrorOf("file", OpenFlags.Current.Folder));
+        Assert.Equal(TooManyLinks, ErrorOf("link", OpenFlags.Current.NoFollow));
         Assert.Throws<IOException>(() => Durable.FlushFolder(_folder.At("file")));
         Durable.FlushFolder(_folder.Root);
     }

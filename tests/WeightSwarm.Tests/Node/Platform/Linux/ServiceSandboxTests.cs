@@ -15,13 +15,13 @@ public sealed class ServiceSandboxTests
     public void Home_ThatIsHidden_IsNamed_WithTheCommandThatShowsIt()
     {
         var sandbox = new ServiceSandbox(Mounts, "/var/lib/weightswarm");
-        Assert.Contains("sees no home folders", sandbox.WhyNotReadable("/home/ann"), StringComparison.Ordinal);
+        Assert.Contains("sees no home folders", sandbox.ExplainNotReadable("/home/ann"), StringComparison.Ordinal);
         Assert.Contains("`sudo weightswarm service install --read '/home/ann/a b'`",
-            sandbox.WhyNotReadable("/home/ann/a b"), StringComparison.Ordinal);
+            sandbox.ExplainNotReadable("/home/ann/a b"), StringComparison.Ordinal);
         Assert.Contains("`sudo weightswarm service install --folder /home/ann/m`",
-            sandbox.WhyNotWritable("/home/ann/m"), StringComparison.Ordinal);
-        Assert.Null(sandbox.WhyNotReadable("/home/ann/my models/m"));
-        Assert.Null(sandbox.WhyNotReadable("/homes/ann"));
+            sandbox.ExplainNotWritable("/home/ann/m"), StringComparison.Ordinal);
+        Assert.Null(sandbox.ExplainNotReadable("/home/ann/my models/m"));
+        Assert.Null(sandbox.ExplainNotReadable("/homes/ann"));
     }
 
     [Fact]
@@ -29,17 +29,17 @@ public sealed class ServiceSandboxTests
     {
         var sandbox = new ServiceSandbox(
             "291 0 254:0 / / rw shared:1 - ext4 /dev/vda rw\n292 291 254:1 / /home rw - ext4 /dev/vdb rw\n", null);
-        Assert.Null(sandbox.WhyNotReadable("/home/ann/m"));
-        Assert.Null(sandbox.WhyNotWritable("/home/ann/m"));
-        Assert.Null(sandbox.WhyNotLasting("/tmp/m"));
+        Assert.Null(sandbox.ExplainNotReadable("/home/ann/m"));
+        Assert.Null(sandbox.ExplainNotWritable("/home/ann/m"));
+        Assert.Null(sandbox.ExplainNotPersistent("/tmp/m"));
     }
 
     [Fact]
     public void Folder_ThatIsDeletedByTheSystem_IsNoPlaceForADonation()
     {
         var sandbox = new ServiceSandbox(Mounts, "/var/lib/weightswarm");
-        Assert.Contains("'/tmp/m'", sandbox.WhyNotLasting("/tmp/m"), StringComparison.Ordinal);
-        Assert.Null(sandbox.WhyNotLasting("/mnt/tmp/m"));
+        Assert.Contains("'/tmp/m'", sandbox.ExplainNotPersistent("/tmp/m"), StringComparison.Ordinal);
+        Assert.Null(sandbox.ExplainNotPersistent("/mnt/tmp/m"));
     }
 
     [Fact]
@@ -47,6 +47,6 @@ public sealed class ServiceSandboxTests
     {
         using var folder = new TempFolder();
         Directory.CreateDirectory(folder.At(ServiceSandbox.Subfolder));
-        Assert.Equal(folder.At(""), ServiceSandbox.OwnFolderIn(folder.At("")));
+        Assert.Equal(folder.At(""), ServiceSandbox.ResolveServiceFolder(folder.At("")));
     }
 }

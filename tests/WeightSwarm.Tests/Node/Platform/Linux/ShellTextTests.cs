@@ -16,7 +16,7 @@ public sealed class ShellTextTests
     [InlineData("line\nbreak\u001b7\u0085\u00fc")]
     public void Word_IsOneArgument_AndStaysOnOneLine(string text)
     {
-        var word = ShellText.Word(text);
+        var word = ShellText.Quote(text);
         Assert.DoesNotContain(word, c => c == '`' || char.IsControl(c));
         using var shell = Process.Start(
             new ProcessStartInfo("bash", ["-c", $"printf '<%s>' {word}"]) { RedirectStandardOutput = true })!;

@@ -6,10 +6,10 @@ namespace WeightSwarm.Tests.Node.Platform.Runtime;
 public sealed class AddressRuleTests
 {
     private static readonly AddressRule
-        _real = AddressRule.For(IPAddress.Any, drill: false, local: false),
-        _local = AddressRule.For(IPAddress.Any, drill: false, local: true),
-        _drill = AddressRule.For(IPAddress.Any, drill: true, local: false),
-        _loopback = AddressRule.For(IPAddress.Loopback, drill: true, local: true);
+        _real = AddressRule.Create(IPAddress.Any, drill: false, allowLocal: false),
+        _local = AddressRule.Create(IPAddress.Any, drill: false, allowLocal: true),
+        _drill = AddressRule.Create(IPAddress.Any, drill: true, allowLocal: false),
+        _loopback = AddressRule.Create(IPAddress.Loopback, drill: true, allowLocal: true);
 
     [Theory]
     [InlineData("8.8.8.8")]
@@ -58,10 +58,10 @@ public sealed class AddressRuleTests
         var address = IPAddress.Parse(text);
         Assert.False(_real.Allows(address));
         Assert.False(_drill.Allows(address));
-        Assert.True(AddressRule.For(IPAddress.Loopback, drill: true, local: false).Allows(address));
+        Assert.True(AddressRule.Create(IPAddress.Loopback, drill: true, allowLocal: false).Allows(address));
         Assert.True(_local.Allows(address));
         Assert.True(_loopback.Allows(address));
-        Assert.False(AddressRule.For(IPAddress.Loopback, drill: false, local: false).Allows(address));
+        Assert.False(AddressRule.Create(IPAddress.Loopback, drill: false, allowLocal: false).Allows(address));
     }
 
     [Theory]

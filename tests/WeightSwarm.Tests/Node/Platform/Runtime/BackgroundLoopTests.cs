@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Node.Platform.Runtime;
 
 public sealed class BackgroundLoopTests
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan _deadline = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task Host_LoopThrows_StopsWithItsReasonAndAnExitCode()
@@ -21,7 +21,7 @@ public sealed class BackgroundLoopTests
 
         var failure = FailureOf(host);
 
-        await host.RunAsync().WaitAsync(Deadline);
+        await host.RunAsync().WaitAsync(_deadline);
 
         Assert.Equal(1, failure.ExitCode);
         Assert.Equal("test loop failed: the disk is gone", failure.Reason);
@@ -35,7 +35,7 @@ public sealed class BackgroundLoopTests
     {
         using var host = HostWith(_ => throw new InvalidDataException("at once"), new LogLines());
         var failure = FailureOf(host);
-        await host.RunAsync().WaitAsync(Deadline);
+        await host.RunAsync().WaitAsync(_deadline);
         Assert.Equal(1, failure.ExitCode);
     }
 
@@ -44,7 +44,7 @@ public sealed class BackgroundLoopTests
     {
         using var host = HostWith(_ => Task.CompletedTask, new LogLines());
         var failure = FailureOf(host);
-        await host.RunAsync().WaitAsync(Deadline);
+        await host.RunAsync().WaitAsync(_deadline);
         Assert.Contains("it ended", failure.Reason, StringComparison.Ordinal);
     }
 
@@ -53,7 +53,7 @@ public sealed class BackgroundLoopTests
     {
         using var host = HostWith(_ => Task.FromCanceled(new CancellationToken(true)), new LogLines());
         var failure = FailureOf(host);
-        await host.RunAsync().WaitAsync(Deadline);
+        await host.RunAsync().WaitAsync(_deadline);
         Assert.Equal(1, failure.ExitCode);
     }
 
@@ -74,9 +74,9 @@ public sealed class BackgroundLoopTests
             if (throwsWhenCancelled) stopping.ThrowIfCancellationRequested();
         }, new LogLines());
         await host.StartAsync();
-        await started.Task.WaitAsync(Deadline);
+        await started.Task.WaitAsync(_deadline);
 
-        await host.StopAsync().WaitAsync(Deadline);
+        await host.StopAsync().WaitAsync(_deadline);
 
         Assert.True(ended.Task.IsCompletedSuccessfully, "stop must wait for the loop");
         Assert.Equal(0, FailureOf(host).ExitCode);
@@ -95,8 +95,8 @@ public sealed class BackgroundLoopTests
             throw new InvalidDataException("could not save");
         }, new LogLines());
         await host.StartAsync();
-        await started.Task.WaitAsync(Deadline);
-        await host.StopAsync().WaitAsync(Deadline);
+        await started.Task.WaitAsync(_deadline);
+        await host.StopAsync().WaitAsync(_deadline);
         Assert.Equal("test loop failed: could not save", FailureOf(host).Reason);
     }
 
@@ -114,14 +114,14 @@ public sealed class BackgroundLoopTests
         var failure = FailureOf(host);
         var loop = host.Services.GetServices<IHostedService>().OfType<Loop>().Single();
         await host.StartAsync();
-        await started.Task.WaitAsync(Deadline);
+        await started.Task.WaitAsync(_deadline);
         // Whether a host without patience throws is its own affair.
-        await host.StopAsync(new CancellationToken(canceled: true)).WaitAsync(Deadline)
+        await host.StopAsync(new CancellationToken(canceled: true)).WaitAsync(_deadline)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         isDisposed.SetResult();
 
-        await loop.StopAsync(CancellationToken.None).WaitAsync(Deadline);
+        await loop.StopAsync(CancellationToken.None).WaitAsync(_deadline);
         Assert.Equal(0, failure.ExitCode);
     }
 

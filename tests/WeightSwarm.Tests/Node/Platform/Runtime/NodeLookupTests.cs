@@ -34,7 +34,7 @@ public sealed class NodeLookupTests
     {
         var error = Assert.Throws<ControlException>(() => Find(_other.ToString()[start..length] + added));
         Assert.Equal((ControlExit.NotFound, "no-such-node"), (error.Exit, error.Code));
-        Assert.Contains($"did you mean {_other.Brief}? `weightswarm peers`", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"did you mean {_other.ShortId}? `weightswarm peers`", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -18,7 +18,7 @@ public sealed class BirthDeathChainTests
     {
         var chain = new BirthDeathChain(lifetime, RepairTimes.Never, copies);
         var closed = Math.Pow(-Expm1(-days / lifetime), copies);
-        AssertNear(closed, chain.LossWithin(copies, days), 1e-9);
+        AssertNear(closed, chain.ComputeLossWithin(copies, days), 1e-9);
     }
 
     /// <summary>Two copies and one repair, solved by hand: x'' + (a + b + c) x' + a c x = 0.</summary>
@@ -32,7 +32,7 @@ public sealed class BirthDeathChainTests
         double Kept(double t) => ((fast * Math.Exp(-slow * t)) - (slow * Math.Exp(-fast * t))) / (fast - slow);
         var chain = new BirthDeathChain(lifetime, _ => repair, 2);
         foreach (var days in new[] { 1.0, 10, 100, 365 })
-            AssertNear(1 - Kept(days), chain.LossWithin(2, days), 1e-9);
+            AssertNear(1 - Kept(days), chain.ComputeLossWithin(2, days), 1e-9);
     }
 
     /// <summary>Slices lost in a year per million, with flat repair in 3 days and by urgency.</summary>
@@ -54,8 +54,8 @@ public sealed class BirthDeathChainTests
     {
         var flatly = new BirthDeathChain(lifetime, _ => 3, copies);
         var urgently = new BirthDeathChain(lifetime, k => RepairDays(copies, k), copies);
-        AssertNear(flat, 1e6 * flatly.LossWithin(copies, Year), 0.2);
-        AssertNear(urgent, 1e6 * urgently.LossWithin(copies, Year), 0.2);
+        AssertNear(flat, 1e6 * flatly.ComputeLossWithin(copies, Year), 0.2);
+        AssertNear(urgent, 1e6 * urgently.ComputeLossWithin(copies, Year), 0.2);
     }
 
     /// <summary>Here the reference has the order of magnitude only: what is nearest to that power of ten.</summary>
@@ -66,7 +66,7 @@ public sealed class BirthDeathChainTests
     public void LossWithin_AYear_IsOfTheReferencesOrderOfMagnitude(double lifetime, int copies, double urgent)
     {
         var chain = new BirthDeathChain(lifetime, k => RepairDays(copies, k), copies);
-        var found = Math.Log10(1e6 * chain.LossWithin(copies, Year));
+        var found = Math.Log10(1e6 * chain.ComputeLossWithin(copies, Year));
         Assert.Equal(Math.Log10(urgent), Math.Round(found), 1e-9);
     }
 
@@ -91,8 +91,8 @@ public sealed class BirthDeathChainTests
         const double days = 90;
         var random = new Random(seed);
         var lost = Enumerable.Range(0, trials).Count(_ => IsLost(random, target, lifetime, start, days));
-        var chain = new BirthDeathChain(lifetime, k => RepairTimes.MeanDays(target, k), target);
-        var expected = chain.LossWithin(start, days);
+        var chain = new BirthDeathChain(lifetime, k => RepairTimes.GetMeanDays(target, k), target);
+        var expected = chain.ComputeLossWithin(start, days);
         var deviation = Math.Sqrt(expected * (1 - expected) / trials);
         Assert.True(Math.Abs(((double)lost / trials) - expected) <= 4 * deviation,
             $"seed {seed}: {lost} of {trials} were lost; the chain says {expected:0.00000}, sigma {deviation:0.00000}");
@@ -105,7 +105,7 @@ public sealed class BirthDeathChainTests
         while (true)
         {
             var repaired = ends.Count < target
-                ? now + Lot(random, RepairTimes.MeanDays(target, ends.Count)) : double.PositiveInfinity;
+                ? now + Lot(random, RepairTimes.GetMeanDays(target, ends.Count)) : double.PositiveInfinity;
             var (first, at) = ends.Select((end, i) => (end, i)).Min();
             now = Math.Min(first, repaired);
             if (now > days) return false;

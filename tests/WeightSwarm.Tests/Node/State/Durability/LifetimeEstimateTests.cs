@@ -15,7 +15,7 @@ public sealed class LifetimeEstimateTests
     public void Of_WhatWasSeen_IsTheLikeliestWithOneDepartureIn180DaysAdded(
         int departed, double nodeDays, double days, bool measured)
     {
-        var estimate = LifetimeEstimate.Of(new LifetimeRecord(100, departed, nodeDays, 50));
+        var estimate = LifetimeEstimate.FromRecord(new LifetimeRecord(100, departed, nodeDays, 50));
         Assert.Equal((days, measured), (estimate.Days, estimate.IsMeasured));
     }
 
@@ -24,9 +24,9 @@ public sealed class LifetimeEstimateTests
     {
         Assert.Equal(
             "a node stays 180 days on average (assumed: too little was seen yet to measure it)",
-            LifetimeEstimate.Of(LifetimeRecord.Nothing).Words());
+            LifetimeEstimate.FromRecord(LifetimeRecord.Empty).Describe());
         Assert.Equal(
             "a node stays 1000 days on average (measured from 40 nodes over 300 days, of which 9 left)",
-            LifetimeEstimate.Of(new LifetimeRecord(40, 9, 9_820, 300)).Words());
+            LifetimeEstimate.FromRecord(new LifetimeRecord(40, 9, 9_820, 300)).Describe());
     }
 }

@@ -11,13 +11,13 @@ public sealed class LossEstimateTests
 
     private static double Of(SwarmFixture swarm)
     {
-        var view = swarm.Wanting(3, pace: Pace.Real).SeenBy(1);
-        return new LossEstimate(view, SwarmFixture.Now, Lifetime).Of(view.Models[0]);
+        var view = swarm.Wanting(3, timings: Timings.Real).SeenBy(1);
+        return new LossEstimate(view, SwarmFixture.Now, Lifetime).Compute(view.Models[0]);
     }
 
     private static double Chain(int copies, bool repaired) => new BirthDeathChain(
-        Lifetime, repaired ? k => RepairTimes.MeanDays(3, k) : RepairTimes.Never, Math.Max(3, copies))
-        .LossWithin(copies, 365);
+        Lifetime, repaired ? k => RepairTimes.GetMeanDays(3, k) : RepairTimes.Never, Math.Max(3, copies))
+        .ComputeLossWithin(copies, 365);
 
     private static SwarmFixture Copies(int copies, int slices, int others)
     {

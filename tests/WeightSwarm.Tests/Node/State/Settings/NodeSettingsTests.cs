@@ -18,12 +18,12 @@ public sealed class NodeSettingsTests : IDisposable
     [Fact]
     public void Settings_NobodySet_AreTheStandardOnes()
     {
-        var settings = NodeSettings.Read(SettingInput.Nothing);
+        var settings = NodeSettings.Read(SettingInput.Empty);
         Assert.Empty(settings.Faults);
         Assert.Equal(6890, settings.Get<int>(SettingTable.GossipPort));
         Assert.Empty(settings.GetAll<string>(SettingTable.DhtNodes));
-        Assert.Equal("default", $"{settings.Of(SettingTable.Listen).Place}");
-        Assert.Empty(LimitSettings.Rules(settings));
+        Assert.Equal("default", $"{settings.GetValue(SettingTable.Listen).Place}");
+        Assert.Empty(LimitSettings.ToRules(settings));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class NodeSettingsTests : IDisposable
     [InlineData("loud", LogLevel.Information)]
     public void LogLevel_OfTheVariable_IsTakenAsItEverWas(string text, LogLevel level)
     {
-        var settings = NodeSettings.Read(SettingInput.Nothing with { Environment = _ => text });
+        var settings = NodeSettings.Read(SettingInput.Empty with { Environment = _ => text });
         Assert.Equal(level, settings.Get<LogLevel>(SettingTable.LogLevel));
         Assert.DoesNotContain(settings.Faults, fault => fault.Setting == SettingTable.LogLevel.Name);
     }
@@ -72,7 +72,7 @@ public sealed class NodeSettingsTests : IDisposable
             when = "22:00-06:00"
             download = "unlimited"
             """);
-        var rules = LimitSettings.Rules(Valid()).ToList();
+        var rules = LimitSettings.ToRules(Valid()).ToList();
         Assert.Equal(["mon-fri 08:00-18:00; sat", "22:00-06:00", ""], rules.Select(rule => rule.When));
         Assert.Equal([500_000, null, 5_000_000], rules.Select(rule => rule.Up));
         Assert.Equal([null, 0, null], rules.Select(rule => rule.Down));
@@ -160,20 +160,20 @@ public sealed class NodeSettingsTests : IDisposable
     {
         Assert.Contains("there is no such file", Assert.Single(NodeSettings.Read(Input([])).Faults).Problem,
             StringComparison.Ordinal);
-        Assert.Empty(NodeSettings.Read(Input([]) with { IsNamed = false }).Faults);
+        Assert.Empty(NodeSettings.Read(Input([]) with { IsExplicit = false }).Faults);
     }
 
     [Theory]
-    [InlineData(null, "", StateFolder.OfSystem, "/etc/weightswarm/weightswarm.toml", false)]
+    [InlineData(null, "", StateFolder.SystemPath, "/etc/weightswarm/weightswarm.toml", false)]
     [InlineData(null, "", "/home/ann/state", "/home/ann/.config/weightswarm/weightswarm.toml", false)]
-    [InlineData(null, "/v.toml", StateFolder.OfSystem, "/v.toml", true)]
-    [InlineData("/o.toml", "/v.toml", StateFolder.OfSystem, "/o.toml", true)]
+    [InlineData(null, "/v.toml", StateFolder.SystemPath, "/v.toml", true)]
+    [InlineData("/o.toml", "/v.toml", StateFolder.SystemPath, "/o.toml", true)]
     public void File_OfADaemon_IsTheNamedOneOrThatOfItsState(
         string? named, string variable, string state, string file, bool isNamed)
     {
         var variables = new Dictionary<string, string> { ["HOME"] = "/home/ann", ["WEIGHTSWARM_CONFIG"] = variable };
-        var input = SettingInput.Of(named, state, variables.GetValueOrDefault);
-        Assert.Equal((file, isNamed), (input.File, input.IsNamed));
+        var input = SettingInput.Resolve(named, state, variables.GetValueOrDefault);
+        Assert.Equal((file, isNamed), (input.File, input.IsExplicit));
     }
 
     [Fact]
@@ -181,16 +181,16 @@ public sealed class NodeSettingsTests : IDisposable
     {
         foreach (var setting in SettingTable.All)
         {
-            if (setting.Standard.Length > 0) Assert.NotNull(setting.Kind.Read(setting.Standard));
+            if (setting.Default.Length > 0) Assert.NotNull(setting.Kind.Read(setting.Default));
             if (setting.Example.Length > 0) Assert.NotNull(setting.Kind.Read(setting.Example));
-            Assert.True((setting.Standard + setting.Example).Length > 0, $"{setting.Name} has nothing to show");
+            Assert.True((setting.Default + setting.Example).Length > 0, $"{setting.Name} has nothing to show");
         }
         Assert.Equal(SettingTable.All.Length, SettingTable.All.Select(setting => setting.Name).Distinct().Count());
-        Assert.Equal(IPAddress.IPv6Any, NodeSettings.Read(SettingInput.Nothing).Get<IPAddress>(SettingTable.Listen));
+        Assert.Equal(IPAddress.IPv6Any, NodeSettings.Read(SettingInput.Empty).Get<IPAddress>(SettingTable.Listen));
     }
 
     private static (string Text, string Place) Told(NodeSettings settings, Setting setting) =>
-        (settings.Of(setting).Text, $"{settings.Of(setting).Place}");
+        (settings.GetValue(setting).Text, $"{settings.GetValue(setting).Place}");
 
     private void Write(string text) => File.WriteAllText(Path, text);
 

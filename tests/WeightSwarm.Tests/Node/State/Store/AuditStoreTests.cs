@@ -35,10 +35,10 @@ public sealed class AuditStoreTests : IDisposable
         using (var store = Open())
             store.Audits.Save(
             [
-                new CoreOutput.AuditsKept(Copy(1), CopyAudits.None), new CoreOutput.AuditsKept(Copy(0), audits),
-                new CoreOutput.AuditsKept(Copy(2), audits),
+                new CoreOutput.SaveAudits(Copy(1), CopyAudits.None), new CoreOutput.SaveAudits(Copy(0), audits),
+                new CoreOutput.SaveAudits(Copy(2), audits),
             ]);
-        using (var store = Open()) store.Audits.Save([new CoreOutput.AuditsKept(Copy(2), null)]);
+        using (var store = Open()) store.Audits.Save([new CoreOutput.SaveAudits(Copy(2), null)]);
         using (var store = Open())
             Assert.Equal(
                 [KeyValuePair.Create(Copy(0), audits), KeyValuePair.Create(Copy(1), CopyAudits.None)],
@@ -50,9 +50,9 @@ public sealed class AuditStoreTests : IDisposable
     {
         using var store = Open();
         for (var i = 0; i < AuditStore.MaxEvidence + 10; i++)
-            store.Audits.Keep(new AuditEvidence(Copy(i), i, "other bytes", [1, (byte)i], [2]));
-        store.Audits.Keep(new AuditEvidence(Copy(30), 1_000, "again", [1], [9]));
-        var kept = store.Audits.Evidence();
+            store.Audits.SaveEvidence(new AuditEvidence(Copy(i), i, "other bytes", [1, (byte)i], [2]));
+        store.Audits.SaveEvidence(new AuditEvidence(Copy(30), 1_000, "again", [1], [9]));
+        var kept = store.Audits.GetEvidence();
         Assert.Equal(AuditStore.MaxEvidence, kept.Count);
         Assert.Equal((Copy(30), "again"), (kept[0].Copy, kept[0].Fault));
         Assert.Equal([9], kept[0].Answer);

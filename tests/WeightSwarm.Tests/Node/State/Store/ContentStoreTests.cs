@@ -20,12 +20,12 @@ public sealed class ContentStoreTests : IDisposable
     public void Put_Bytes_AreReadBackByHash()
     {
         var hash = _store.Content.Put("manifest"u8);
-        Assert.Equal(Hash256.Of("manifest"u8), hash);
+        Assert.Equal(Hash256.Compute("manifest"u8), hash);
         Assert.Equal(hash, _store.Content.Put("manifest"u8));
         var read = _store.Content.Read(hash);
         Assert.Equal(ContentOutcome.Found, read.Outcome);
         Assert.Equal("manifest"u8.ToArray(), read.Bytes);
-        Assert.Equal(8, _store.Content.SizeOf(hash));
+        Assert.Equal(8, _store.Content.GetSize(hash));
         Assert.Equal([hash], _store.Content.List());
         Assert.True(File.Exists(_folder.At("content", $"{hash}"[..2], $"{hash}")));
     }
@@ -40,9 +40,9 @@ public sealed class ContentStoreTests : IDisposable
     [Fact]
     public void Read_UnknownHash_IsAbsent()
     {
-        var read = _store.Content.Read(Hash256.Of("never stored"u8));
+        var read = _store.Content.Read(Hash256.Compute("never stored"u8));
         Assert.Equal((ContentOutcome.Absent, null), (read.Outcome, read.Bytes));
-        Assert.Null(_store.Content.SizeOf(Hash256.Of("never stored"u8)));
+        Assert.Null(_store.Content.GetSize(Hash256.Compute("never stored"u8)));
     }
 
     [Theory]
@@ -81,7 +81,7 @@ public sealed class ContentStoreTests : IDisposable
     [Fact]
     public void Read_FolderInTheFilesPlace_IsUnreadableAndStays()
     {
-        var hash = Hash256.Of("x"u8);
+        var hash = Hash256.Compute("x"u8);
         Directory.CreateDirectory(_folder.At("content", $"{hash}"[..2], $"{hash}"));
         var read = _store.Content.Read(hash);
         Assert.Equal(ContentOutcome.Unreadable, read.Outcome);
@@ -103,7 +103,7 @@ public sealed class ContentStoreTests : IDisposable
     public void Open_LeftoverOfACrashedWrite_IsRemovedAndNeverListed()
     {
         var hash = _store.Content.Put("x"u8);
-        var left = _folder.At("content", $"{hash}"[..2], $".{Hash256.Of("y"u8)}.{Guid.NewGuid():N}.tmp");
+        var left = _folder.At("content", $"{hash}"[..2], $".{Hash256.Compute("y"u8)}.{Guid.NewGuid():N}.tmp");
         File.WriteAllText(left, "half a file");
         Assert.Equal([hash], _store.Content.List());
         _store.Dispose();

@@ -8,7 +8,7 @@ public sealed class CopyHistoryStoreTests : IDisposable
 {
     private const long Hour = CopyHistoryStore.HourMs, Month = CopyHistoryStore.MonthMs, Year = 365 * 24 * Hour;
 
-    private static readonly Hash256 _one = Hash256.Of([1]), _two = Hash256.Of([2]);
+    private static readonly Hash256 _one = Hash256.Compute([1]), _two = Hash256.Compute([2]);
 
     private readonly TempFolder _folder = new();
 
@@ -28,7 +28,7 @@ public sealed class CopyHistoryStoreTests : IDisposable
         Note(again, 5 * Hour, 3);
         Note(again, 7 * Hour, 2);
         Note(again, 6 * Hour, 1);
-        again.CopyHistory.Note([(_two, 9)], 7 * Hour);
+        again.CopyHistory.Record([(_two, 9)], 7 * Hour);
         Assert.Equal([(0, 1), (Hour, 3), (7 * Hour, 2)], Of(again, _one));
         Assert.Equal([(7 * Hour, 9)], Of(again, _two));
     }
@@ -63,8 +63,9 @@ public sealed class CopyHistoryStoreTests : IDisposable
         Assert.Equal([(5, 2)], Of(store, _one));
     }
 
-    private static void Note(NodeStore store, long atMs, int copies) => store.CopyHistory.Note([(_one, copies)], atMs);
+    private static void Note(NodeStore store, long atMs, int copies) =>
+        store.CopyHistory.Record([(_one, copies)], atMs);
 
     private static List<(long Since, int Copies)> Of(NodeStore store, Hash256 model) =>
-        [.. store.CopyHistory.Of(model).Select(row => (row.SinceMs, row.Copies))];
+        [.. store.CopyHistory.GetHistory(model).Select(row => (row.SinceMs, row.Copies))];
 }

@@ -12,9 +12,9 @@ public sealed class DatabaseRescueTests : IDisposable
     private const long Now = 1_800_000_000_000;
     private const int Page = 4096;
 
-    private static readonly NetworkId _network = new(Hash256.Of("network"u8));
-    private static readonly LocalModelKey _donated = new(Hash256.Of("donated"u8), "/disk/models/donated");
-    private static readonly LocalModelKey _inPlace = new(Hash256.Of("in place"u8), "/home/me/model");
+    private static readonly NetworkId _network = new(Hash256.Compute("network"u8));
+    private static readonly LocalModelKey _donated = new(Hash256.Compute("donated"u8), "/disk/models/donated");
+    private static readonly LocalModelKey _inPlace = new(Hash256.Compute("in place"u8), "/home/me/model");
 
     private static readonly Donation _donation =
         new(Guid.Parse("11111111-2222-3333-4444-555555555555"), "/disk", 5_000, 100, Now, Returning: false);
@@ -73,7 +73,7 @@ public sealed class DatabaseRescueTests : IDisposable
         // Of a file that is lost whole nothing can be read; else the small tables at its begin can.
         if (bytes != int.MaxValue) AssertOwnersThings(store);
         if (store.Rescue is null) return;
-        Assert.True(store.IsAnew);
+        Assert.True(store.WasRebuilt);
         Assert.Empty(store.Models.List());
     }
 
@@ -128,9 +128,9 @@ public sealed class DatabaseRescueTests : IDisposable
         LoseEnd(isCut: true, 10 * Page);
         using var store = StoreFiles.Open(_folder);
         Assert.True(store.Models.Find(_inPlace)!.Verified.IsEmpty);
-        Assert.Equal([0, 1], store.Scrubs.Doubted(_inPlace));
+        Assert.Equal([0, 1], store.Scrubs.ListSuspect(_inPlace));
         // The folder's own number is higher, and says that the store is an old one: then all of it is read.
-        Assert.Equal(0, store.Donations.Generation(_donation.Id));
+        Assert.Equal(0, store.Donations.GetGeneration(_donation.Id));
     }
 
     [Fact]
@@ -200,7 +200,7 @@ public sealed class DatabaseRescueTests : IDisposable
         Assert.Equal(3, Aside().Count(path => char.IsDigit(path[^1])));
         using (var store = StoreFiles.Open(_folder))
         {
-            store.EndRescue();
+            store.ClearRescue();
             Assert.Null(store.Rescue);
         }
         Assert.Empty(Aside());
@@ -218,7 +218,7 @@ public sealed class DatabaseRescueTests : IDisposable
         {
             while (!stop.IsCancellationRequested) store.Sequence.JumpAbove(store.Sequence.Next(Now) + 2_000);
         });
-        for (var n = 0; n < 5; n++) store.SaveCopy(CancellationToken.None);
+        for (var n = 0; n < 5; n++) store.SaveBackup(CancellationToken.None);
         await stop.CancelAsync();
         await writer;
         Assert.Equal(["ok", "3000"], StoreFiles.Sql(
@@ -233,7 +233,7 @@ public sealed class DatabaseRescueTests : IDisposable
         using (var store = StoreFiles.Open(_folder))
         {
             LoseEnd(isCut: false, 20 * Page);
-            Assert.Throws<StoreCorruptException>(() => store.SaveCopy(CancellationToken.None));
+            Assert.Throws<StoreCorruptException>(() => store.SaveBackup(CancellationToken.None));
         }
         Assert.Equal(copy, File.ReadAllBytes(DatabasePath + ".copy"));
         using var again = StoreFiles.Open(_folder);
@@ -252,7 +252,7 @@ public sealed class DatabaseRescueTests : IDisposable
         store.Limits.Save([]);
         Assert.True(await HasChangedAsync(store));
         store.Donations.Save(_donation);
-        store.Drain.Save(new DrainOrder(Now, null));
+        store.Drain.Save(new NodeDrainRequest(Now, null));
         Assert.True(await HasChangedAsync(store));
         store.Drain.Save(null);
         Assert.True(await HasChangedAsync(store));
@@ -260,7 +260,7 @@ public sealed class DatabaseRescueTests : IDisposable
     }
 
     private static Task<bool> HasChangedAsync(NodeStore store) =>
-        store.OwnersChangeAsync(TimeSpan.Zero, CancellationToken.None);
+        store.WaitForIrreplaceableChangeAsync(TimeSpan.Zero, CancellationToken.None);
 
     private ulong Fill(bool withCopy, int records = 500)
     {
@@ -278,7 +278,7 @@ public sealed class DatabaseRescueTests : IDisposable
             store.Models.MarkSliceVerified(key, 1);
         }
         store.Donations.SaveGeneration(_donation.Id, 4);
-        if (withCopy) store.SaveCopy(CancellationToken.None);
+        if (withCopy) store.SaveBackup(CancellationToken.None);
         // After the copy, by a clock that stands.
         for (var n = 0; n < 5_000; n++) store.Sequence.Next(Now);
         return store.Sequence.Next(Now);
@@ -311,6 +311,6 @@ public sealed class DatabaseRescueTests : IDisposable
 
     private static IEnumerable<StoredRecord> Records(int count) => Enumerable.Range(0, count).Select(
         n => new StoredRecord(
-            new RecordRegister(NodeId.Of(Encoding.ASCII.GetBytes($"{n}")), Kind: 3, Subject: default),
+            new RecordRegister(NodeId.FromPublicKey(Encoding.ASCII.GetBytes($"{n}")), Kind: 3, Subject: default),
             Seq: 1, ExpiresMs: 1, new byte[] { 1, 2, 3 }.Concat(new byte[700]).ToArray()));
 }

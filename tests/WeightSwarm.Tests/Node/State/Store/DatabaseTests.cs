@@ -55,8 +55,8 @@ public sealed partial class DatabaseTests : IDisposable
         ]);
         using var store = StoreFiles.Open(_folder);
         Assert.Equal(new NodeLabels("acme", "attic", 3320, "DE"), store.Labels.Get());
-        Assert.Empty(store.Notices.Receivers());
-        Assert.Equal(0, store.Notices.ToldTo("a@example.org").SentMs);
+        Assert.Empty(store.Notices.ListReceivers());
+        Assert.Equal(0, store.Notices.GetHistory("a@example.org").SentMs);
     }
 
     [Fact]
@@ -162,7 +162,7 @@ public sealed partial class DatabaseTests : IDisposable
 
     private static IEnumerable<StoredRecord> Records(int first, int count) => Enumerable.Range(first, count).Select(
         n => new StoredRecord(
-            new RecordRegister(NodeId.Of(Encoding.ASCII.GetBytes($"{n}")), Kind: 3, Subject: default),
+            new RecordRegister(NodeId.FromPublicKey(Encoding.ASCII.GetBytes($"{n}")), Kind: 3, Subject: default),
             Seq: 1, ExpiresMs: 1, new byte[700]));
 
     private static List<string> SchemaOf(string path) => StoreFiles

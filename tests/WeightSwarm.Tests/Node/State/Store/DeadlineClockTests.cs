@@ -43,7 +43,7 @@ public sealed class DeadlineClockTests : IDisposable
     [MemberData(nameof(ClockErrors))]
     public void DeadlineAndTrash_StartedWithAWrongClock_KeepTheirDuration(long errorMs)
     {
-        var key = new LocalModelKey(Hash256.Of("model"u8), "/donation");
+        var key = new LocalModelKey(Hash256.Compute("model"u8), "/donation");
         _time.UnixMs += errorMs;
         _store.Models.Add(key, donation: null, []);
         _store.Models.MarkSliceVerified(key, 0);
@@ -102,7 +102,7 @@ public sealed class DeadlineClockTests : IDisposable
     [Fact]
     public void Deadline_StoredByAnEarlierVersion_KeepsItsDate()
     {
-        _store.Drain.Save(new DrainOrder(Start, Start + Week));
+        _store.Drain.Save(new NodeDrainRequest(Start, Start + Week));
         _time.Advance(Day);
         using var upgraded = NodeStore.Open(_folder.Root, _time);
         Assert.Equal(Start + Week, upgraded.Deadlines.ToUnixMs(upgraded.Drain.Get()!.DeadlineMs));
@@ -111,7 +111,7 @@ public sealed class DeadlineClockTests : IDisposable
     private void Confirm() => _store.Deadlines.Update(_time.UnixMs);
 
     private void DrainWithinAWeek() =>
-        _store.Drain.Save(new DrainOrder(_time.UnixMs, _store.Deadlines.StartTimer() + Week));
+        _store.Drain.Save(new NodeDrainRequest(_time.UnixMs, _store.Deadlines.StartTimer() + Week));
 
     private void Restart(long clockChangeMs)
     {

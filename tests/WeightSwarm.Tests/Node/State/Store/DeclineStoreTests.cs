@@ -24,7 +24,8 @@ public sealed class DeclineStoreTests : IDisposable
             Assert.False(store.Declines.Remove(2));
         }
         using var again = StoreFiles.Open(_folder);
-        Assert.Equal([new KeptRule(1, rules[0], 0), new KeptRule(3, rules[2], 2)], again.Declines.Load());
+        Assert.Equal(
+            [new StoredDeclineRule(1, rules[0], 0), new StoredDeclineRule(3, rules[2], 2)], again.Declines.Load());
         Assert.Equal(4, again.Declines.Add(rules[1], 5));
     }
 }

@@ -7,7 +7,7 @@ public sealed class IngestStoreTests : IDisposable
 {
     private const long DayMs = 86_400_000;
 
-    private static readonly IngestKey Key = new("org--model", 1 << 20, Padded: true);
+    private static readonly IngestKey _key = new("org--model", 1 << 20, Padded: true);
 
     private readonly TempFolder _folder = new();
 
@@ -16,41 +16,41 @@ public sealed class IngestStoreTests : IDisposable
     [Fact]
     public void Load_AfterReopening_GivesWhatWasKept()
     {
-        using (var store = StoreFiles.Open(_folder)) store.Ingest.Keep(Key, [File("/m/b", 2), File("/m/a", 1)]);
+        using (var store = StoreFiles.Open(_folder)) store.Ingest.Save(_key, [File("/m/b", 2), File("/m/a", 1)]);
         using var again = StoreFiles.Open(_folder);
-        Assert.Equal(["/m/a", "/m/b"], again.Ingest.Load(Key).Select(file => file.Path));
-        Assert.Equivalent(File("/m/a", 1), again.Ingest.Load(Key)[0], strict: true);
+        Assert.Equal(["/m/a", "/m/b"], again.Ingest.Load(_key).Select(file => file.Path));
+        Assert.Equivalent(File("/m/a", 1), again.Ingest.Load(_key)[0], strict: true);
     }
 
     [Fact]
     public void Load_OfAnotherTorrentOrPieceLength_GivesNothing()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Ingest.Keep(Key, [File("/m/a", 1)]);
+        store.Ingest.Save(_key, [File("/m/a", 1)]);
         IngestKey[] others =
-            [Key with { Torrent = "x" }, Key with { PieceLength = 2 << 20 }, Key with { Padded = false }];
+            [_key with { Torrent = "x" }, _key with { PieceLength = 2 << 20 }, _key with { Padded = false }];
         Assert.All(others, other => Assert.Empty(store.Ingest.Load(other)));
-        Assert.Single(store.Ingest.Load(Key));
+        Assert.Single(store.Ingest.Load(_key));
     }
 
     [Fact]
     public void Keep_SamePathAgain_Replaces()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Ingest.Keep(Key, [File("/m/a", 1)]);
-        store.Ingest.Keep(Key, [File("/m/a", 9)]);
-        Assert.Equal(9, Assert.Single(store.Ingest.Load(Key)).Bytes);
+        store.Ingest.Save(_key, [File("/m/a", 1)]);
+        store.Ingest.Save(_key, [File("/m/a", 9)]);
+        Assert.Equal(9, Assert.Single(store.Ingest.Load(_key)).Bytes);
     }
 
     [Fact]
     public void Forget_DropsTheTorrentOnly()
     {
         using var store = StoreFiles.Open(_folder);
-        var other = Key with { Torrent = "other" };
-        store.Ingest.Keep(Key, [File("/m/a", 1)]);
-        store.Ingest.Keep(other, [File("/m/a", 1)]);
-        store.Ingest.Forget(Key.Torrent);
-        Assert.Empty(store.Ingest.Load(Key));
+        var other = _key with { Torrent = "other" };
+        store.Ingest.Save(_key, [File("/m/a", 1)]);
+        store.Ingest.Save(other, [File("/m/a", 1)]);
+        store.Ingest.Delete(_key.Torrent);
+        Assert.Empty(store.Ingest.Load(_key));
         Assert.Single(store.Ingest.Load(other));
     }
 
@@ -58,14 +58,14 @@ public sealed class IngestStoreTests : IDisposable
     public void Load_AfterAWeek_GivesNothing()
     {
         var start = StoreFiles.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        using (var store = StoreFiles.Open(_folder)) store.Ingest.Keep(Key, [File("/m/a", 1)]);
+        using (var store = StoreFiles.Open(_folder)) store.Ingest.Save(_key, [File("/m/a", 1)]);
         using (var soon = NodeStore.Open(_folder.Root, new ManualTime(start + 7 * DayMs)))
-            Assert.Single(soon.Ingest.Load(Key));
+            Assert.Single(soon.Ingest.Load(_key));
         using var late = NodeStore.Open(_folder.Root, new ManualTime(start + 7 * DayMs + 1));
-        Assert.Empty(late.Ingest.Load(Key));
+        Assert.Empty(late.Ingest.Load(_key));
     }
 
     private static IngestedFile File(string path, long bytes) => new(
-        path, bytes, 1_700_000_000_123_456_789, 1_700_000_000_223_456_789, ulong.MaxValue, Hash256.Of("file"u8),
-        Hash256.Of("root"u8), [1, 2, 3], [4, 5]);
+        path, bytes, 1_700_000_000_123_456_789, 1_700_000_000_223_456_789, ulong.MaxValue, Hash256.Compute("file"u8),
+        Hash256.Compute("root"u8), [1, 2, 3], [4, 5]);
 }

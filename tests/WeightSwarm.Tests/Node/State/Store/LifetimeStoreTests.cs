@@ -13,13 +13,13 @@ public sealed class LifetimeStoreTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private static NodeId Node(int number) => new(Hash256.Of(BitConverter.GetBytes(number)));
+    private static NodeId Node(int number) => new(Hash256.Compute(BitConverter.GetBytes(number)));
 
     private static long At(double day) => Start + (long)(day * Day);
 
     private static void Seen(NodeStore store, int node, params double[] days)
     {
-        foreach (var day in days) store.Reputation.Met([Node(node)], At(day));
+        foreach (var day in days) store.Reputation.RecordContact([Node(node)], At(day));
     }
 
     private static LifetimeRecord Load(NodeStore store, double started, double now) =>
@@ -29,7 +29,7 @@ public sealed class LifetimeStoreTests : IDisposable
     public void Load_OfAYoungNetwork_KnowsNothingYet()
     {
         using var store = StoreFiles.Open(_folder);
-        Assert.Equal(LifetimeRecord.Nothing, Load(store, 0, 0));
+        Assert.Equal(LifetimeRecord.Empty, Load(store, 0, 0));
         Seen(store, 1, 0, 20);
         Assert.Equal(0, Load(store, 0, 20).NodeDays);
     }

@@ -43,14 +43,15 @@ public sealed class LimitAndDrillStoreTests : IDisposable
     [Fact]
     public void Drills_Added_KeepTheLastTwentyOfEachModel()
     {
-        var (one, two) = (Hash256.Of([1]), Hash256.Of([2]));
+        var (one, two) = (Hash256.Compute([1]), Hash256.Compute([2]));
         using var store = StoreFiles.Open(_folder);
-        Assert.Empty(store.Drills.Latest());
+        Assert.Empty(store.Drills.GetLatest());
         store.Drills.Add(new RestoreDrillRecord(two, 5, 6, 0, false, "incomplete"));
         for (var n = 0; n < 25; n++) store.Drills.Add(new RestoreDrillRecord(one, n, n, n, true, "ok"));
-        Assert.Equal(Enumerable.Range(5, 20).Reverse().Select(n => (long)n), store.Drills.Of(one).Select(d => d.AtMs));
+        Assert.Equal(
+            Enumerable.Range(5, 20).Reverse().Select(n => (long)n), store.Drills.GetHistory(one).Select(d => d.AtMs));
         Assert.Equal(
             new[] { (one, 24L, true), (two, 5L, false) }.OrderBy(d => d.Item1.ToString(), StringComparer.Ordinal),
-            store.Drills.Latest().Select(d => (d.Model, d.AtMs, d.Ok)));
+            store.Drills.GetLatest().Select(d => (d.Model, d.AtMs, d.Ok)));
     }
 }

@@ -8,8 +8,8 @@ namespace WeightSwarm.Tests.Node.State.Store;
 
 public sealed class MembershipAndPeerStoreTests : IDisposable
 {
-    private static readonly NetworkId Ours = new(Hash256.Of("ours"u8));
-    private static readonly NodeId NodeA = NodeId.Of("a"u8), NodeB = NodeId.Of("b"u8);
+    private static readonly NetworkId _ours = new(Hash256.Compute("ours"u8));
+    private static readonly NodeId _nodeA = NodeId.FromPublicKey("a"u8), _nodeB = NodeId.FromPublicKey("b"u8);
 
     private readonly TempFolder _folder = new();
 
@@ -28,12 +28,12 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
     {
         var peers = new[]
         {
-            new InvitePeer(IPEndPoint.Parse("127.0.0.1:4000"), NodeA),
+            new InvitePeer(IPEndPoint.Parse("127.0.0.1:4000"), _nodeA),
             new InvitePeer(IPEndPoint.Parse("[2001:db8::1]:4001"), null),
         };
         using (var store = StoreFiles.Open(_folder))
         {
-            store.Membership.Join(Ours, default, peers);
+            store.Membership.Join(_ours, default, peers);
             Assert.Equal(0, store.Membership.Get()!.Charter.Length);
             store.Membership.SaveCharter(new byte[] { 1, 2, 3 });
         }
@@ -41,7 +41,7 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
         using var again = StoreFiles.Open(_folder);
         var got = again.Membership.Get();
         Assert.NotNull(got);
-        Assert.Equal(Ours, got.Network);
+        Assert.Equal(_ours, got.Network);
         Assert.Equal([1, 2, 3], got.Charter.ToArray());
         Assert.Equal(peers.OrderBy(p => p.EndPoint.ToString(), StringComparer.Ordinal), got.InvitePeers);
         Assert.Equal(StoreFiles.Time.UnixMs, got.JoinedMs);
@@ -51,8 +51,8 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
     public void Join_SameNetworkAgain_KeepsTheCharterAndAddsPeers()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Membership.Join(Ours, new byte[] { 7 }, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:1"), null)]);
-        store.Membership.Join(Ours, default, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:2"), NodeB)]);
+        store.Membership.Join(_ours, new byte[] { 7 }, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:1"), null)]);
+        store.Membership.Join(_ours, default, [new InvitePeer(IPEndPoint.Parse("127.0.0.1:2"), _nodeB)]);
         var got = store.Membership.Get()!;
         Assert.Equal([7], got.Charter.ToArray());
         Assert.Equal(2, got.InvitePeers.Length);
@@ -62,27 +62,27 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
     public void Join_AnotherNetwork_IsRefusedAndChangesNothing()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Membership.Join(Ours, new byte[] { 7 }, []);
+        store.Membership.Join(_ours, new byte[] { 7 }, []);
         Assert.Throws<InvalidOperationException>(
-            () => store.Membership.Join(new NetworkId(Hash256.Of("theirs"u8)), new byte[] { 8 }, []));
-        Assert.Equal(Ours, store.Membership.Get()!.Network);
+            () => store.Membership.Join(new NetworkId(Hash256.Compute("theirs"u8)), new byte[] { 8 }, []));
+        Assert.Equal(_ours, store.Membership.Get()!.Network);
     }
 
     [Fact]
     public void Peers_Upsert_KeepsTheLastWrite()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Peers.Upsert([Peer(NodeA, 1, ms: 50), Peer(NodeB, 2, ms: 60)]);
-        store.Peers.Upsert([Peer(NodeA, 3, ms: 40), Peer(NodeB, 4, ms: 70)]);
-        Assert.Equal([Peer(NodeB, 4, 70), Peer(NodeA, 3, 40)], store.Peers.Load(10));
-        Assert.Equal([Peer(NodeB, 4, 70)], store.Peers.Load(1));
+        store.Peers.Upsert([Peer(_nodeA, 1, ms: 50), Peer(_nodeB, 2, ms: 60)]);
+        store.Peers.Upsert([Peer(_nodeA, 3, ms: 40), Peer(_nodeB, 4, ms: 70)]);
+        Assert.Equal([Peer(_nodeB, 4, 70), Peer(_nodeA, 3, 40)], store.Peers.Load(10));
+        Assert.Equal([Peer(_nodeB, 4, 70)], store.Peers.Load(1));
     }
 
     [Fact]
     public void Anchors_Saved_ReplaceTheOldOnesInOrder()
     {
-        var a = new Anchor(NodeA, IPEndPoint.Parse("127.0.0.1:1"));
-        var b = new Anchor(NodeB, IPEndPoint.Parse("[::1]:2"));
+        var a = new Anchor(_nodeA, IPEndPoint.Parse("127.0.0.1:1"));
+        var b = new Anchor(_nodeB, IPEndPoint.Parse("[::1]:2"));
         using (var store = StoreFiles.Open(_folder))
         {
             store.Peers.SaveAnchors([a, b]);
@@ -99,10 +99,10 @@ public sealed class MembershipAndPeerStoreTests : IDisposable
     public void Seen_OfAKnownPeer_MovesItsTimeOnAndNotBack()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Peers.Upsert([new KnownPeer(NodeA, IPEndPoint.Parse("127.0.0.1:1"), 5)]);
-        store.Peers.Seen([NodeA, NodeB], 9);
-        Assert.Equal([new KnownPeer(NodeA, IPEndPoint.Parse("127.0.0.1:1"), 9)], store.Peers.Load(9));
-        store.Peers.Seen([NodeA], 7);
+        store.Peers.Upsert([new KnownPeer(_nodeA, IPEndPoint.Parse("127.0.0.1:1"), 5)]);
+        store.Peers.MarkSeen([_nodeA, _nodeB], 9);
+        Assert.Equal([new KnownPeer(_nodeA, IPEndPoint.Parse("127.0.0.1:1"), 9)], store.Peers.Load(9));
+        store.Peers.MarkSeen([_nodeA], 7);
         Assert.Equal(7, store.Peers.Load(9).Single().LastSuccessMs);
     }
 }

@@ -13,9 +13,9 @@ namespace WeightSwarm.Tests.Node.State.Store;
 
 public sealed class MembershipChangeTests : IDisposable
 {
-    private static readonly NetworkId Other = new(Hash256.Of("other"u8));
+    private static readonly NetworkId _other = new(Hash256.Compute("other"u8));
 
-    private static readonly MembershipChange Founding = new(TestRecords.Network)
+    private static readonly MembershipChange _founding = new(TestRecords.Network)
     {
         Records =
         [
@@ -33,11 +33,11 @@ public sealed class MembershipChangeTests : IDisposable
     public void Replace_DropsTheOldNetwork_AndRestoresItsCatalogueOnReturn()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Membership.Replace(Founding);
+        store.Membership.Replace(_founding);
         store.Peers.Upsert([new KnownPeer(TestRecords.Bob.Id, new IPEndPoint(IPAddress.Loopback, 1), 1)]);
-        store.Drain.Save(new DrainOrder(1, 2));
+        store.Drain.Save(new NodeDrainRequest(1, 2));
 
-        store.Membership.Replace(new MembershipChange(Other));
+        store.Membership.Replace(new MembershipChange(_other));
         Assert.True(store.Membership.Get()!.Charter.IsEmpty);
         Assert.Empty(store.Records.LoadAll());
         Assert.Empty(store.Peers.Load(10));
@@ -45,7 +45,7 @@ public sealed class MembershipChangeTests : IDisposable
         Assert.Null(store.Drain.Get());
 
         store.Membership.Replace(new MembershipChange(TestRecords.Network));
-        Assert.Equal(Founding.Records[0].Bytes.ToArray(), store.Membership.Get()!.Charter.ToArray());
+        Assert.Equal(_founding.Records[0].Bytes.ToArray(), store.Membership.Get()!.Charter.ToArray());
         Assert.Equal([1u, 2u], store.Records.LoadAll().Select(record => record.Register.Kind));
     }
 
@@ -53,11 +53,11 @@ public sealed class MembershipChangeTests : IDisposable
     public void Replace_ThatFailsInItsLastStep_ChangesNothing()
     {
         using var store = StoreFiles.Open(_folder);
-        store.Membership.Replace(Founding);
+        store.Membership.Replace(_founding);
         var invalid = new Offer(CatalogueBench.CreateEntry(1) with { Model = null! }, 1);
 
         Assert.Throws<ArgumentNullException>(
-            () => store.Membership.Replace(new MembershipChange(Other) { Offers = [invalid] }));
+            () => store.Membership.Replace(new MembershipChange(_other) { Offers = [invalid] }));
 
         Assert.Equal(TestRecords.Network, store.Membership.Get()!.Network);
         Assert.Equal(3, store.Records.Count());
@@ -71,17 +71,18 @@ public sealed class MembershipChangeTests : IDisposable
         using var key = NodeKey.Generate();
         var entries = Enumerable.Range(0, 3).Select(CatalogueBench.CreateEntry).ToList();
         var proposals = entries.Select((entry, index) => EnvelopeCodec.Write(
-            key, TestRecords.Network, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.Proposal(entry, ""),
+            key, TestRecords.Network, RecordKind.Proposal, entry.ModelId.ToArray(), RecordBodies.MapProposal(entry, ""),
             (ulong)index + 1, issuedMs: 1, RecordSet.ProposalTtlMs));
         var refusal = TestRecords.Of(
-            TestRecords.Founder, RecordKind.Refusal, RecordBodies.RefusalSubject(entries[1].ModelId, key.Id),
+            TestRecords.Founder, RecordKind.Refusal, RecordBodies.CreateRefusalSubject(entries[1].ModelId, key.Id),
             new V1.Refusal { Model = "org/m1", Reason = "no" }, issuedMs: 2);
         store.Membership.Replace(new MembershipChange(TestRecords.Network) { Records = [.. proposals, refusal] });
         foreach (var entry in entries.Take(2)) store.Models.Add(new LocalModelKey(entry.ModelId, "/m"), null, []);
 
         await new ProposalImport(store, key).StartAsync(CancellationToken.None);
 
-        Assert.Equal([("org/m0", null), ("org/m1", "no")], store.Offers.List().Select(o => (o.Entry.Model, o.Refusal)));
+        Assert.Equal(
+            [("org/m0", null), ("org/m1", "no")], store.Offers.List().Select(o => (o.Entry.Model, o.RejectionReason)));
         Assert.Equal(2, store.Entries.List().Count);
     }
 }

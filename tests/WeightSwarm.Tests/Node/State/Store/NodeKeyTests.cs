@@ -19,7 +19,7 @@ public sealed class NodeKeyTests : IDisposable
         using var first = NodeKey.LoadOrCreate(KeyPath);
         using var second = NodeKey.LoadOrCreate(KeyPath);
         Assert.Equal(first.PublicKey, second.PublicKey);
-        Assert.Equal(NodeId.Of(first.PublicKey), second.Id);
+        Assert.Equal(NodeId.FromPublicKey(first.PublicKey), second.Id);
         Assert.Equal(91, first.PublicKey.Length);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(KeyPath));
         Assert.StartsWith("-----BEGIN PRIVATE KEY-----", File.ReadAllText(KeyPath), StringComparison.Ordinal);

@@ -32,5 +32,5 @@ public sealed class PeerRetentionTests : IDisposable
     }
 
     private static KnownPeer CreatePeer(int number, long seenMs) =>
-        new(NodeId.Of(BitConverter.GetBytes(number)), IPEndPoint.Parse("10.0.0.1:7000"), seenMs);
+        new(NodeId.FromPublicKey(BitConverter.GetBytes(number)), IPEndPoint.Parse("10.0.0.1:7000"), seenMs);
 }

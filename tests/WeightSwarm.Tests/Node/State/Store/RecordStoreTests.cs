@@ -73,7 +73,8 @@ public sealed class RecordStoreTests : IDisposable
 
     private static StoredRecord Record(
         string author, uint kind, string subject, ulong seq, long expires, string bytes) => new(
-            new RecordRegister(NodeId.Of(Encoding.UTF8.GetBytes(author)), kind, Encoding.UTF8.GetBytes(subject)),
+            new RecordRegister(
+                NodeId.FromPublicKey(Encoding.UTF8.GetBytes(author)), kind, Encoding.UTF8.GetBytes(subject)),
             seq, expires, Encoding.UTF8.GetBytes(bytes));
 
     private static string Show(StoredRecord record)

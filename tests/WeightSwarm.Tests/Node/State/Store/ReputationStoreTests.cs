@@ -8,8 +8,8 @@ namespace WeightSwarm.Tests.Node.State.Store;
 public sealed class ReputationStoreTests : IDisposable
 {
     private const long Day = 86_400_000, UnixMs = 1_800_000_000_000;
-    private static readonly NodeId NodeA = NodeId.Of("a"u8), NodeB = NodeId.Of("b"u8);
-    private static readonly Instant Before = new(5_000_000, UnixMs);
+    private static readonly NodeId _nodeA = NodeId.FromPublicKey("a"u8), _nodeB = NodeId.FromPublicKey("b"u8);
+    private static readonly Instant _before = new(5_000_000, UnixMs);
 
     private readonly TempFolder _folder = new();
 
@@ -20,21 +20,21 @@ public sealed class ReputationStoreTests : IDisposable
     {
         using (var store = StoreFiles.Open(_folder))
         {
-            store.Reputation.Met([NodeA, NodeB], UnixMs - 3 * Day);
-            store.Reputation.Met([NodeB], UnixMs);
+            store.Reputation.RecordContact([_nodeA, _nodeB], UnixMs - 3 * Day);
+            store.Reputation.RecordContact([_nodeB], UnixMs);
         }
         Assert.Equal<(NodeId, long)[]>(
-            [(NodeA, UnixMs - 3 * Day), (NodeB, UnixMs - 3 * Day)], [.. Load(Before).Known.Sort(ByNode)]);
+            [(_nodeA, UnixMs - 3 * Day), (_nodeB, UnixMs - 3 * Day)], [.. Load(_before).Known.Sort(ByNode)]);
         // A month after it was last heard of, a node is a stranger.
-        var later = Load(Before with { UnixMs = UnixMs + 28 * Day });
-        Assert.Equal((NodeB, UnixMs - 3 * Day), Assert.Single(later.Known));
+        var later = Load(_before with { UnixMs = UnixMs + 28 * Day });
+        Assert.Equal((_nodeB, UnixMs - 3 * Day), Assert.Single(later.Known));
     }
 
     [Fact]
     public void Load_OfABan_EndsWhenItWouldHave()
     {
-        var ban = new Ban(NodeA, IPAddress.Parse("203.0.113.7"), Before.MonotonicMs + 60_000, 3, "garbage");
-        using (var store = StoreFiles.Open(_folder)) store.Reputation.Banned(ban, Before);
+        var ban = new Ban(_nodeA, IPAddress.Parse("203.0.113.7"), _before.MonotonicMs + 60_000, 3, "garbage");
+        using (var store = StoreFiles.Open(_folder)) store.Reputation.SaveBan(ban, _before);
         // Twenty seconds later, on a machine that has just started.
         var again = Assert.Single(Load(new Instant(1_000, UnixMs + 20_000)).Bans);
         Assert.Equal(ban with { UntilMs = 41_000 }, again);
@@ -46,11 +46,11 @@ public sealed class ReputationStoreTests : IDisposable
     {
         using (var store = StoreFiles.Open(_folder))
         {
-            store.Reputation.KeepScores([(NodeA, -5), (NodeB, -39)], UnixMs);
-            store.Reputation.KeepScores([(NodeB, -32)], UnixMs);
+            store.Reputation.SaveScores([(_nodeA, -5), (_nodeB, -39)], UnixMs);
+            store.Reputation.SaveScores([(_nodeB, -32)], UnixMs);
         }
-        Assert.Equal((NodeB, -30), Assert.Single(Load(Before with { UnixMs = UnixMs + 60_000 }).Scores));
-        Assert.Empty(Load(Before with { UnixMs = UnixMs + Day }).Scores);
+        Assert.Equal((_nodeB, -30), Assert.Single(Load(_before with { UnixMs = UnixMs + 60_000 }).Scores));
+        Assert.Empty(Load(_before with { UnixMs = UnixMs + Day }).Scores);
     }
 
     [Fact]
@@ -58,8 +58,8 @@ public sealed class ReputationStoreTests : IDisposable
     {
         using (var store = StoreFiles.Open(_folder))
             for (var i = 0; i < 300; i++)
-                store.Reputation.Reached([Peer(i)], UnixMs + i);
-        var reached = Load(Before).Reached;
+                store.Reputation.RecordReached([Peer(i)], UnixMs + i);
+        var reached = Load(_before).Reached;
         Assert.Equal(256, reached.Length);
         Assert.Equal(Peer(299), reached[0]);
     }
@@ -67,8 +67,8 @@ public sealed class ReputationStoreTests : IDisposable
     [Fact]
     public void Load_WithTheClockBehind_DoesNotExtendABan()
     {
-        var ban = new Ban(NodeA, IPAddress.Parse("203.0.113.7"), Before.MonotonicMs + 60_000, 1, "garbage");
-        using (var store = StoreFiles.Open(_folder)) store.Reputation.Banned(ban, Before);
+        var ban = new Ban(_nodeA, IPAddress.Parse("203.0.113.7"), _before.MonotonicMs + 60_000, 1, "garbage");
+        using (var store = StoreFiles.Open(_folder)) store.Reputation.SaveBan(ban, _before);
         Assert.Empty(Load(new Instant(0, UnixMs - 365 * Day)).Bans);
     }
 
@@ -79,11 +79,11 @@ public sealed class ReputationStoreTests : IDisposable
     {
         using (var store = StoreFiles.Open(_folder))
         {
-            store.Reputation.Met([NodeA], wrongMs);
-            store.Reputation.Met([NodeA], UnixMs);
+            store.Reputation.RecordContact([_nodeA], wrongMs);
+            store.Reputation.RecordContact([_nodeA], UnixMs);
         }
-        Assert.Equal((NodeA, UnixMs), Assert.Single(Load(Before).Known));
-        Assert.Empty(Load(Before.Plus(31 * Day)).Known);
+        Assert.Equal((_nodeA, UnixMs), Assert.Single(Load(_before).Known));
+        Assert.Empty(Load(_before.Plus(31 * Day)).Known);
     }
 
     /// <summary>The core of a new run refuses whom the old one banned, and tells its driver so.</summary>
@@ -92,27 +92,28 @@ public sealed class ReputationStoreTests : IDisposable
     {
         var bench = new WeightSwarm.Tests.Core.Gossip.CoreBench();
         var now = bench.Now.MonotonicMs;
-        var run = new EarlierRun
+        var run = new SavedPeerState
         {
-            Bans = [new Ban(NodeA, IPAddress.Parse("203.0.113.7"), now + 60_000, 1, "garbage")],
-            Scores = [(NodeB, -25)],
+            Bans = [new Ban(_nodeA, IPAddress.Parse("203.0.113.7"), now + 60_000, 1, "garbage")],
+            Scores = [(_nodeB, -25)],
         };
-        var outputs = bench.Handle(new CoreInput.Remembered(run));
-        Assert.Equal(NodeA, Assert.Single(outputs.OfType<CoreOutput.Ban>()).Details.Peer);
-        Assert.Equal(NodeA, Assert.Single(bench.Core.Bans).Peer);
-        Assert.Equal(-25, bench.Core.ScoreOf(NodeB));
-        Assert.Equal([(NodeB, -25)], bench.Core.BadScores);
+        var outputs = bench.Handle(new CoreInput.PeersRestored(run));
+        Assert.Equal(_nodeA, Assert.Single(outputs.OfType<CoreOutput.Ban>()).Details.Peer);
+        Assert.Equal(_nodeA, Assert.Single(bench.Core.Bans).Peer);
+        Assert.Equal(-25, bench.Core.GetPeerScore(_nodeB));
+        Assert.Equal([(_nodeB, -25)], bench.Core.BadScores);
     }
 
     private static int ByNode((NodeId Node, long) a, (NodeId Node, long) b) =>
-        (a.Node == NodeA ? 0 : 1) - (b.Node == NodeA ? 0 : 1);
+        (a.Node == _nodeA ? 0 : 1) - (b.Node == _nodeA ? 0 : 1);
 
-    private EarlierRun Load(Instant now)
+    private SavedPeerState Load(Instant now)
     {
         using var store = StoreFiles.Open(_folder);
         return store.Reputation.Load([], now);
     }
 
     private static Anchor Peer(int i) => new(
-        NodeId.Of(BitConverter.GetBytes(i)), new IPEndPoint(new IPAddress([203, 0, (byte)(i >> 8), (byte)i]), 7000));
+        NodeId.FromPublicKey(BitConverter.GetBytes(i)),
+        new IPEndPoint(new IPAddress([203, 0, (byte)(i >> 8), (byte)i]), 7000));
 }

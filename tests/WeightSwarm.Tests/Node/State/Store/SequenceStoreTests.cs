@@ -39,7 +39,7 @@ public sealed class SequenceStoreTests : IDisposable
         store.Sequence.Next(Now);
         var log = StoreFiles.DatabaseIn(_folder) + "-wal";
         var before = new FileInfo(log).Length;
-        for (var n = 1; n <= SequenceStore.Block - 1; n++) store.Sequence.Next(Now);
+        for (var n = 1; n <= SequenceStore.BlockSize - 1; n++) store.Sequence.Next(Now);
         Assert.Equal(before, new FileInfo(log).Length);
 
         store.Sequence.Next(Now);
@@ -62,7 +62,8 @@ public sealed class SequenceStoreTests : IDisposable
             using var after = StoreFiles.Open(crashed);
             var next = after.Sequence.Next(long.MinValue);
             Assert.True(next > last, $"seed {seed}, step {step}: {next} after {last} was handed out");
-            Assert.True(next <= last + SequenceStore.Block, $"seed {seed}, step {step}: {next} is far above {last}");
+            Assert.True(
+                next <= last + SequenceStore.BlockSize, $"seed {seed}, step {step}: {next} is far above {last}");
         }
     }
 

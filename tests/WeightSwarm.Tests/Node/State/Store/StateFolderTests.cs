@@ -20,8 +20,8 @@ public sealed class StateFolderTests : IDisposable
         Assert.Equal("750", Convert.ToString((int)File.GetUnixFileMode(state.FolderPath), 8));
         Assert.Equal(_folder.At("a", "state", "control.sock"), state.ControlSocketPath);
         Assert.Equal(_folder.At("a", "state", "node.key"), state.NodeKeyPath);
-        var network = new NetworkId(Hash256.Of("n"u8));
-        Assert.Equal(_folder.At("a", "state", $"founder-{network}.key"), state.FounderKeyPath(network));
+        var network = new NetworkId(Hash256.Compute("n"u8));
+        Assert.Equal(_folder.At("a", "state", $"founder-{network}.key"), state.GetFounderKeyPath(network));
     }
 
     [Fact]
@@ -47,9 +47,9 @@ public sealed class StateFolderTests : IDisposable
     [Fact]
     public void ControlSocketOf_PathOfTheLimit_IsAllowedAndBindable()
     {
-        var name = new string('x', StateFolder.LongestSocketPath - $"{_folder.Root}//control.sock".Length);
+        var name = new string('x', StateFolder.MaxSocketPathBytes - $"{_folder.Root}//control.sock".Length);
         using var state = StateFolder.Acquire(_folder.At(name));
-        Assert.Equal(StateFolder.LongestSocketPath, StateFolder.ControlSocketOf(state.FolderPath).Length);
+        Assert.Equal(StateFolder.MaxSocketPathBytes, StateFolder.GetControlSocketPath(state.FolderPath).Length);
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(state.ControlSocketPath));
     }
@@ -59,9 +59,9 @@ public sealed class StateFolderTests : IDisposable
     [InlineData('é', 2)]
     public void ControlSocketOf_LongerPath_NamesTheLimitAndTheRemedy(char letter, int bytes)
     {
-        var room = StateFolder.LongestSocketPath - $"{_folder.Root}//control.sock".Length;
+        var room = StateFolder.MaxSocketPathBytes - $"{_folder.Root}//control.sock".Length;
         var path = _folder.At(new string(letter, room / bytes + 1));
-        var error = Assert.Throws<SetupException>(() => StateFolder.ControlSocketOf(path));
+        var error = Assert.Throws<SetupException>(() => StateFolder.GetControlSocketPath(path));
         Assert.Contains("107", error.Message, StringComparison.Ordinal);
         Assert.Contains("--state DIR", error.Message, StringComparison.Ordinal);
         Assert.Throws<SetupException>(() => StateFolder.Acquire(path));
@@ -91,10 +91,10 @@ public sealed class StateFolderTests : IDisposable
     [InlineData(false, "", "/home/a", "/home/a/.local/state/weightswarm")]
     [InlineData(false, null, "/home/a", "/home/a/.local/state/weightswarm")]
     public void DefaultPath_UserAndEnvironment_FollowTheRule(bool isRoot, string? xdg, string? home, string path) =>
-        Assert.Equal(path, StateFolder.DefaultPath(isRoot, name => name == "HOME" ? home : xdg));
+        Assert.Equal(path, StateFolder.GetDefaultPath(isRoot, name => name == "HOME" ? home : xdg));
 
     [Fact]
     public void DefaultPath_NoHome_SaysWhatToDo() => Assert.Contains(
-        "--state DIR", Assert.Throws<SetupException>(() => StateFolder.DefaultPath(false, _ => null)).Message,
+        "--state DIR", Assert.Throws<SetupException>(() => StateFolder.GetDefaultPath(false, _ => null)).Message,
         StringComparison.Ordinal);
 }

@@ -9,7 +9,7 @@ internal static class StoreFiles
 {
     internal static readonly ManualTime Time = new(1_800_000_000_000);
 
-    private static readonly string[] Suffixes = ["", "-wal"];
+    private static readonly string[] _suffixes = ["", "-wal"];
 
     internal static NodeStore Open(TempFolder folder) => NodeStore.Open(folder.Root, Time);
 
@@ -19,7 +19,7 @@ internal static class StoreFiles
     internal static TempFolder CopyOf(TempFolder folder)
     {
         var copy = new TempFolder();
-        foreach (var suffix in Suffixes)
+        foreach (var suffix in _suffixes)
             if (File.Exists(DatabaseIn(folder) + suffix))
                 File.Copy(DatabaseIn(folder) + suffix, DatabaseIn(copy) + suffix);
         return copy;
@@ -29,10 +29,10 @@ internal static class StoreFiles
     /// The bytes of the database and its log. An empty log is none, and the -shm file is scratch: neither is data.
     /// </summary>
     internal static string Fingerprint(TempFolder folder) =>
-        string.Join(' ', Suffixes.Select(suffix => HashOf(DatabaseIn(folder) + suffix)));
+        string.Join(' ', _suffixes.Select(suffix => HashOf(DatabaseIn(folder) + suffix)));
 
     private static string HashOf(string path) =>
-        File.Exists(path) && new FileInfo(path).Length > 0 ? $"{Hash256.Of(File.ReadAllBytes(path))}" : "-";
+        File.Exists(path) && new FileInfo(path).Length > 0 ? $"{Hash256.Compute(File.ReadAllBytes(path))}" : "-";
 
     /// <summary>Runs SQL on the file from outside; a store opened first has set up the provider.</summary>
     internal static List<string> Sql(string path, params string[] statements)

@@ -7,7 +7,7 @@ namespace WeightSwarm.Tests.Node.State.Store;
 
 public sealed class TrashStoreTests : IDisposable
 {
-    private static readonly LocalModelKey _key = new(Hash256.Of("model"u8), "/donation/models/m");
+    private static readonly LocalModelKey _key = new(Hash256.Compute("model"u8), "/donation/models/m");
 
     private readonly TempFolder _folder = new();
 
@@ -29,8 +29,8 @@ public sealed class TrashStoreTests : IDisposable
         using (var store = WithSlices(1, 2))
             Assert.True(store.Trash.Put(_key, 2, ReleaseReason.Shrink, copiesLeft: 4, unproven: true));
         using var again = Open();
-        Assert.Equal(SliceSet.Of([1]), Assert.Single(again.Models.List()).Verified);
-        Assert.Equal(SliceSet.Of([2]), again.Trash.Of(_key));
+        Assert.Equal(SliceSet.Create([1]), Assert.Single(again.Models.List()).Verified);
+        Assert.Equal(SliceSet.Create([2]), again.Trash.GetRestorable(_key));
         var item = Assert.Single(again.Trash.List());
         Assert.Equal((ReleaseReason.Shrink, 4, true, false),
             (item.Reason, item.CopiesLeft, item.Unproven, item.Emptying));
@@ -49,9 +49,9 @@ public sealed class TrashStoreTests : IDisposable
     {
         using var store = WithSlices(1);
         store.Trash.Put(_key, 1, ReleaseReason.Trim, 5, unproven: false);
-        Assert.True(store.Trash.TakeBack(_key, 1));
-        Assert.Equal(SliceSet.Of([1]), Assert.Single(store.Models.List()).Verified);
-        Assert.False(store.Trash.TakeBack(_key, 1));
+        Assert.True(store.Trash.Restore(_key, 1));
+        Assert.Equal(SliceSet.Create([1]), Assert.Single(store.Models.List()).Verified);
+        Assert.False(store.Trash.Restore(_key, 1));
     }
 
     [Fact]
@@ -59,11 +59,11 @@ public sealed class TrashStoreTests : IDisposable
     {
         using var store = WithSlices(1, 2);
         store.Trash.Put(_key, 1, ReleaseReason.Trim, 5, unproven: false);
-        store.Trash.BeginEmptying(_key, [1]);
-        Assert.False(store.Trash.TakeBack(_key, 1));
-        Assert.True(store.Trash.Of(_key).IsEmpty);
+        store.Trash.MarkEmptying(_key, [1]);
+        Assert.False(store.Trash.Restore(_key, 1));
+        Assert.True(store.Trash.GetRestorable(_key).IsEmpty);
         Assert.True(Assert.Single(store.Trash.List()).Emptying);
-        store.Trash.Emptied(_key, [1]);
+        store.Trash.RemoveEmptied(_key, [1]);
         Assert.Empty(store.Trash.List());
     }
 
@@ -72,19 +72,19 @@ public sealed class TrashStoreTests : IDisposable
     {
         using var store = WithSlices(1);
         store.Trash.Put(_key, 1, ReleaseReason.Trim, 5, unproven: false);
-        store.Trash.Emptied(_key, [1]);
-        Assert.Equal(SliceSet.Of([1]), store.Trash.Of(_key));
+        store.Trash.RemoveEmptied(_key, [1]);
+        Assert.Equal(SliceSet.Create([1]), store.Trash.GetRestorable(_key));
     }
 
     [Fact]
     public void Drain_SavedAndEnded_IsKeptOverRestarts()
     {
-        using (var store = Open()) store.Drain.Save(new DrainOrder(5, 9));
+        using (var store = Open()) store.Drain.Save(new NodeDrainRequest(5, 9));
         using (var store = Open())
         {
-            Assert.Equal(new DrainOrder(5, 9), store.Drain.Get());
-            store.Drain.Save(new DrainOrder(5, null));
-            Assert.Equal(new DrainOrder(5, null), store.Drain.Get());
+            Assert.Equal(new NodeDrainRequest(5, 9), store.Drain.Get());
+            store.Drain.Save(new NodeDrainRequest(5, null));
+            Assert.Equal(new NodeDrainRequest(5, null), store.Drain.Get());
             store.Drain.Save(null);
         }
         using var last = Open();

@@ -9,7 +9,7 @@ public sealed class ChallengeBudgetTests
 {
     private readonly FakeTimeProvider _time = new();
 
-    private static NodeId Peer(byte number) => new(Hash256.Of([number]));
+    private static NodeId Peer(byte number) => new(Hash256.Compute([number]));
 
     [Fact]
     public void TryTake_AfterTheBurst_RefusesThatPeerAloneUntilTimeHasPassed()

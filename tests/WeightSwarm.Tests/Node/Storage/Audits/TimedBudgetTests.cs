@@ -9,7 +9,7 @@ public sealed class TimedBudgetTests
 {
     private readonly FakeTimeProvider _time = new();
 
-    private static NodeId Peer(int number) => new(Hash256.Of([(byte)number]));
+    private static NodeId Peer(int number) => new(Hash256.Compute([(byte)number]));
 
     [Fact]
     public void TryTake_OfOnePeer_IsEightAndOneInNinetyMinutes()
@@ -29,7 +29,7 @@ public sealed class TimedBudgetTests
     public void TryTake_OfManyPeers_IsNoMoreThanThatOfAll()
     {
         var budget = new TimedBudget(_time);
-        Assert.Equal(TimedBudget.BurstOfAll, Enumerable.Range(0, 100).Count(n => budget.TryTake(Peer(n))));
+        Assert.Equal(TimedBudget.TotalBurst, Enumerable.Range(0, 100).Count(n => budget.TryTake(Peer(n))));
         _time.Advance(TimeSpan.FromMinutes(10));
         Assert.Equal(2, Enumerable.Range(0, 100).Count(n => budget.TryTake(Peer(n))));
         // Ten days of asking all the time: one in five minutes.

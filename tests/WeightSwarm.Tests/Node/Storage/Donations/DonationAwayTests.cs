@@ -32,20 +32,20 @@ public sealed class DonationAwayTests : IDisposable
     }
 
     private DonationLedger NewLedger() =>
-        new(_store.Donations, NodeId.Of("self"u8), _folder.Root, _volumes, StoreFiles.Time);
+        new(_store.Donations, NodeId.FromPublicKey("self"u8), _folder.Root, _volumes, StoreFiles.Time);
 
     private void AssertAway(params string[] words)
     {
-        var status = _ledger.Look(_donation.Id)!;
-        Assert.Equal((DonationState.Away, 0), (status.State, status.RoomBytes));
+        var status = _ledger.GetStatus(_donation.Id)!;
+        Assert.Equal((DonationState.Away, 0), (status.State, status.AvailableBytes));
         foreach (var word in words) Assert.Contains(word, status.Reason, StringComparison.Ordinal);
         Assert.Null(_ledger.TryReserve(_donation.Id, 0));
         Assert.Null(_ledger.Choose(0));
-        Assert.Equal(0, _ledger.LargestRoomBytes());
+        Assert.Equal(0, _ledger.GetMaxAvailableBytes());
     }
 
     private void AssertPresent() => Assert.Equal(
-        (DonationState.Present, ""), (_ledger.Look(_donation.Id)!.State, _ledger.Look(_donation.Id)!.Reason));
+        (DonationState.Present, ""), (_ledger.GetStatus(_donation.Id)!.State, _ledger.GetStatus(_donation.Id)!.Reason));
 
     [Fact]
     public void Look_MissingFolder_IsAwayUntilItIsBack()
@@ -90,9 +90,9 @@ public sealed class DonationAwayTests : IDisposable
     [Fact]
     public void Look_ReadOnlyVolume_IsAway()
     {
-        _volumes.Change(1, v => v with { WhyNotWritable = "Read-only file system" });
+        _volumes.Change(1, v => v with { NotWritableReason = "Read-only file system" });
         AssertAway("Read-only file system");
-        _volumes.Change(1, v => v with { WhyNotWritable = null });
+        _volumes.Change(1, v => v with { NotWritableReason = null });
         AssertPresent();
     }
 
@@ -101,11 +101,11 @@ public sealed class DonationAwayTests : IDisposable
     public void Look_AnotherDeviceNumberWhileRunning_IsPresent_AndCountedAgain()
     {
         AssertPresent();
-        var before = _ledger.Look(_donation.Id)!;
+        var before = _ledger.GetStatus(_donation.Id)!;
         File.WriteAllBytes(_disk.At("a", "models", "w"), new byte[1 << 20]);
         _volumes.Change(1, v => v with { Device = 7 });
         AssertPresent();
-        var after = _ledger.Look(_donation.Id)!;
+        var after = _ledger.GetStatus(_donation.Id)!;
         Assert.Equal((1UL, 7UL), (before.Volume, after.Volume));
         Assert.InRange(after.UsedBytes, before.UsedBytes + (1 << 20), before.UsedBytes + (1 << 20) + 65536);
     }
@@ -121,13 +121,13 @@ public sealed class DonationAwayTests : IDisposable
     [Fact]
     public void Look_BackAfterFilesWereAdded_IsCountedAgain()
     {
-        var before = _ledger.Look(_donation.Id)!.UsedBytes;
+        var before = _ledger.GetStatus(_donation.Id)!.UsedBytes;
         Directory.Move(_disk.At("a"), _disk.At("elsewhere"));
         AssertAway();
-        Assert.Equal(before, _ledger.Look(_donation.Id)!.UsedBytes);
+        Assert.Equal(before, _ledger.GetStatus(_donation.Id)!.UsedBytes);
         File.WriteAllBytes(_disk.At("elsewhere", "models", "w"), new byte[1 << 20]);
         Directory.Move(_disk.At("elsewhere"), _disk.At("a"));
-        Assert.InRange(_ledger.Look(_donation.Id)!.UsedBytes, before + (1 << 20), before + (1 << 20) + 65536);
+        Assert.InRange(_ledger.GetStatus(_donation.Id)!.UsedBytes, before + (1 << 20), before + (1 << 20) + 65536);
     }
 
     [Fact]

@@ -9,7 +9,7 @@ namespace WeightSwarm.Tests.Node.Storage.Donations;
 public sealed class DonationLedgerTests : IDisposable
 {
     private const long Giga = 1_000_000_000;
-    private static readonly NodeId Self = NodeId.Of("self"u8), Other = NodeId.Of("other"u8);
+    private static readonly NodeId _self = NodeId.FromPublicKey("self"u8), _other = NodeId.FromPublicKey("other"u8);
 
     private readonly TempFolder _folder = new();
     private readonly TempFolder _disk = new();
@@ -32,7 +32,7 @@ public sealed class DonationLedgerTests : IDisposable
         _folder.Dispose();
     }
 
-    private DonationLedger NewLedger() => new(_store.Donations, Self, _folder.Root, _volumes, StoreFiles.Time);
+    private DonationLedger NewLedger() => new(_store.Donations, _self, _folder.Root, _volumes, StoreFiles.Time);
 
     private Donation Donate(long quota, string path)
     {
@@ -46,7 +46,7 @@ public sealed class DonationLedgerTests : IDisposable
         Assert.Equal(outcome, result.Outcome);
         Assert.False(result.Accepted);
         foreach (var word in words) Assert.Contains(word, result.Message, StringComparison.Ordinal);
-        Assert.Equal(_ledger.Look().Select(s => s.Donation), _store.Donations.List());
+        Assert.Equal(_ledger.GetStatus().Select(s => s.Donation), _store.Donations.List());
     }
 
     [Fact]
@@ -58,11 +58,11 @@ public sealed class DonationLedgerTests : IDisposable
         Assert.True(File.Exists(_disk.At("a", "b", ".weightswarm-donation")));
 
         _ledger = NewLedger();
-        var status = Assert.Single(_ledger.Look());
+        var status = Assert.Single(_ledger.GetStatus());
         Assert.Equal(result.Donation, status.Donation);
         Assert.Equal((DonationState.Present, ""), (status.State, status.Reason));
         Assert.Equal(2 * Giga, status.Donation.ReserveBytes);
-        Assert.Equal(10 * Giga - status.UsedBytes, status.RoomBytes);
+        Assert.Equal(10 * Giga - status.UsedBytes, status.AvailableBytes);
         Assert.InRange(status.UsedBytes, 0, 64 * 1024);
     }
 
@@ -72,7 +72,7 @@ public sealed class DonationLedgerTests : IDisposable
     public void Donate_NoPath_UsesTheDefaultFolder(string? path)
     {
         Assert.Equal(DonateOutcome.Created, _ledger.Donate(Giga, path).Outcome);
-        Assert.Equal(_folder.At("donation"), _ledger.Look()[0].Donation.Path);
+        Assert.Equal(_folder.At("donation"), _ledger.GetStatus()[0].Donation.Path);
     }
 
     [Fact]
@@ -107,24 +107,24 @@ public sealed class DonationLedgerTests : IDisposable
     [Fact]
     public void FreeFor_CountsWhatIsThere_AndWhatOthersMayStillFill()
     {
-        Assert.Equal(48 * Giga, _ledger.FreeFor(_disk.At("a", "new")));
+        Assert.Equal(48 * Giga, _ledger.GetMaxQuota(_disk.At("a", "new")));
         var first = Donate(10 * Giga, _disk.At("a"));
         _ledger.AddUsed(first.Id, 4 * Giga);
-        Assert.Equal(52, _ledger.FreeFor(_disk.At("a")) / Giga);
-        Assert.Equal(42, _ledger.FreeFor(_disk.At("b")) / Giga);
+        Assert.Equal(52, _ledger.GetMaxQuota(_disk.At("a")) / Giga);
+        Assert.Equal(42, _ledger.GetMaxQuota(_disk.At("b")) / Giga);
         Donate(80 * Giga, _disk.At("b"));
-        Assert.Equal(0, _ledger.FreeFor(_disk.At("a")));
+        Assert.Equal(0, _ledger.GetMaxQuota(_disk.At("a")));
     }
 
     [Fact]
     public void FindDefault_AfterTheListWasLost_TakesItsOwnFolderUpAgain()
     {
         var donation = _ledger.Donate(5 * Giga, null).Donation!;
-        _ledger.RaiseGeneration(donation.Id);
+        _ledger.IncrementGeneration(donation.Id);
         Assert.True(_store.Donations.Delete(donation.Id));
         _ledger = NewLedger();
-        _ledger.FindDefault();
-        var found = Assert.Single(_ledger.Look()).Donation;
+        _ledger.RecoverDefault();
+        var found = Assert.Single(_ledger.GetStatus()).Donation;
         Assert.Equal((donation.Id, donation.Path, 5 * Giga), (found.Id, found.Path, found.QuotaBytes));
     }
 
@@ -154,7 +154,7 @@ public sealed class DonationLedgerTests : IDisposable
         _ledger.AddUsed(donation.Id, 5 * Giga);
         var result = _ledger.Donate(Giga, _disk.At("a"));
         Assert.Contains("more than is given now", result.Warning, StringComparison.Ordinal);
-        Assert.Equal(0, _ledger.LargestRoomBytes());
+        Assert.Equal(0, _ledger.GetMaxAvailableBytes());
     }
 
     [Fact]
@@ -180,10 +180,10 @@ public sealed class DonationLedgerTests : IDisposable
         using var other = new TempFolder();
         using (var store = StoreFiles.Open(other))
         {
-            var theirs = new DonationLedger(store.Donations, Other, other.Root, _volumes, StoreFiles.Time);
+            var theirs = new DonationLedger(store.Donations, _other, other.Root, _volumes, StoreFiles.Time);
             Assert.True(theirs.Donate(Giga, _disk.At("a")).Accepted);
         }
-        AssertRefused(DonateOutcome.NotOurs, _ledger.Donate(Giga, _disk.At("a")), $"{Other}", _disk.At("a"));
+        AssertRefused(DonateOutcome.NotOurs, _ledger.Donate(Giga, _disk.At("a")), $"{_other}", _disk.At("a"));
     }
 
     [Fact]
@@ -197,7 +197,7 @@ public sealed class DonationLedgerTests : IDisposable
         var again = Donate(10 * Giga, _disk.At("a"));
 
         Assert.Equal(donation.Id, again.Id);
-        Assert.InRange(_ledger.Look()[0].UsedBytes, 100_000, 200_000);
+        Assert.InRange(_ledger.GetStatus()[0].UsedBytes, 100_000, 200_000);
     }
 
     [Fact]
@@ -225,7 +225,7 @@ public sealed class DonationLedgerTests : IDisposable
         Directory.CreateDirectory(_disk.At("mine"));
         File.WriteAllBytes(_disk.At("mine", "photo"), new byte[5_000_000]);
         Donate(Giga, _disk.At("mine"));
-        Assert.InRange(_ledger.Look()[0].UsedBytes, 0, 64 * 1024);
+        Assert.InRange(_ledger.GetStatus()[0].UsedBytes, 0, 64 * 1024);
     }
 
     [Fact]
@@ -241,7 +241,7 @@ public sealed class DonationLedgerTests : IDisposable
     [Fact]
     public void Donate_ReadOnlyVolume_IsRefusedWithTheReason()
     {
-        _volumes.Change(1, v => v with { WhyNotWritable = "Read-only file system" });
+        _volumes.Change(1, v => v with { NotWritableReason = "Read-only file system" });
         AssertRefused(DonateOutcome.NotWritable, _ledger.Donate(Giga, _disk.At("a")), "Read-only file system");
     }
 
@@ -252,13 +252,13 @@ public sealed class DonationLedgerTests : IDisposable
         var result = _ledger.Donate(0, _disk.At("a"));
         Assert.Equal(DonateOutcome.ReturnStarted, result.Outcome);
         _ledger = NewLedger();
-        Assert.Equal(DonationState.Returning, _ledger.Look(donation.Id)!.State);
-        Assert.Equal(0, _ledger.LargestRoomBytes());
+        Assert.Equal(DonationState.Returning, _ledger.GetStatus(donation.Id)!.State);
+        Assert.Equal(0, _ledger.GetMaxAvailableBytes());
         Assert.Equal(0, _ledger.DonatedBytes);
         Assert.Null(_ledger.TryReserve(donation.Id, 1));
 
         Assert.Equal(donation, Donate(10 * Giga, _disk.At("a")));
-        Assert.Equal(DonationState.Present, _ledger.Look(donation.Id)!.State);
+        Assert.Equal(DonationState.Present, _ledger.GetStatus(donation.Id)!.State);
         AssertRefused(DonateOutcome.NotFound, _ledger.Donate(0, _disk.At("b")), _disk.At("b"));
     }
 
@@ -269,7 +269,7 @@ public sealed class DonationLedgerTests : IDisposable
         File.WriteAllText(_disk.At("a", "photo"), "x");
         Assert.True(_ledger.Forget(donation.Id));
         Assert.Equal([_disk.At("a", "photo")], Directory.GetFileSystemEntries(_disk.At("a")));
-        Assert.Empty(_ledger.Look());
+        Assert.Empty(_ledger.GetStatus());
         Assert.Empty(_store.Donations.List());
         Assert.True(_ledger.Forget(donation.Id));
     }
@@ -278,22 +278,22 @@ public sealed class DonationLedgerTests : IDisposable
     public void RaiseGeneration_OfAnOldCopyOfTheStore_SaysSoOnce()
     {
         var id = Donate(Giga, Path.Combine(_disk.Root, "given")).Id;
-        Assert.False(_ledger.RaiseGeneration(id));
-        var backup = _store.Donations.Generation(id);
-        Assert.False(_ledger.RaiseGeneration(id));
+        Assert.False(_ledger.IncrementGeneration(id));
+        var backup = _store.Donations.GetGeneration(id);
+        Assert.False(_ledger.IncrementGeneration(id));
         _store.Donations.SaveGeneration(id, backup);
-        Assert.True(_ledger.RaiseGeneration(id));
-        Assert.False(_ledger.RaiseGeneration(id));
+        Assert.True(_ledger.IncrementGeneration(id));
+        Assert.False(_ledger.IncrementGeneration(id));
     }
 
     [Fact]
     public void Forget_WhileAModelLiesInIt_DoesNothing()
     {
         var donation = Donate(Giga, _disk.At("a"));
-        var model = new LocalModelKey(Hash256.Of("m"u8), _disk.At("a", "models", "m"));
+        var model = new LocalModelKey(Hash256.Compute("m"u8), _disk.At("a", "models", "m"));
         _store.Models.Add(model, donation.Id, []);
         Assert.False(_ledger.Forget(donation.Id));
         Assert.True(File.Exists(_disk.At("a", ".weightswarm-donation")));
-        Assert.Single(_ledger.Look());
+        Assert.Single(_ledger.GetStatus());
     }
 }

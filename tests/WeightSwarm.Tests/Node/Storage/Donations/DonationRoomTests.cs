@@ -23,7 +23,8 @@ public sealed class DonationRoomTests : IDisposable
         _store = StoreFiles.Open(_folder);
         _volumes.Add(_disk.Root, device: 1, total: 100 * Giga, free: 100 * Giga);
         _volumes.Add(_otherDisk.Root, device: 2, total: 100 * Giga, free: 100 * Giga);
-        _ledger = new DonationLedger(_store.Donations, NodeId.Of("n"u8), _folder.Root, _volumes, StoreFiles.Time);
+        _ledger = new DonationLedger(
+            _store.Donations, NodeId.FromPublicKey("n"u8), _folder.Root, _volumes, StoreFiles.Time);
     }
 
     public void Dispose()
@@ -37,10 +38,10 @@ public sealed class DonationRoomTests : IDisposable
     private Donation Donate(long quota, string path) =>
         _ledger.Donate(quota, path).Donation ?? throw new InvalidOperationException($"{path} was refused");
 
-    private long Room(Donation donation) => _ledger.Look(donation.Id)!.RoomBytes;
+    private long Room(Donation donation) => _ledger.GetStatus(donation.Id)!.AvailableBytes;
 
     /// <summary>What the empty folders of a new donation take.</summary>
-    private long Base(Donation donation) => _ledger.Look(donation.Id)!.UsedBytes;
+    private long Base(Donation donation) => _ledger.GetStatus(donation.Id)!.UsedBytes;
 
     [Fact]
     public void Room_QuotaBinds_CountsWhatIsUsedAndPromised()
@@ -52,44 +53,44 @@ public sealed class DonationRoomTests : IDisposable
         _ledger.AddUsed(donation.Id, 2 * Giga);
         using var reservation = _ledger.TryReserve(donation.Id, 3 * Giga);
         Assert.Equal(start - 5 * Giga, Room(donation));
-        Assert.Equal(3 * Giga, _ledger.Look(donation.Id)!.ReservedBytes);
+        Assert.Equal(3 * Giga, _ledger.GetStatus(donation.Id)!.ReservedBytes);
     }
 
     [Fact]
     public void Refused_DonationRests_LongerEachTime_UntilAWriteGoesWell()
     {
         var time = new JumpingTime(StoreFiles.Time.GetUtcNow().ToUnixTimeMilliseconds());
-        var ledger = new DonationLedger(_store.Donations, NodeId.Of("n"u8), _folder.Root, _volumes, time);
+        var ledger = new DonationLedger(_store.Donations, NodeId.FromPublicKey("n"u8), _folder.Root, _volumes, time);
         var donation = ledger.Donate(10 * Giga, _disk.At("a")).Donation!;
-        var room = ledger.Look(donation.Id)!.RoomBytes;
+        var room = ledger.GetStatus(donation.Id)!.AvailableBytes;
 
         foreach (var (end, seconds) in new[] { (5, 5), (15, 10), (30, 15), (45, 15) })
         {
-            ledger.Refused(donation.Id, TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
+            ledger.OnWriteFailed(donation.Id, TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
             // What fails meanwhile was begun before.
-            ledger.Refused(donation.Id, TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
+            ledger.OnWriteFailed(donation.Id, TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
             time.Take(1000 * (seconds - 1));
-            var rests = ledger.Look(donation.Id)!;
-            Assert.True(rests.Rests, $"{end - 1} s");
-            Assert.Equal((0, DonationState.Present), (rests.RoomBytes, rests.State));
+            var rests = ledger.GetStatus(donation.Id)!;
+            Assert.True(rests.IsSuspended, $"{end - 1} s");
+            Assert.Equal((0, DonationState.Present), (rests.AvailableBytes, rests.State));
             Assert.Contains("refused a write", rests.Reason, StringComparison.Ordinal);
             Assert.Null(ledger.TryReserve(donation.Id, 1));
             Assert.Null(ledger.Choose(1));
             time.Take(1000);
-            Assert.Equal(room, ledger.Look(donation.Id)!.RoomBytes);
+            Assert.Equal(room, ledger.GetStatus(donation.Id)!.AvailableBytes);
         }
 
-        ledger.Accepted(donation.Id);
-        ledger.Refused(donation.Id, TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
+        ledger.OnWriteSucceeded(donation.Id);
+        ledger.OnWriteFailed(donation.Id, TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
         time.Take(5000);
-        Assert.False(ledger.Look(donation.Id)!.Rests);
+        Assert.False(ledger.GetStatus(donation.Id)!.IsSuspended);
     }
 
     [Fact]
-    public void Refused_OwnerDonatesAnew_IsBelieved()
+    public void Refused_OwnerDonatesAgain_IsBelieved()
     {
         var donation = Donate(10 * Giga, _disk.At("a"));
-        _ledger.Refused(donation.Id, TimeSpan.FromDays(1), TimeSpan.FromDays(1));
+        _ledger.OnWriteFailed(donation.Id, TimeSpan.FromDays(1), TimeSpan.FromDays(1));
         Assert.Equal(0, Room(donation));
         Donate(10 * Giga, _disk.At("a"));
         Assert.True(Room(donation) > 0);
@@ -141,24 +142,24 @@ public sealed class DonationRoomTests : IDisposable
         var donation = Donate(10 * Giga, _disk.At("a"));
         var before = Room(donation);
         var reservation = _ledger.TryReserve(donation.Id, 4 * Giga)!;
-        reservation.Written(Giga);
-        reservation.Written(Giga / 2);
-        Assert.Equal((before - 4 * Giga, 3 * Giga), (Room(donation), _ledger.Look(donation.Id)!.ReservedBytes));
+        reservation.ReportWritten(Giga);
+        reservation.ReportWritten(Giga / 2);
+        Assert.Equal((before - 4 * Giga, 3 * Giga), (Room(donation), _ledger.GetStatus(donation.Id)!.ReservedBytes));
         reservation.Dispose();
         reservation.Dispose();
-        reservation.Written(4 * Giga);
-        Assert.Equal((before - Giga, 0), (Room(donation), _ledger.Look(donation.Id)!.ReservedBytes));
+        reservation.ReportWritten(4 * Giga);
+        Assert.Equal((before - Giga, 0), (Room(donation), _ledger.GetStatus(donation.Id)!.ReservedBytes));
     }
 
     [Fact]
     public void Reservation_Complete_BecomesUsed()
     {
         var donation = Donate(10 * Giga, _disk.At("a"));
-        var before = _ledger.Look(donation.Id)!;
+        var before = _ledger.GetStatus(donation.Id)!;
         var reservation = _ledger.TryReserve(donation.Id, 4 * Giga)!;
-        reservation.Written(99 * Giga);
+        reservation.ReportWritten(99 * Giga);
         reservation.Complete();
-        var after = _ledger.Look(donation.Id)!;
+        var after = _ledger.GetStatus(donation.Id)!;
         Assert.Equal((before.UsedBytes + 4 * Giga, 0), (after.UsedBytes, after.ReservedBytes));
     }
 
@@ -186,7 +187,7 @@ public sealed class DonationRoomTests : IDisposable
         Assert.Equal(large, _ledger.Choose(6 * Giga, [small.Id]));
         Assert.Null(_ledger.Choose(20 * Giga));
         Assert.Equal(25 * Giga, _ledger.DonatedBytes);
-        Assert.Equal(Room(large), _ledger.LargestRoomBytes());
+        Assert.Equal(Room(large), _ledger.GetMaxAvailableBytes());
     }
 
     [Fact]
@@ -194,7 +195,7 @@ public sealed class DonationRoomTests : IDisposable
     {
         var donation = Donate(10 * Giga, _disk.At("a"));
         var empty = Base(donation);
-        var folder = DonationFolder.OfModel(donation.Path, Hash256.Of("m"u8));
+        var folder = DonationFolder.GetModelFolder(donation.Path, Hash256.Compute("m"u8));
         Directory.CreateDirectory(folder);
         File.WriteAllBytes(Path.Combine(folder, "full"), new byte[1 << 20]);
         using (var sparse = File.Create(Path.Combine(folder, "sparse"))) sparse.SetLength(5 * Giga);
@@ -207,7 +208,7 @@ public sealed class DonationRoomTests : IDisposable
         var used = await _ledger.RecountAsync(donation.Id, CancellationToken.None);
 
         Assert.InRange(used!.Value, empty + (2 << 20), empty + (2 << 20) + 256 * 1024);
-        Assert.Equal(used, _ledger.Look(donation.Id)!.UsedBytes);
+        Assert.Equal(used, _ledger.GetStatus(donation.Id)!.UsedBytes);
         Assert.Null(await _ledger.RecountAsync(Guid.NewGuid(), CancellationToken.None));
     }
 

@@ -13,17 +13,17 @@ public sealed class ReleaseDemandsTests
         new(Guid.NewGuid(), "/donation", QuotaBytes: 1000, ReserveBytes: 50, CreatedMs: 1, Returning: false);
 
     private static readonly ImmutableSortedDictionary<Hash256, SliceSet> _held =
-        ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(Hash256.Of("model"u8), SliceSet.All(3));
+        ImmutableSortedDictionary<Hash256, SliceSet>.Empty.Add(Hash256.Compute("model"u8), SliceSet.All(3));
 
     private static DonationStatus Status(
         long used = 900, long free = 500, Donation? donation = null, DonationState state = DonationState.Present) =>
         new(donation ?? _donation, state, null, used, 0, 10_000, free, 0);
 
-    private static ReleaseDemand? Demand(DonationStatus status, long trash = 0, DrainOrder? drain = null) =>
-        ReleaseDemands.Of(status, trash, drain, _ => _held);
+    private static ReleaseDemand? Demand(DonationStatus status, long trash = 0, NodeDrainRequest? drain = null) =>
+        ReleaseDemands.Compute(status, trash, drain, _ => _held);
 
     [Fact]
-    public void Of_RoomToSpare_AsksForNothingAndLooksAtNothing() => Assert.Null(ReleaseDemands.Of(
+    public void Of_RoomToSpare_AsksForNothingAndLooksAtNothing() => Assert.Null(ReleaseDemands.Compute(
         Status(), 0, null, _ => throw new InvalidOperationException("nobody asked for it")));
 
     [Fact]
@@ -51,13 +51,13 @@ public sealed class ReleaseDemandsTests
         var returning = Status(
             donation: _donation with { Returning = true, DeadlineMs = 50 }, state: DonationState.Returning);
         Assert.Equal((ReleaseReason.Drain, long.MaxValue, 50L), Parts(Demand(returning)));
-        Assert.Equal(40, Demand(returning, drain: new DrainOrder(1, 40))!.DeadlineUnixMs);
-        Assert.Equal(50, Demand(returning, drain: new DrainOrder(1, null))!.DeadlineUnixMs);
+        Assert.Equal(40, Demand(returning, drain: new NodeDrainRequest(1, 40))!.DeadlineUnixMs);
+        Assert.Equal(50, Demand(returning, drain: new NodeDrainRequest(1, null))!.DeadlineUnixMs);
     }
 
     [Fact]
     public void Of_NodeDrains_AsksForEverything() => Assert.Equal(
-        (ReleaseReason.Drain, long.MaxValue, null), Parts(Demand(Status(), drain: new DrainOrder(1, null))));
+        (ReleaseReason.Drain, long.MaxValue, null), Parts(Demand(Status(), drain: new NodeDrainRequest(1, null))));
 
     [Fact]
     public void Of_DiskFailed_AsksForEverythingAndKnowsNoDeadline()
@@ -70,19 +70,21 @@ public sealed class ReleaseDemandsTests
     [Fact]
     public void Of_DonationAwayOrEmpty_AsksForNothing()
     {
-        var drain = new DrainOrder(1, null);
+        var drain = new NodeDrainRequest(1, null);
         Assert.Null(Demand(Status(state: DonationState.Away), drain: drain));
-        Assert.Null(ReleaseDemands.Of(Status(), 0, drain, _ => ImmutableSortedDictionary<Hash256, SliceSet>.Empty));
+        Assert.Null(
+            ReleaseDemands.Compute(Status(), 0, drain, _ => ImmutableSortedDictionary<Hash256, SliceSet>.Empty));
     }
 
     [Fact]
     public void ShortOf_CountsTheTrashAndSparesWhatIsGivenBack()
     {
-        Assert.Equal(300, ReleaseDemands.ShortOf(Status(used: 1300)));
-        Assert.Equal(30, ReleaseDemands.ShortOf(Status(used: 900, free: 20)));
-        Assert.True(ReleaseDemands.ShortOf(Status()) <= 0);
-        Assert.Equal(0, ReleaseDemands.ShortOf(Status(used: 9999, donation: _donation with { Returning = true })));
-        Assert.Equal(0, ReleaseDemands.ShortOf(Status(used: 9999, state: DonationState.Away)));
+        Assert.Equal(300, ReleaseDemands.GetExcessBytes(Status(used: 1300)));
+        Assert.Equal(30, ReleaseDemands.GetExcessBytes(Status(used: 900, free: 20)));
+        Assert.True(ReleaseDemands.GetExcessBytes(Status()) <= 0);
+        Assert.Equal(
+            0, ReleaseDemands.GetExcessBytes(Status(used: 9999, donation: _donation with { Returning = true })));
+        Assert.Equal(0, ReleaseDemands.GetExcessBytes(Status(used: 9999, state: DonationState.Away)));
     }
 
     private static (ReleaseReason, long, long?) Parts(ReleaseDemand? demand) =>

@@ -16,7 +16,7 @@ public sealed class ModelDeletionTests : IAsyncDisposable
 {
     private const long MonthMs = 30 * 86_400_000L;
 
-    private readonly CustodyRig _rig = new();
+    private readonly ReplicaRig _rig = new();
 
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
@@ -26,8 +26,8 @@ public sealed class ModelDeletionTests : IAsyncDisposable
         await _rig.HoldAsync(0);
         _rig.GiveUp(0);
         Directory.Delete(_rig.FileOf("d"), recursive: true);
-        Assert.True(HardLink.TryMake(_rig.FileOf("a"), _rig.At("link"), 5 * ScrubbedModel.Piece));
-        await _rig.Queue.UnshareAsync(_rig.Key.Model, deletes: true);
+        Assert.True(HardLink.TryCreate(_rig.FileOf("a"), _rig.At("link"), 5 * ScrubbedModel.Piece));
+        await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
         await _rig.StepsSoFarAsync();
         _rig.AssertOrder("core: dropped", "engine: Remove");
         AssertDeleted();
@@ -39,7 +39,7 @@ public sealed class ModelDeletionTests : IAsyncDisposable
     {
         await _rig.HoldAsync(0, 1);
         await File.WriteAllTextAsync(_rig.FileOf("notes"), "mine");
-        await _rig.Queue.UnshareAsync(_rig.Key.Model, deletes: true);
+        await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
         Assert.Equal([_rig.FileOf("notes")], Directory.GetFiles(_rig.Key.Folder, "*", SearchOption.AllDirectories));
     }
 
@@ -47,7 +47,7 @@ public sealed class ModelDeletionTests : IAsyncDisposable
     public async Task Delete_InterruptedByACrash_IsFinished_AndNothingIsAdvertised()
     {
         await _rig.RecordAsync(0, 1);
-        _rig.Store.Models.BeginDeleting(_rig.Key.Model);
+        _rig.Store.Models.MarkForDeletion(_rig.Key.Model);
         File.Delete(_rig.FileOf("a"));
         await _rig.ResumeAsync();
         await _rig.TickAsync();
@@ -61,7 +61,7 @@ public sealed class ModelDeletionTests : IAsyncDisposable
         await _rig.HoldAsync(0, 1);
         Directory.Move(_rig.Donation.Path, _rig.At("away"));
         await _rig.TickAsync(60_000);
-        await _rig.Queue.UnshareAsync(_rig.Key.Model, deletes: true);
+        await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: true);
         Assert.Equal([_rig.Key], _rig.Store.Models.Marks.List(FolderMark.Delete));
         Directory.Move(_rig.At("away"), _rig.Donation.Path);
         await _rig.TickAsync(60_000);

@@ -24,11 +24,12 @@ public sealed class QuarantineTests : IDisposable
     public QuarantineTests()
     {
         _store = NodeStore.Open(_state.Root, _time);
-        _ledger = new DonationLedger(_store.Donations, NodeId.Of("self"u8), _state.Root, new FakeVolumes(), _time);
+        _ledger = new DonationLedger(
+            _store.Donations, NodeId.FromPublicKey("self"u8), _state.Root, new FakeVolumes(), _time);
         var donation = _ledger.Donate(3 * 10 * Piece, _disk.At("d")).Donation!;
         _quarantine = new Quarantine(_ledger, _time, NullLogger<Quarantine>.Instance);
         _model = ScrubbedModel.At(_disk.At("d", "models", "m", "n"), donation.Id);
-        _folder = DonationFolder.Quarantine(donation.Path);
+        _folder = DonationFolder.GetQuarantineFolder(donation.Path);
         ScrubbedModel.Write(_model.Root);
     }
 
@@ -42,17 +43,17 @@ public sealed class QuarantineTests : IDisposable
     [Fact]
     public void Keep_ABadPiece_KeepsItsBytes_AndCountsThem()
     {
-        var used = _ledger.Look()[0].UsedBytes;
-        Keep(PieceFault.Wrong, 2, "a");
+        var used = _ledger.GetStatus()[0].UsedBytes;
+        Keep(PieceFault.HashMismatch, 2, "a");
         var kept = Assert.Single(Kept());
         Assert.Equal(ScrubbedModel.Files[0].Content[(2 * Piece)..(3 * Piece)], File.ReadAllBytes(kept));
-        Assert.Equal(used + Piece, _ledger.Look()[0].UsedBytes);
+        Assert.Equal(used + Piece, _ledger.GetStatus()[0].UsedBytes);
     }
 
     [Fact]
     public void Keep_TheLastPieceOfAFile_KeepsWhatItHas()
     {
-        Keep(PieceFault.Wrong, 6, "b");
+        Keep(PieceFault.HashMismatch, 6, "b");
         Assert.Equal(Piece / 2, new System.IO.FileInfo(Assert.Single(Kept())).Length);
     }
 
@@ -61,7 +62,7 @@ public sealed class QuarantineTests : IDisposable
     {
         File.Delete(Path.Combine(_model.Root, "b"));
         Keep(PieceFault.Missing, 5, "b");
-        Keep(PieceFault.Wrong, 5, "b");
+        Keep(PieceFault.HashMismatch, 5, "b");
         Keep(PieceFault.Unreadable, 1, "a");
         Keep(PieceFault.Hole, 1, "a");
         Assert.Empty(Kept());
@@ -83,26 +84,26 @@ public sealed class QuarantineTests : IDisposable
     [Fact]
     public void Keep_MoreThanATenthOfTheDonation_LetsTheOldestGo()
     {
-        var used = _ledger.Look()[0].UsedBytes;
+        var used = _ledger.GetStatus()[0].UsedBytes;
         for (var piece = 0; piece < 5; piece++)
         {
-            Keep(PieceFault.Wrong, piece, "a");
+            Keep(PieceFault.HashMismatch, piece, "a");
             _time.UnixMs++;
         }
         Assert.Equal(["0000002", "0000003", "0000004"], Kept().Select(path => path[^7..]));
-        Assert.Equal(used + 3 * Piece, _ledger.Look()[0].UsedBytes);
+        Assert.Equal(used + 3 * Piece, _ledger.GetStatus()[0].UsedBytes);
     }
 
     [Fact]
     public void Keep_AnOwnersBytes_TouchesNothing()
     {
-        _quarantine.Keep(_model with { Donation = null }, [new BadPiece(1, PieceFault.NotAFile, "a", "it is so")]);
+        _quarantine.Add(_model with { Donation = null }, [new BadPiece(1, PieceFault.NotAFile, "a", "it is so")]);
         Assert.Empty(Kept());
         Assert.True(File.Exists(Path.Combine(_model.Root, "a")));
     }
 
     private void Keep(PieceFault fault, int piece, string path) =>
-        _quarantine.Keep(_model, [new BadPiece(piece, fault, path, "it is so")]);
+        _quarantine.Add(_model, [new BadPiece(piece, fault, path, "it is so")]);
 
     private List<string> Kept() => Directory.Exists(_folder)
         ? [.. Directory.EnumerateFileSystemEntries(_folder).Order(StringComparer.Ordinal)]

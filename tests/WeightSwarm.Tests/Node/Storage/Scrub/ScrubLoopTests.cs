@@ -18,8 +18,8 @@ public sealed class ScrubLoopTests : IDisposable
     private const long Second = 1000, Hour = 3600 * Second, Day = 24 * Hour, Start = 1_800_000_000_000;
     private const int BusyMs = 3;
 
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
-    private static readonly Pace Pace = Pace.Real with { PlanMs = 6 * Hour };
+    private static readonly TimeSpan _deadline = TimeSpan.FromMinutes(5);
+    private static readonly Timings _timings = Timings.Real with { PlanMs = 6 * Hour };
 
     private readonly TempFolder _state = new();
     private readonly TempFolder _disk = new();
@@ -80,7 +80,7 @@ public sealed class ScrubLoopTests : IDisposable
         _time.StopWhen = () => _reads.Count == 2;
         await RunAsync(31 * Day);
         Assert.Equal([2 * ScrubbedModel.Piece, 3 * ScrubbedModel.Piece], _reads.Select(read => (int)read.Offset));
-        Assert.Equal(Start, _store.Scrubs.Reads()[0].ReadMs);
+        Assert.Equal(Start, _store.Scrubs.ListReadTimes()[0].ReadMs);
     }
 
     [Fact]
@@ -90,12 +90,12 @@ public sealed class ScrubLoopTests : IDisposable
         _time.StopWhen = () => _reads.Count == 2;
         await RunAsync(31 * Day);
         _time.StopWhen = () => _reads.Count == 4;
-        var cursor = Assert.Single(_store.Scrubs.Cursors());
+        var cursor = Assert.Single(_store.Scrubs.ListCursors());
         Restart();
         await RunAsync(31 * Day);
         // Two pieces before, two after: no byte twice, none left out.
         Assert.Equal(4, _reads.Select(read => (read.Path, read.Offset)).Distinct().Count());
-        Assert.Equal(cursor.StartedMs, _store.Scrubs.Reads().Single(r => r.Slice == cursor.Slice).ReadMs);
+        Assert.Equal(cursor.StartedMs, _store.Scrubs.ListReadTimes().Single(r => r.Slice == cursor.Slice).ReadMs);
     }
 
     [Fact]
@@ -103,9 +103,9 @@ public sealed class ScrubLoopTests : IDisposable
     {
         Hold("m");
         _load.IsBusy = true;
-        var items = _store.Scrubs.Reads()
+        var items = _store.Scrubs.ListReadTimes()
             .Select(r => new ScrubItem(r.Key, r.Slice, ScrubbedModel.Piece, r.VerifiedMs, r.ReadMs)).ToList();
-        var due = ScrubSchedule.First(items, Pace.ScrubMs, Start, suspect: false)!.Value.DueMs;
+        var due = ScrubSchedule.FindFirstDue(items, _timings.ScrubMs, Start, suspect: false)!.Value.DueMs;
         _time.StopWhen = () => _reads.Count > 0;
         await RunAsync(34 * Day);
         Assert.InRange(_reads[0].AtMs - due, 30 * Hour, 37 * Hour);
@@ -120,10 +120,10 @@ public sealed class ScrubLoopTests : IDisposable
         await RunAsync(31 * Day);
         Assert.Equal(
             [(0, "1", false), (0, "1 3", true)],
-            _holder.Findings.Select(f => (f.Slice, string.Join(' ', f.Bad.Select(b => b.Piece)), f.IsWhole)));
+            _holder.Findings.Select(f => (f.Slice, string.Join(' ', f.Bad.Select(b => b.Piece)), f.IsComplete)));
         // Once a second time by itself, before it counts: nothing else was read before it was told.
         Assert.Equal(3, _holder.ReadsBefore[0]);
-        Assert.Null(_store.Scrubs.Reads()[0].ReadMs);
+        Assert.Null(_store.Scrubs.ListReadTimes()[0].ReadMs);
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class ScrubLoopTests : IDisposable
             ?? (offset == 2 * ScrubbedModel.Piece ? new IOException("EIO", FaultyReader.InputOutput) : null);
         await RunAsync(31 * Day);
         Assert.Equal([PieceFault.Unreadable], _holder.Findings[0].Bad.Select(b => b.Fault));
-        Assert.True(_holder.Findings[^1].IsWhole);
+        Assert.True(_holder.Findings[^1].IsComplete);
     }
 
     [Fact]
@@ -143,17 +143,17 @@ public sealed class ScrubLoopTests : IDisposable
     {
         Hold("m");
         _load.IsBusy = true;
-        _holder.Models[0] = _holder.Models[0] with { Held = SliceSet.Of([1]), Doubted = SliceSet.Of([0]) };
-        _holder.Found = finding => _holder.Models[0] = _holder.Models[0] with { Doubted = SliceSet.Empty };
+        _holder.Models[0] = _holder.Models[0] with { Held = SliceSet.Create([1]), Suspect = SliceSet.Create([0]) };
+        _holder.Found = finding => _holder.Models[0] = _holder.Models[0] with { Suspect = SliceSet.Empty };
         await RunAsync(Hour);
         Assert.Equal(4, _reads.Count);
-        Assert.True(Assert.Single(_holder.Findings) is { Slice: 0, IsWhole: true, Bad.IsEmpty: true });
+        Assert.True(Assert.Single(_holder.Findings) is { Slice: 0, IsComplete: true, Bad.IsEmpty: true });
     }
 
     [Fact]
     public async Task AFileThatIsGone_IsToldWithoutReading_AndOnAVolumeThatIsAwayNothingIs()
     {
-        Hold("m", _ledger.Look()[0].Donation.Id);
+        Hold("m", _ledger.GetStatus()[0].Donation.Id);
         File.Delete(_disk.At("m", "b"));
         Directory.Move(_disk.At("d"), _disk.At("away"));
         await RunAsync(7 * Hour);
@@ -161,11 +161,11 @@ public sealed class ScrubLoopTests : IDisposable
         Directory.Move(_disk.At("away"), _disk.At("d"));
         await RunAsync(7 * Hour);
         Assert.Equal([5, 6], _holder.Findings[0].Bad.Select(bad => bad.Piece));
-        Assert.False(_holder.Findings[0].IsWhole);
+        Assert.False(_holder.Findings[0].IsComplete);
     }
 
     private DonationLedger NewLedger() =>
-        new(_store.Donations, NodeId.Of("self"u8), _state.Root, _volumes, _time);
+        new(_store.Donations, NodeId.FromPublicKey("self"u8), _state.Root, _volumes, _time);
 
     private void Hold(string folder, Guid? donation = null)
     {
@@ -199,9 +199,9 @@ public sealed class ScrubLoopTests : IDisposable
         using var loop = new ScrubLoop(
             _holder, () => _reader, _load, new ScrubProgress(_store.Scrubs, _time), new ReadSpeed(), _store.Scrubs,
             _ledger,
-            _ => Task.FromResult<Pace?>(Pace), new Clock(_time), failure, NullLogger<ScrubLoop>.Instance);
+            _ => Task.FromResult<Timings?>(_timings), new Clock(_time), failure, NullLogger<ScrubLoop>.Instance);
         await loop.StartAsync(CancellationToken.None);
-        await Eventually.Ends(_time.RunAsync(ms), Deadline, () => $"{_reads.Count} reads; {failure.Reason}");
+        await Eventually.Ends(_time.RunAsync(ms), _deadline, () => $"{_reads.Count} reads; {failure.Reason}");
         await loop.StopAsync(CancellationToken.None);
         Assert.Null(failure.Reason);
     }
@@ -214,9 +214,9 @@ public sealed class ScrubLoopTests : IDisposable
         public Func<int> Reads { get; set; } = () => 0;
         public Action<SliceFinding>? Found { get; set; }
 
-        public IReadOnlyList<HeldModel> Held() => [.. Models];
+        public IReadOnlyList<HeldModel> List() => [.. Models];
 
-        public Task FoundAsync(SliceFinding finding)
+        public Task ReportFindingAsync(SliceFinding finding)
         {
             Findings.Add(finding);
             ReadsBefore.Add(Reads());
@@ -231,7 +231,7 @@ public sealed class ScrubLoopTests : IDisposable
             Models[at] = Models[at] with
             {
                 Held = Models[at].Held.Without(finding.Slice),
-                Doubted = finding.IsWhole ? SliceSet.Empty : SliceSet.Of([finding.Slice]),
+                Suspect = finding.IsComplete ? SliceSet.Empty : SliceSet.Create([finding.Slice]),
             };
         }
     }

@@ -9,7 +9,7 @@ public sealed class ScrubScheduleTests
 {
     private const long Second = 1000, Hour = 3600 * Second, Day = 24 * Hour, Giga = 1_000_000_000;
     private const long Start = 1_800_000_000_000;
-    private static readonly long Period = Pace.Real.ScrubMs;
+    private static readonly long _period = Timings.Real.ScrubMs;
 
     [Theory]
     [InlineData("a small donation, filled at once", 100, 2, 150, 0)]
@@ -44,10 +44,11 @@ public sealed class ScrubScheduleTests
     {
         var item = Item(1, Start, Start);
         var (calm, suspect) = (
-            ScrubSchedule.DueMs(item, Period, Start, false), ScrubSchedule.DueMs(item, Period, Start, true));
+            ScrubSchedule.GetDueMs(item, _period, Start, false), ScrubSchedule.GetDueMs(item, _period, Start, true));
         Assert.Equal((calm - Start) / 4, suspect - Start);
-        Assert.Equal(4 * ScrubSchedule.Rate(4000 * Giga, Period, false), ScrubSchedule.Rate(4000 * Giga, Period, true));
-        Assert.Equal(Day, ScrubSchedule.SuspicionMs(Period));
+        Assert.Equal(
+            4 * ScrubSchedule.GetRate(4000 * Giga, _period, false), ScrubSchedule.GetRate(4000 * Giga, _period, true));
+        Assert.Equal(Day, ScrubSchedule.GetSuspectPeriodMs(_period));
     }
 
     [Theory]
@@ -55,40 +56,40 @@ public sealed class ScrubScheduleTests
     [InlineData(2_160, 1_000_000)]
     [InlineData(4_320, 2_000_000)]
     public void Rate_ReadsTheVolumeIn25Days_AndAMegabyteASecondAtLeast(long giga, long rate) =>
-        Assert.Equal(rate, ScrubSchedule.Rate(giga * Giga, Period, hurried: false));
+        Assert.Equal(rate, ScrubSchedule.GetRate(giga * Giga, _period, accelerated: false));
 
     [Theory]
     [InlineData(1_000_000, 5, 995)]
     [InlineData(1_000_000, 100, 900)]
     [InlineData(1_000_000, 300, 1200)]
     public void Rest_IsFourTimesTheRead_OrWhatTheRateAsks(long bytes, long busyMs, long restMs) =>
-        Assert.Equal(restMs, ScrubSchedule.RestMs(bytes, busyMs, 1_000_000));
+        Assert.Equal(restMs, ScrubSchedule.GetPauseMs(bytes, busyMs, 1_000_000));
 
     [Fact]
     public void First_ASliceToBeReadBeforeAllOthers_IsDueAtOnce()
     {
         var items = new[] { Item(1, Start, Start), Item(2, Start, 0), Item(3, Start, null) };
-        Assert.Equal((items[1], 0L), ScrubSchedule.First(items, Period, Start, suspect: false));
-        Assert.False(ScrubSchedule.IsLate(0, Period, Start));
+        Assert.Equal((items[1], 0L), ScrubSchedule.FindFirstDue(items, _period, Start, suspect: false));
+        Assert.False(ScrubSchedule.IsLate(0, _period, Start));
     }
 
     [Fact]
     public void Due_AfterTheClockWasPutBack_IsNow()
     {
-        var due = ScrubSchedule.DueMs(Item(1, Start, Start + 400 * Day), Period, Start, suspect: false);
+        var due = ScrubSchedule.GetDueMs(Item(1, Start, Start + 400 * Day), _period, Start, suspect: false);
         Assert.Equal(Start, due);
-        Assert.Equal(Start, ScrubSchedule.DueMs(Item(1, Start + 400 * Day, null), Period, Start, suspect: false));
+        Assert.Equal(Start, ScrubSchedule.GetDueMs(Item(1, Start + 400 * Day, null), _period, Start, suspect: false));
     }
 
     [Fact]
     public void Due_FetchedWithTheClockAhead_CountsFromTheLastRead()
     {
-        var due = ScrubSchedule.DueMs(Item(1, Start + 400 * Day, Start), Period, Start + 20 * Day, suspect: false);
+        var due = ScrubSchedule.GetDueMs(Item(1, Start + 400 * Day, Start), _period, Start + 20 * Day, suspect: false);
         Assert.InRange(due, Start + 25 * Day, Start + 35 * Day);
     }
 
     private static ScrubItem Item(int slice, long verifiedMs, long? readMs) =>
-        new(new LocalModelKey(Hash256.Of("model"u8), "/d"), slice, 4 * Giga, verifiedMs, readMs);
+        new(new LocalModelKey(Hash256.Compute("model"u8), "/d"), slice, 4 * Giga, verifiedMs, readMs);
 
     /// <summary>A disk under virtual time, of which slice after slice is read as the schedule has it.</summary>
     private sealed class VirtualVolume
@@ -119,7 +120,7 @@ public sealed class ScrubScheduleTests
             while (_now < end)
             {
                 var there = _items.Where(item => item.VerifiedMs <= _now);
-                var first = ScrubSchedule.First(there, Period, _now, suspect: false);
+                var first = ScrubSchedule.FindFirstDue(there, _period, _now, suspect: false);
                 if (first is not var (item, due) || due > _now) _now = Math.Min(end, _now + Hour);
                 else Read(item, due);
             }
@@ -130,9 +131,9 @@ public sealed class ScrubScheduleTests
             (item.ReadMs is null ? FirstGaps : Gaps).Add(_now - item.LastMs);
             _items[item.Slice] = item with { ReadMs = _now };
             var busy = item.Bytes * 1000 / _bytesPerSecond;
-            var late = ScrubSchedule.IsLate(due, Period, _now);
-            var rate = ScrubSchedule.Rate(_items.Sum(i => i.Bytes), Period, late);
-            var rest = ScrubSchedule.RestMs(item.Bytes, busy, rate);
+            var late = ScrubSchedule.IsLate(due, _period, _now);
+            var rate = ScrubSchedule.GetRate(_items.Sum(i => i.Bytes), _period, late);
+            var rest = ScrubSchedule.GetPauseMs(item.Bytes, busy, rate);
             MaxDuty = Math.Max(MaxDuty, (double)busy / (busy + rest));
             BusyMs += busy;
             _now += busy + rest;

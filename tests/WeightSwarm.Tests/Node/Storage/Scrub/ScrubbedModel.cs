@@ -34,8 +34,8 @@ internal static class ScrubbedModel
     {
         var metainfo = MetainfoTests.Good(NaiveTorrent.Build("n", Piece, Files));
         Assert.Equal(Pieces, metainfo.Pieces);
-        var manifest = Manifest.Of(metainfo, [.. Files.Select(f => new Hash256(SHA256.HashData(f.Content)))]);
-        var layout = SliceLayout.For(metainfo, 4 * Piece);
+        var manifest = Manifest.Create(metainfo, [.. Files.Select(f => new Hash256(SHA256.HashData(f.Content)))]);
+        var layout = SliceLayout.Compute(metainfo, 4 * Piece);
         var entry = new Entry
         {
             ModelId = metainfo.InfoHashV2,
@@ -55,7 +55,7 @@ internal static class ScrubbedModel
         };
         return new HeldModel(
             new LocalModelKey(entry.ModelId, root), new ModelContent(entry, manifest, metainfo), donation,
-            DiskFiles.Whole(metainfo), root, SliceSet.All(Slices), SliceSet.Empty, SliceSet.Empty);
+            DiskFiles.CreateUncut(metainfo), root, SliceSet.All(Slices), SliceSet.Empty, SliceSet.Empty);
     }
 
     private static byte[] Bytes(int count, int seed)
@@ -80,7 +80,7 @@ internal sealed class FaultyReader(IScrubReader inner) : IScrubReader
     /// <summary>Every read so far.</summary>
     public List<(string Path, long Offset)> Reads { get; } = [];
 
-    public (PathContent Content, long Bytes) Look(string path, bool followLinks) => inner.Look(path, followLinks);
+    public (PathContent Content, long Bytes) Stat(string path, bool followLinks) => inner.Stat(path, followLinks);
 
     public IScrubFile Open(string path, bool followLinks) =>
         new FaultyFile(this, path, inner.Open(path, followLinks));

@@ -17,7 +17,7 @@ public sealed class HealthReportTests
     [InlineData(9, 5, Risk.Safe)]
     [InlineData(0, 5, Risk.Lost)]
     public void RiskOf_ByExample_IsTheWordOfTheDesign(int copies, int target, Risk risk) =>
-        Assert.Equal(risk, HealthReport.RiskOf(copies, target));
+        Assert.Equal(risk, HealthReport.GetRisk(copies, target));
 
     [Fact]
     public void Of_SlicesThatDiffer_GoesByTheWorst()
@@ -26,7 +26,7 @@ public sealed class HealthReportTests
             .Nodes(1, 4)
             .Holds(1, 0, 1, 2).Holds(2, 0, 2).Holds(3, 0).Node(3, absentMs: 5_000).Claims(4, 1).Claims(4, 2)
             .SeenBy(1);
-        var report = HealthReport.Of(view, SwarmFixture.Now);
+        var report = HealthReport.FromView(view, SwarmFixture.Now);
         var first = report.Models[0];
         Assert.Equal((1, 0, 1, 1, Risk.Critical),
             (first.Counted, first.Fetching, first.Online, first.WorstSlice, first.Risk));
@@ -40,6 +40,6 @@ public sealed class HealthReportTests
     {
         var view = new SwarmFixture().Wanting(4).With(SwarmFixture.Model(0, 2)).Nodes(1, 4).Holds(1, 0, 1)
             .Claims(2, 0).Claims(3, 0).Claims(2, 1).SeenBy(1);
-        Assert.Equal(1, HealthReport.Of(view, SwarmFixture.Now).Models[0].Fetching);
+        Assert.Equal(1, HealthReport.FromView(view, SwarmFixture.Now).Models[0].Fetching);
     }
 }

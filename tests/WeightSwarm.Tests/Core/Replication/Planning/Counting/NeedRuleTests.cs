@@ -25,14 +25,14 @@ public sealed class NeedRuleTests
     [InlineData(5, 7, 7, 7, 0, 0)]
     [InlineData(5, 0, 0, 0, 0, 5)]
     public void Need_ByExample_IsAsTheReferenceSays(int n, int d, int r, int o, int p, int need) =>
-        Assert.Equal(need, NeedRule.Need(new CopyCounts(n, d, r, o, p, d, r)));
+        Assert.Equal(need, NeedRule.ComputeNeed(new CopyCounts(n, d, r, o, p, d, r)));
 
     [Fact]
     public void Need_DrainingHolder_RaisesItByOneUntilReplaced()
     {
-        Assert.Equal(1, NeedRule.Need(new CopyCounts(3, 3, 3, 3, 0, 2, 2)));
-        Assert.Equal(0, NeedRule.Need(new CopyCounts(3, 3, 3, 3, 1, 2, 2)));
-        Assert.Equal(0, NeedRule.Need(new CopyCounts(3, 4, 4, 4, 0, 3, 3)));
+        Assert.Equal(1, NeedRule.ComputeNeed(new CopyCounts(3, 3, 3, 3, 0, 2, 2)));
+        Assert.Equal(0, NeedRule.ComputeNeed(new CopyCounts(3, 3, 3, 3, 1, 2, 2)));
+        Assert.Equal(0, NeedRule.ComputeNeed(new CopyCounts(3, 4, 4, 4, 0, 3, 3)));
     }
 
     [Theory]
@@ -45,8 +45,8 @@ public sealed class NeedRuleTests
     public void Need_AfterABlow_IsOneMore_WhereOneIsWithinReach(
         int online, int recent, int struck, int claims, int need, Urgency urgency)
     {
-        var counts = new CopyCounts(5, 5, recent, online, claims, 5, recent) { Struck = struck };
-        Assert.Equal((need, urgency), (NeedRule.Need(counts), NeedRule.ClassOf(counts)));
+        var counts = new CopyCounts(5, 5, recent, online, claims, 5, recent) { Correlated = struck };
+        Assert.Equal((need, urgency), (NeedRule.ComputeNeed(counts), NeedRule.GetClass(counts)));
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class NeedRuleTests
         for (var n = 1; n <= 12; n++)
             for (var d = 0; d <= 14; d++)
                 for (var p = 0; p <= 4; p++)
-                    Assert.Equal(Math.Max(0, n - d - p), NeedRule.Need(new CopyCounts(n, d, d, d, p, d, d)));
+                    Assert.Equal(Math.Max(0, n - d - p), NeedRule.ComputeNeed(new CopyCounts(n, d, d, d, p, d, d)));
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class NeedRuleTests
     {
         foreach (var c in AllCounts())
         {
-            var need = NeedRule.Need(c);
+            var need = NeedRule.ComputeNeed(c);
             var atMost = Math.Max(0, c.Target - c.Online - c.Claims);
             Assert.True(need >= 0 && need <= atMost, $"{c}: need {need}, at most {atMost}");
             Assert.True(need >= c.Target - c.Durable - c.Claims, $"{c}: need {need} does not reach the target");
@@ -77,7 +77,7 @@ public sealed class NeedRuleTests
         {
             var more = new CopyCounts(
                 c.Target, c.Durable + 1, c.Recent + 1, c.Online + 1, c.Claims, c.Durable + 1, c.Recent + 1);
-            Assert.True(NeedRule.Need(more) <= NeedRule.Need(c), $"{c}");
+            Assert.True(NeedRule.ComputeNeed(more) <= NeedRule.ComputeNeed(c), $"{c}");
         }
     }
 
@@ -89,15 +89,15 @@ public sealed class NeedRuleTests
     [InlineData(9, 3, Urgency.U2)]
     [InlineData(10, 3, Urgency.U1)]
     public void ClassOf_ByExample_FollowsTheRecentCopies(int target, int recent, Urgency urgency) =>
-        Assert.Equal(urgency, NeedRule.ClassOf(target, recent));
+        Assert.Equal(urgency, NeedRule.GetClass(target, recent));
 
     [Fact]
     public void UrgencyOf_EnoughCopiesButOneDomain_IsU3()
     {
         var counts = new CopyCounts(5, 4, 4, 4, 0, 4, 4);
-        Assert.Equal(Urgency.U3, NeedRule.UrgencyOf(counts, 1, physical: 5));
-        Assert.Equal(Urgency.U2, NeedRule.UrgencyOf(counts, 1, physical: 4));
-        Assert.Equal(Urgency.None, NeedRule.UrgencyOf(counts, 0, physical: 5));
+        Assert.Equal(Urgency.U3, NeedRule.GetUrgency(counts, 1, physical: 5));
+        Assert.Equal(Urgency.U2, NeedRule.GetUrgency(counts, 1, physical: 4));
+        Assert.Equal(Urgency.None, NeedRule.GetUrgency(counts, 0, physical: 5));
     }
 
     private static IEnumerable<CopyCounts> AllCounts() =>

@@ -158,7 +158,7 @@ public sealed class SliceCounterTests
         var count = Explain(swarm, viewer: 2);
         Assert.Equal((1, 2), (count.Durable, count.Need));
         Assert.Equal([true, false], count.Copies.Select(c => c.Counted));
-        Assert.Equal($"not counted: same {name} as {SwarmFixture.Id(1).Brief}…", count.Copies[1].Reason);
+        Assert.Equal($"not counted: same {name} as {SwarmFixture.Id(1).ShortId}…", count.Copies[1].Reason);
     }
 
     [Fact]
@@ -242,7 +242,7 @@ public sealed class SliceCounterTests
         var count = Explain(OneModel(5, DomainRule.Subnet).Node(1)
             .Node(2, site: "attic").Claims(2, 0, score: 9).Node(3, site: "attic").Claims(3, 0, score: 4));
         Assert.Equal(1, count.Claims);
-        Assert.Equal($"not relied on: same site attic as {SwarmFixture.Id(3).Brief}…", count.Copies[0].Reason);
+        Assert.Equal($"not relied on: same site attic as {SwarmFixture.Id(3).ShortId}…", count.Copies[0].Reason);
     }
 
     [Fact]

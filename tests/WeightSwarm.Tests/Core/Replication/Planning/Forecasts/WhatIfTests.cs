@@ -44,7 +44,7 @@ public sealed class WhatIfTests
     [Fact]
     public void Leave_OfAHolder_IsRepairedByTheOthers()
     {
-        var report = WhatIfReport.OfLeaving(Held(3, 5).SeenBy(1), SwarmFixture.Id(1), SwarmFixture.Now);
+        var report = WhatIfReport.ForLeaving(Held(3, 5).SeenBy(1), SwarmFixture.Id(1), SwarmFixture.Now);
         var model = Assert.Single(report.Models);
         Assert.Equal((3, 2, 3, Risk.Thin, 2 * Slice, 0L), Figures(model));
         Assert.Equal((1, 1, 1), (report.Draws, report.NodesGone, report.Worst.Thin));
@@ -53,7 +53,7 @@ public sealed class WhatIfTests
     [Fact]
     public void Leave_OfTheOnlyHolder_LosesIt_AndNothingIsCopied()
     {
-        var report = WhatIfReport.OfLeaving(Held(1, 5).SeenBy(1), SwarmFixture.Id(1), SwarmFixture.Now);
+        var report = WhatIfReport.ForLeaving(Held(1, 5).SeenBy(1), SwarmFixture.Id(1), SwarmFixture.Now);
         Assert.Equal((1, 0, 0, Risk.Lost, 0L, 6 * Slice), Figures(Assert.Single(report.Models)));
     }
 
@@ -62,10 +62,10 @@ public sealed class WhatIfTests
     {
         // One other node, with room for one of the two slices.
         var swarm = Held(3, 3, free: 0).Node(4, free: Slice);
-        var report = WhatIfReport.OfLeaving(swarm.SeenBy(2), SwarmFixture.Id(1), SwarmFixture.Now);
+        var report = WhatIfReport.ForLeaving(swarm.SeenBy(2), SwarmFixture.Id(1), SwarmFixture.Now);
         Assert.Equal((3, 2, 2, Risk.Thin, Slice, Slice), Figures(Assert.Single(report.Models)));
         swarm.Declining(4, new DeclineRule { Licence = "MIT" });
-        report = WhatIfReport.OfLeaving(swarm.SeenBy(2), SwarmFixture.Id(1), SwarmFixture.Now);
+        report = WhatIfReport.ForLeaving(swarm.SeenBy(2), SwarmFixture.Id(1), SwarmFixture.Now);
         Assert.Equal((3, 2, 2, Risk.Thin, 0L, 2 * Slice), Figures(Assert.Single(report.Models)));
     }
 
@@ -73,20 +73,21 @@ public sealed class WhatIfTests
     public void Copies_More_AreCopied_AndEntriesKeepTheirOwn()
     {
         var swarm = Held(3, 6).With(SwarmFixture.Model(1, 1, copies: 1)).Holding(1, [0], [], model: 1);
-        var report = WhatIfReport.OfCopies(swarm.SeenBy(1), 5, SwarmFixture.Now);
+        var report = WhatIfReport.ForCopies(swarm.SeenBy(1), 5, SwarmFixture.Now);
         Assert.Equal((3, 3, 5, Risk.Thin, 4 * Slice, 0L), Figures(report.Models[0]));
         Assert.Equal((1, 1, 1, Risk.Safe, 0L, 0L), Figures(report.Models[1]));
-        Assert.Equal(0, WhatIfReport.OfCopies(swarm.SeenBy(1), 2, SwarmFixture.Now).Worst.BytesToCopy);
+        Assert.Equal(0, WhatIfReport.ForCopies(swarm.SeenBy(1), 2, SwarmFixture.Now).Worst.BytesToCopy);
     }
 
     [Fact]
     public void Lose_DrawsAreTheSameForASeed_AndTakeThePercentageRoundedUp()
     {
         var view = Held(3, 10).SeenBy(1);
-        var first = WhatIf.Draw(view, 25, seed: 7, draw: 0, SwarmFixture.Now);
+        var first = WhatIf.DrawLostNodes(view, 25, seed: 7, draw: 0, SwarmFixture.Now);
         Assert.Equal(3, first.Length);
-        Assert.Equal(first.ToArray(), WhatIf.Draw(view, 25, 7, 0, SwarmFixture.Now).ToArray());
-        var drawn = Enumerable.Range(0, 100).SelectMany(d => WhatIf.Draw(view, 25, 7, d, SwarmFixture.Now)).ToList();
+        Assert.Equal(first.ToArray(), WhatIf.DrawLostNodes(view, 25, 7, 0, SwarmFixture.Now).ToArray());
+        var drawn = Enumerable.Range(0, 100).SelectMany(d => WhatIf.DrawLostNodes(view, 25, 7, d, SwarmFixture.Now))
+            .ToList();
         // Everybody's turn comes, the viewer's too: 30 of 100 on average, sigma 4.6.
         Assert.All(view.Nodes.Keys, id => Assert.InRange(drawn.Count(d => d == id), 10, 50));
     }
@@ -95,7 +96,7 @@ public sealed class WhatIfTests
     [Fact]
     public void Lose_ReportsTheMedianAndTheWorstDraw()
     {
-        var report = WhatIfReport.OfLoss(Held(3, 10).SeenBy(1), 30, seed: 1, SwarmFixture.Now);
+        var report = WhatIfReport.ForLoss(Held(3, 10).SeenBy(1), 30, seed: 1, SwarmFixture.Now);
         var model = Assert.Single(report.Models);
         Assert.Equal((100, 3), (report.Draws, report.NodesGone));
         Assert.Equal((3, 2, 3, Risk.Thin), (model.Now, model.Median.Copies, model.Median.Repaired, model.Median.Risk));
@@ -114,7 +115,7 @@ public sealed class WhatIfTests
     {
         var setting = new LoopSetting { Seed = seed, Nodes = 12, Slices = 6, LongestDelayMs = 0 };
         var loop = new ClosedLoop(setting);
-        var outlook = Assert.Single(Outlook.Of(loop.ViewOfAll(), new(loop.StartMs, loop.StartMs)));
+        var outlook = Assert.Single(RepairForecast.Compute(loop.ViewOfAll(), new(loop.StartMs, loop.StartMs)));
         loop.Run(120_000);
         Assert.Equal(0, loop.OpenClaims);
         Assert.Equal(loop.CopiesBySlice.Min(), outlook.Repaired);
@@ -128,7 +129,7 @@ public sealed class WhatIfTests
         // Room for five slices, and six copies wanted of three: each gets its second, and two a third.
         var swarm = new SwarmFixture().Wanting(3).With(SwarmFixture.Model(0, 3)).Node(9, free: 0).Holds(9, 0, 1, 2)
             .Node(1, free: 3 * Slice).Node(2, free: 2 * Slice);
-        var outlook = Assert.Single(Outlook.Of(swarm.SeenBy(9), SwarmFixture.Now));
+        var outlook = Assert.Single(RepairForecast.Compute(swarm.SeenBy(9), SwarmFixture.Now));
         Assert.Equal((1, 2, 5 * Slice, Slice),
             (outlook.Copies, outlook.Repaired, outlook.BytesToCopy, outlook.BytesUnplaced));
     }

@@ -17,10 +17,10 @@ public sealed class NegLog2Tests
     [InlineData(1UL, 64)]
     [InlineData(0UL, 64)]
     public void Of_PowerOfTwo_IsExact(ulong uniform, int bits) =>
-        Assert.Equal((ulong)bits << NegLog2.FractionBits, NegLog2.Of(uniform));
+        Assert.Equal((ulong)bits << NegLog2.FractionBits, NegLog2.Compute(uniform));
 
     [Fact]
-    public void Of_LargestInput_IsAboveZero() => Assert.InRange(NegLog2.Of(ulong.MaxValue), 1UL, 2UL);
+    public void Of_LargestInput_IsAboveZero() => Assert.InRange(NegLog2.Compute(ulong.MaxValue), 1UL, 2UL);
 
     [Fact]
     public void Of_AnyInput_StaysWithinTheDocumentedError()
@@ -30,8 +30,8 @@ public sealed class NegLog2Tests
         for (var i = 0; i < 4_000; i++)
         {
             // Shifts spread the inputs over all magnitudes; the two in the middle of a step are the worst case.
-            var uniform = (random.Next() | 1) >> (int)random.Below(40);
-            var error = (BigInteger)NegLog2.Of(uniform) - Exact(uniform);
+            var uniform = (random.Next() | 1) >> (int)random.NextBelow(40);
+            var error = (BigInteger)NegLog2.Compute(uniform) - Exact(uniform);
             Assert.True(error >= -RoundingError && error <= LineError + RoundingError,
                 $"seed {Seed}: -log2({uniform}) is off by {error} * 2^-40");
         }
@@ -44,10 +44,10 @@ public sealed class NegLog2Tests
         var random = new SplitMix64(Seed);
         for (var i = 0; i < 200_000; i++)
         {
-            var low = random.Next() >> (int)random.Below(60);
-            var high = low + (ulong)random.Below(1L << (int)(1 + random.Below(40)));
+            var low = random.Next() >> (int)random.NextBelow(60);
+            var high = low + (ulong)random.NextBelow(1L << (int)(1 + random.NextBelow(40)));
             if (high < low) continue;
-            Assert.True(NegLog2.Of(high) <= NegLog2.Of(low), $"seed {Seed}: grows between {low} and {high}");
+            Assert.True(NegLog2.Compute(high) <= NegLog2.Compute(low), $"seed {Seed}: grows between {low} and {high}");
         }
     }
 

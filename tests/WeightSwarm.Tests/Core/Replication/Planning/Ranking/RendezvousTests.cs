@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Core.Replication.Planning.Ranking;
 
 public sealed class RendezvousTests
 {
-    private static readonly Hash256 Salt = Hash256.Of("salt"u8);
+    private static readonly Hash256 _salt = Hash256.Compute("salt"u8);
 
     [Fact]
     public void Score_FirstPlaces_FollowTheWeights()
@@ -15,7 +15,7 @@ public sealed class RendezvousTests
         var wins = new int[weights.Length];
         for (var draw = 0; draw < Draws; draw++)
         {
-            var order = Rendezvous.OrderDigest(Salt, Hash256.Of(BitConverter.GetBytes(draw)));
+            var order = Rendezvous.ComputeOrderDigest(_salt, Hash256.Compute(BitConverter.GetBytes(draw)));
             wins[Best(order, weights)]++;
         }
         var total = weights.Aggregate(0UL, (a, b) => a + b);
@@ -38,7 +38,7 @@ public sealed class RendezvousTests
         var firsts = 0;
         for (var draw = 0; draw < Draws; draw++)
         {
-            var order = Rendezvous.OrderDigest(Salt, Hash256.Of(BitConverter.GetBytes(draw)));
+            var order = Rendezvous.ComputeOrderDigest(_salt, Hash256.Compute(BitConverter.GetBytes(draw)));
             if (Best(order, weights) != 3) continue;
             firsts++;
             seconds[Best(order, weights.AsSpan(0, 3))]++;
@@ -55,9 +55,10 @@ public sealed class RendezvousTests
     [Fact]
     public void Score_OneWayOrDigests_IsTheSame()
     {
-        var key = Rendezvous.GroupKey(SwarmFixture.Model(3, 20), 11);
-        var whole = Rendezvous.Score(Salt, key, SwarmFixture.Id(5), 9);
-        var parts = Rendezvous.Score(Rendezvous.OrderDigest(Salt, key), Rendezvous.NodeDigest(SwarmFixture.Id(5)), 9);
+        var key = Rendezvous.GetGroupKey(SwarmFixture.Model(3, 20), 11);
+        var whole = Rendezvous.ComputeScore(_salt, key, SwarmFixture.Id(5), 9);
+        var parts = Rendezvous.ComputeScore(
+            Rendezvous.ComputeOrderDigest(_salt, key), Rendezvous.ComputeNodeDigest(SwarmFixture.Id(5)), 9);
         Assert.Equal(whole, parts);
     }
 
@@ -67,11 +68,12 @@ public sealed class RendezvousTests
         var model = SwarmFixture.Model(3, 20);
         var scores = new[]
         {
-            Rendezvous.Score(Salt, Rendezvous.GroupKey(model, 0), SwarmFixture.Id(5), 9),
-            Rendezvous.Score(Hash256.Of("pepper"u8), Rendezvous.GroupKey(model, 0), SwarmFixture.Id(5), 9),
-            Rendezvous.Score(Salt, Rendezvous.GroupKey(model, 8), SwarmFixture.Id(5), 9),
-            Rendezvous.Score(Salt, Rendezvous.GroupKey(SwarmFixture.Model(4, 20), 0), SwarmFixture.Id(5), 9),
-            Rendezvous.Score(Salt, Rendezvous.GroupKey(model, 0), SwarmFixture.Id(6), 9),
+            Rendezvous.ComputeScore(_salt, Rendezvous.GetGroupKey(model, 0), SwarmFixture.Id(5), 9),
+            Rendezvous.ComputeScore(
+                Hash256.Compute("pepper"u8), Rendezvous.GetGroupKey(model, 0), SwarmFixture.Id(5), 9),
+            Rendezvous.ComputeScore(_salt, Rendezvous.GetGroupKey(model, 8), SwarmFixture.Id(5), 9),
+            Rendezvous.ComputeScore(_salt, Rendezvous.GetGroupKey(SwarmFixture.Model(4, 20), 0), SwarmFixture.Id(5), 9),
+            Rendezvous.ComputeScore(_salt, Rendezvous.GetGroupKey(model, 0), SwarmFixture.Id(6), 9),
         };
         Assert.Equal(scores.Length, scores.Distinct().Count());
     }
@@ -86,7 +88,7 @@ public sealed class RendezvousTests
         {
             var order = random.Next();
             var node = random.Next();
-            var bit = 1UL << (int)random.Below(64);
+            var bit = 1UL << (int)random.NextBelow(64);
             changed += System.Numerics.BitOperations.PopCount(
                 Rendezvous.Draw(order, node) ^ Rendezvous.Draw(order, node ^ bit));
         }
@@ -97,26 +99,26 @@ public sealed class RendezvousTests
     public void GroupKey_ModelOfCommonSize_IsSharedByEightSlices()
     {
         var model = SwarmFixture.Model(1, 20);
-        Assert.Equal(Rendezvous.GroupKey(model, 0), Rendezvous.GroupKey(model, 7));
-        Assert.NotEqual(Rendezvous.GroupKey(model, 7), Rendezvous.GroupKey(model, 8));
+        Assert.Equal(Rendezvous.GetGroupKey(model, 0), Rendezvous.GetGroupKey(model, 7));
+        Assert.NotEqual(Rendezvous.GetGroupKey(model, 7), Rendezvous.GetGroupKey(model, 8));
     }
 
     [Fact]
     public void GroupKey_ModelAbove500GiB_IsSharedByThirtyTwoSlices()
     {
         var model = SwarmFixture.Model(1, 501, 1L << 30);
-        Assert.Equal(Rendezvous.GroupKey(model, 0), Rendezvous.GroupKey(model, 31));
-        Assert.NotEqual(Rendezvous.GroupKey(model, 31), Rendezvous.GroupKey(model, 32));
+        Assert.Equal(Rendezvous.GetGroupKey(model, 0), Rendezvous.GetGroupKey(model, 31));
+        Assert.NotEqual(Rendezvous.GetGroupKey(model, 31), Rendezvous.GetGroupKey(model, 32));
     }
 
     [Fact]
     public void Weight_GrowingRoom_GrowsInStepsOfTheRootOfTwo()
     {
-        Assert.Equal(1UL, Rendezvous.Weight(0));
-        Assert.Equal(256UL, Rendezvous.Weight(350_000_000));
-        Assert.Equal(181UL, Rendezvous.Weight(200_000_000));
-        Assert.Equal(1UL << 20, Rendezvous.Weight(1L << 40));
-        Assert.Equal((1UL << 20) * 92_682 >> 16, Rendezvous.Weight(3L << 39));
+        Assert.Equal(1UL, Rendezvous.GetWeight(0));
+        Assert.Equal(256UL, Rendezvous.GetWeight(350_000_000));
+        Assert.Equal(181UL, Rendezvous.GetWeight(200_000_000));
+        Assert.Equal(1UL << 20, Rendezvous.GetWeight(1L << 40));
+        Assert.Equal((1UL << 20) * 92_682 >> 16, Rendezvous.GetWeight(3L << 39));
     }
 
     [Fact]
@@ -125,9 +127,9 @@ public sealed class RendezvousTests
         var random = new SplitMix64(11);
         for (var i = 0; i < 10_000; i++)
         {
-            var free = (long)(random.Next() >> (int)(10 + random.Below(33)));
+            var free = (long)(random.Next() >> (int)(10 + random.NextBelow(33)));
             var mebibytes = Math.Max(1, free >> 20);
-            var weight = (long)Rendezvous.Weight(free);
+            var weight = (long)Rendezvous.GetWeight(free);
             Assert.True(weight <= mebibytes && mebibytes * 100 < (weight + 1) * 142, $"{free} bytes weigh {weight}");
         }
     }
@@ -139,11 +141,11 @@ public sealed class RendezvousTests
         for (ulong seed = 1; seed <= 300; seed++)
         {
             var random = new SplitMix64(seed);
-            var count = (int)(2 + random.Below(200));
-            var scores = Enumerable.Range(0, count).Select(_ => random.Next() >> (int)random.Below(60)).ToArray();
-            var mine = Enumerable.Range(0, count).Select(_ => random.Below(100) < 90).ToArray();
-            var yours = mine.Select(m => random.Below(100) < 10 ? !m : m).ToArray();
-            var self = (int)random.Below(count);
+            var count = (int)(2 + random.NextBelow(200));
+            var scores = Enumerable.Range(0, count).Select(_ => random.Next() >> (int)random.NextBelow(60)).ToArray();
+            var mine = Enumerable.Range(0, count).Select(_ => random.NextBelow(100) < 90).ToArray();
+            var yours = mine.Select(m => random.NextBelow(100) < 10 ? !m : m).ToArray();
+            var self = (int)random.NextBelow(count);
             var difference = mine.Zip(yours).Count(pair => pair.First != pair.Second);
             var ranks = (Rank(self, scores, mine), Rank(self, scores, yours));
             Assert.True(
@@ -161,7 +163,7 @@ public sealed class RendezvousTests
     }
 
     private static int Rank(int self, ulong[] scores, bool[] eligible) =>
-        Rendezvous.RankOf(scores[self], self, scores, [.. Enumerable.Range(0, scores.Length)], eligible);
+        Rendezvous.GetRank(scores[self], self, scores, [.. Enumerable.Range(0, scores.Length)], eligible);
 
     private static int Best(ulong order, ReadOnlySpan<ulong> weights)
     {
@@ -169,7 +171,7 @@ public sealed class RendezvousTests
         var bestScore = ulong.MaxValue;
         for (var i = 0; i < weights.Length; i++)
         {
-            var score = Rendezvous.Score(order, Rendezvous.NodeDigest(SwarmFixture.Id(i)), weights[i]);
+            var score = Rendezvous.ComputeScore(order, Rendezvous.ComputeNodeDigest(SwarmFixture.Id(i)), weights[i]);
             if (score < bestScore) (best, bestScore) = (i, score);
         }
         return best;

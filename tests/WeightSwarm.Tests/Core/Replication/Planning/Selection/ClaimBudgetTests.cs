@@ -11,7 +11,7 @@ public sealed class ClaimBudgetTests
 {
     private const long GiB = 1L << 30;
 
-    private static readonly Policy Policy = new(5, Pace.Real, DomainRule.Node, GiB);
+    private static readonly Policy _policy = new(5, Timings.Real, DomainRule.Node, GiB);
 
     [Fact]
     public void TryOpen_FirstClaim_IsAllowedHoweverLarge()
@@ -59,7 +59,7 @@ public sealed class ClaimBudgetTests
     [Fact]
     public void TryOpen_ClaimLimitOfNone_OpensNothing()
     {
-        var budget = new ClaimBudget(Policy, Own(100, storm: true) with { ClaimLimit = 0 });
+        var budget = new ClaimBudget(_policy, Own(100, storm: true) with { ClaimLimit = 0 });
 
         Assert.False(budget.TryOpen(1, Urgency.U0));
         Assert.False(budget.TryOpen(1, Urgency.U1));
@@ -72,14 +72,14 @@ public sealed class ClaimBudgetTests
         return opened;
     }
 
-    private static ClaimBudget Of(int roomGiB, bool storm = false) => new(Policy, Own(roomGiB, storm));
+    private static ClaimBudget Of(int roomGiB, bool storm = false) => new(_policy, Own(roomGiB, storm));
 
-    private static OwnSituation Own(int roomGiB, bool storm) => new()
+    private static LocalSituation Own(int roomGiB, bool storm) => new()
     {
-        RoomBytes = roomGiB * GiB,
+        FreeBytes = roomGiB * GiB,
         DonatedBytes = roomGiB * GiB,
         Fetching = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
         Held = ImmutableSortedDictionary<Hash256, SliceSet>.Empty,
-        StormBreakerOpen = storm,
+        CircuitBreakerOpen = storm,
     };
 }

@@ -21,7 +21,7 @@ public sealed class CutFileTests : IDisposable
     {
         Cut(names);
         var facts = Inspect();
-        Assert.Empty(facts.Faults);
+        Assert.Empty(facts.Errors);
         Assert.Equal((515, 3, 3, "llama"), (facts.Facts.Parameters, facts.Facts.ShardsPresent,
             facts.Facts.ShardsExpected, facts.Facts.Architecture));
         Assert.Equal([HazardLabels.SafeFormatsOnly], facts.Facts.Hazards.AsEnumerable());
@@ -37,7 +37,7 @@ public sealed class CutFileTests : IDisposable
         Cut(names);
         File.Delete(_folder.Path(gone));
         var facts = Inspect();
-        Assert.Empty(facts.Faults);
+        Assert.Empty(facts.Errors);
         Assert.Equal([gone], facts.Facts.Missing.AsEnumerable());
         Assert.Equal((2, 3), (facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
     }
@@ -47,7 +47,7 @@ public sealed class CutFileTests : IDisposable
     {
         Cut("m.gguf.001", "m.gguf.002", "m.gguf.003");
         _folder.Write("m.gguf.002", new byte[5]);
-        Assert.Equal("m.gguf.002", Assert.Single(Inspect().Faults).File);
+        Assert.Equal("m.gguf.002", Assert.Single(Inspect().Errors).File);
     }
 
     private void Cut(params string[] names)
@@ -56,5 +56,5 @@ public sealed class CutFileTests : IDisposable
         foreach (var (name, piece) in names.Zip(_whole.Chunk(size))) _folder.Write(name, piece);
     }
 
-    private ModelFacts Inspect() => ModelInspector.Inspect(FolderScan.Run(_folder.Root));
+    private ModelInspection Inspect() => ModelInspector.Inspect(FolderScan.Run(_folder.Root));
 }

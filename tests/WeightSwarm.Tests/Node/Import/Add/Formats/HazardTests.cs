@@ -79,7 +79,7 @@ public sealed class HazardTests : IDisposable
         Put("model.pth", Tar(("pickle", WeightBytes.Pickle(0x80, 2, "cos\nsystem\n(S'id'\ntR."))));
         Labels([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle]);
         Put("model.pth", Tar(("weights.ckpt", ZipBytes.Archive(false)))[..700]);
-        Assert.Contains("truncated", Assert.Single(Inspect().Faults).What, StringComparison.Ordinal);
+        Assert.Contains("truncated", Assert.Single(Inspect().Errors).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class HazardTests : IDisposable
         Put("m.joblib", WeightBytes.Pickle(
             0x80, 3, "cjoblib.numpy_pickle\nNumpyArrayWrapper\n", "q", 0, ")", 0x81, "}(X", 1, 0, 0, 0, "aK", 1, "ub",
             0xFF, 0xFF, 0xFF, 0xFF));
-        Assert.Empty(Inspect().Faults);
+        Assert.Empty(Inspect().Errors);
         Labels([HazardLabels.ContainsPickle, HazardLabels.Unknown]);
     }
 
@@ -124,7 +124,7 @@ public sealed class HazardTests : IDisposable
 
     private void Put(string path, byte[] content) => _folder.Write(path, content);
 
-    private ModelFacts Inspect() => ModelInspector.Inspect(FolderScan.Run(_folder.Root));
+    private ModelInspection Inspect() => ModelInspector.Inspect(FolderScan.Run(_folder.Root));
 
     private void Labels(string[] expected) => Assert.Equal(expected, Inspect().Facts.Hazards.AsEnumerable());
 

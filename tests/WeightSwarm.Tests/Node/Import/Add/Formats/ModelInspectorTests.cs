@@ -26,7 +26,7 @@ public sealed class ModelInspectorTests : IDisposable
         Put("config.json", """{"architectures":["LlamaForCausalLM"]}""");
         Put("README.md", "# a model");
         var facts = Inspect();
-        Assert.Empty(facts.Faults);
+        Assert.Empty(facts.Errors);
         Assert.Empty(facts.Notes);
         Assert.Equal((110, 2, 2, "LlamaForCausalLM"), (facts.Facts.Parameters, facts.Facts.ShardsPresent,
             facts.Facts.ShardsExpected, facts.Facts.Architecture));
@@ -61,14 +61,14 @@ public sealed class ModelInspectorTests : IDisposable
         Put("other.safetensors", WeightBytes.SmallSafetensors());
         var facts = WeightCheck.Run(Scan(), force: true);
         Assert.Equal((1, 2), (facts.Facts.BrokenFiles, facts.Facts.ShardsPresent));
-        Assert.Equal("model.safetensors", Assert.Single(facts.Faults).File);
+        Assert.Equal("model.safetensors", Assert.Single(facts.Errors).File);
     }
 
     [Fact]
     public void Inspect_PointerOfGitLfs_IsAFault()
     {
         Put("model.safetensors", "version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 5\n");
-        Assert.Contains("git lfs pull", Assert.Single(Inspect().Faults).What, StringComparison.Ordinal);
+        Assert.Contains("git lfs pull", Assert.Single(Inspect().Errors).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -85,7 +85,7 @@ public sealed class ModelInspectorTests : IDisposable
     {
         Put("model.safetensors", WeightBytes.SmallSafetensors());
         Put(path, content);
-        Assert.Equal(path, Assert.Single(Inspect().Faults).File);
+        Assert.Equal(path, Assert.Single(Inspect().Errors).File);
     }
 
     [Fact]
@@ -93,9 +93,9 @@ public sealed class ModelInspectorTests : IDisposable
     {
         Put("model.safetensors", WeightBytes.SmallSafetensors());
         Put("model.safetensors.aria2", "\0\u0001");
-        Assert.Contains("model.safetensors.aria2", Assert.Single(Inspect().Faults).What, StringComparison.Ordinal);
+        Assert.Contains("model.safetensors.aria2", Assert.Single(Inspect().Errors).Message, StringComparison.Ordinal);
         var alone = FolderScan.Run(_folder.Path("model.safetensors"));
-        Assert.Equal("model.safetensors", Assert.Single(ModelInspector.Inspect(alone).Faults).File);
+        Assert.Equal("model.safetensors", Assert.Single(ModelInspector.Inspect(alone).Errors).File);
     }
 
     [Theory]
@@ -107,7 +107,7 @@ public sealed class ModelInspectorTests : IDisposable
         Put("old.pt", WeightBytes.TorchPickle());
         Put("raw.bin", Encoding.UTF8.GetBytes("no pickle at all, but a vocabulary"));
         var facts = Inspect();
-        Assert.Empty(facts.Faults);
+        Assert.Empty(facts.Errors);
         Assert.Equal([HazardLabels.ContainsPickle], facts.Facts.Hazards.AsEnumerable());
         Assert.Equal(["old.pt", "pytorch_model.bin"], facts.Hazards.Select(h => h.File));
     }
@@ -120,7 +120,7 @@ public sealed class ModelInspectorTests : IDisposable
         Put("model.pt", ZipBytes.Archive(deflated, ("m/data.pkl", WeightBytes.Pickle("cos\nsystem\n(S'id'\ntR."))));
         var facts = Inspect();
         Assert.Equal([HazardLabels.ContainsPickle, HazardLabels.DangerousPickle], facts.Facts.Hazards.AsEnumerable());
-        Assert.Contains(facts.Hazards, h => h.Why == "holds the pickle m/data.pkl, and it imports os.system");
+        Assert.Contains(facts.Hazards, h => h.Reason == "holds the pickle m/data.pkl, and it imports os.system");
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class ModelInspectorTests : IDisposable
         var before = GC.GetAllocatedBytesForCurrentThread();
         var facts = Inspect();
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4 << 20);
-        Assert.Contains(facts.Hazards, h => h.Why.Contains("inflates to more than", StringComparison.Ordinal));
+        Assert.Contains(facts.Hazards, h => h.Reason.Contains("inflates to more than", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -191,15 +191,15 @@ public sealed class ModelInspectorTests : IDisposable
     {
         Put("config.json", "{\"architectures\": [");
         var facts = Inspect();
-        Assert.Empty(facts.Faults);
+        Assert.Empty(facts.Errors);
         Assert.Contains("'config.json' cannot be read", Assert.Single(facts.Notes), StringComparison.Ordinal);
     }
 
     private void Fault(string what, byte[] archive)
     {
         Put("model.pt", archive);
-        var fault = Assert.Single(Inspect().Faults);
-        Assert.Contains(what.Split('|'), part => fault.What.Contains(part, StringComparison.Ordinal));
+        var fault = Assert.Single(Inspect().Errors);
+        Assert.Contains(what.Split('|'), part => fault.Message.Contains(part, StringComparison.Ordinal));
     }
 
     private void Put(string path, byte[] content) => _folder.Write(path, content);
@@ -208,5 +208,5 @@ public sealed class ModelInspectorTests : IDisposable
 
     private FolderScanResult Scan() => FolderScan.Run(_folder.Root);
 
-    private ModelFacts Inspect() => ModelInspector.Inspect(Scan());
+    private ModelInspection Inspect() => ModelInspector.Inspect(Scan());
 }

@@ -152,7 +152,7 @@ public sealed class ModelHasherTests(ITestOutputHelper output) : IDisposable
         var contents = files.ToDictionary(f => f.Path, f => f.Content);
         Assert.All(result.Model.Manifest.Files, f =>
             Assert.Equal(new Hash256(SHA256.HashData(contents[f.Path])), f.Sha256));
-        Assert.Null(result.Model.Manifest.Disagreement(result.Model.Metainfo));
+        Assert.Null(result.Model.Manifest.FindMismatch(result.Model.Metainfo));
         Assert.Equal(files.Sum(f => (long)f.Content.Length), result.Model.Bytes);
     }
 

@@ -26,7 +26,7 @@ public sealed class FolderScanTests : IDisposable
         Assert.Equal([".gitattributes", "dir/z", "dir-y/q", "dir.x"], scan.Files.Select(f => f.Path));
         Assert.Equal([1, 1, 2, 0], scan.Files.Select(f => f.Bytes));
         Assert.Equal(_folder.Path("m"), scan.Root);
-        Assert.All(scan.Files, f => Assert.Equal(FileStamp.Of(f.FullPath), f.Stamp));
+        Assert.All(scan.Files, f => Assert.Equal(FileStamp.Read(f.FullPath), f.Stamp));
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class FolderScanTests : IDisposable
     {
         var path = _folder.Write("model.gguf", [1, 2]);
         var scan = FolderScan.Run(path);
-        Assert.Equal([new ScannedFile("model.gguf", path, FileStamp.Of(path)!.Value)], scan.Files.AsEnumerable());
+        Assert.Equal([new ScannedFile("model.gguf", path, FileStamp.Read(path)!.Value)], scan.Files.AsEnumerable());
         Assert.Equal(_folder.Root, scan.Root);
     }
 
@@ -74,7 +74,7 @@ public sealed class FolderScanTests : IDisposable
         Assert.Equal([".vscode", "notes.txt", "sub/.DS_Store", "sub/deep/.env"], scan.LeftOut.Select(l => l.Path));
         Assert.Equal(
             [".vscode/settings.json", "notes.txt", "sub/.DS_Store", "sub/deep/.env"], scan.Spare.Select(f => f.Path));
-        var notes = LeftOutNotes.Of(scan.LeftOut).ToList();
+        var notes = LeftOutNotes.Format(scan.LeftOut).ToList();
         Assert.Equal(2, notes.Count);
         Assert.Contains(
             "'notes.txt' (holds an access token of a hub), 'sub/deep/.env'", notes[0], StringComparison.Ordinal);
@@ -96,7 +96,7 @@ public sealed class FolderScanTests : IDisposable
         _folder.Write("w", [1]);
         _folder.Write(".hidden/a.json", [1]);
         _folder.Write(".hidden/b.txt", [1]);
-        var scan = FolderScan.Run(_folder.Root, new FileChoice([".hidden/*.json"], []));
+        var scan = FolderScan.Run(_folder.Root, new ModelFileFilter([".hidden/*.json"], []));
         Assert.Equal([".hidden/a.json", "w"], scan.Files.Select(f => f.Path));
     }
 

@@ -49,7 +49,7 @@ internal static class ReleasedState
             ("$old", WrittenIn), ("$new", folder));
         // Unpacked files are new ones to the file system; the owner's were not replaced.
         foreach (var path in Directory.EnumerateFiles(own, "*", SearchOption.AllDirectories))
-            if (FileStamp.Of(path) is { } stamp)
+            if (FileStamp.Read(path) is { } stamp)
                 Run(connection, "UPDATE local_file SET mtime_ns = $ns, inode = $inode WHERE path = $path",
                     ("$ns", stamp.ModifiedNs), ("$inode", unchecked((long)stamp.Inode)),
                     ("$path", Path.GetRelativePath(own, path)));

@@ -23,7 +23,7 @@ public sealed class ReleasedStateTests : IDisposable
         using var store = NodeStore.Open(_state, StoreFiles.Time);
         var network = store.Membership.Get()!.Network;
         Assert.Equal(ReleasedState.Network, $"{network}");
-        Assert.True(File.Exists(state.FounderKeyPath(network)), "the founder's key is found");
+        Assert.True(File.Exists(state.GetFounderKeyPath(network)), "the founder's key is found");
     }
 
     [Fact]
@@ -32,7 +32,8 @@ public sealed class ReleasedStateTests : IDisposable
         using var store = NodeStore.Open(_state, StoreFiles.Time);
         Assert.True(store.ClosedCleanly);
         Assert.Equal(
-            [(ReleasedState.TheirModel, false, SliceSet.Of([0])), (ReleasedState.OwnModel, true, SliceSet.Of([0]))],
+            [(ReleasedState.TheirModel, false, SliceSet.Create([0])),
+                (ReleasedState.OwnModel, true, SliceSet.Create([0]))],
             store.Models.List().Select(m => ($"{m.Key.Model}", m.InPlace, m.Verified)));
         Assert.All(store.Models.List(), model => Assert.True(Directory.Exists(model.Key.Folder), model.Key.Folder));
         Assert.NotEmpty(store.Records.LoadAll());
@@ -47,12 +48,12 @@ public sealed class ReleasedStateTests : IDisposable
         using var key = NodeKey.LoadOrCreate(Path.Combine(_state, "node.key"));
         using var store = NodeStore.Open(_state, StoreFiles.Time);
         var ledger = new DonationLedger(store.Donations, key.Id, _state, new LinuxVolumes(), StoreFiles.Time);
-        var donation = Assert.Single(ledger.Look());
+        var donation = Assert.Single(ledger.GetStatus());
         Assert.Equal(DonationState.Present, donation.State);
         Assert.Equal(
             (Path.Combine(_state, "donation"), 50_000_000L, false),
             (donation.Donation.Path, donation.Donation.QuotaBytes, donation.Donation.Returning));
-        Assert.False(ledger.RaiseGeneration(donation.Donation.Id), "the store is as new as the folder");
+        Assert.False(ledger.IncrementGeneration(donation.Donation.Id), "the store is as new as the folder");
     }
 
     [Fact]

@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Node.Storage.Replicas.Holdings;
 
 public sealed class PieceRunTests
 {
-    private readonly PieceRun _run = new(new PieceVerified("a", 5) { Addition = 1 });
+    private readonly PieceRun _run = new(new PieceVerified("a", 5) { AdditionId = 1 });
 
     [Fact]
     public void ConsecutivePieces_AreAppended_UntilTheRunIsClosed()
@@ -22,7 +22,7 @@ public sealed class PieceRunTests
     [InlineData("b", 1, 6)]
     public void OtherPieces_AreNotAppended(string key, long addition, int piece)
     {
-        Assert.False(_run.TryAppend(new PieceVerified(key, piece) { Addition = addition }));
+        Assert.False(_run.TryAppend(new PieceVerified(key, piece) { AdditionId = addition }));
         Assert.Equal([5], _run.Close());
     }
 }

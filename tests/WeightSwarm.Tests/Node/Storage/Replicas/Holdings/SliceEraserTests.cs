@@ -18,7 +18,7 @@ public sealed class SliceEraserTests : IDisposable
 
     private ModelContent Content => new(_model.Entry, _model.Manifest, _model.Metainfo);
 
-    private DiskFiles Files => DiskFiles.Whole(_model.Metainfo);
+    private DiskFiles Files => DiskFiles.CreateUncut(_model.Metainfo);
 
     private string PathOf(int file) => Path.Combine(Root, _model.Metainfo.Name, _model.Metainfo.Files[file].Path);
 
@@ -33,12 +33,12 @@ public sealed class SliceEraserTests : IDisposable
 
     private void AssertWhole(int slice)
     {
-        var (first, count) = _model.Entry.PiecesOf(slice);
+        var (first, count) = _model.Entry.GetPieceRange(slice);
         for (var piece = first; piece < first + count; piece++)
         {
-            var index = _model.Metainfo.FileOf(piece);
+            var index = _model.Metainfo.GetFileIndex(piece);
             var at = (int)((piece - _model.Metainfo.Files[index].FirstPiece) * _model.Metainfo.PieceLength);
-            var bytes = (int)_model.Metainfo.PieceBytes(piece);
+            var bytes = (int)_model.Metainfo.GetPieceBytes(piece);
             Assert.True(
                 File.ReadAllBytes(PathOf(index)).AsSpan(at, bytes).SequenceEqual(
                     _model.ContentOf(index).Slice(at, bytes)), $"piece {piece} of slice {slice} has changed");
@@ -53,8 +53,8 @@ public sealed class SliceEraserTests : IDisposable
         for (var round = 0; round < 60; round++)
         {
             WriteAll();
-            var gone = SliceSet.Of(Enumerable.Range(0, _model.Entry.Slices).Where(_ => random.Below(2) == 0));
-            var kept = SliceSet.Of(Enumerable.Range(0, _model.Entry.Slices).Except(gone.Slices));
+            var gone = SliceSet.Create(Enumerable.Range(0, _model.Entry.Slices).Where(_ => random.NextBelow(2) == 0));
+            var kept = SliceSet.Create(Enumerable.Range(0, _model.Entry.Slices).Except(gone.Slices));
             Assert.Equal(0, SliceEraser.Erase(Content, Files, Root, gone, kept));
             foreach (var slice in kept.Slices) AssertWhole(slice);
         }
@@ -65,16 +65,16 @@ public sealed class SliceEraserTests : IDisposable
     {
         WriteAll();
         const int large = 6;
-        var before = FileFacts.Of(PathOf(large))!;
+        var before = FileMetadata.Read(PathOf(large))!;
         var file = _model.Metainfo.Files[large];
-        var own = Enumerable.Range(file.FirstPiece, file.Pieces).Select(_model.Entry.SliceOf).Distinct().ToList();
+        var own = Enumerable.Range(file.FirstPiece, file.Pieces).Select(_model.Entry.GetSliceIndex).Distinct().ToList();
         Assert.True(own.Count > 1);
         SliceEraser.Erase(
-            Content, Files, Root, SliceSet.Of([own[1]]), SliceSet.Of(own.Where(s => s != own[1])));
-        var after = FileFacts.Of(PathOf(large))!;
+            Content, Files, Root, SliceSet.Create([own[1]]), SliceSet.Create(own.Where(s => s != own[1])));
+        var after = FileMetadata.Read(PathOf(large))!;
         Assert.Equal(before.Bytes, after.Bytes);
-        Assert.True(after.BlockBytes <= before.BlockBytes - AuditedModel.PieceBytes,
-            $"{before.BlockBytes} bytes before, {after.BlockBytes} after");
+        Assert.True(after.AllocatedBytes <= before.AllocatedBytes - AuditedModel.PieceBytes,
+            $"{before.AllocatedBytes} bytes before, {after.AllocatedBytes} after");
     }
 
     [Fact]
@@ -83,12 +83,12 @@ public sealed class SliceEraserTests : IDisposable
         WriteAll();
         const int large = 6;
         var other = Path.Combine(Root, "other program's");
-        Assert.Equal(LinkOutcome.Made, HardLink.Make(PathOf(large), other, out _));
+        Assert.Equal(LinkOutcome.Created, HardLink.Create(PathOf(large), other, out _));
         var file = _model.Metainfo.Files[large];
-        var own = Enumerable.Range(file.FirstPiece, file.Pieces).Select(_model.Entry.SliceOf).Distinct().ToList();
-        var kept = SliceSet.Of(own.Where(slice => slice != own[1]));
-        Assert.True(SliceEraser.Erase(Content, Files, Root, SliceSet.Of([own[1]]), kept) > 0);
-        SliceEraser.Erase(Content, Files, Root, SliceSet.Of(own), SliceSet.Empty);
+        var own = Enumerable.Range(file.FirstPiece, file.Pieces).Select(_model.Entry.GetSliceIndex).Distinct().ToList();
+        var kept = SliceSet.Create(own.Where(slice => slice != own[1]));
+        Assert.True(SliceEraser.Erase(Content, Files, Root, SliceSet.Create([own[1]]), kept) > 0);
+        SliceEraser.Erase(Content, Files, Root, SliceSet.Create(own), SliceSet.Empty);
         Assert.False(File.Exists(PathOf(large)));
         Assert.True(File.ReadAllBytes(other).AsSpan().SequenceEqual(_model.ContentOf(large)));
     }

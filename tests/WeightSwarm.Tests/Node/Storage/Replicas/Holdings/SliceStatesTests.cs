@@ -11,7 +11,7 @@ public class SliceStatesTests
     public void Move_AgainstTheArrows_NamesModelSliceAndBothStates()
     {
         var states = Of(held: [3]);
-        var fault = Assert.Throws<InvalidOperationException>(() => states.Move(3, SliceState.Fetching));
+        var fault = Assert.Throws<InvalidOperationException>(() => states.SetState(3, SliceState.Fetching));
         Assert.Equal("org/model: slice 3 cannot go from Held to Fetching", fault.Message);
         Assert.Equal(SliceState.Held, states[3]);
     }
@@ -20,12 +20,13 @@ public class SliceStatesTests
     [Fact]
     public void Held_IsReached_FromSecuringAndTrashAlone() => Assert.Equal(
         [SliceState.Securing, SliceState.Trash],
-        Enum.GetValues<SliceState>().Where(from => SliceStates.Allows(from, SliceState.Held)));
+        Enum.GetValues<SliceState>().Where(from => SliceStates.CanTransition(from, SliceState.Held)));
 
     /// <summary>Only what was given up can be deleted, and only what was held can be given up.</summary>
     [Fact]
     public void Trash_IsReached_FromHeldAlone() => Assert.Equal(
-        [SliceState.Held], Enum.GetValues<SliceState>().Where(from => SliceStates.Allows(from, SliceState.Trash)));
+        [SliceState.Held],
+        Enum.GetValues<SliceState>().Where(from => SliceStates.CanTransition(from, SliceState.Trash)));
 
     [Fact]
     public void New_SliceThatIsNamedTwice_IsHeldBeforeItIsAnythingElse()
@@ -43,13 +44,14 @@ public class SliceStatesTests
         for (var step = 0; step < 2000; step++)
         {
             var (slice, to) = (random.Next(Slices), (SliceState)random.Next(7));
-            if (SliceStates.Allows(states[slice], to)) states.Move(slice, to);
-            var sets = Enum.GetValues<SliceState>().Select(state => (State: state, In: states.In(state))).ToList();
+            if (SliceStates.CanTransition(states[slice], to)) states.SetState(slice, to);
+            var sets = Enum.GetValues<SliceState>().Select(state => (State: state, In: states.GetSlices(state)))
+                .ToList();
             Assert.Equal(Slices, sets.Sum(set => set.In.Count));
             Assert.All(sets, set => Assert.All(set.In.Slices, s => Assert.Equal(set.State, states[s])));
         }
     }
 
     private static SliceStates Of(int[]? held = null, int[]? trash = null, int[]? doubted = null) => new(
-        "org/model", Slices, SliceSet.Of(held ?? []), SliceSet.Of(trash ?? []), SliceSet.Of(doubted ?? []));
+        "org/model", Slices, SliceSet.Create(held ?? []), SliceSet.Create(trash ?? []), SliceSet.Create(doubted ?? []));
 }

@@ -11,11 +11,11 @@ public sealed class AnnounceRoundTests
     {
         var round = new AnnounceRound();
         List<AnnouncedModel> models = [new("c", "c-1", 7), new("b", "", 7), new("rare", "rare-1", 1)];
-        Assert.Equal(["rare", "b"], round.Take(models, 2));
+        Assert.Equal(["rare", "b"], round.NextBatch(models, 2));
         models.Add(new AnnouncedModel("new", "new-1", 0));
-        Assert.Equal(["new", "c", "new-1", "rare-1", "c-1"], round.Take(models, 50));
-        Assert.Empty(round.Take(models, 50));
-        Assert.Equal(7, new AnnounceRound().Take(models, 50).Count);
+        Assert.Equal(["new", "c", "new-1", "rare-1", "c-1"], round.NextBatch(models, 50));
+        Assert.Empty(round.NextBatch(models, 50));
+        Assert.Equal(7, new AnnounceRound().NextBatch(models, 50).Count);
     }
 
     [Theory]
@@ -26,14 +26,14 @@ public sealed class AnnounceRoundTests
     [InlineData(15_000, 25)]
     [InlineData(60_000, 100)]
     public void Length_OfARound_IsBelowWhatTheDhtRemembers_AsLongAsThatIsPossible(int torrents, int minutes) =>
-        Assert.InRange(AnnounceRound.LengthMs(torrents), (minutes - 1) * Minute, minutes * Minute);
+        Assert.InRange(AnnounceRound.GetLengthMs(torrents), (minutes - 1) * Minute, minutes * Minute);
 
     [Fact]
     public void Gap_IsNeverLongerThanASecond_SoThatFewTorrentsAreFoundAtOnce()
     {
-        Assert.Equal(1000, AnnounceRound.GapMs(0));
-        Assert.Equal(1000, AnnounceRound.GapMs(10));
-        Assert.Equal(375, AnnounceRound.GapMs(4000));
-        Assert.Equal(100, AnnounceRound.GapMs(1_000_000));
+        Assert.Equal(1000, AnnounceRound.GetGapMs(0));
+        Assert.Equal(1000, AnnounceRound.GetGapMs(10));
+        Assert.Equal(375, AnnounceRound.GetGapMs(4000));
+        Assert.Equal(100, AnnounceRound.GetGapMs(1_000_000));
     }
 }

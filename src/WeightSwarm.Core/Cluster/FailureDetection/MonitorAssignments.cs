@@ -1,0 +1,65 @@
+using System.Runtime.InteropServices;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Identity;
+
+namespace WeightSwarm.Core.Cluster.FailureDetection;
+
+/// <summary>
+/// The nodes that this node monitors. Updated incrementally: a new node is compared against the few current subjects,
+/// and considered once as a subject itself. Only a departure requires a full rebuild.
+/// </summary>
+internal sealed class MonitorAssignments(NodeId self)
+{
+    private readonly Monitors.Member _self = new(self);
+    private readonly List<Monitors.Member> _members = [];
+    // For each subject, the number of monitors ranked ahead of this node; less than Monitors.PerNode.
+    private readonly SortedDictionary<NodeId, int> _ahead = [];
+    private bool _isMember;
+
+    /// <summary>The subjects, ordered by id.</summary>
+    public IReadOnlyCollection<NodeId> Subjects => _ahead.Keys;
+
+    public bool Contains(NodeId subject) => _ahead.ContainsKey(subject);
+
+    /// <summary>The monitors of a node, best first.</summary>
+    public IReadOnlyList<NodeId> GetMonitors(NodeId subject) =>
+        Monitors.Select(subject, CollectionsMarshal.AsSpan(_members));
+
+    /// <summary>Recomputes all subjects.</summary>
+    public void Rebuild(IEnumerable<NodeId> nodes, IReadOnlyCollection<NodeId> reachable)
+    {
+        _members.Clear();
+        _members.AddRange(reachable.Select(n => new Monitors.Member(n)));
+        _isMember = reachable.Contains(self);
+        _ahead.Clear();
+        foreach (var node in nodes) Consider(node);
+    }
+
+    /// <summary>Applies a node that joined or gained an address; returns false if a rebuild is needed.</summary>
+    public bool TryApply(Arrival arrival)
+    {
+        if (arrival.Node == self && arrival.GainedAddress) return false;
+        if (arrival.GainedAddress) AddMember(new Monitors.Member(arrival.Node));
+        if (arrival.IsNew) Consider(arrival.Node);
+        return true;
+    }
+
+    private void AddMember(Monitors.Member member)
+    {
+        _members.Add(member);
+        List<NodeId>? behind = null;
+        foreach (var subject in _ahead.Keys)
+            if (member.Node != subject && member.IsAhead(subject, _self))
+                (behind ??= []).Add(subject);
+        foreach (var subject in behind ?? [])
+            if (++_ahead[subject] == Monitors.PerNode)
+                _ahead.Remove(subject);
+    }
+
+    private void Consider(NodeId subject)
+    {
+        if (!_isMember || subject == self) return;
+        var ahead = Monitors.CountAhead(subject, _self, CollectionsMarshal.AsSpan(_members));
+        if (ahead < Monitors.PerNode) _ahead[subject] = ahead;
+    }
+}

@@ -1,0 +1,123 @@
+using System.Net;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Core.Cluster.Membership;
+
+/// <summary>
+/// Tracks how long each member has been known and which members are admitted. Keys are free, but time and addresses are
+/// not: a member is on probation for its first three weeks, and each address range has a member limit
+/// (<see cref="AddressRangeLimits"/>). Members seen when this node joined, or soon after, skip probation, because a new
+/// node knows nobody's age and in a new network every node is new. With the domain rule "node", neither probation nor
+/// the limits apply.
+/// </summary>
+internal sealed class MemberAdmission(NodeId self)
+{
+    private const int MaxKnown = 1 << 18;
+
+    private readonly SortedDictionary<NodeId, (long FirstMs, long LastMs)> _known = [];
+    private readonly SortedDictionary<NodeId, IReadOnlyList<IPAddress>> _members = [];
+    private AddressRangeLimits _caps = new();
+    private Policy? _policy;
+    private long? _joinedMs;
+
+    private bool IsOpen => _policy is { Domains: DomainRule.Subnet };
+
+    /// <summary>Number of members that exceed the limit of their address range.</summary>
+    public int OverLimitCount => _caps.OverLimitCount;
+
+    /// <summary>
+    /// Restores when a node was first seen or, for this node, when it joined. The time is monotonic and may be long
+    /// before startup.
+    /// </summary>
+    public void RestoreFirstSeen(NodeId node, long firstMs)
+    {
+        if (node == self) _joinedMs = firstMs;
+        else if (_known.Count < MaxKnown) _known[node] = (firstMs, firstMs);
+    }
+
+    /// <summary>Applies a new charter's policy and recomputes admission, longest-known members first.</summary>
+    public void ApplyPolicy(Policy policy)
+    {
+        _policy = policy;
+        _caps = new AddressRangeLimits();
+        if (!IsOpen)
+        {
+            _members.Clear();
+            _known.Clear();
+            return;
+        }
+        foreach (var node in _members.Keys.OrderBy(GetFirstSeenMs).ThenBy(n => n).ToList())
+            _caps.Join(node, _members[node]);
+    }
+
+    /// <summary>
+    /// Registers the members that joined under the rule "node", after a change to "subnet". Their age was not tracked,
+    /// so none of them is put on probation.
+    /// </summary>
+    public void AdmitExisting(IEnumerable<KeyValuePair<NodeId, V1.Node>> nodes)
+    {
+        if (!IsOpen || _joinedMs is not { } joined) return;
+        foreach (var (node, body) in nodes)
+        {
+            if (node == self || _members.ContainsKey(node)) continue;
+            RestoreFirstSeen(node, joined);
+            _members[node] = [.. body.Endpoints.Select(endpoint => new IPAddress(endpoint.Ip.Span))];
+            _caps.Join(node, _members[node]);
+        }
+    }
+
+    /// <summary>Handles a member's first or updated node record.</summary>
+    public void OnNodeRecord(NodeId node, IReadOnlyList<IPAddress> addresses, Instant now)
+    {
+        _joinedMs ??= now.MonotonicMs;
+        // The rule "node" needs no tracking, and such a network may have ten thousand nodes.
+        if (node == self || _policy is not null && !IsOpen) return;
+        if (_known.TryGetValue(node, out var known)) _known[node] = known with { LastMs = now.MonotonicMs };
+        else Track(node, now);
+        _members[node] = addresses;
+        if (IsOpen) _caps.Join(node, addresses);
+    }
+
+    /// <summary>Removes a member whose lease ended, and returns the members admitted in its place.</summary>
+    public IReadOnlyList<NodeId> OnLeft(NodeId node)
+    {
+        _members.Remove(node);
+        return IsOpen ? _caps.Leave(node) : [];
+    }
+
+    /// <summary>Whether a member is counted and dialled, and has its records broadcast.</summary>
+    public bool IsAdmitted(NodeId node) => !_caps.IsOverLimit(node);
+
+    /// <summary>
+    /// Returns the monotonic end of a member's probation; null for this node or a member that never had one.
+    /// </summary>
+    public long? GetProbationEndMs(NodeId node)
+    {
+        if (!IsOpen || node == self || _joinedMs is not { } joined) return null;
+        var first = GetFirstSeenMs(node);
+        return first <= joined + _policy!.Timings.SettleMs ? null
+            : first == long.MaxValue ? first : first + _policy.Timings.ProbationMs;
+    }
+
+    /// <summary>
+    /// Returns the monotonic time at which a member was first seen; the maximum value if it is not tracked.
+    /// </summary>
+    public long GetFirstSeenMs(NodeId node) => _known.TryGetValue(node, out var known) ? known.FirstMs : long.MaxValue;
+
+    private void Track(NodeId node, Instant now)
+    {
+        if (_known.Count >= MaxKnown) ForgetLost(now);
+        // If the table is still full, the new node stays on probation rather than evicting a known one.
+        if (_known.Count < MaxKnown) _known.Add(node, (now.MonotonicMs, now.MonotonicMs));
+    }
+
+    private void ForgetLost(Instant now)
+    {
+        var lostMs = (_policy?.Timings ?? Timings.Real).LostMs;
+        foreach (var (node, known) in _known.ToList())
+            if (!_members.ContainsKey(node) && now.MonotonicMs - known.LastMs > lostMs)
+                _known.Remove(node);
+    }
+}

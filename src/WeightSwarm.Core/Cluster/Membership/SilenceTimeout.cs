@@ -1,0 +1,13 @@
+using WeightSwarm.Core.Common.Policies;
+
+namespace WeightSwarm.Core.Cluster.Membership;
+
+/// <summary>The timeout after which a peer counts as silent. It grows as this node's local health worsens.</summary>
+internal sealed class SilenceTimeout
+{
+    /// <summary>This node's local health score, from 0 (healthy) to 8.</summary>
+    public int Health { get; set; }
+
+    /// <summary>Returns the timeout in milliseconds.</summary>
+    public long GetSilenceMs(Timings timings) => timings.ProbeMs * timings.ProbeMisses * (1 + Health);
+}

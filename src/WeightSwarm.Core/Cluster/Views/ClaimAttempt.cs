@@ -1,0 +1,73 @@
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>
+/// One node's attempts to fetch one slice, as observed by this node, which determine when its claim times out. Claiming
+/// again or restarting the fetch does not reset the timeout. Only a new maximum of progress does, and it must be proven
+/// once this node requires proof. Times are on the observer's monotonic clock, in milliseconds.
+/// </summary>
+/// <param name="StartedMs">When the current or most recent claim started.</param>
+/// <param name="Best">The highest progress ever reported, in percent.</param>
+/// <param name="BestAtMs">When that progress was first reported.</param>
+/// <param name="SeenMs">When the claim was last updated.</param>
+/// <param name="Open">Whether the claim is active.</param>
+internal readonly record struct ClaimAttempt(long StartedMs, int Best, long BestAtMs, long SeenMs, bool Open)
+{
+    /// <summary>The parts of the slice that the claimant reports as downloaded.</summary>
+    public SliceProgressMap Reported { get; init; } = SliceProgressMap.Empty;
+
+    /// <summary>The progress proven to this node; null while no proof is required.</summary>
+    public ClaimProof? Proof { get; init; }
+
+    /// <summary>Time of the last progress that this node accepts.</summary>
+    public long AcceptedAtMs => Proof?.AcceptedAtMs ?? BestAtMs;
+
+    /// <summary>The parts that are reported but not proven.</summary>
+    public SliceProgressMap Unproven => Proof is { } proof ? Reported.Except(proof.Proven) : Reported;
+
+    /// <summary>Whether the claim is active, is not disproved and has unproven progress to challenge.</summary>
+    public bool NeedsProof =>
+        Open && Proof is { Failed: false } proof && BestAtMs > proof.AcceptedAtMs && !Unproven.IsEmpty;
+
+    /// <summary>Creates the attempt for a node's first claim.</summary>
+    public static ClaimAttempt Create(int percent, SliceProgressMap reported, long nowMs) =>
+        new(nowMs, percent, nowMs, nowMs, true) { Reported = reported };
+
+    /// <summary>Applies a repeated or updated claim.</summary>
+    public ClaimAttempt WithClaim(int percent, SliceProgressMap reported, long nowMs)
+    {
+        var updated = this with { StartedMs = Open
+            ? StartedMs : nowMs, SeenMs = nowMs, Open = true, Reported = reported };
+        return percent > Best ? updated with { Best = percent, BestAtMs = nowMs } : updated;
+    }
+
+    /// <summary>Marks the claim as cancelled or expired.</summary>
+    public ClaimAttempt AsEnded(long nowMs) => this with { SeenMs = nowMs, Open = false };
+
+    /// <summary>
+    /// Starts requiring proof. The first is due within half the timeout, or the remaining time if that is less.
+    /// </summary>
+    public ClaimAttempt AsSuspect(long ttlMs, long nowMs) => Proof is not null ? this
+        : this with { Proof = new ClaimProof(Math.Min(BestAtMs, nowMs - ttlMs / 2), SliceProgressMap.Empty, false) };
+
+    /// <summary>Records a proven leaf of these parts, which confirms the progress reported by that time.</summary>
+    public ClaimAttempt WithProof(SliceProgressMap parts, long reportedAtMs) =>
+        Proof is not { } proof ? this : this with
+    {
+        Proof = proof with
+        {
+            AcceptedAtMs = Math.Max(proof.AcceptedAtMs, reportedAtMs),
+            Proven = proof.Proven.Union(parts),
+        },
+    };
+
+    /// <summary>Marks the claim as disproved.</summary>
+    public ClaimAttempt AsDisproved() => Proof is { } proof ? this with { Proof = proof with { Failed = true } } : this;
+}
+
+/// <summary>The progress that a claimant has proven to this node for one fetch.</summary>
+/// <param name="AcceptedAtMs">When the latest proven progress was reported.</param>
+/// <param name="Proven">The parts for which a leaf was proven.</param>
+/// <param name="Failed">Whether the claim was disproved.</param>
+internal sealed record ClaimProof(long AcceptedAtMs, SliceProgressMap Proven, bool Failed);

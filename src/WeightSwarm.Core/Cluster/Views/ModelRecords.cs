@@ -1,0 +1,22 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Cluster.Views;
+
+/// <summary>The records about one model, from which its view is built.</summary>
+internal sealed class ModelRecords
+{
+    public SortedDictionary<NodeId, CuratedEntry> Entries { get; } = [];
+    public SortedDictionary<NodeId, V1.Holding> Holdings { get; } = [];
+    /// <summary>The active claims.</summary>
+    public SortedDictionary<(int Slice, NodeId Node), SliceClaim> Claims { get; } = [];
+    /// <summary>This node's history of each claim, including cancelled ones.</summary>
+    public SortedDictionary<(int Slice, NodeId Node), ClaimAttempt> Attempts { get; } = [];
+    public SortedDictionary<(int Slice, NodeId Node), SliceIntent> Intents { get; } = [];
+    /// <summary>Origin reports from all nodes, whether or not they hold the model.</summary>
+    public SortedDictionary<NodeId, OriginFinding> OriginReports { get; } = [];
+    /// <summary>The cached view; null after a change.</summary>
+    public ModelView? View { get; set; }
+    /// <summary>The model's bucket, computed on first use.</summary>
+    public int? Bucket { get; set; }
+}

@@ -1,0 +1,41 @@
+using System.Collections.Immutable;
+
+namespace WeightSwarm.Core.Common.Names;
+
+/// <summary>Suggests known names for a mistyped one.</summary>
+public static class NameSuggestions
+{
+    private const int MaxNames = 3, MinPrefixLength = 3;
+
+    /// <summary>Returns up to three names that resemble the typed one, closest first.</summary>
+    public static ImmutableArray<string> Find(string typed, IEnumerable<string> names) =>
+        Find(typed, names, name => ComputeDistance(typed, name));
+
+    /// <summary>Returns up to three close names by a custom distance. Longer input tolerates more edits.</summary>
+    public static ImmutableArray<string> Find(string typed, IEnumerable<string> names, Func<string, int> distance)
+    {
+        if (typed.Length == 0) return [];
+        // Two edits would leave almost nothing of a short word.
+        var maxDistance = Math.Min(Math.Max(2, typed.Length / 4), typed.Length / 2);
+        return
+        [
+            .. names.Distinct(StringComparer.Ordinal).Select(name => (Name: name, Distance: distance(name)))
+                .Where(near => near.Distance <= maxDistance)
+                .OrderBy(near => near.Distance).ThenBy(near => near.Name, StringComparer.Ordinal)
+                .Take(MaxNames).Select(near => near.Name),
+        ];
+    }
+
+    /// <summary>Returns the case-insensitive edit distance. A prefix of three or more characters counts as 1.</summary>
+    public static int ComputeDistance(string typed, string name)
+    {
+        (typed, name) = (AsciiCase.ToLower(typed), AsciiCase.ToLower(name));
+        if (typed == name) return 0;
+        var isPrefix = typed.Length >= MinPrefixLength && name.StartsWith(typed, StringComparison.Ordinal);
+        return isPrefix ? 1 : EditDistance.Compute(typed, name);
+    }
+
+    /// <summary>Returns "did you mean A, B? " to put before a remedy, or "" if there are no names.</summary>
+    public static string FormatQuestion(IReadOnlyCollection<string> names) =>
+        names.Count == 0 ? "" : $"did you mean {string.Join(", ", names)}? ";
+}

@@ -1,0 +1,267 @@
+namespace WeightSwarm.Core.Common.Policies;
+
+/// <summary>The urgency of a replica deficit. U0 is the most urgent: only the last copy is left.</summary>
+public enum Urgency
+{
+    /// <summary>At most one recent copy.</summary>
+    U0 = 0,
+    /// <summary>Two recent copies, or fewer than a third of the target.</summary>
+    U1 = 1,
+    /// <summary>Below target.</summary>
+    U2 = 2,
+    /// <summary>Enough copies, but a failure-domain rule is broken.</summary>
+    U3 = 3,
+    /// <summary>Nothing to do.</summary>
+    None = 4,
+}
+
+/// <summary>The delays for taking on a replica at one urgency level, in milliseconds.</summary>
+/// <param name="ConfirmMs">How long a deficit must persist before a node acts.</param>
+/// <param name="StepMs">Additional delay per rank in the rendezvous order.</param>
+/// <param name="ClaimTtlMs">How long a claim stays valid without progress.</param>
+public readonly record struct AcquireDelays(long ConfirmMs, long StepMs, long ClaimTtlMs)
+{
+    /// <summary>Maximum lifetime of a claim, so that false progress reports cannot block others forever.</summary>
+    public long MaxFetchMs => 12 * ClaimTtlMs;
+}
+
+/// <summary>
+/// An immutable timing profile holding every network timer, in milliseconds. The charter selects it so that all nodes
+/// agree. No timer is defined anywhere else.
+/// </summary>
+public sealed record Timings
+{
+    private const long Second = 1_000, Minute = 60 * Second, Hour = 60 * Minute, Day = 24 * Hour;
+
+    /// <summary>"real" or "drill".</summary>
+    public required string Name { get; init; }
+    /// <summary>Interval at which a node renews its records.</summary>
+    public required long LeaseRenewMs { get; init; }
+    /// <summary>Lifetime of a node's records unless renewed.</summary>
+    public required long LeaseTtlMs { get; init; }
+    /// <summary>How long an offline copy counts as durable, until a grace period is learned for its node.</summary>
+    public required long GraceMs { get; init; }
+    /// <summary>A copy counts as recent when its holder was seen within this window.</summary>
+    public required long RecentMs { get; init; }
+    /// <summary>A copy counts as online when its holder was seen within this window.</summary>
+    public required long OnlineMs { get; init; }
+    /// <summary>Interval between a monitor's probes.</summary>
+    public required long ProbeMs { get; init; }
+    /// <summary>Number of consecutive failed probes before a monitor reports a node down.</summary>
+    public required int ProbeMisses { get; init; }
+    /// <summary>Processing lag at which a node considers itself degraded.</summary>
+    public required long LagMs { get; init; }
+    /// <summary>Interval between planner runs.</summary>
+    public required long PlanMs { get; init; }
+    /// <summary>Delay between a release's intent and its proofs of possession (W in the trim theorem).</summary>
+    public required long ReleaseWaitMs { get; init; }
+    /// <summary>How long responses to a release's challenges stay valid (R in docs/internals/releases.md).</summary>
+    public required long ProofValidityMs { get; init; }
+    /// <summary>Lifetime of an intent. Exceeds the release wait, proof validity and clock skew combined.</summary>
+    public required long IntentTtlMs { get; init; }
+    /// <summary>Backoff after a withdrawn release: the retry comes after one to two times this value.</summary>
+    public required long ReleaseBackoffMs { get; init; }
+    /// <summary>Additional delay before an intent, per rank among the surplus holders.</summary>
+    public required long ReleaseStepMs { get; init; }
+    /// <summary>Maximum random delay added before an intent.</summary>
+    public required long ReleaseJitterMs { get; init; }
+    /// <summary>How long a surplus must persist before a copy is trimmed.</summary>
+    public required long SurplusMs { get; init; }
+    /// <summary>How long after an entry changes its copies are protected from trimming.</summary>
+    public required long EntrySettleMs { get; init; }
+    /// <summary>
+    /// Like <see cref="EntrySettleMs"/>, for changes by a curator: long enough for the founder to notice a stolen key.
+    /// Models catalogued within this period rank below all older ones.
+    /// </summary>
+    public required long CuratorSettleMs { get; init; }
+    /// <summary>Interval between audits of each copy.</summary>
+    public required long AuditMs { get; init; }
+    /// <summary>Base timeout of an audit challenge; the transfer time of its bytes is added.</summary>
+    public required long AuditTimeoutMs { get; init; }
+    /// <summary>
+    /// Delay before challenging again a holder that denied having a slice. Longer than a node's startup and than the
+    /// time its retraction takes to arrive.
+    /// </summary>
+    public required long AuditConfirmMs { get; init; }
+    /// <summary>Interval between timed-hash challenges for a slice that both nodes hold.</summary>
+    public required long TimedChallengeMs { get; init; }
+    /// <summary>How long released data stays in the trash.</summary>
+    public required long TrashMs { get; init; }
+    /// <summary>Approximate period in which the scrub re-reads every byte.</summary>
+    public required long ScrubMs { get; init; }
+    /// <summary>Quiet period after startup, during which a node does not assess its peers.</summary>
+    public required long StartupQuietMs { get; init; }
+    /// <summary>Time offline after which a node's copies are dropped from every count.</summary>
+    public required long LostMs { get; init; }
+    /// <summary>How long a newly seen node stays on probation in an open network.</summary>
+    public required long ProbationMs { get; init; }
+    /// <summary>Period after joining during which the peers a node meets are exempt from probation.</summary>
+    public required long SettleMs { get; init; }
+    /// <summary>Maximum clock skew between two nodes before records are rejected.</summary>
+    public required long ClockSkewMs { get; init; }
+    /// <summary>Window over which the circuit breaker for mass outages averages its baseline.</summary>
+    public required long BreakerWindowMs { get; init; }
+    /// <summary>Interval between anti-entropy rounds with each neighbour.</summary>
+    public required long ReconcileMs { get; init; }
+    /// <summary>Interval between anti-entropy rounds with a uniformly random member.</summary>
+    public required long ReconcileFarMs { get; init; }
+    /// <summary>Minimum interval between published holdings for one model.</summary>
+    public required long HoldingGapMs { get; init; }
+    /// <summary>Initial backoff for a failing origin server; doubles with each failure.</summary>
+    public required long OriginRetryMs { get; init; }
+    /// <summary>Maximum backoff for an origin server, unless it requests a longer one.</summary>
+    public required long MaxOriginRetryMs { get; init; }
+    /// <summary>Time without data after which an origin counts as stalled.</summary>
+    public required long OriginStallMs { get; init; }
+    /// <summary>How long an origin is avoided after serving files that do not match the model.</summary>
+    public required long OriginDistrustMs { get; init; }
+    /// <summary>Approximate interval between a watcher's checks that the origin still has a model.</summary>
+    public required long OriginCheckMs { get; init; }
+    /// <summary>
+    /// Additional delay before a watcher's first check, per rank in the draw of watchers. Also the minimum interval
+    /// between a watcher's checks.
+    /// </summary>
+    public required long OriginStepMs { get; init; }
+    /// <summary>Interval between core ticks.</summary>
+    public required long TickMs { get; init; }
+    /// <summary>Initial backoff after a failed dial; doubles each time, up to 16 times this value.</summary>
+    public required long DialRetryMs { get; init; }
+    /// <summary>Minimum interval between a node's announcements, which are batched in between.</summary>
+    public required long AnnounceMs { get; init; }
+    /// <summary>Delay before requesting a record that was announced but not received.</summary>
+    public required long GraftMs { get; init; }
+    /// <summary>Delay before requesting the record from the next announcer.</summary>
+    public required long GraftRetryMs { get; init; }
+    /// <summary>Time without incoming data after which a restore fails.</summary>
+    public required long RestoreTimeoutMs { get; init; }
+    /// <summary>The delays for taking on a replica at this urgency.</summary>
+    public required AcquireDelays U0 { get; init; }
+    /// <inheritdoc cref="U0"/>
+    public required AcquireDelays U1 { get; init; }
+    /// <inheritdoc cref="U0"/>
+    public required AcquireDelays U2 { get; init; }
+    /// <inheritdoc cref="U0"/>
+    public required AcquireDelays U3 { get; init; }
+
+    /// <summary>Returns the delays for an urgency. <see cref="Urgency.None"/> uses those of U3.</summary>
+    public AcquireDelays GetAcquireDelays(Urgency urgency) => urgency switch
+    {
+        Urgency.U0 => U0,
+        Urgency.U1 => U1,
+        Urgency.U2 => U2,
+        _ => U3,
+    };
+
+    /// <summary>The profile for production networks.</summary>
+    public static Timings Real { get; } = new()
+    {
+        Name = "real",
+        LeaseRenewMs = Day,
+        LeaseTtlMs = 72 * Hour,
+        GraceMs = 72 * Hour,
+        RecentMs = Day,
+        OnlineMs = 15 * Minute,
+        ProbeMs = Minute,
+        ProbeMisses = 3,
+        LagMs = Second,
+        PlanMs = Minute,
+        ReleaseWaitMs = 30 * Minute,
+        ProofValidityMs = Minute,
+        IntentTtlMs = 2 * Hour,
+        ReleaseBackoffMs = 6 * Hour,
+        ReleaseStepMs = 10 * Minute,
+        ReleaseJitterMs = Hour,
+        SurplusMs = 7 * Day,
+        EntrySettleMs = 30 * Day,
+        CuratorSettleMs = 90 * Day,
+        AuditMs = Day,
+        AuditTimeoutMs = 30 * Second,
+        AuditConfirmMs = 15 * Minute,
+        TimedChallengeMs = 30 * Day,
+        TrashMs = 7 * Day,
+        ScrubMs = 30 * Day,
+        StartupQuietMs = 5 * Minute,
+        LostMs = 30 * Day,
+        ProbationMs = 21 * Day,
+        SettleMs = Day,
+        ClockSkewMs = 10 * Minute,
+        BreakerWindowMs = 3 * Day,
+        ReconcileMs = 5 * Minute,
+        ReconcileFarMs = 15 * Minute,
+        HoldingGapMs = Minute,
+        OriginRetryMs = Second,
+        MaxOriginRetryMs = 15 * Minute,
+        OriginStallMs = 20 * Second,
+        OriginDistrustMs = Day,
+        OriginCheckMs = 7 * Day,
+        OriginStepMs = Hour,
+        TickMs = Second,
+        DialRetryMs = 15 * Second,
+        AnnounceMs = Second / 4,
+        GraftMs = Second / 2,
+        GraftRetryMs = Second / 4,
+        RestoreTimeoutMs = 2 * Minute,
+        U0 = new AcquireDelays(0, 10 * Second, 5 * Minute),
+        U1 = new AcquireDelays(Minute, 30 * Second, 30 * Minute),
+        U2 = new AcquireDelays(10 * Minute, 90 * Second, Day),
+        U3 = new AcquireDelays(Day, Hour, Day),
+    };
+
+    /// <summary>The profile for demos and tests on one machine: the same rules, thousands of times faster.</summary>
+    public static Timings Drill { get; } = new()
+    {
+        Name = "drill",
+        LeaseRenewMs = 10 * Second,
+        LeaseTtlMs = 30 * Second,
+        GraceMs = 20 * Second,
+        RecentMs = 8 * Second,
+        OnlineMs = 3 * Second,
+        ProbeMs = Second,
+        ProbeMisses = 3,
+        LagMs = Second,
+        PlanMs = Second,
+        ReleaseWaitMs = 3 * Second,
+        ProofValidityMs = 2 * Second,
+        IntentTtlMs = 20 * Second,
+        ReleaseBackoffMs = 3 * Second,
+        ReleaseStepMs = Second,
+        ReleaseJitterMs = 2 * Second,
+        SurplusMs = 5 * Second,
+        EntrySettleMs = 10 * Second,
+        CuratorSettleMs = 30 * Second,
+        AuditMs = 10 * Second,
+        AuditTimeoutMs = 5 * Second,
+        AuditConfirmMs = 11 * Second,
+        TimedChallengeMs = Minute,
+        TrashMs = Minute,
+        ScrubMs = 5 * Minute,
+        StartupQuietMs = 3 * Second,
+        LostMs = 5 * Minute,
+        ProbationMs = 210 * Second,
+        SettleMs = 10 * Second,
+        ClockSkewMs = 5 * Second,
+        BreakerWindowMs = Minute,
+        ReconcileMs = 5 * Second,
+        ReconcileFarMs = 15 * Second,
+        HoldingGapMs = Second / 4,
+        OriginRetryMs = Second / 10,
+        MaxOriginRetryMs = 2 * Second,
+        OriginStallMs = Second,
+        OriginDistrustMs = 5 * Minute,
+        OriginCheckMs = 5 * Second,
+        OriginStepMs = Second,
+        TickMs = Second / 10,
+        DialRetryMs = Second / 2,
+        AnnounceMs = Second / 10,
+        GraftMs = Second / 2,
+        GraftRetryMs = Second / 4,
+        RestoreTimeoutMs = 10 * Second,
+        U0 = new AcquireDelays(0, Second, 10 * Second),
+        U1 = new AcquireDelays(Second / 2, Second, 20 * Second),
+        U2 = new AcquireDelays(Second, 2 * Second, 30 * Second),
+        U3 = new AcquireDelays(10 * Second, 5 * Second, 30 * Second),
+    };
+
+    /// <summary>Returns the profile with this name, or null.</summary>
+    public static Timings? FindByName(string name) => name switch { "real" => Real, "drill" => Drill, _ => null };
+}

@@ -1,0 +1,149 @@
+namespace WeightSwarm.Core.Content.Formats;
+
+/// <summary>The kind of a model file, which determines how it is inspected.</summary>
+public enum ModelFileKind
+{
+    /// <summary>Text, images and other files that need no inspection.</summary>
+    Other,
+    /// <summary>Safetensors weights, whose header can be validated.</summary>
+    Safetensors,
+    /// <summary>GGUF weights, whose header can be validated.</summary>
+    Gguf,
+    /// <summary>An ONNX model, which may refer to weights in other files.</summary>
+    Onnx,
+    /// <summary>An index that maps tensors to shards.</summary>
+    ShardIndex,
+    /// <summary>A config file that declares the architecture.</summary>
+    Config,
+    /// <summary>A zip archive that may contain pickles, as written by PyTorch, Keras and NumPy.</summary>
+    Archive,
+    /// <summary>A bare pickle.</summary>
+    Pickle,
+    /// <summary>A file that loaders would treat as a pickle but that lacks the header of protocol 2 or newer.</summary>
+    PossiblePickle,
+    /// <summary>HDF5, as saved by older Keras. May contain Lambda layers.</summary>
+    Hdf5,
+    /// <summary>A tar archive containing pickles, as saved by NeMo and early versions of torch.</summary>
+    Tar,
+    /// <summary>A NumPy array, which may contain pickled objects.</summary>
+    Numpy,
+    /// <summary>A single compressed file, such as joblib writes.</summary>
+    Compressed,
+    /// <summary>Weights in a code-free format that is not inspected: Flax, TensorFlow Lite, older ggml.</summary>
+    OtherWeights,
+    /// <summary>Unrecognised content.</summary>
+    Unknown,
+}
+
+/// <summary>Classifies files by their leading bytes where possible, otherwise by name.</summary>
+public static class ModelFileClassifier
+{
+    /// <summary>Determines a file's kind.</summary>
+    /// <param name="path">Relative path.</param>
+    /// <param name="head">Its first <see cref="FileSignature.HeadBytes"/> bytes, or all if shorter. Empty to classify
+    /// by name.</param>
+    public static ModelFileKind Classify(string path, ReadOnlySpan<byte> head)
+    {
+        var joinedPath = SplitPartName.Parse(path)?.OriginalPath ?? path;
+        var kindByName = ClassifyByName(joinedPath);
+        // For these kinds, the parser reports content that does not match the name.
+        if (head.IsEmpty || kindByName is ModelFileKind.Safetensors or ModelFileKind.Gguf or ModelFileKind.ShardIndex
+            or ModelFileKind.Config
+            or ModelFileKind.Onnx) return kindByName;
+        if (FileSignature.DetectKind(head, IsPickleExtension(GetExtension(joinedPath))) is { } kind) return kind;
+        // Flax's msgpack files have no signature.
+        if (kindByName is ModelFileKind.PossiblePickle || GetExtension(joinedPath) == ".msgpack") return kindByName;
+        if (!FileSignature.IsHarmless(joinedPath, head)) return ModelFileKind.Unknown;
+        return kindByName is ModelFileKind.OtherWeights ? kindByName : ModelFileKind.Other;
+    }
+
+    /// <summary>Whether files of this kind contain weights.</summary>
+    public static bool IsWeights(ModelFileKind kind) =>
+        kind is not (ModelFileKind.Other or ModelFileKind.ShardIndex or ModelFileKind.Config);
+
+    /// <summary>Whether loaders treat a file with this name as containing pickles.</summary>
+    public static bool IsPickledName(string path) =>
+        IsPickleExtension(GetExtension(path)) || GetExtension(path) == ".nemo";
+
+    /// <summary>Whether a zip archive's name shows that no weight loader wrote it.</summary>
+    public static bool IsForeignArchive(string path) => !IsPickledName(path) && GetExtension(path).Length > 0;
+
+    /// <summary>Whether the name alone indicates weights or an archive.</summary>
+    public static bool IsWeightsName(string path) => IsWeights(ClassifyByName(path));
+
+    /// <summary>
+    /// Whether a file contains text although its name is used only for weights. Names ending in .bin or .pt are also
+    /// used for text.
+    /// </summary>
+    /// <param name="path">Relative path.</param>
+    /// <param name="head">Its first <see cref="FileSignature.HeadBytes"/> bytes, or all if shorter.</param>
+    public static bool IsTextInWeightsFile(string path, ReadOnlySpan<byte> head)
+    {
+        if (head.IsEmpty || !PlainText.IsTextInAnyEncoding(head)) return false;
+        var name = path[(path.LastIndexOf('/') + 1)..].ToLowerInvariant();
+        return GetExtension(name) is ".ckpt" or ".pth" or ".h5" or ".pdparams" or ".msgpack" or ".tflite"
+            || GetExtension(name) == ".bin" && (name.StartsWith("model", StringComparison.Ordinal)
+                || name.Contains("pytorch_model", StringComparison.Ordinal)
+                || name.StartsWith("adapter_model", StringComparison.Ordinal));
+    }
+
+    /// <summary>
+    /// Whether the file is always machine-generated, so a web page or error message in it is a mistake.
+    /// </summary>
+    public static bool IsMachineGenerated(string path)
+    {
+        var name = path[(path.LastIndexOf('/') + 1)..].ToLowerInvariant();
+        return name is "vocab.txt" or "merges.txt" || GetExtension(name) is ".json" or ".model" or ".tiktoken"
+            or ".spm" or ".vocab" or ".yaml" or ".yml" or ".py";
+    }
+
+    /// <summary>Whether the name indicates a script, program or library.</summary>
+    public static bool IsCodeName(string path) => GetExtension(path) is ".py" or ".pyc" or ".pyd" or ".so" or ".dll"
+        or ".dylib" or ".exe" or ".sh" or ".bat" or ".cmd" or ".ps1" or ".jar" or ".whl" or ".llamafile";
+
+    private static ModelFileKind ClassifyByName(string path)
+    {
+        var name = path[(path.LastIndexOf('/') + 1)..];
+        if (ShardName.Parse(name) is { StartsWithZero: true }) return ModelFileKind.Unknown;
+        var extension = GetExtension(name);
+        return extension switch
+        {
+            ".json" => ClassifyJson(name),
+            ".safetensors" => ModelFileKind.Safetensors,
+            ".gguf" => ModelFileKind.Gguf,
+            ".onnx" => ModelFileKind.Onnx,
+            ".h5" or ".hdf5" => ModelFileKind.Hdf5,
+            ".npy" => ModelFileKind.Numpy,
+            ".nemo" or ".tar" => ModelFileKind.Tar,
+            ".msgpack" or ".tflite" => ModelFileKind.OtherWeights,
+            ".zip" => ModelFileKind.Archive,
+            ".gz" or ".tgz" or ".bz2" or ".xz" or ".zst" or ".7z" or ".rar" => ModelFileKind.Compressed,
+            ".data" => name.Contains(".onnx", StringComparison.OrdinalIgnoreCase)
+                ? ModelFileKind.Unknown : ModelFileKind.Other,
+            ".onnx_data" or ".ot" or ".pb" or ".weights" or ".params" or ".pdiparams" or ".mlmodel"
+                or ".caffemodel" or ".engine" or ".t7" => ModelFileKind.Unknown,
+            _ => IsPickleExtension(extension) ? ModelFileKind.PossiblePickle : ModelFileKind.Other,
+        };
+    }
+
+    private static string GetExtension(string path)
+    {
+        var dot = path.LastIndexOf('.');
+        return dot <= path.LastIndexOf('/') ? "" : path[dot..].ToLowerInvariant();
+    }
+
+    private static ModelFileKind ClassifyJson(string name)
+    {
+        // The variant may come before or after "index", as in model.safetensors.index.fp16.json.
+        if (name.Contains(".safetensors.index.", StringComparison.Ordinal)
+            || name.Contains(".bin.index.", StringComparison.Ordinal))
+            return ModelFileKind.ShardIndex;
+        return name is "config.json" or "model_index.json" or "tokenizer_config.json" or "preprocessor_config.json"
+            or "processor_config.json" or "adapter_config.json" ? ModelFileKind.Config : ModelFileKind.Other;
+    }
+
+    private static bool IsPickleExtension(string extension) =>
+        extension is ".bin" or ".pt" or ".pth" or ".pt2" or ".ptl"
+        or ".ckpt" or ".pkl" or ".pickle" or ".joblib" or ".dill" or ".keras" or ".npz" or ".pdparams" or ".pdopt"
+        or ".th" or ".sav";
+}

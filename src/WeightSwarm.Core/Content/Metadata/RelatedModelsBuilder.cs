@@ -1,0 +1,41 @@
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Formats;
+
+namespace WeightSwarm.Core.Content.Metadata;
+
+/// <summary>Collects the references that a model's files make to other models, ignoring self-references.</summary>
+/// <param name="self">The model's own ORG/MODEL name.</param>
+internal sealed class RelatedModelsBuilder(string self)
+{
+    private readonly List<(string Model, string Part)> _needed = [];
+    private readonly List<string> _madeFrom = [];
+
+    /// <summary>Whether some required model supplies this component.</summary>
+    public bool HasPart(string part) => _needed.Exists(item => item.Part == part);
+
+    /// <summary>Records a required component, if the text names a model.</summary>
+    public void AddRequired(string text, string part)
+    {
+        if (RepositoryName.Parse(text) is { } model) _needed.Add((model, part));
+    }
+
+    /// <summary>Records a model that this one was derived from, if the text names one.</summary>
+    public void AddDerivedFrom(string text)
+    {
+        if (RepositoryName.Parse(text) is { } model) _madeFrom.Add(model);
+    }
+
+    /// <summary>Returns the distinct models in order of first mention.</summary>
+    public RelatedModels Build()
+    {
+        var needed = _needed.Where(item => !IsSame(item.Model, self))
+            .GroupBy(item => AsciiCase.ToLower(item.Model), StringComparer.Ordinal)
+            .Select(group => new RequiredModel(group.First().Model, [.. group.Select(item => item.Part)])).ToList();
+        return RelatedModels.Create(
+            needed,
+            _madeFrom.Where(model => !IsSame(model, self) && !needed.Exists(item => IsSame(item.Model, model)))
+                .DistinctBy(AsciiCase.ToLower));
+    }
+
+    private static bool IsSame(string left, string right) => left.Equals(right, StringComparison.OrdinalIgnoreCase);
+}

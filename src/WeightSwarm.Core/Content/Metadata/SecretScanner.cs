@@ -1,0 +1,67 @@
+namespace WeightSwarm.Core.Content.Metadata;
+
+/// <summary>
+/// Scans a small file for access tokens and private keys in known formats. Zero bytes are skipped, so UTF-16 text as
+/// written by Windows is scanned too.
+/// </summary>
+public static class SecretScanner
+{
+    /// <summary>
+    /// Maximum size of a file worth scanning, in bytes. Larger files are unlikely to be text with a token.
+    /// </summary>
+    public const int MaxSearchedBytes = 4 << 20;
+
+    private const int MinTokenLength = 30;
+
+    /// <summary>Returns a phrase to append to the file's name if a secret is found, otherwise null.</summary>
+    public static string? Find(ReadOnlySpan<byte> content)
+    {
+        if (content.Contains((byte)0)) content = RemoveZeros(content);
+        if (HasToken(content, "hf_"u8) || HasToken(content, "api_org_"u8))
+            return "contains a Hugging Face access token";
+        if (HasToken(content, "ghp_"u8) || HasToken(content, "github_pat_"u8)) return "contains a GitHub access token";
+        return HasPrivateKey(content) ? "contains a private key" : null;
+    }
+
+    private static bool HasToken(ReadOnlySpan<byte> text, ReadOnlySpan<byte> prefix)
+    {
+        var isInWord = false;
+        while (text.IndexOf(prefix) is var at and >= 0)
+        {
+            var starts = at == 0 ? !isInWord : !IsWordCharacter(text[at - 1]);
+            text = text[(at + prefix.Length)..];
+            var length = 0;
+            while (length < text.Length && IsWordCharacter(text[length])) length++;
+            if (starts && length >= MinTokenLength && !IsPlaceholder(text[..length])) return true;
+            text = text[length..];
+            isInWord = length > 0;
+        }
+        return false;
+    }
+
+    private static bool HasPrivateKey(ReadOnlySpan<byte> text)
+    {
+        while (text.IndexOf("-----BEGIN "u8) is var at and >= 0)
+        {
+            text = text[(at + 11)..];
+            // Look only as far as one line, such as "-----BEGIN OPENSSH PRIVATE KEY-----".
+            if (text[..Math.Min(text.Length, 60)].IndexOf("PRIVATE KEY"u8) >= 0) return true;
+        }
+        return false;
+    }
+
+    /// <summary>Matches documentation placeholders such as "hf_xxxxxxxx".</summary>
+    private static bool IsPlaceholder(ReadOnlySpan<byte> token) => token.IndexOfAnyExcept((byte)'x', (byte)'X') < 0;
+
+    private static bool IsWordCharacter(byte b) => char.IsAsciiLetterOrDigit((char)b) || b == '_';
+
+    private static byte[] RemoveZeros(ReadOnlySpan<byte> content)
+    {
+        var kept = new byte[content.Length];
+        var count = 0;
+        foreach (var b in content)
+            if (b != 0)
+                kept[count++] = b;
+        return kept[..count];
+    }
+}

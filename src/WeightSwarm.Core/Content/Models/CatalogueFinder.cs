@@ -1,0 +1,97 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Torrents;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>The way in which an entry matched a search.</summary>
+public enum FoundBy
+{
+    /// <summary>Its name or its info-hash.</summary>
+    Name,
+    /// <summary>Its commit or other revision name.</summary>
+    Revision,
+    /// <summary>Its name, although a different revision was requested.</summary>
+    OtherRevision,
+    /// <summary>Its source or origin address.</summary>
+    Source,
+    /// <summary>Its name contains every word of the query.</summary>
+    Words,
+    /// <summary>It is derived from the requested model, or requires it.</summary>
+    Relative,
+}
+
+/// <summary>
+/// Searches the catalogue from partial knowledge: a former name, a commit or a dead URL. Unlike
+/// <see cref="ModelSearch"/>, which resolves a command's argument to one entry, it returns every entry that may help,
+/// including withdrawn ones.
+/// </summary>
+public static class CatalogueFinder
+{
+    // git shows seven characters of a commit.
+    private const int MinCommitLength = 7;
+
+    private static readonly char[] _separators = ['/', '-', '_', '.', ' ', ':', '@'];
+
+    /// <summary>Returns the entries with the best kind of match, or none.</summary>
+    /// <param name="text">A name, a commit, an info-hash, a magnet link or an address.</param>
+    /// <param name="entries">The catalogue.</param>
+    /// <param name="by">How they matched.</param>
+    public static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries, out FoundBy by)
+    {
+        text = ExtractInfoHash(text.Trim());
+        foreach (var reason in Enum.GetValues<FoundBy>())
+        {
+            by = reason;
+            if (Find(text, entries, reason) is { IsEmpty: false } found) return found;
+        }
+        by = default;
+        return [];
+    }
+
+    /// <summary>Returns a magnet link's info-hash, or any other text unchanged.</summary>
+    private static string ExtractInfoHash(string text)
+    {
+        const string Multihash = "1220";
+        if (MagnetLink.Parse(text) is not { } link) return text;
+        var hash = link.Hashes[^1].Split(':')[^1];
+        return hash.Length > 64 ? hash[Multihash.Length..] : hash;
+    }
+
+    private static ImmutableArray<Entry> Find(string text, IReadOnlyCollection<Entry> entries, FoundBy by)
+    {
+        var address = ModelAddress.Parse(text);
+        return by switch
+        {
+            FoundBy.Name => ModelSearch.Find(text, entries),
+            FoundBy.Revision => [.. entries.Where(entry => IsCommit(text, entry) || IsCommit(address.Revision, entry))],
+            FoundBy.OtherRevision => address.Revision.Length > 0 ? ModelSearch.Find(address.Name, entries) : [],
+            FoundBy.Source => [.. entries.Where(entry => HasSource(entry, address.Name))],
+            FoundBy.Words => FindByWords(SplitWords(address.Name), entries),
+            _ => [.. entries.Where(entry => IsRelated(entry.Facts?.Related, address.Name))],
+        };
+    }
+
+    private static bool IsCommit(string text, Entry entry) =>
+        text.Length >= MinCommitLength && entry.Revision.StartsWith(text, StringComparison.OrdinalIgnoreCase);
+
+    private static bool HasSource(Entry entry, string name) =>
+        name.Contains('/', StringComparison.Ordinal) && (RefersTo(entry.Source, name) || RefersTo(entry.Origin, name));
+
+    /// <summary>Whether an address refers to exactly this model name, not just one that starts with it.</summary>
+    private static bool RefersTo(string address, string name) =>
+        ModelAddress.Parse(address).Name.Equals(name, StringComparison.OrdinalIgnoreCase);
+
+    private static ImmutableArray<Entry> FindByWords(string[] words, IReadOnlyCollection<Entry> entries) =>
+        words.Length == 0 ? [] : [.. entries.Where(entry =>
+        {
+            var own = SplitWords(entry.Model);
+            return words.All(word => own.Contains(word, StringComparer.OrdinalIgnoreCase));
+        })];
+
+    private static string[] SplitWords(string name) => name.Split(_separators, StringSplitOptions.RemoveEmptyEntries);
+
+    private static bool IsRelated(RelatedModels? related, string name) => related is not null &&
+        related.MadeFrom.Concat(related.Needed.Select(needed => needed.Model))
+            .Contains(name, StringComparer.OrdinalIgnoreCase);
+}

@@ -1,0 +1,30 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Identity;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>The effective entry for a model that several curators may have catalogued.</summary>
+/// <param name="Entry">The founder's entry, or else that of the smallest key with the highest requested copy
+/// count.</param>
+/// <param name="Author">The author of that entry.</param>
+/// <param name="ChangedMs">Time of the latest change to any of the entries, in Unix milliseconds.</param>
+/// <param name="AddedMs">Time the model was first catalogued, in Unix milliseconds.</param>
+internal sealed record EffectiveEntry(Entry Entry, NodeId Author, long ChangedMs, long AddedMs)
+{
+    /// <summary>
+    /// Selects the effective entry, or returns null if no active entry counts. The founder's entry or withdrawal
+    /// overrides all others; a curator can withdraw only its own entry.
+    /// </summary>
+    public static EffectiveEntry? Select(IReadOnlyCollection<CuratedEntry> entries, NodeId founder, Curation curation)
+    {
+        var founderEntry = entries.FirstOrDefault(e => e.Author == founder && !e.IsInherited);
+        if (founderEntry is { Entry.Active: false }) return null;
+        var active = entries.Where(e => e.Entry.Active && curation.IsWithinBudget(e)).ToImmutableArray();
+        if (active.IsEmpty) return null;
+        var (changed, added) = (entries.Max(e => e.Dates.ChangedMs), active.Min(e => e.Dates.AddedMs));
+        if (founderEntry is not null) return new EffectiveEntry(founderEntry.Entry, founder, changed, added);
+        // 0 means the policy's copy count, which no curator can lower either.
+        var copies = active.Any(e => e.Entry.Copies == 0) ? 0 : active.Max(e => e.Entry.Copies);
+        return new EffectiveEntry(active[0].Entry with { Copies = copies }, active[0].Author, changed, added);
+    }
+}

@@ -1,0 +1,111 @@
+using WeightSwarm.Core.Common.Names;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>
+/// An immutable, parsed SPDX expression (ISO/IEC 5962 annex D), used to test whether every way of using a model falls
+/// under a pattern. With AND all licences apply, with OR any one may be chosen, and AND binds tighter.
+/// </summary>
+internal sealed class LicenceExpression
+{
+    private const string And = "and", Or = "or", With = "with", Open = "(", Close = ")";
+
+    // Reverse Polish notation: lower-case licences, with each operator after its two operands.
+    private readonly string[] _terms;
+    private readonly bool _isValid;
+
+    private LicenceExpression(string[] terms, bool isValid) => (_terms, _isValid) = (terms, isValid);
+
+    /// <summary>Parses any text. If it is not a valid expression, only its identifiers are used.</summary>
+    public static LicenceExpression Parse(string licence)
+    {
+        var words = AsciiCase.ToLower(licence)
+            .Replace("(", " ( ", StringComparison.Ordinal).Replace(")", " ) ", StringComparison.Ordinal)
+            .Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        var terms = new List<string>(words.Length);
+        var isValid = TryConvertToPostfix(JoinExceptions(words), terms) && IsWellFormed(terms);
+        return new LicenceExpression([.. terms], isValid);
+    }
+
+    /// <summary>
+    /// Whether every way of using the model involves a licence matching the pattern (lower case, with <c>*</c> and
+    /// <c>?</c>). For an invalid expression, whether any identifier matches.
+    /// </summary>
+    public bool RequiresLicence(string pattern)
+    {
+        if (!_isValid) return _terms.Any(term => !IsOperator(term) && Matches(pattern, term));
+        var bound = new Stack<bool>();
+        foreach (var term in _terms)
+        {
+            if (!IsOperator(term)) bound.Push(Matches(pattern, term));
+            else if (term == And) bound.Push(bound.Pop() | bound.Pop());
+            else bound.Push(bound.Pop() & bound.Pop());
+        }
+        return bound.Pop();
+    }
+
+    private static bool IsOperator(string term) => term is And or Or;
+
+    /// <summary>
+    /// A pattern without an exception matches the licence with any exception; otherwise only with that one.
+    /// </summary>
+    private static bool Matches(string pattern, string term)
+    {
+        var exception = term.IndexOf(' ', StringComparison.Ordinal);
+        return FileGlob.MatchesName(pattern, term) ||
+            (exception > 0 && FileGlob.MatchesName(pattern, term[..exception]));
+    }
+
+    private static List<string> JoinExceptions(string[] words)
+    {
+        var joined = new List<string>(words.Length);
+        for (var i = 0; i < words.Length; i++)
+        {
+            var isException = words[i] == With && joined.Count > 0 && i + 1 < words.Length;
+            if (!isException) joined.Add(words[i]);
+            else joined[^1] += $" {With} {words[++i]}";
+        }
+        return joined;
+    }
+
+    /// <summary>Dijkstra's shunting-yard algorithm. Returns false if the parentheses are unbalanced.</summary>
+    private static bool TryConvertToPostfix(List<string> words, List<string> terms)
+    {
+        var operators = new Stack<string>();
+        var isValid = true;
+        foreach (var word in words)
+        {
+            if (word == Open) operators.Push(word);
+            else if (word == Close)
+            {
+                while (operators.Count > 0 && operators.Peek() != Open) terms.Add(operators.Pop());
+                isValid &= operators.TryPop(out _);
+            }
+            else if (!IsOperator(word)) terms.Add(word);
+            else
+            {
+                while (operators.Count > 0 && operators.Peek() is var top && (top == And || (top == Or && word == Or)))
+                    terms.Add(operators.Pop());
+                operators.Push(word);
+            }
+        }
+        while (operators.TryPop(out var rest))
+        {
+            isValid &= rest != Open;
+            if (rest != Open) terms.Add(rest);
+        }
+        return isValid;
+    }
+
+    /// <summary>Whether every operator has two operands and exactly one result remains.</summary>
+    private static bool IsWellFormed(List<string> terms)
+    {
+        var depth = 0;
+        foreach (var term in terms)
+        {
+            if (IsOperator(term) && depth < 2) return false;
+            depth += IsOperator(term) ? -1 : 1;
+        }
+        return depth == 1;
+    }
+}

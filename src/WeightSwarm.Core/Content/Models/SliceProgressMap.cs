@@ -1,0 +1,81 @@
+using System.Numerics;
+
+namespace WeightSwarm.Core.Content.Models;
+
+/// <summary>
+/// An immutable bitmap, least significant bit first, of the parts of a slice that a claim reports as stored and
+/// verified. A part is one piece or, if the slice has more than <see cref="MaxParts"/> pieces, a run of consecutive
+/// pieces; the last may be shorter. Pieces arrive in any order, so larger parts would hide a fetch's progress.
+/// </summary>
+public sealed class SliceProgressMap : IEquatable<SliceProgressMap>
+{
+    /// <summary>Maximum number of parts per slice.</summary>
+    public const int MaxParts = 1024;
+
+    /// <summary>Maximum size of the bitmap.</summary>
+    public const int MaxBytes = MaxParts / 8;
+
+    private readonly byte[] _bits;
+
+    private SliceProgressMap(byte[] bits) => _bits = bits;
+
+    /// <summary>The empty map.</summary>
+    public static SliceProgressMap Empty { get; } = new([]);
+
+    /// <summary>Whether no part is set.</summary>
+    public bool IsEmpty => _bits.Length == 0;
+
+    /// <summary>Number of parts set.</summary>
+    public int Count => _bits.Sum(b => BitOperations.PopCount(b));
+
+    /// <summary>Returns the pieces per part, at least one, for a slice with the given piece count.</summary>
+    public static int GetPiecesPerPart(int pieces) => (pieces - 1) / MaxParts + 1;
+
+    /// <summary>Creates a map from a slice's piece flags. A part is set if all its pieces are.</summary>
+    public static SliceProgressMap FromPieces(ReadOnlySpan<bool> pieces)
+    {
+        var bits = new byte[MaxBytes];
+        var perPart = GetPiecesPerPart(pieces.Length);
+        for (int part = 0, at = 0; at < pieces.Length; part++, at += perPart)
+            if (!pieces.Slice(at, Math.Min(perPart, pieces.Length - at)).Contains(false))
+                bits[part >> 3] |= (byte)(1 << (part & 7));
+        return FromBitmap(bits);
+    }
+
+    /// <summary>Reads a bitmap from the wire, dropping anything beyond <see cref="MaxBytes"/>.</summary>
+    public static SliceProgressMap FromBitmap(ReadOnlySpan<byte> bitmap)
+    {
+        var used = bitmap[..Math.Min(bitmap.Length, MaxBytes)].TrimEnd((byte)0);
+        return used.IsEmpty ? Empty : new SliceProgressMap(used.ToArray());
+    }
+
+    /// <summary>Returns the bitmap without trailing zero bytes.</summary>
+    public byte[] ToArray() => (byte[])_bits.Clone();
+
+    /// <summary>Whether the part is set.</summary>
+    public bool Contains(int part) => part >> 3 < _bits.Length && (_bits[part >> 3] >> (part & 7) & 1) != 0;
+
+    /// <summary>Returns the parts that are in this map but not the other.</summary>
+    public SliceProgressMap Except(SliceProgressMap others) =>
+        Combine(others, (mine, theirs) => (byte)(mine & ~theirs));
+
+    /// <summary>Returns the parts that are in either map.</summary>
+    public SliceProgressMap Union(SliceProgressMap others) => Combine(others, (mine, theirs) => (byte)(mine | theirs));
+
+    /// <inheritdoc/>
+    public bool Equals(SliceProgressMap? other) => other is not null && _bits.AsSpan().SequenceEqual(other._bits);
+
+    /// <inheritdoc/>
+    public override bool Equals(object? obj) => Equals(obj as SliceProgressMap);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Count;
+
+    private SliceProgressMap Combine(SliceProgressMap others, Func<byte, byte, byte> join)
+    {
+        var bits = new byte[Math.Max(_bits.Length, others._bits.Length)];
+        for (var i = 0; i < bits.Length; i++)
+            bits[i] = join(i < _bits.Length ? _bits[i] : (byte)0, i < others._bits.Length ? others._bits[i] : (byte)0);
+        return FromBitmap(bits);
+    }
+}

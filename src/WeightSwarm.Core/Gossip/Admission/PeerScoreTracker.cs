@@ -1,0 +1,72 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Protocol.Messages;
+
+namespace WeightSwarm.Core.Gossip.Admission;
+
+/// <summary>Stores the scores of up to 4,096 peers, and keeps them for a day after a peer disconnects.</summary>
+internal sealed class PeerScoreTracker
+{
+    private const int MaxPeers = 4096;
+    private const long RetentionMs = 86_400_000;
+
+    private readonly SortedDictionary<NodeId, TrackedPeer> _peers = [];
+    private readonly SortedDictionary<Violation, long> _violations = [];
+
+    private sealed class TrackedPeer
+    {
+        public PeerScore Score { get; } = new();
+        public long SeenMs { get; set; }
+    }
+
+    /// <summary>Violation counts for all peers since startup.</summary>
+    public IReadOnlyDictionary<Violation, long> Violations => _violations;
+
+    /// <summary>Returns a peer's score; 0 for an unknown peer.</summary>
+    public int GetPoints(NodeId peer, long nowMs) =>
+        _peers.TryGetValue(peer, out var known) ? known.Score.GetPoints(nowMs) : 0;
+
+    public PeerStatus GetStatus(NodeId peer, long nowMs) => PeerScore.GetStatus(GetPoints(peer, nowMs));
+
+    /// <summary>Restores a peer's score from the previous run.</summary>
+    public void Restore(NodeId peer, int points, long nowMs) => GetOrAdd(peer, nowMs).Restore(points, nowMs);
+
+    /// <summary>Returns the peers with a negative score.</summary>
+    public IEnumerable<(NodeId Peer, int Points)> GetNegativeScores(long nowMs) =>
+        _peers.Select(p => (p.Key, p.Value.Score.GetPoints(nowMs))).Where(p => p.Item2 < 0);
+
+    /// <summary>Credits a peer for being the first to deliver a record.</summary>
+    public void RecordDelivery(NodeId peer, long nowMs) => GetOrAdd(peer, nowMs).RecordDelivery(nowMs);
+
+    /// <summary>Records a violation and returns the peer's new status.</summary>
+    public PeerStatus RecordViolation(NodeId peer, Violation violation, long nowMs)
+    {
+        _violations[violation] = _violations.GetValueOrDefault(violation) + 1;
+        var score = GetOrAdd(peer, nowMs);
+        score.RecordViolation(violation, nowMs);
+        return PeerScore.GetStatus(score.GetPoints(nowMs));
+    }
+
+    /// <summary>Resets a peer's score after it has been banned.</summary>
+    public void ResetAfterBan(NodeId peer, long nowMs) => GetOrAdd(peer, nowMs).ResetAfterBan(nowMs);
+
+    private PeerScore GetOrAdd(NodeId peer, long nowMs)
+    {
+        if (!_peers.TryGetValue(peer, out var known))
+        {
+            if (_peers.Count >= MaxPeers) Evict(nowMs);
+            _peers.Add(peer, known = new TrackedPeer());
+        }
+        known.SeenMs = nowMs;
+        return known.Score;
+    }
+
+    /// <summary>Evicts peers not seen for a day or, if there are none, those with the best scores.</summary>
+    private void Evict(long nowMs)
+    {
+        var old = _peers.Where(p => nowMs - p.Value.SeenMs > RetentionMs).Select(p => p.Key).ToList();
+        if (old.Count == 0)
+            old = [.. _peers.OrderByDescending(p => p.Value.Score.GetPoints(nowMs)).Select(p => p.Key)
+                .Take(MaxPeers / 8)];
+        foreach (var peer in old) _peers.Remove(peer);
+    }
+}

@@ -1,0 +1,60 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Buckets;
+
+/// <summary>
+/// Decides whether this node should join buckets that have too few candidates. A bucket needs twice the replica target
+/// in online, established subscribers with space for a slice; otherwise a large model or a few departures could leave
+/// no node able to take missing slices. The nodes with space that score lowest for the bucket fill the shortfall. Each
+/// node decides for itself, with approximately the same result.
+/// </summary>
+internal static class BucketShortfall
+{
+    /// <summary>Returns the buckets that this node should join, or has joined and is still needed in.</summary>
+    public static IReadOnlyList<int> SelectBuckets(SwarmView view, Subscriptions own, Instant now)
+    {
+        if (!view.Nodes.TryGetValue(view.Self, out var self) || !CanTake(self, view)) return [];
+        var others = view.Nodes.Values
+            .Where(n => n.Id != view.Self && n.AbsentSinceMs is null && !n.IsOnProbation(now) && CanTake(n, view))
+            .ToList();
+        var candidates = CountCandidates(others, own.Rules.Count);
+        var wanted = 2 * view.Policy.Copies;
+        List<int> selected = [];
+        foreach (var bucket in GetBucketsInUse(view, own.Rules.Bits))
+            if (candidates[bucket] < wanted &&
+                (own.Has(bucket) || IsAmongFirst(view.Self, bucket, others, wanted - candidates[bucket])))
+                selected.Add(bucket);
+        return selected;
+    }
+
+    private static bool CanTake(NodeView node, SwarmView view) =>
+        !node.Draining && !node.AcceptsNothingNew && !node.BreaksClaims && node.FreeBytes >= view.Policy.SliceBytes;
+
+    private static SortedSet<int> GetBucketsInUse(SwarmView view, int bits) =>
+        [.. view.Models.Select(m => Bucket.Compute(m.Entry.ModelId, bits))];
+
+    private static int[] CountCandidates(List<NodeView> nodes, int buckets)
+    {
+        var candidates = new int[buckets];
+        foreach (var node in nodes)
+        {
+            foreach (var bucket in node.Buckets)
+                if (bucket < buckets)
+                    candidates[bucket]++;
+            for (var bucket = 0; node.Buckets.IsEmpty && bucket < buckets; bucket++) candidates[bucket]++;
+        }
+        return candidates;
+    }
+
+    private static bool IsAmongFirst(NodeId self, int bucket, List<NodeView> others, int first)
+    {
+        var own = Bucket.Score(self, bucket);
+        foreach (var other in others)
+            if (Bucket.Score(other.Id, bucket) < own && !other.Buckets.Contains(bucket) && --first <= 0)
+                return false;
+        return true;
+    }
+}

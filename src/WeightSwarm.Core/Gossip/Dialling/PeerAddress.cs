@@ -1,0 +1,51 @@
+using System.Net;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Gossip.Admission;
+
+namespace WeightSwarm.Core.Gossip.Dialling;
+
+/// <summary>How far the node at an address is trusted.</summary>
+internal enum Trust
+{
+    /// <summary>The node is unknown or on probation.</summary>
+    None,
+    /// <summary>A node record lists the address.</summary>
+    Known,
+    /// <summary>The address responded in a previous run.</summary>
+    Reached,
+    /// <summary>The node was one of the longest-lived neighbours in a previous run.</summary>
+    Anchor,
+}
+
+/// <summary>An address that can be dialled, and its dial history.</summary>
+internal sealed class PeerAddress(IPEndPoint endPoint, bool invited) : IAddressBookEntry
+{
+    private const int MaxUnconfirmedFailures = 2;
+
+    public IPEndPoint EndPoint { get; } = endPoint;
+    public AddressBookSlot? Place { get; set; }
+    public Trust Trust { get; set; }
+    /// <summary>The node at the address; null if unknown.</summary>
+    public NodeId? Peer { get; set; }
+    /// <summary>
+    /// Whether the address came from an invite or a previous run. It is then kept regardless of node records.
+    /// </summary>
+    public bool Invited { get; } = invited;
+    /// <summary>
+    /// Whether the address came from the untrusted DHT, and no response or node record has confirmed it yet.
+    /// </summary>
+    public bool Unconfirmed { get; set; }
+    /// <summary>Whether a dial or its handshake is in progress.</summary>
+    public bool Dialling { get; set; }
+    /// <summary>Number of consecutive failed dials.</summary>
+    public int Failures { get; set; }
+    /// <summary>Earliest time for the next dial, on the monotonic clock.</summary>
+    public long NotBeforeMs { get; set; } = long.MinValue;
+    /// <summary>When the address was last advertised or last worked.</summary>
+    public long KnownMs { get; set; }
+
+    public bool IsBad => Failures > 1;
+
+    /// <summary>Whether the address is unconfirmed and has failed repeatedly.</summary>
+    public bool IsBogus => Unconfirmed && Failures >= MaxUnconfirmedFailures;
+}

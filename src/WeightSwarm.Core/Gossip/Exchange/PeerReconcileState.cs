@@ -1,0 +1,81 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Reconciliation;
+
+namespace WeightSwarm.Core.Gossip.Exchange;
+
+/// <summary>The reconciliation state for one peer. Times are monotonic.</summary>
+internal sealed class PeerReconcileState
+{
+    /// <summary>The reconciler for the main scope; created on first use.</summary>
+    public Reconciler? Reconciler { get; set; }
+
+    /// <summary>The state for each bucket; null until a bucket is reconciled.</summary>
+    public SortedDictionary<int, BucketReconcileState>? ByBucket { get; set; }
+
+    /// <summary>Time of the last reconciliation.</summary>
+    public long LastMs { get; set; } = long.MinValue;
+
+    /// <summary>When the first one completed; null before that.</summary>
+    public long? FirstCompletedMs { get; set; }
+
+    /// <summary>Whether the next one is scheduled for an exact time, and must not be moved.</summary>
+    public bool RepeatScheduled { get; set; }
+
+    /// <summary>
+    /// When the next one started waiting for its turn; <see cref="long.MaxValue"/> if it is not waiting.
+    /// </summary>
+    public long WaitingSinceMs { get; set; } = long.MaxValue;
+
+    /// <summary>Whether any session is open.</summary>
+    public bool IsOpen
+    {
+        get
+        {
+            if (Reconciler is { IsOpen: true }) return true;
+            if (ByBucket is null) return false;
+            foreach (var state in ByBucket.Values)
+                if (state.Reconciler is { IsOpen: true })
+                    return true;
+            return false;
+        }
+    }
+
+    /// <summary>Returns the state for a bucket, creating it if necessary.</summary>
+    public BucketReconcileState GetBucket(int bucket)
+    {
+        ByBucket ??= [];
+        if (!ByBucket.TryGetValue(bucket, out var state)) ByBucket.Add(bucket, state = new BucketReconcileState());
+        return state;
+    }
+
+    /// <summary>
+    /// Schedules another reconciliation soon. Records accepted after a new stream's first reconciliation but before it
+    /// becomes a link would otherwise be missed.
+    /// </summary>
+    public void RepeatSoon(Timings timings, Instant now) =>
+        (LastMs, RepeatScheduled) = (now.MonotonicMs - timings.ReconcileMs + 2 * timings.GraftMs, true);
+
+    /// <summary>Marks the next reconciliation as waiting for its turn, unless it already is.</summary>
+    public void Wait(Instant now)
+    {
+        if (WaitingSinceMs == long.MaxValue) WaitingSinceMs = now.MonotonicMs;
+    }
+
+    /// <summary>Records the start of a reconciliation.</summary>
+    public void Start(Instant now) =>
+        (LastMs, RepeatScheduled, WaitingSinceMs) = (now.MonotonicMs, false, long.MaxValue);
+
+    /// <summary>Discards all reconcilers, so that reconciliation starts from scratch.</summary>
+    public void Reset() => (Reconciler, ByBucket) = (null, null);
+}
+
+/// <summary>The reconciliation state for one bucket and one peer.</summary>
+internal sealed class BucketReconcileState
+{
+    /// <summary>Created when this node first initiates a session.</summary>
+    public Reconciler? Reconciler { get; set; }
+
+    /// <summary>Monotonic time of the last reconciliation.</summary>
+    public long LastMs { get; set; } = long.MinValue;
+}

@@ -1,0 +1,56 @@
+using System.Buffers.Binary;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Reconciliation;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip.Exchange;
+
+/// <summary>Sends and handles the messages of range-based set reconciliation, for any scope.</summary>
+/// <param name="records">This node's records.</param>
+/// <param name="sender">Pushes and requests records.</param>
+/// <param name="outbox">Collects outgoing messages.</param>
+/// <param name="secret">32 private bytes, which prevent attackers from crafting sets with equal fingerprints.</param>
+/// <param name="trustsPeers">Whether all peers run in this process, so that fingerprints need not be secure.</param>
+internal sealed class ReconciliationExchange(
+    RecordSet records, RecordSender sender, Outbox outbox, ReadOnlyMemory<byte> secret, bool trustsPeers)
+{
+    private ulong _lastSession;
+
+    /// <summary>Creates a reconciler for an index.</summary>
+    public Reconciler CreateReconciler(RecordIndex index) => new(index, trustsPeers);
+
+    /// <summary>Starts a reconciliation session.</summary>
+    public void Start(Session session, Reconciler reconciler, uint scope)
+    {
+        var number = ++_lastSession;
+        Span<byte> salt = stackalloc byte[FingerprintKey.SaltSize];
+        if (trustsPeers) BinaryPrimitives.WriteUInt128LittleEndian(salt, number);
+        else FingerprintKey.DeriveSalt(secret.Span, number).CopyTo(salt);
+        session.Budget.AllowReconciliation();
+        var opening = reconciler.Start(number, salt);
+        opening.Scope = scope;
+        outbox.Send(session.Id, new V1.Frame { Reconcile = opening });
+    }
+
+    /// <summary>Carries out a step: pushes records, requests missing ones and sends the reply.</summary>
+    public ViolationReport? Execute(Session session, V1.Reconcile message, ReconcileStep step, Instant now)
+    {
+        if (step.Outcome == ReconcileOutcome.Malformed)
+            return new ViolationReport(Violation.Malformed, $"a reconciliation message was rejected: {step.Reason}");
+        if (step.ToPush.Count > 0) sender.Push(session, step.ToPush.Select(records.Find).OfType<Record>(), now);
+        if (step.ToWant.Count > 0) sender.Want(session, step.ToWant);
+        if (step.Reply is null or { Ranges.Count: 0 }) RecordSender.ResetSentRenewals(session);
+        if (step.Reply is not { } reply) return null;
+        session.Budget.AllowReconciliation();
+        reply.Scope = message.Scope;
+        outbox.Send(session.Id, new V1.Frame { Reconcile = reply });
+        return null;
+    }
+
+    /// <summary>Sends the empty answer that ends a session.</summary>
+    public void End(Session session, V1.Reconcile message) => outbox.Send(session.Id, new V1.Frame
+    {
+        Reconcile = new V1.Reconcile { Session = message.Session, Answer = true, Scope = message.Scope },
+    });
+}

@@ -1,0 +1,70 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Gossip.Buckets;
+using WeightSwarm.Core.Gossip.Dialling;
+using WeightSwarm.Core.Gossip.Exchange;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Gossip;
+
+/// <summary>
+/// Computes when gossip next has periodic work. Covers everything that a tick checks except broadcast, which has its
+/// own timer.
+/// </summary>
+internal sealed class GossipSchedule(
+    Sessions sessions, RecordSet records, Probes probes, IdleStreams idle, AntiEntropy antiEntropy,
+    BucketReconciliation bucketComparisons, Overlay overlay, Dialler dialler, AddressDirectory addresses)
+{
+    // The due time of each stream, in session order. May be early if frames have postponed it since.
+    private long[] _dues = [];
+    private long _overlayDueMs;
+
+    /// <summary>
+    /// Returns the monotonic time of the next work if no input arrives; the current time if work is due at every tick.
+    /// <paramref name="onlyPostponed"/> means that all inputs since the last call only postponed deadlines.
+    /// </summary>
+    public long GetNextDueMs(Instant now, bool onlyPostponed)
+    {
+        if (!onlyPostponed || _overlayDueMs <= now.MonotonicMs)
+            _overlayDueMs = Math.Min(overlay.GetRequestDueMs(), dialler.GetNextDueMs(now));
+        var due = Math.Min(bucketComparisons.EndMs, Math.Min(GetSessionsDueMs(now, onlyPostponed), _overlayDueMs));
+        return addresses.HasPeers ? Math.Min(due, antiEntropy.RandomPeerDueMs) : due;
+    }
+
+    /// <summary>
+    /// Coalesces timers: when one probe or reconciliation is due, those due soon run with it. After a few rounds, a
+    /// node wakes about once per probe period instead of once per stream.
+    /// </summary>
+    /// <returns>The time up to which due work runs now.</returns>
+    public Instant GetHorizon(Instant now)
+    {
+        foreach (var session in sessions.All)
+            if (session.IsEstablished && probes.GetPingDueMs(session) <= now.MonotonicMs ||
+                (session.Active || session.ReconcileState.RepeatScheduled) &&
+                Periodic.IsDue(session.ReconcileState.LastMs, records.Timings.ReconcileMs, now))
+                return now.Plus(records.Timings.ProbeMs / 2);
+        return now;
+    }
+
+    private long GetSessionsDueMs(Instant now, bool onlyPostponed)
+    {
+        var (all, timings, first) = (sessions.All, records.Timings, long.MaxValue);
+        if (_dues.Length < all.Length) _dues = new long[2 * all.Length];
+        for (var i = 0; i < all.Length; i++)
+        {
+            if (!onlyPostponed || _dues[i] <= now.MonotonicMs) _dues[i] = GetDueMs(all[i], timings, now);
+            first = Math.Min(first, _dues[i]);
+        }
+        return first;
+    }
+
+    private long GetDueMs(Session session, Timings timings, Instant now)
+    {
+        var due = probes.GetSilenceDeadlineMs(session);
+        if (!session.IsEstablished) return due;
+        due = Math.Min(due, probes.GetPingDueMs(session));
+        if (session.Active || session.ReconcileState.RepeatScheduled)
+            due = Math.Min(due, Periodic.GetNextDueMs(session.ReconcileState.LastMs, timings.ReconcileMs));
+        return Math.Min(due, idle.GetDueMs(session, now));
+    }
+}

@@ -1,0 +1,16 @@
+namespace WeightSwarm.Core.Protocol.Proofs;
+
+/// <summary>The outcome of a challenge to a holder.</summary>
+public enum ChallengeOutcome
+{
+    /// <summary>The holder proved the selected leaves and confirmed that it holds the slice.</summary>
+    Proven,
+    /// <summary>The holder answered with wrong bytes.</summary>
+    Failed,
+    /// <summary>The holder does not have the slice, or has it only in its trash.</summary>
+    NotHeld,
+    /// <summary>The answer was inconclusive: the holder is busy or lacks the metadata.</summary>
+    Unknown,
+    /// <summary>The challenge timed out.</summary>
+    Offline,
+}

@@ -1,0 +1,19 @@
+using WeightSwarm.Core.Common.Identity;
+
+namespace WeightSwarm.Core.Protocol.Records;
+
+/// <summary>
+/// Selects the records that a sharded node keeps: its own, global ones and those in its subscribed buckets, out of
+/// 2^<paramref name="bits"/>.
+/// </summary>
+internal sealed class BucketFilter(NodeId self, int bits, IEnumerable<int> buckets)
+{
+    private readonly SortedSet<int> _buckets = [.. buckets];
+
+    public int Bits => bits;
+
+    public bool Has(int bucket) => _buckets.Contains(bucket);
+
+    public bool Has(Record record) => record.Author == self ||
+        Bucket.Compute(record, bits) is var bucket && (bucket == Bucket.None || Has(bucket));
+}

@@ -1,0 +1,148 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Audits;
+
+/// <summary>The effect of one challenge on whether a replica counts.</summary>
+public enum AuditVerdict
+{
+    /// <summary>Inconclusive: no answer, an unclear answer, or verdicts are suspended.</summary>
+    Inconclusive,
+    /// <summary>The holder proved possession.</summary>
+    Passed,
+    /// <summary>The replica had failed, and has since proved enough leaves to count again.</summary>
+    Cleared,
+    /// <summary>
+    /// The holder denied the slice. It is challenged again once an updated holding could have arrived.
+    /// </summary>
+    Denied,
+    /// <summary>The replica no longer counts.</summary>
+    Failed,
+}
+
+/// <summary>The circumstances in which a challenge ended.</summary>
+/// <param name="UnixMs">The time at which it ended.</param>
+/// <param name="IsAdvertised">Whether the holding advertises the slice on an available volume.</param>
+/// <param name="HolderStartMs">The holder's start time according to its own record, in Unix milliseconds.</param>
+/// <param name="CircuitBreakerOpen">Whether the circuit breaker for mass outages is open.</param>
+public readonly record struct AuditContext(long UnixMs, bool IsAdvertised, long HolderStartMs, bool CircuitBreakerOpen);
+
+/// <summary>
+/// Tracks one auditor's verdicts, which are local and never taken over by other nodes. Passes, failures, unclear
+/// answers and missing answers are counted separately. Not thread-safe. <list type="bullet"> <item>One answer with
+/// wrong data fails the replica. Answers are signed, so loss or delay cannot cause this.</item> <item>A holder that
+/// denies a slice may have retracted it in a holding that has not arrived yet. The replica fails only if the holder
+/// denies it again later, has not restarted and still advertises it.</item> <item>Missing and unclear answers never
+/// fail a replica, and nothing does while the circuit breaker is open.</item> <item>A failed replica counts again after
+/// <see cref="ClearingLeaves"/> consecutive correct leaves.</item> </list>
+/// </summary>
+public sealed class AuditTracker
+{
+    /// <summary>Number of consecutive correct leaves that clears a failed replica.</summary>
+    public const int ClearingLeaves = 16;
+
+    private readonly SortedDictionary<CopyKey, CopyAudits> _copies = [];
+
+    /// <summary>The failed replicas and their failure times, in Unix milliseconds.</summary>
+    public ImmutableSortedDictionary<CopyKey, long> Failed { get; private set; } =
+        ImmutableSortedDictionary<CopyKey, long>.Empty;
+
+    /// <summary>All replicas that have an audit history, in key order.</summary>
+    public IReadOnlyDictionary<CopyKey, CopyAudits> Copies => _copies;
+
+    /// <summary>Returns the audit history of a replica.</summary>
+    public CopyAudits Get(CopyKey copy) => _copies.GetValueOrDefault(copy, CopyAudits.None);
+
+    /// <summary>Restores a history saved by an earlier run.</summary>
+    public void Restore(CopyKey copy, CopyAudits audits) => Put(copy, audits);
+
+    /// <summary>Records that a holder's restart triggered a burst audit, so that it is not repeated soon.</summary>
+    public void NoteRestart(CopyKey copy, long unixMs) => Put(copy, Get(copy) with { RestartMs = unixMs });
+
+    /// <summary>
+    /// Corrects times that are in the future because the clock was set back. A pass becomes stale, since its age is
+    /// unknown. A failure stays in force and is retried as if it had happened now.
+    /// </summary>
+    /// <returns>The replicas that changed.</returns>
+    internal List<CopyKey> CorrectFutureTimes(long unixMs, Timings timings)
+    {
+        var horizon = unixMs + timings.ClockSkewMs;
+        var changed = _copies.Where(copy => copy.Value.PassedMs > horizon || copy.Value.FailedMs > horizon
+            || copy.Value.DeniedMs > horizon || copy.Value.RestartMs > horizon).ToList();
+        foreach (var (copy, audits) in changed)
+            Put(copy, audits with
+            {
+                PassedMs = audits.PassedMs > horizon ? 1 : audits.PassedMs,
+                FailedMs = Math.Min(audits.FailedMs, unixMs),
+                DeniedMs = audits.DeniedMs > horizon ? 0 : audits.DeniedMs,
+                RestartMs = Math.Min(audits.RestartMs, unixMs),
+            });
+        return changed.ConvertAll(copy => copy.Key);
+    }
+
+    /// <summary>Deletes the audit history of a replica.</summary>
+    public void Forget(CopyKey copy)
+    {
+        _copies.Remove(copy);
+        Failed = Failed.Remove(copy);
+    }
+
+    /// <summary>Records the outcome of a challenge for the given number of leaves and returns the verdict.</summary>
+    public AuditVerdict RecordOutcome(
+        CopyKey copy, ChallengeOutcome outcome, int leaves, AuditContext context, Timings timings, string fault = "")
+    {
+        var (audits, verdict) = outcome switch
+        {
+            ChallengeOutcome.Proven => ApplyPass(Get(copy), leaves, context),
+            ChallengeOutcome.Failed => ApplyFailure(Get(copy), context, fault),
+            ChallengeOutcome.NotHeld => ApplyDenial(Get(copy), context, timings),
+            ChallengeOutcome.Offline => (Get(copy) with { Offline = Get(copy).Offline + 1 }, AuditVerdict.Inconclusive),
+            _ => (Get(copy) with { Unknown = Get(copy).Unknown + 1 }, AuditVerdict.Inconclusive),
+        };
+        Put(copy, audits);
+        return verdict;
+    }
+
+    private static (CopyAudits, AuditVerdict) ApplyPass(CopyAudits audits, int leaves, AuditContext context)
+    {
+        var passed = audits with { PassedMs = context.UnixMs, Passes = audits.Passes + 1, DeniedMs = 0 };
+        if (audits.HasCredit) return (passed, AuditVerdict.Passed);
+        var since = audits.LeavesSince + leaves;
+        return since < ClearingLeaves
+            ? (passed with { LeavesSince = since }, AuditVerdict.Passed)
+            : (passed with { LeavesSince = 0, FailedMs = 0, Fault = "" }, AuditVerdict.Cleared);
+    }
+
+    private static (CopyAudits, AuditVerdict) ApplyFailure(CopyAudits audits, AuditContext context, string fault) =>
+        context.CircuitBreakerOpen
+            ? (audits, AuditVerdict.Inconclusive)
+            : (audits with
+            {
+                FailedMs = context.UnixMs,
+                Fault = fault,
+                LeavesSince = 0,
+                DeniedMs = 0,
+                Fails = audits.Fails + 1,
+            }, AuditVerdict.Failed);
+
+    private static (CopyAudits, AuditVerdict) ApplyDenial(CopyAudits audits, AuditContext context, Timings timings)
+    {
+        if (!context.IsAdvertised) return (audits with { DeniedMs = 0 }, AuditVerdict.Inconclusive);
+        if (context.CircuitBreakerOpen) return (audits, AuditVerdict.Inconclusive);
+        if (audits.DeniedMs == 0 || audits.DeniedStartMs != context.HolderStartMs)
+        {
+            var denied = audits with { DeniedMs = context.UnixMs, DeniedStartMs = context.HolderStartMs };
+            return (denied, AuditVerdict.Denied);
+        }
+        return context.UnixMs - audits.DeniedMs < timings.AuditConfirmMs
+            ? (audits, AuditVerdict.Denied)
+            : ApplyFailure(audits, context, "it denies holding a part that it advertises");
+    }
+
+    private void Put(CopyKey copy, CopyAudits audits)
+    {
+        _copies[copy] = audits;
+        Failed = audits.HasCredit ? Failed.Remove(copy) : Failed.SetItem(copy, audits.FailedMs);
+    }
+}

@@ -1,0 +1,71 @@
+using WeightSwarm.Core.Protocol.Proofs;
+
+namespace WeightSwarm.Core.Replication.Audits;
+
+/// <summary>The reason for an audit. If two apply, the later value takes precedence.</summary>
+internal enum AuditCause
+{
+    /// <summary>This node's scheduled turn has come.</summary>
+    Turn,
+    /// <summary>The holder has restarted.</summary>
+    Restart,
+    /// <summary>The replica is newly advertised.</summary>
+    FirstHolding,
+    /// <summary>The holder denied the slice.</summary>
+    Denial,
+    /// <summary>This replica, or another on the same holder, failed an audit.</summary>
+    Failure,
+}
+
+/// <summary>A pending audit of one replica.</summary>
+/// <param name="Copy">The replica to audit.</param>
+/// <param name="Cause">The reason for the audit.</param>
+/// <param name="DueMs">Due time on the monotonic clock.</param>
+/// <param name="Leaves">Number of leaves per challenge.</param>
+/// <param name="Challenges">Number of challenges still to pass.</param>
+/// <param name="Tries">Number of attempts without a clear answer.</param>
+internal sealed record ScheduledAudit(
+    CopyKey Copy, AuditCause Cause, long DueMs, int Leaves, int Challenges = 1, int Tries = 0);
+
+/// <summary>This node's pending audits, one per replica, ordered by due time.</summary>
+internal sealed class AuditQueue
+{
+    private readonly SortedDictionary<CopyKey, ScheduledAudit> _byCopy = [];
+    private readonly SortedSet<(long DueMs, CopyKey Copy)> _queue = [];
+
+    public int Count => _byCopy.Count;
+
+    /// <summary>Earliest due time (monotonic), or <see cref="long.MaxValue"/> if the queue is empty.</summary>
+    public long NextDueMs { get; private set; } = long.MaxValue;
+
+    public ScheduledAudit? Find(CopyKey copy) => _byCopy.GetValueOrDefault(copy);
+
+    /// <summary>Removes and returns the earliest audit.</summary>
+    public ScheduledAudit Dequeue()
+    {
+        var copy = _queue.Min.Copy;
+        var audit = _byCopy[copy];
+        Remove(copy);
+        return audit;
+    }
+
+    /// <summary>Adds an audit, unless the replica already has one with an equal or stronger cause.</summary>
+    public void Add(ScheduledAudit audit)
+    {
+        if (_byCopy.TryGetValue(audit.Copy, out var other))
+        {
+            if (other.Cause >= audit.Cause) return;
+            Remove(audit.Copy);
+        }
+        _byCopy.Add(audit.Copy, audit);
+        _queue.Add((audit.DueMs, audit.Copy));
+        NextDueMs = Math.Min(NextDueMs, audit.DueMs);
+    }
+
+    private void Remove(CopyKey copy)
+    {
+        if (!_byCopy.Remove(copy, out var audit)) return;
+        _queue.Remove((audit.DueMs, copy));
+        NextDueMs = _queue.Count == 0 ? long.MaxValue : _queue.Min.DueMs;
+    }
+}

@@ -1,0 +1,101 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Core.Replication.OriginChecks;
+
+/// <summary>A watcher's task for one model.</summary>
+/// <param name="Model">The model.</param>
+/// <param name="Place">The model's origin.</param>
+/// <param name="Own">This node's last reported finding, or null.</param>
+/// <param name="IsCheck">True to check the origin; false to republish the last finding before its lease
+/// expires.</param>
+public sealed record OriginTask(ModelView Model, OriginLocation Place, OriginFinding? Own, bool IsCheck);
+
+/// <summary>
+/// Schedules this node's origin checks. A holder is a watcher unless three higher-ranked holders report, so the next
+/// one takes over from a holder that is offline, may not check, or runs a version without checks. The time of the last
+/// check is stored in the report and therefore survives a restart.
+/// </summary>
+public sealed class OriginCheckScheduler
+{
+    // Monotonic times, by model.
+    private readonly SortedDictionary<Hash256, long> _notBeforeMs = [], _reportedMs = [];
+
+    /// <summary>Returns the most overdue task and marks it as done, or returns null if none is due.</summary>
+    public OriginTask? TakeNextTask(SwarmView view, Instant now)
+    {
+        var (task, firstMs) = ((OriginTask?)null, now.MonotonicMs + 1);
+        foreach (var model in view.Watched)
+        {
+            var id = model.Entry.ModelId;
+            if (!IsWatcher(view, model) || OriginLocation.FromEntry(model.Entry, view.Policy) is not { } place)
+            {
+                _notBeforeMs.Remove(id);
+                _reportedMs.Remove(id);
+                continue;
+            }
+            var own = model.Origin.Watchers.FirstOrDefault(watcher => watcher.Node == view.Self)?.Finding;
+            var checkMs = GetCheckDueMs(view, model, own, now);
+            var dueMs = own is null ? checkMs : Math.Min(checkMs, GetReportDueMs(id, view.Policy.Timings));
+            if (dueMs < firstMs) (task, firstMs) = (new(model, place, own, checkMs <= now.MonotonicMs), dueMs);
+        }
+        if (task is null) return null;
+        _reportedMs[task.Model.Entry.ModelId] = now.MonotonicMs;
+        if (task.IsCheck) _notBeforeMs[task.Model.Entry.ModelId] = now.MonotonicMs + view.Policy.Timings.OriginStepMs;
+        return task;
+    }
+
+    /// <summary>
+    /// Handles the end of a check and returns the finding to report, or null. <paramref name="state"/> is
+    /// <see cref="OriginState.Unknown"/> if this node could not perform the check.
+    /// </summary>
+    public OriginFinding? OnChecked(OriginTask task, OriginState state, string detail, Timings timings, Instant now)
+    {
+        // An unreachable origin does not override an earlier finding such as a deletion.
+        if (state == OriginState.Unknown || state == OriginState.Unreachable && task.Own?.State > state)
+        {
+            _notBeforeMs[task.Model.Entry.ModelId] = now.MonotonicMs + GetRetryDelayMs(timings);
+            return task.Own;
+        }
+        var before = task.Own?.State == state ? task.Own : task.Model.Origin.Verdict;
+        var sinceMs = before?.State == state ? Math.Min(before.SinceMs, now.UnixMs) : now.UnixMs;
+        return new OriginFinding(state, detail, sinceMs, now.UnixMs);
+    }
+
+    private static bool IsWatcher(SwarmView view, ModelView model)
+    {
+        if (!model.Holders.Any(holder => holder.Node == view.Self && !holder.Verified.IsEmpty)) return false;
+        var (id, watchers) = (model.Entry.ModelId, model.Origin.Watchers);
+        return watchers.Length < OriginView.MaxWatchers
+            || OriginView.ComputeScore(id, view.Self).CompareTo(OriginView.ComputeScore(id, watchers[^1].Node)) <= 0;
+    }
+
+    private long GetCheckDueMs(SwarmView view, ModelView model, OriginFinding? own, Instant now)
+    {
+        var (id, timings) = (model.Entry.ModelId, view.Policy.Timings);
+        var score = OriginView.ComputeScore(id, view.Self);
+        var random = new SplitMix64(score.Prefix ^ (ulong)(own?.CheckedMs ?? 0));
+        if (own is null)
+        {
+            if (_notBeforeMs.TryGetValue(id, out var turnMs)) return turnMs;
+            var place = model.Holders.Count(holder => OriginView.ComputeScore(id, holder.Node).CompareTo(score) < 0);
+            return _notBeforeMs[id] = now.MonotonicMs + place * timings.OriginStepMs +
+                random.NextBelow(timings.OriginStepMs);
+        }
+        var isContradicted = model.Origin.Watchers.Any(
+            other => other.Finding.State != own.State && other.Finding.SinceMs > own.CheckedMs);
+        var periodMs = isContradicted ? timings.OriginStepMs
+            : own.State == OriginState.Unreachable ? GetRetryDelayMs(timings) : timings.OriginCheckMs;
+        // Jitter by a seventh either way, so that models added together are not always checked together.
+        var dueUnixMs = own.CheckedMs + periodMs * 6 / 7 + random.NextBelow(periodMs * 2 / 7);
+        return Math.Max(now.MonotonicMs + dueUnixMs - now.UnixMs, _notBeforeMs.GetValueOrDefault(id, long.MinValue));
+    }
+
+    // The view does not show the remaining lease of an earlier run's report, so republish it now.
+    private long GetReportDueMs(Hash256 model, Timings timings) =>
+        _reportedMs.TryGetValue(model, out var atMs) ? atMs + timings.LeaseTtlMs / 2 : long.MinValue;
+
+    private static long GetRetryDelayMs(Timings timings) => timings.OriginCheckMs / 7;
+}

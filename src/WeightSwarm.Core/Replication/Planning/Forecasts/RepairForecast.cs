@@ -1,0 +1,144 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Planning.Forecasts;
+
+/// <summary>The forecast for one model once every node has carried out its plan.</summary>
+/// <param name="Entry">The model.</param>
+/// <param name="Target">Target number of replicas.</param>
+/// <param name="Copies">Durable replicas of the worst slice before repair.</param>
+/// <param name="Repaired">Durable replicas of the worst slice after repair.</param>
+/// <param name="Risk">The risk level before repair.</param>
+/// <param name="BytesToCopy">Bytes that will be copied.</param>
+/// <param name="BytesUnplaced">Bytes of needed replicas that no node can take.</param>
+public sealed record ModelForecast(
+    Entry Entry, int Target, int Copies, int Repaired, Risk Risk, long BytesToCopy, long BytesUnplaced);
+
+/// <summary>
+/// Simulates the repairs of all nodes in a view to completion, using the planner's counting, need, work order,
+/// candidates and rendezvous order, but ignoring time. Replicas are placed one layer at a time, slices with the fewest
+/// first, and each uses up free space. Deterministic and not thread-safe.
+/// </summary>
+internal sealed class RepairForecast
+{
+    private readonly NodeIndex _nodes;
+    private readonly SwarmView _view;
+    private readonly Placement _placement;
+
+    private RepairForecast(SwarmView view, Instant now)
+    {
+        _view = view;
+        _nodes = new NodeIndex(view, now);
+        _placement = new Placement(_nodes);
+    }
+
+    /// <summary>Returns the forecast for every model, in view order.</summary>
+    public static ImmutableArray<ModelForecast> Compute(SwarmView view, Instant now) =>
+        // Treat the local node like any other: it may be absent, and it may be a source.
+        new RepairForecast(view with { Self = default }, now).Run();
+
+    /// <summary>A slice that needs more replicas.</summary>
+    private sealed class SliceNeed(ModelTally tally, int slice, SliceTally count, bool isAddition)
+    {
+        public ModelTally Tally => tally;
+        public int Slice => slice;
+        public bool IsAddition => isAddition;
+        public Urgency Urgency => count.Urgency;
+        public int Online => count.Counts.Online;
+        public int Copies { get; set; } = count.Counts.Durable;
+        public int Remaining { get; set; } = count.Need;
+        public long Bytes { get; } = tally.Model.Entry.GetSliceBytes(slice);
+        public List<int> Placed { get; } = [];
+    }
+
+    /// <summary>Running totals for one model.</summary>
+    private sealed class ModelTotals(ModelView model, int slices)
+    {
+        public ModelView Model => model;
+        public int[] Before { get; } = new int[slices];
+        public int[] After { get; } = new int[slices];
+        public long Copied { get; set; }
+        public long Unplaced { get; set; }
+    }
+
+    private ImmutableArray<ModelForecast> Run()
+    {
+        var allTotals = new List<ModelTotals>();
+        var needs = new List<(SliceNeed Want, ModelTotals Sum)>();
+        foreach (var model in _view.Watched) allTotals.Add(CollectNeeds(model, needs));
+        needs.Sort((a, b) => Compare(a.Want, b.Want));
+        for (var level = 0; needs.Count > 0; level++)
+        {
+            foreach (var (need, totals) in needs)
+                if (need.Copies == level)
+                    PlaceOne(need, totals);
+            needs.RemoveAll(w => w.Want.Remaining == 0);
+        }
+        return [.. allTotals.Select(ToForecast)];
+    }
+
+    private ModelTotals CollectNeeds(ModelView model, List<(SliceNeed, ModelTotals)> needs)
+    {
+        var tally = new ModelTally(_nodes, model);
+        var totals = new ModelTotals(model, model.Entry.Slices);
+        var isAddition = _nodes.Now.UnixMs - model.AddedMs < _nodes.Timings.CuratorSettleMs;
+        for (var slice = 0; slice < model.Entry.Slices; slice++)
+        {
+            var count = tally.Count(slice, withOwnClaim: true);
+            totals.Before[slice] = count.Counts.Durable;
+            totals.After[slice] = count.Counts.Durable + count.Counts.Claims;
+            if (count.Need > 0 && count.Sources > 0)
+                needs.Add((new SliceNeed(tally, slice, count, isAddition), totals));
+            else totals.Unplaced += count.Need * model.Entry.GetSliceBytes(slice);
+        }
+        return totals;
+    }
+
+    private void PlaceOne(SliceNeed need, ModelTotals totals)
+    {
+        need.Tally.Count(need.Slice, withOwnClaim: true);
+        foreach (var node in need.Placed)
+        {
+            _nodes.MarkHolding(node);
+            _nodes.MarkOccupied(node);
+        }
+        var places = need.Tally.ProbationLeft - need.Placed.Count(node => _nodes.OnProbation[node]);
+        var found = _placement.FindFirst(need.Tally.Model.Entry, need.Slice, need.Bytes, withProbation: places > 0);
+        need.Copies++;
+        if (found < 0)
+        {
+            totals.Unplaced += need.Remaining * need.Bytes;
+            need.Remaining = 0;
+            return;
+        }
+        need.Placed.Add(found);
+        need.Remaining--;
+        _nodes.FreeBytes[found] -= need.Bytes;
+        totals.After[need.Slice]++;
+        totals.Copied += need.Bytes;
+    }
+
+    private ModelForecast ToForecast(ModelTotals totals)
+    {
+        var (entry, target) = (totals.Model.Entry, totals.Model.GetTarget(_view.Policy));
+        var before = totals.Before.DefaultIfEmpty().Min();
+        return new ModelForecast(
+            entry, target, before, totals.After.DefaultIfEmpty().Min(), HealthReport.GetRisk(before, target),
+            totals.Copied, totals.Unplaced);
+    }
+
+    /// <summary>The order of <see cref="Deficit.Compare"/>, without its node-specific keys.</summary>
+    private static int Compare(SliceNeed a, SliceNeed b)
+    {
+        var order = (a.IsAddition, a.Urgency, a.Copies, a.Online)
+            .CompareTo((b.IsAddition, b.Urgency, b.Copies, b.Online));
+        if (order != 0) return order;
+        var model = a.Tally.Model.Entry.ModelId.CompareTo(b.Tally.Model.Entry.ModelId);
+        return model != 0 ? model : a.Slice.CompareTo(b.Slice);
+    }
+}

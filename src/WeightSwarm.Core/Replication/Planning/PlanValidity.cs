@@ -1,0 +1,87 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Replication.Planning.Selection;
+
+namespace WeightSwarm.Core.Replication.Planning;
+
+/// <summary>
+/// Computes how long a plan stays valid. The same view, situation and saved state give the same plan, except for what
+/// time alone changes: the presence of absent nodes, the end of probations, claim lifetimes, the age of unavailable
+/// volumes, and the plan's own waits.
+/// </summary>
+internal static class PlanValidity
+{
+    /// <summary>
+    /// Returns the monotonic time until which a pass over the same view would give the same plan, or now if that is
+    /// unknown.
+    /// </summary>
+    public static long GetValidUntilMs(SwarmView view, Plan plan, Instant now)
+    {
+        foreach (var step in plan.Steps)
+            if (step.Action != PlanAction.Keep)
+                return now.MonotonicMs;
+        foreach (var model in view.Watched)
+            if (IsTimeDependent(model))
+                return now.MonotonicMs;
+        var until = long.MaxValue;
+        foreach (var node in view.Nodes.Values)
+        {
+            if (node.AbsentSinceMs is { } since)
+                until = Math.Min(until, GetNextPresenceChangeMs(since, view.Policy.Timings, now));
+            if (node.IsOnProbation(now)) until = Math.Min(until, node.ProbationEndMs!.Value);
+        }
+        return until;
+    }
+
+    /// <summary>
+    /// Returns the monotonic time of the next pass. That is normally a minute later, but sooner if an urgent wait ends
+    /// (the first candidate for a last replica waits only two seconds) or a replica stops being recent. Passes are at
+    /// least half a U0 step apart, so that many short waits do not cause as many passes.
+    /// </summary>
+    public static long GetNextPassMs(SwarmView view, Plan plan, Instant now)
+    {
+        var timings = view.Policy.Timings;
+        var (next, soonest) = (timings.PlanMs, timings.U0.StepMs / 2);
+        foreach (var step in plan.Steps)
+            if (step.Action == PlanAction.Wait && step.Urgency <= Urgency.U1)
+                next = Math.Min(next, Math.Max(step.DueInMs, soonest));
+        foreach (var node in view.Nodes.Values)
+            if (node.AbsentSinceMs + timings.RecentMs + 1 - now.MonotonicMs is > 0 and var inMs)
+                next = Math.Min(next, Math.Max(inMs, soonest));
+        return now.MonotonicMs + next;
+    }
+
+    /// <summary>
+    /// Whether a model has unavailable slices or open claims. A claim on a slice now held is finished.
+    /// </summary>
+    private static bool IsTimeDependent(ModelView model)
+    {
+        foreach (var holder in model.Holders)
+            if (!holder.Away.IsEmpty)
+                return true;
+        foreach (var claim in model.Claims)
+            if (!Holds(model, claim))
+                return true;
+        return false;
+    }
+
+    private static bool Holds(ModelView model, SliceClaim claim)
+    {
+        foreach (var holder in model.Holders)
+            if (holder.Node == claim.Node)
+                return holder.Verified.Contains(claim.Slice);
+        return false;
+    }
+
+    private static long GetNextPresenceChangeMs(long sinceMs, Timings timings, Instant now)
+    {
+        var absent = now.MonotonicMs - sinceMs;
+        var next = long.MaxValue;
+        foreach (var threshold in (ReadOnlySpan<long>)[timings.OnlineMs, timings.RecentMs, timings.GraceMs,
+            timings.LostMs])
+            if (absent <= threshold)
+                next = Math.Min(next, sinceMs + threshold + 1);
+        return next;
+    }
+}

@@ -1,0 +1,89 @@
+namespace WeightSwarm.Core.Replication.Planning.Ranking;
+
+/// <summary>
+/// Ranks candidates when some report their autonomous system and country: least crowded first, then by lowest score.
+/// Each ranked candidate is counted at its location, as it will be once it has claimed, so the remaining order does not
+/// change when the first ones act. Without crowding, this is the rendezvous order.
+/// </summary>
+/// <param name="locations">Location counts of the slice's replicas and claims.</param>
+/// <param name="candidates">Positions in the node index, ascending.</param>
+/// <param name="scores">The score of each candidate.</param>
+/// <param name="eligible">Whether each candidate is eligible.</param>
+/// <param name="self">This node's position in the node index, or -1.</param>
+internal sealed class LocationAwareRanking(
+    LocationCounts locations, int[] candidates, ulong[] scores, bool[] eligible, int self)
+{
+    private readonly ulong[] _keys = new ulong[scores.Length + 1];
+    // Candidate indexes ordered by score. The index after the last candidate denotes this node.
+    private readonly int[] _byScore = new int[scores.Length + 1];
+    private readonly int[] _waiting = new int[scores.Length + 1];
+    private readonly int[] _ahead = new int[scores.Length];
+
+    /// <summary>Sorts the candidates together with this node. Must be called whenever the scores change.</summary>
+    public void Sort(ulong ownScore)
+    {
+        scores.CopyTo(_keys, 0);
+        _keys[^1] = ownScore;
+        for (var i = 0; i < _byScore.Length; i++) _byScore[i] = i;
+        Array.Sort(_keys, _byScore);
+        // The sort is not stable, so break ties by node id.
+        for (int start = 0, end; start < _keys.Length; start = end)
+        {
+            end = start + 1;
+            while (end < _keys.Length && _keys[end] == _keys[start]) end++;
+            if (end - start > 1) _byScore.AsSpan(start, end - start).Sort((a, b) => GetNode(a).CompareTo(GetNode(b)));
+        }
+    }
+
+    /// <summary>Adds this node's rank to the count, with the location limit that lowers it, if any.</summary>
+    public CandidateCount RankSelf(CandidateCount count)
+    {
+        var waiting = CollectEligible();
+        int ahead = 0, lessCrowded = 0;
+        var crowding = Crowding.None;
+        while (!RankUpTo(crowding, ref waiting, ref ahead))
+        {
+            crowding++;
+            lessCrowded = ahead;
+        }
+        for (var i = 0; i < ahead; i++) locations.Remove(_ahead[i]);
+        return count with
+        {
+            Rank = ahead,
+            Share = locations.Explain(self, crowding),
+            PassesToYield = lessCrowded > 0 ? CandidateCount.PassesToBeSeen : 0,
+        };
+    }
+
+    private int GetNode(int candidate) => candidate == candidates.Length ? self : candidates[candidate];
+
+    /// <summary>Collects the eligible candidates and this node in score order, and returns their number.</summary>
+    private int CollectEligible()
+    {
+        var count = 0;
+        foreach (var candidate in _byScore)
+            if (candidate == candidates.Length) _waiting[count++] = self;
+            else if (eligible[candidate]) _waiting[count++] = candidates[candidate];
+        return count;
+    }
+
+    /// <summary>Ranks the waiting candidates up to a crowding level. Returns true on reaching this node.</summary>
+    private bool RankUpTo(Crowding maxCrowding, ref int waiting, ref int ahead)
+    {
+        var left = 0;
+        for (var i = 0; i < waiting; i++)
+        {
+            var node = _waiting[i];
+            if (locations.GetCrowding(node) > maxCrowding)
+            {
+                _waiting[left++] = node;
+                continue;
+            }
+            if (node == self) return true;
+            locations.Add(node);
+            _ahead[ahead++] = node;
+        }
+        waiting = left;
+        return false;
+    }
+}

@@ -1,0 +1,60 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Core.Replication.Planning.Counting;
+
+namespace WeightSwarm.Core.Replication.Planning.Selection;
+
+/// <summary>
+/// Selects the claims that this node challenges. Only the first <see cref="Challengers"/> candidates that would replace
+/// a claimant challenge it, so a claim costs a few challenges however large the network is. Lower-ranked nodes trust
+/// the claim, as they trust the challengers' own. New claims are not challenged, since most fetches finish quickly.
+/// </summary>
+internal sealed class ClaimCheckSelector(NodeIndex nodes, CandidateRanking candidates)
+{
+    /// <summary>Number of nodes that challenge a claimant.</summary>
+    public const int Challengers = 3;
+
+    /// <summary>Maximum number of claims that one node challenges.</summary>
+    public const int MaxChecks = 256;
+
+    private readonly List<ClaimCheck> _found = [];
+
+    /// <summary>The claims selected in this pass.</summary>
+    public IReadOnlyList<ClaimCheck> Found => _found;
+
+    /// <summary>
+    /// Examines the claims on the slice that was counted last. <paramref name="count"/> excludes this node's own claim,
+    /// and <paramref name="mayTake"/> returns whether this node could take the slice.
+    /// </summary>
+    public void Examine(ModelTally tally, int slice, SliceTally count, Func<bool> mayTake)
+    {
+        var claims = tally.Model.Claims;
+        if (claims.IsEmpty || count.NeedBeforeClaims == 0) return;
+        var ttl = nodes.Timings.GetAcquireDelays(NeedRule.GetClass(count.Counts.Target, count.Counts.Recent))
+            .ClaimTtlMs;
+        bool? isNext = null;
+        for (var i = tally.FindFirstClaim(slice); i < claims.Length && claims[i].Slice == slice; i++)
+        {
+            var claim = claims[i];
+            if (claim.Node == nodes.View.Self || _found.Count >= MaxChecks) continue;
+            // A challenged claim stays selected, so that a later proof makes it count again.
+            if (claim.IsSuspect || IsDue(claim, tally, count, ttl) && (isNext ??= mayTake() && IsNext(tally, slice)))
+                _found.Add(new ClaimCheck(new CopyKey(claim.Node, tally.Model.Entry.ModelId, slice), ttl));
+        }
+    }
+
+    private bool IsDue(SliceClaim claim, ModelTally tally, SliceTally count, long ttlMs)
+    {
+        if (count.Need > 0 || nodes.Now.MonotonicMs - claim.StartedMs < ttlMs / 2) return false;
+        foreach (var (valid, _) in tally.ValidClaims)
+            if (valid.Node == claim.Node)
+                return true;
+        return false;
+    }
+
+    private bool IsNext(ModelTally tally, int slice)
+    {
+        candidates.SelectGroup(tally.Model.Entry, slice);
+        return candidates.Peek(tally.Model.Entry.GetSliceBytes(slice)).Rank < Challengers;
+    }
+}

@@ -1,0 +1,53 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Records;
+
+namespace WeightSwarm.Core.Swarm;
+
+/// <summary>Drives audits, timed challenges and progress challenges, and applies their results.</summary>
+internal sealed class AuditCoordinator(SwarmComponents parts)
+{
+    /// <summary>Time (monotonic) of the next audit or timed challenge.</summary>
+    public long NextDueMs => Math.Min(parts.Audits.NextDueMs, parts.Timed.NextDueMs);
+
+    /// <summary>
+    /// Issues due challenges and publishes the audit report. <paramref name="planned"/> indicates a new plan, and
+    /// therefore a new view.
+    /// </summary>
+    public void Update(bool planned, Instant now)
+    {
+        var timings = parts.Records.Timings;
+        if (parts.Audits.BuildReportIfDue(timings, now) is { } report)
+            parts.Publisher.Publish(RecordKind.AuditReport, [], report, AuditReports.GetTtlMs(timings));
+        parts.Progress.Update(timings, now);
+        // After a start or a sleep, this node may not yet know which holdings were retracted.
+        if (parts.Trust.IsQuiet(now) || !planned && NextDueMs > now.MonotonicMs) return;
+        var view = parts.View.Get();
+        parts.Audits.Scan(view, now);
+        parts.Audits.Update(view, now);
+        parts.Timed.Update(view, now);
+    }
+
+    /// <summary>Handles the end of an audit.</summary>
+    public void OnEnded(CoreInput.AuditEnded ended, Instant now)
+    {
+        if (parts.Records.Charter is null) return;
+        var suspendVerdicts = parts.Replication.CircuitBreakerOpen || parts.Trust.IsQuiet(now);
+        if (parts.Audits.OnAuditEnded(ended, parts.View.Get(), suspendVerdicts, now))
+            parts.Views.SetFailedAudits(parts.Audits.Tracker.Failed);
+    }
+
+    /// <summary>Handles the end of a timed challenge.</summary>
+    public void OnEnded(CoreInput.TimedEnded ended, Instant now)
+    {
+        if (parts.Records.Charter is not null && parts.Timed.OnChallengeEnded(ended))
+            parts.Audits.ConfirmMismatch(ended.Copy, now);
+    }
+
+    /// <summary>Restores the verdicts of an earlier run.</summary>
+    public void Restore(CoreInput.AuditsRestored saved)
+    {
+        parts.Audits.Restore(saved.Saved);
+        if (!parts.Audits.Tracker.Failed.IsEmpty) parts.Views.SetFailedAudits(parts.Audits.Tracker.Failed);
+    }
+}

@@ -1,0 +1,34 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps the result of an <c>add</c> to its control API reply.</summary>
+internal static class AddMapper
+{
+    /// <param name="core">Provides the catalogue.</param>
+    /// <param name="outcome">The result to map.</param>
+    /// <param name="fetching">See <see cref="DependencyMapper"/>.</param>
+    /// <param name="now">The current time.</param>
+    public static AddResult Map(SwarmCore core, AddOutcome outcome, IEnumerable<string> fetching, Instant now)
+    {
+        var entry = outcome.Entry;
+        var others = SourcePeers.GetCompleteHolders(core, entry.ModelId).Count;
+        var result = new AddResult
+        {
+            Model = ModelMapper.Map(core, entry),
+            Existing = outcome.Existing,
+            Held = outcome.AlreadyHeld,
+            Proposed = outcome.Proposed,
+            Holders = (uint)others + 1,
+            Facts = outcome.Facts is { } read ? FactsMapper.Map(read) : FactsMapper.Map(entry, outcome.Paths),
+        };
+        result.Notes.AddRange(outcome.Notes);
+        var related = (outcome.Facts?.Facts ?? entry.Facts)?.Related;
+        result.Needed.AddRange(new DependencyMapper(core, fetching, now, related).Map(related));
+        return result;
+    }
+}

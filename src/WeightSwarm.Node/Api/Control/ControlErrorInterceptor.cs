@@ -1,0 +1,67 @@
+using System.Globalization;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>
+/// Converts expected command failures to gRPC statuses that carry the CLI's exit code. Bugs remain exceptions, of which
+/// the client gets no details.
+/// </summary>
+internal sealed class ControlErrorInterceptor : Interceptor
+{
+    public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
+        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
+        InvokeAsync(() => continuation(request, context));
+
+    public override Task ServerStreamingServerHandler<TRequest, TResponse>(
+        TRequest request, IServerStreamWriter<TResponse> responseStream, ServerCallContext context,
+        ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
+        InvokeAsync(async () =>
+        {
+            await continuation(request, responseStream, context);
+            return true;
+        });
+
+    private static async Task<T> InvokeAsync<T>(Func<Task<T>> handler)
+    {
+        try
+        {
+            return await handler();
+        }
+        catch (ControlException e)
+        {
+            throw ToRpc(e);
+        }
+        catch (IOException e) when (DiskFaults.IsNoSpace(e))
+        {
+            throw ToRpc(new ControlException(ControlExit.NoSpace, "no-space", $"{e.Message}; free some space"));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
+        {
+            throw ToRpc(new ControlException(ControlExit.Failure, "failure", e.Message));
+        }
+    }
+
+    private static RpcException ToRpc(ControlException e) => new(
+        new Status(ToStatusCode(e.Exit), e.Message),
+        new Metadata
+        {
+            { "weightswarm-exit", ((int)e.Exit).ToString(CultureInfo.InvariantCulture) },
+            { "weightswarm-code", e.Code },
+        });
+
+    private static StatusCode ToStatusCode(ControlExit exit) => exit switch
+    {
+        ControlExit.Usage => StatusCode.InvalidArgument,
+        ControlExit.NotFound => StatusCode.NotFound,
+        ControlExit.Refused => StatusCode.FailedPrecondition,
+        ControlExit.VerificationFailed => StatusCode.DataLoss,
+        ControlExit.Incomplete => StatusCode.DeadlineExceeded,
+        ControlExit.NoSpace => StatusCode.ResourceExhausted,
+        _ => StatusCode.Unknown,
+    };
+}

@@ -1,0 +1,21 @@
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps diagnostics to control API replies.</summary>
+public static class DiagnosticMapper
+{
+    /// <summary>Maps one diagnostic.</summary>
+    public static TroubleInfo Map(Diagnostic diagnostic) => new()
+    {
+        Name = diagnostic.Kind.Name,
+        Gravity = SeverityText.Format(diagnostic.Kind.Severity),
+        About = diagnostic.About,
+        Brief = diagnostic.Kind.Brief,
+        Text = diagnostic.Text,
+        Remedy = diagnostic.Remedy,
+        Command = diagnostic.Command,
+        SinceMs = (ulong)diagnostic.SinceMs,
+    };
+}

@@ -1,0 +1,52 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps facts about a model's weights to control API replies.</summary>
+internal static class FactsMapper
+{
+    /// <summary>Maps the facts from a fresh inspection.</summary>
+    public static ModelFactsInfo Map(ModelInspection facts) => Map(facts.Facts, facts.MissingShards);
+
+    /// <summary>
+    /// Maps an entry's facts; null if it was never inspected. Missing shards are inferred from the other file names.
+    /// </summary>
+    public static ModelFactsInfo? Map(Core.Content.Models.Entry entry, IEnumerable<string> paths) =>
+        entry.Facts is { } facts
+        ? Map(facts, ShardSets.FromPaths(
+            paths.Where(path => ModelFileClassifier.IsWeights(ModelFileClassifier.Classify(path, [])))).Missing
+            .Concat(facts.Missing).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
+        : null;
+
+    /// <summary>Maps the weight files that an entry reports as missing; null if there are none.</summary>
+    public static MissingFiles? MapMissingFiles(Core.Content.Models.Entry entry)
+    {
+        if (entry.Facts is not { } facts || facts.ShardsPresent == facts.ShardsExpected) return null;
+        var missing = new MissingFiles { Count = (uint)(facts.ShardsExpected - facts.ShardsPresent) };
+        missing.Paths.AddRange(facts.Missing);
+        return missing;
+    }
+
+    private static ModelFactsInfo Map(Core.Content.Formats.WeightFacts facts, IEnumerable<string> missing)
+    {
+        var info = new ModelFactsInfo
+        {
+            Parameters = (ulong)facts.Parameters,
+            Architecture = facts.Architecture,
+            ShardsPresent = (uint)facts.ShardsPresent,
+            ShardsExpected = (uint)facts.ShardsExpected,
+            BrokenFiles = (uint)facts.BrokenFiles,
+        };
+        info.Dtypes.AddRange(facts.Dtypes.Select(d => new DtypeInfo
+        {
+            Dtype = d.Dtype,
+            Parameters = (ulong)d.Parameters,
+            Bytes = (ulong)d.Bytes,
+        }));
+        info.MissingShards.AddRange(missing);
+        info.Hazards.AddRange(facts.Hazards);
+        info.MadeFrom.AddRange(facts.Related.MadeFrom);
+        return info;
+    }
+}

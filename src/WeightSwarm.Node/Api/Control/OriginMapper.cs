@@ -1,0 +1,45 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.OriginChecks;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps the state of a model's origin to control API replies.</summary>
+internal static class OriginMapper
+{
+    /// <summary>Returns null while the state is unknown.</summary>
+    public static V1.OriginInfo? Map(ModelView model, Policy policy)
+    {
+        if (model.Origin.Verdict is not { } verdict) return null;
+        var host = OriginLocation.FromEntry(model.Entry, policy)?.Files.Host ?? "its origin";
+        var (state, text) = Describe(verdict, host);
+        return new V1.OriginInfo
+        {
+            State = state,
+            Host = host,
+            Detail = verdict.Detail,
+            Words = text,
+            SinceMs = (ulong)verdict.SinceMs,
+            LookedMs = (ulong)verdict.CheckedMs,
+            SeenBy = (uint)model.Origin.Watchers.Count(watcher => watcher.Finding.State == verdict.State),
+            ExtraCopies = (uint)(model.GetTarget(policy) - model.GetCataloguedTarget(policy)),
+        };
+    }
+
+    private static (string State, string Words) Describe(OriginFinding finding, string host)
+    {
+        var detail = finding.Detail.Length > 0 ? $" ({finding.Detail})" : "";
+        return finding.State switch
+        {
+            OriginState.There => ("there", $"is still on {host}"),
+            OriginState.Unreachable => ("unreachable", $"cannot be reached on {host}"),
+            OriginState.Moved => ("moved", $"has been renamed on {host}{detail}"),
+            OriginState.LicenceChanged => ("licence-changed", $"now has a different licence on {host}{detail}"),
+            OriginState.Replaced => ("replaced", $"was replaced by other files on {host}{detail}"),
+            OriginState.Gated => ("gated", $"is gated on {host}"),
+            OriginState.Disabled => ("disabled", $"was disabled by {host}"),
+            _ => ("gone", $"is gone from {host}"),
+        };
+    }
+}

@@ -1,0 +1,51 @@
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>pause</c> and <c>resume</c>.</summary>
+internal sealed class PauseHandler(ManualPause owner, WorkGate gate, PauseLoop loop, SwarmInbox inbox, Clock clock)
+{
+    private const ulong MaxSeconds = 366 * 86_400;
+
+    public Task<PauseReply> PauseAsync(PauseRequest request, CancellationToken cancellation)
+    {
+        if (request.Seconds > MaxSeconds)
+            throw ControlException.Usage(
+                "bad-duration",
+                "a timed pause can last at most 366 days; without a duration it lasts until `weightswarm resume`");
+        long? until = request.Seconds == 0 ? null : clock.Now.UnixMs + (long)request.Seconds * 1000;
+        return SetAsync(new NodePauseRequest(until), cancellation);
+    }
+
+    public Task<PauseReply> ResumeAsync(CancellationToken cancellation) => SetAsync(null, cancellation);
+
+    /// <summary>Lists the reasons why the node is paused; empty if it is not.</summary>
+    public IEnumerable<PauseReasonInfo> ListReasons() => gate.Reasons.Select(reason => new PauseReasonInfo
+    {
+        Name = reason.Name,
+        Text = reason.Description,
+        Remedy = reason.Remedy,
+        UntilMs = (ulong)(reason.UntilMs ?? 0),
+    });
+
+    private async Task<PauseReply> SetAsync(NodePauseRequest? pause, CancellationToken cancellation)
+    {
+        owner.Set(pause);
+        await loop.ApplyAsync(cancellation);
+        var reply = new PauseReply { Reasons = { ListReasons() } };
+        if (gate.IsPaused) reply.ModelsOnlyHere = await inbox.QueryAsync(CountModelsOnlyHere, cancellation);
+        return reply;
+    }
+
+    /// <summary>Counts the models with a local slice that no other online node holds.</summary>
+    private static uint CountModelsOnlyHere(SwarmCore? core) =>
+        core?.View is not { } view ? 0 : (uint)view.Models.Count(model =>
+        core.Held.TryGetValue(model.Entry.ModelId, out var held) && held.Slices.Any(slice => !model.Holders.Any(h =>
+            h.Node != core.Self && h.Verified.Contains(slice) && view.Nodes.TryGetValue(h.Node, out var node)
+            && node.AbsentSinceMs is null)));
+}

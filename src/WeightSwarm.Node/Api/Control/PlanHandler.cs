@@ -1,0 +1,71 @@
+using WeightSwarm.Core.Replication.Planning;
+using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>plan</c> and <c>why</c>: the planner's decisions and their reasons.</summary>
+internal sealed class PlanHandler(SwarmInbox inbox, Clock clock, OriginTracker origins)
+{
+    public Task<PlanReply> PlanAsync(PlanRequest request, CancellationToken cancellation) =>
+        inbox.QueryNetworkAsync(core =>
+    {
+        var reply = new PlanReply { ViewVersion = (ulong)core.Plan.ViewVersion };
+        reply.Lines.AddRange(PlanText.Collapse(core.Plan).Select(range => MapLine(core, range)));
+        NoTakerNotes.AddTo(core, reply, clock.Now);
+        reply.Lines.AddRange(ReleaseMapper.Map(core).Select(MapLine));
+        return reply;
+    }, cancellation);
+
+    public Task<WhyReply> WhyAsync(WhyRequest request, CancellationToken cancellation) =>
+        inbox.QueryNetworkAsync(core =>
+    {
+        var view = ModelLookup.Find(core, request.Model);
+        var reply = new WhyReply
+        {
+            Model = ModelMapper.Map(core, view.Entry),
+            Origin = OriginMapper.Map(view, core.View!.Policy) is { ExtraCopies: > 0 } changed
+                ? $"changed: the model {changed.Words}" : origins.Describe(view.Entry),
+            NotWatched = core.ExplainUntracked(view.Entry.ModelId) ?? "",
+        };
+        for (var slice = 0; slice < view.Entry.Slices && reply.NotWatched.Length == 0; slice++)
+            reply.Slices.Add(WhyMapper.Map(core, view, slice, clock.Now));
+        NoTakerNotes.AddTo(core, view, reply, clock.Now);
+        AuditMapper.AddTo(reply, core, view);
+        return reply;
+    }, cancellation);
+
+    private static V1.PlanLine MapLine(ReleaseInfo release) => new()
+    {
+        Action = "release",
+        Model = release.Model,
+        Revision = release.Revision,
+        FirstSlice = release.FirstSlice,
+        LastSlice = release.LastSlice,
+        Bytes = release.Bytes,
+        Urgency = "none",
+        Reason = $"{release.Reason}: {release.WaitsFor}",
+        DueInMs = (long)release.DueInMs,
+    };
+
+    private static V1.PlanLine MapLine(SwarmCore core, PlanRange range)
+    {
+        var entry = core.View?.Models.FirstOrDefault(m => m.Entry.ModelId == range.Model)?.Entry;
+        return new V1.PlanLine
+        {
+            Action = WhyMapper.Format(range.Action),
+            Model = entry?.Model ?? range.Model.ToString(),
+            Revision = entry?.Revision ?? "",
+            FirstSlice = (uint)range.First,
+            LastSlice = (uint)range.Last,
+            Bytes = (ulong)range.Bytes,
+            Urgency = WhyMapper.Format(range.Urgency),
+            Reason = range.Reason,
+            DueInMs = range.Action == PlanAction.Wait ? range.DueInMs : -1,
+        };
+    }
+}

@@ -1,0 +1,33 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Maps the times at which held models were last read to control API replies.</summary>
+internal static class ReadTimeMapper
+{
+    /// <summary>Maps every model with slices that are held, suspect or being repaired.</summary>
+    public static IEnumerable<ModelReadInfo> MapAll(IHeldModels models, ScrubProgress scrub)
+    {
+        var reads = scrub.GetReadTimes().ToLookup(read => read.Key);
+        return models.List().Where(model => !model.IsEmpty)
+            .Select(model => Map(model, reads[model.Key])).OrderBy(info => info.Name, StringComparer.Ordinal);
+    }
+
+    /// <summary>Maps one model; null if none of it is held.</summary>
+    public static ModelReadInfo? Map(IHeldModels models, ScrubProgress scrub, Hash256 model) =>
+        MapAll(models, scrub).FirstOrDefault(info => info.InfoHashV2 == model.ToString());
+
+    private static ModelReadInfo Map(HeldModel model, IEnumerable<SliceReadTime> reads) => new()
+    {
+        Name = model.Content.Entry.Model,
+        Revision = model.Content.Entry.Revision,
+        InfoHashV2 = model.Key.Model.ToString(),
+        Slices = (uint)model.Held.Count,
+        SlicesDoubted = (uint)(model.Suspect.Count + model.Mending.Count),
+        ReadMs = (ulong)reads.Where(read => model.Held.Contains(read.Slice))
+            .Select(read => Math.Max(read.VerifiedMs, read.ReadMs ?? 0)).DefaultIfEmpty(0).Min(),
+    };
+}

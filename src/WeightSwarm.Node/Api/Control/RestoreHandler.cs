@@ -1,0 +1,136 @@
+using Grpc.Core;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Node.Export.Restore;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+using Entry = WeightSwarm.Core.Content.Models.Entry;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>restore</c>, including <c>--verify</c> and <c>--drill</c>.</summary>
+internal sealed class RestoreHandler(
+    SwarmInbox inbox, Clock clock, ModelRestorer restorer, RestoreDrill drill, NodeStore store, ReplicaTable table)
+{
+    private const int MaxGlobs = 1024;
+
+    public async Task RestoreAsync(
+        RestoreRequest request, IServerStreamWriter<RestoreEvent> responseStream, CancellationToken cancellation)
+    {
+        var started = clock.Now;
+        CheckRestore(request);
+        var stream = new ProgressStream<RestoreEvent>(responseStream, clock.Time);
+        void Report(Export.Restore.RestoreProgress p) => stream.Offer(new RestoreEvent { Progress = MapProgress(p) });
+        var entry = await FindEntryAsync(request, cancellation);
+        var result = request.Drill ? await DrillAsync(entry, request.Folder, Report, cancellation)
+            : request.Verify ? await VerifyAsync(ToRestoreJob(request, entry), Report, cancellation)
+            : await RestoreAsync(ToRestoreJob(request, entry), Report, cancellation);
+        result.Milliseconds = (ulong)clock.Now.Since(started);
+        result.Model = await inbox.QueryAsync(core => ModelMapper.Describe(core, entry, table), cancellation);
+        await stream.FinishAsync(new RestoreEvent { Result = result });
+    }
+
+    private static void CheckRestore(RestoreRequest request)
+    {
+        if (request.Drill && (request.Verify || request.Files.Count > 0))
+            throw ControlException.Usage(
+                "bad-drill", "a drill restores a complete model: it cannot be combined with --verify or --files");
+        if (!(request.Drill && request.Folder.Length == 0) && !Path.IsPathRooted(request.Folder))
+            throw ControlException.Usage("bad-path", $"{request.Folder} is not an absolute path");
+        if (request.Folder.Length > 0) CheckSandbox(request.Folder, request.Verify);
+        if (request.Files.Count > MaxGlobs)
+            throw ControlException.Usage(
+                "too-many-globs", $"--files is given {request.Files.Count} times; the limit is {MaxGlobs}");
+        if (request.Files.FirstOrDefault(g => g.Length is 0 or > ModelPath.MaxPathBytes) is { } bad)
+            throw ControlException.Usage(
+                "bad-glob", $"a glob must have 1 to {ModelPath.MaxPathBytes} characters, but one has {bad.Length}");
+    }
+
+    private static void CheckSandbox(string folder, bool isReadOnly)
+    {
+        var sandbox = ServiceSandbox.Detect();
+        if (!isReadOnly && sandbox.ExplainNotWritable(folder) is { } notWritable)
+            throw ControlException.NotWritable(notWritable);
+        if (isReadOnly && sandbox.ExplainNotReadable(folder) is { } notReadable)
+            throw ControlException.NotReadable(notReadable);
+    }
+
+    private Task<Entry> FindEntryAsync(RestoreRequest request, CancellationToken cancellation) => inbox.QueryAsync(
+        core => request.Drill && request.Model.Length == 0
+            ? drill.PickRandom([.. ModelLookup.RequireModels(core).Select(m => m.Entry)], request.Folder)
+            : ModelLookup.FindEntry(core, store, request.Model), cancellation);
+
+    private static RestoreJob ToRestoreJob(RestoreRequest request, Entry entry) => new(
+        entry, Path.GetFullPath(request.Folder), [.. request.Files.Select(g => new FileGlob(g))]);
+
+    private async Task<RestoreResult> RestoreAsync(
+        RestoreJob job, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
+    {
+        var outcome = await restorer.RestoreAsync(job, report, cancellation);
+        return new RestoreResult
+        {
+            Folder = job.Folder,
+            Files = (uint)outcome.Files,
+            Bytes = (ulong)outcome.Bytes,
+            BytesFetched = (ulong)outcome.FetchedBytes,
+            FilesKept = (uint)outcome.Kept,
+            Made = { outcome.Created },
+            Proof = outcome.Proof is { } proof ? ProofMapper.Map(proof) : null,
+        };
+    }
+
+    private async Task<RestoreResult> VerifyAsync(
+        RestoreJob job, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
+    {
+        var (verdicts, proof) = await restorer.VerifyAsync(job, report, cancellation);
+        var result = new RestoreResult
+        {
+            Folder = job.Folder,
+            Files = (uint)verdicts.Length,
+            Bytes = (ulong)verdicts.Sum(v => v.File.Bytes),
+            Proof = proof is null ? null : ProofMapper.Map(proof),
+        };
+        result.Verdicts.AddRange(verdicts.Select(v => new RestoredFile
+        {
+            Path = v.File.Path,
+            Bytes = (ulong)v.File.Bytes,
+            State = FormatOutcome(v.Outcome),
+            Detail = v.Detail,
+        }));
+        return result;
+    }
+
+    private async Task<RestoreResult> DrillAsync(
+        Entry entry, string into, Action<Export.Restore.RestoreProgress> report, CancellationToken cancellation)
+    {
+        var record = await drill.RunAsync(entry, into, report, cancellation);
+        return new RestoreResult
+        {
+            Files = (uint)entry.Files,
+            Bytes = (ulong)record.Bytes,
+            Drill = RestoreDrillMapper.Map(record),
+        };
+    }
+
+    internal static string FormatOutcome(VerifyOutcome outcome) => outcome switch
+    {
+        VerifyOutcome.Intact => "intact",
+        VerifyOutcome.Corrupt => "corrupt",
+        VerifyOutcome.Missing => "missing",
+        VerifyOutcome.WrongSize => "wrong-size",
+        _ => "unreadable",
+    };
+
+    private static V1.RestoreProgress MapProgress(Export.Restore.RestoreProgress p) => new()
+    {
+        Phase = p.Phase,
+        BytesDone = (ulong)p.Bytes,
+        BytesTotal = (ulong)p.TotalBytes,
+        Sources = (uint)p.Sources,
+        BytesPerSecond = (ulong)p.BytesPerSecond,
+        File = p.File,
+    };
+}

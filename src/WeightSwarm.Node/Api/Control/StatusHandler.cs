@@ -1,0 +1,79 @@
+using System.Collections.Immutable;
+using System.Net;
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>status</c> and <c>peers</c>.</summary>
+internal sealed class StatusHandler(
+    SwarmInbox inbox, Clock clock, DaemonFacts daemon, DiagnosticList diagnostics, NetworkHandler network,
+    DonationHandler donations, LimitHandler limits, PauseHandler pausing, IHeldModels held, ScrubProgress scrub,
+    TransferMapper transfers, NodeStore store, ReplicaTable table)
+{
+    public async Task<StatusReply> StatusAsync(StatusRequest request, CancellationToken cancellation)
+    {
+        var reply = daemon.Describe();
+        reply.Limits = limits.GetLimitsInForce();
+        reply.Paused.AddRange(pausing.ListReasons());
+        reply.Donations.AddRange(donations.ListDonations());
+        var found = await diagnostics.CheckAsync(cancellation);
+        reply.Troubles.AddRange(found.Select(DiagnosticMapper.Map));
+        reply.Warnings.AddRange(
+            found.Where(diagnostic => diagnostic.Kind.IsWarning).Select(diagnostic => diagnostic.ToString()));
+        reply.Reads.AddRange(ReadTimeMapper.MapAll(held, scrub));
+        reply.Network = await network.GetInfoAsync(cancellation);
+        await transfers.AddToAsync(reply, cancellation);
+        reply.Unlisted.AddRange(await inbox.QueryAsync(
+            core => ModelLookup.ListUnlisted(core, store).Select(e => ModelMapper.Describe(core, e, table)).ToList(),
+            cancellation));
+        // Counting replicas is slow, so do it outside the core's thread.
+        if (await inbox.QueryAsync(core => AddCounts(core, reply), cancellation) is (var view, var slices))
+            LastCopyMapper.AddTo(reply, view, slices, clock.Now);
+        return reply;
+    }
+
+    public Task<PeersReply> PeersAsync(PeersRequest request, CancellationToken cancellation) =>
+        inbox.QueryNetworkAsync(core => PeerMapper.Map(core, clock.Now), cancellation);
+
+    /// <summary>
+    /// Adds the core's counts to the reply and returns the state they came from; null until the charter is known.
+    /// </summary>
+    private static (SwarmView View, ImmutableSortedDictionary<Hash256, SliceSet> Held)? AddCounts(
+        SwarmCore? core, StatusReply reply)
+    {
+        if (core is not null && core.Nodes.TryGetValue(core.Self, out var own))
+            reply.Endpoints.AddRange(own.Endpoints.Select(MapEndpoint));
+        if (core?.View is not { } view) return null;
+        var others = view.Nodes.Values.Where(n => n.Id != core.Self).ToList();
+        reply.NodesKnown = (uint)others.Count;
+        reply.NodesOnline = (uint)others.Count(n => n.AbsentSinceMs is null);
+        var held = view.Models
+            .Select(m => (m.Entry, Slices: core.Held.GetValueOrDefault(m.Entry.ModelId) ?? SliceSet.Empty));
+        foreach (var (entry, slices) in held.Where(h => !h.Slices.IsEmpty))
+        {
+            reply.ModelsHeld++;
+            reply.SlicesHeld += (uint)slices.Count;
+            reply.BytesHeld += (ulong)slices.Slices.Where(slice => slice < entry.Slices).Sum(entry.GetSliceBytes);
+        }
+        reply.SlicesFetching = (uint)core.Fetching.Values.Sum(s => s.Count);
+        AuditMapper.AddTo(reply, core, view);
+        return (view, core.Held);
+    }
+
+    private static EndpointInfo MapEndpoint(Endpoint endpoint) => new()
+    {
+        Ip = new IPAddress(endpoint.Ip.Span).ToString(),
+        GossipPort = Math.Max(endpoint.GossipPort, endpoint.Ipv6GossipPort),
+        TorrentPort = endpoint.TorrentPort,
+    };
+}

@@ -1,0 +1,79 @@
+using Grpc.Core;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Handles <c>verify</c>.</summary>
+internal sealed class VerifyHandler(
+    SwarmInbox inbox, Clock clock, HeldVerifier verifier, NodeStore store, ReplicaTable table, FetchQueue replica)
+{
+    public async Task VerifyAsync(
+        VerifyRequest request, IServerStreamWriter<VerifyEvent> responseStream, CancellationToken cancellation)
+    {
+        var started = clock.Now;
+        var stream = new ProgressStream<VerifyEvent>(responseStream, clock.Time);
+        var only = request.Model.Length == 0 ? (Hash256?)null
+            : await inbox.QueryAsync(core => ModelLookup.FindEntry(core, store, request.Model).ModelId, cancellation);
+        // Reconcile first, or a model that is being reloaded would be skipped.
+        await replica.ReconcileAsync().WaitAsync(cancellation);
+        var models = await verifier.RunAsync(
+            only, step => stream.Offer(new VerifyEvent { Progress = MapProgress(step) }), cancellation);
+        if (only is not null && models.Count == 0)
+            throw new ControlException(
+                ControlExit.NotFound, "not-held",
+                $"this node has no part of {request.Model} to verify; `weightswarm show " +
+                $"{ShellText.Quote(request.Model)}` lists its holders");
+        var result = new VerifyResult { Milliseconds = (ulong)clock.Now.Since(started) };
+        foreach (var model in models) result.Models.Add(await MapResultAsync(model, cancellation));
+        await stream.FinishAsync(new VerifyEvent { Result = result });
+    }
+
+    private async Task<VerifiedModel> MapResultAsync(VerifiedHolding holding, CancellationToken cancellation)
+    {
+        var content = holding.Model.Content;
+        var result = new VerifiedModel
+        {
+            Model = await inbox.QueryAsync(core => ModelMapper.Describe(core, content.Entry, table), cancellation),
+            Folder = holding.Model.Root,
+            Slices = (uint)holding.Model.Held.Count,
+            SlicesDoubted = (uint)(holding.Model.Suspect.Count + holding.Model.Mending.Count),
+            Bytes = (ulong)holding.Bytes,
+        };
+        result.Bad.AddRange(holding.Bad.Select(bad => new BadPieceInfo
+        {
+            Path = bad.Path,
+            Slice = (uint)content.Entry.GetSliceIndex(bad.Piece),
+            Piece = (uint)bad.Piece,
+            Bytes = (ulong)content.Metainfo.GetPieceBytes(bad.Piece),
+            Fault = FormatFault(bad.Fault),
+            Detail = bad.Detail,
+            Mending = !holding.Model.InPlace && bad.Fault != PieceFault.Unreadable,
+        }));
+        return result;
+    }
+
+    private static string FormatFault(PieceFault fault) => fault switch
+    {
+        PieceFault.HashMismatch => "wrong",
+        PieceFault.Hole => "hole",
+        PieceFault.Truncated => "cut",
+        PieceFault.Missing => "missing",
+        PieceFault.NotAFile => "not-a-file",
+        PieceFault.Unreadable => "unreadable",
+        _ => "refused",
+    };
+
+    private static VerifyProgress MapProgress(VerificationProgress step) => new()
+    {
+        Model = step.Model,
+        BytesDone = (ulong)step.Bytes,
+        BytesTotal = (ulong)step.TotalBytes,
+    };
+}

@@ -1,0 +1,13 @@
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+
+namespace WeightSwarm.Node.Api.Control;
+
+/// <summary>Validates <c>plan --what-if</c> questions for programs that reference only this assembly.</summary>
+public static class WhatIfSyntax
+{
+    /// <summary>Human-readable list of the supported forms.</summary>
+    public const string Forms = WhatIf.Forms;
+
+    /// <summary>Whether the text is a valid question.</summary>
+    public static bool IsValid(string text) => WhatIf.Parse(text) is not null;
+}

@@ -1,0 +1,34 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.Api.Http;
+
+namespace WeightSwarm.Node.Api.Dashboard;
+
+/// <summary>
+/// Handles the link from <c>weightswarm open</c>: exchanges its key for a cookie and removes the key from the address
+/// bar.
+/// </summary>
+internal sealed class OwnerSignIn(OwnerAuthenticator pass) : IWebPart
+{
+    /// <inheritdoc/>
+    public void Map(WebApplication app) => app.Use((context, next) =>
+        context.Request.Path == "/" && context.Request.Query[OwnerAuthenticator.KeyName] is [{ Length: > 0 } key]
+            ? SignInAsync(context, key) : next(context));
+
+    private Task SignInAsync(HttpContext context, string key)
+    {
+        if (pass.SignIn(context, key) is not { } scope)
+            return PageResponse.SendAsync(context, StatusCodes.Status403Forbidden, new Page("Link expired", Html.Of($"""
+                <section class="answer care"><h1>This link is no longer valid.</h1>
+                <p class="lead">A link works once, for ten minutes. {CommandMarkup.Inline("`weightswarm open`")} creates a
+                new one. You can <a href="/">view the dashboard read-only</a> without it.</p></section>
+                """)));
+        // An HTTP redirect would count as part of the referring site's navigation, and omit the cookie.
+        context.Response.Headers["Refresh"] = $"0; url={scope}/";
+        return PageResponse.SendAsync(context, StatusCodes.Status200OK, new Page("Signed in", Html.Of($"""
+            <section class="answer well"><h1>Signed in</h1>
+            <p class="lead"><a href="{scope}/">Go to the overview</a></p></section>
+            """)));
+    }
+}

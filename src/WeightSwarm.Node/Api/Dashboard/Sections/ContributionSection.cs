@@ -1,0 +1,28 @@
+using System.Globalization;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Api.Dashboard.Sections;
+
+/// <summary>Renders this node's contribution so far.</summary>
+internal static class ContributionSection
+{
+    /// <param name="node">The result of <c>status</c>.</param>
+    /// <param name="given">This node's total upload.</param>
+    /// <param name="now">The local time.</param>
+    public static Html Render(StatusReply node, UploadTotal given, DateTimeOffset now)
+    {
+        var since = DateTimeOffset.FromUnixTimeMilliseconds(given.SinceMs).ToOffset(now.Offset);
+        return Html.Of($"""
+            <section class="card given" aria-labelledby="given">
+            <h2 id="given">Your contribution</h2>
+            <p class="figure">{ByteSize.Format((ulong)Math.Max(0, given.Bytes))} <span>uploaded</span></p>
+            <p>You hold {Plural.Format(node.ModelsHeld, "model")} for the network
+            ({ByteSize.Format(node.BytesHeld)}).</p>
+            <p class="small">Counted since {since.ToString("d MMMM yyyy", CultureInfo.InvariantCulture)}.</p>
+            </section>
+            """);
+    }
+}

@@ -1,0 +1,67 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Node.Export.Endpoint;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Api.Http;
+
+/// <summary>
+/// Serves the model endpoint, and nothing else, to the local network if the owner opens a port for it. Rejects clients
+/// on the internet and web pages in LAN browsers (DNS rebinding), and does not serve the models of a private network.
+/// </summary>
+internal sealed partial class LanHttpServer(
+    DaemonOptions options, HubEndpoint endpoint, SwarmInbox inbox, ILogger<LanHttpServer> log) : WebServer("lan")
+{
+    // Suffixes that no public name has (RFC 6762, RFC 8375 and common router defaults).
+    private static readonly string[] _localSuffixes =
+        [".local", ".lan", ".home", ".internal", ".localdomain", ".home.arpa"];
+
+    private static readonly AddressRule _localAddresses = new(Public: false, Private: true, Loopback: true);
+
+    /// <inheritdoc/>
+    protected override void Listen(KestrelServerOptions kestrel)
+    {
+        kestrel.Limits.MaxResponseBufferSize = HubEndpoint.ReadAheadBytes;
+        kestrel.Listen(options.BindAddress, options.LanPort ?? 0);
+    }
+
+    /// <inheritdoc/>
+    protected override void Map(WebApplication app) => app.Run(HandleAsync);
+
+    /// <inheritdoc/>
+    protected override void OnStarted() => LogListening(Port);
+
+    /// <summary>Whether a Host header can only refer to a machine on a local network.</summary>
+    /// <param name="host">The host, without its port.</param>
+    /// <param name="machine">This machine's host name.</param>
+    internal static bool IsLocalHostName(string host, string machine) =>
+        host.Length > 0 && (IPAddress.TryParse(host, out _) || !host.Contains('.', StringComparison.Ordinal)
+            || host.Equals(machine, StringComparison.OrdinalIgnoreCase)
+            || _localSuffixes.Any(suffix => host.EndsWith(suffix, StringComparison.OrdinalIgnoreCase)));
+
+    private async Task HandleAsync(HttpContext context)
+    {
+        var host = context.Request.Host.Host;
+        if (context.Connection.RemoteIpAddress is not { } remote || !_localAddresses.Allows(remote))
+            await RejectAsync(context, StatusCodes.Status403Forbidden, "this port is only for the local network");
+        else if (!IsLocalHostName(host, Dns.GetHostName()))
+            await RejectAsync(
+                context, StatusCodes.Status421MisdirectedRequest,
+                "use the machine's IP address or its name on the local network for this port");
+        else if (await inbox.IsPrivateAsync(context.RequestAborted))
+            await RejectAsync(
+                context, StatusCodes.Status403Forbidden,
+                "the models of a private network can only be loaded on the node's own machine");
+        else await endpoint.HandleAsync(context);
+    }
+
+    private static Task RejectAsync(HttpContext context, int status, string message) =>
+        HubResponse.WriteErrorAsync(context, new EndpointException(status, "", message));
+
+    [LoggerMessage(2911, LogLevel.Information, "Serving models to the local network on port {Port}")]
+    private partial void LogListening(int port);
+}

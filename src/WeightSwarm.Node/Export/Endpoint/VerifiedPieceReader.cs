@@ -1,0 +1,67 @@
+using System.Buffers;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Export.Endpoint;
+
+/// <summary>
+/// Reads one file's pieces, up to <paramref name="lastPiece"/>, for one client and verifies each in memory. The next
+/// ones are read and hashed while the current one is sent, so it holds up to four pieces, or two if they are 16 MiB or
+/// more.
+/// </summary>
+internal sealed class VerifiedPieceReader(ServedFile file, int lastPiece) : IDisposable
+{
+    private const long ReadAheadBytes = 16 << 20;
+
+    private readonly int _depth = (int)Math.Clamp(ReadAheadBytes / file.Content.Metainfo.PieceLength, 1, 3);
+    private readonly Queue<(int Piece, Task<byte[]?> Bytes)> _ahead = new();
+    private (int Piece, byte[] Bytes)? _current;
+
+    /// <summary>Returns a piece's bytes, valid until the next call; empty if it is corrupt or not on disk.</summary>
+    public async ValueTask<ReadOnlyMemory<byte>> GetAsync(LocalReplica replica, int piece)
+    {
+        if (_current?.Piece != piece)
+        {
+            ReturnCurrent();
+            if (!_ahead.TryPeek(out var next) || next.Piece != piece) _ahead.Clear();
+            Fill(replica, piece);
+            if (await _ahead.Dequeue().Bytes is not { } bytes)
+            {
+                // Pieces that were read ahead may have been repaired by the time they are needed.
+                _ahead.Clear();
+                return default;
+            }
+            _current = (piece, bytes);
+        }
+        return _current.Value.Bytes.AsMemory(0, (int)file.Content.Metainfo.GetPieceBytes(piece));
+    }
+
+    /// <summary>Buffers of reads that are still running are left to the garbage collector.</summary>
+    public void Dispose() => ReturnCurrent();
+
+    private void Fill(LocalReplica replica, int piece)
+    {
+        var folder = new PieceFolder(replica.ToHeldModel().Root, replica.DiskFiles);
+        for (var next = piece + _ahead.Count; next <= Math.Min(piece + _depth, lastPiece); next++)
+        {
+            if (next > piece && replica[replica.Entry.GetSliceIndex(next)] != SliceState.Held) return;
+            var wanted = next;
+            _ahead.Enqueue((wanted, Task.Run(() => Read(folder, wanted))));
+        }
+    }
+
+    private byte[]? Read(PieceFolder folder, int piece)
+    {
+        var length = (int)file.Content.Metainfo.GetPieceBytes(piece);
+        var buffer = ArrayPool<byte>.Shared.Rent(length);
+        if (folder.TryRead(file.Content.Metainfo, piece, buffer.AsSpan(0, length))) return buffer;
+        ArrayPool<byte>.Shared.Return(buffer);
+        return null;
+    }
+
+    private void ReturnCurrent()
+    {
+        if (_current is { } done) ArrayPool<byte>.Shared.Return(done.Bytes);
+        _current = null;
+    }
+}

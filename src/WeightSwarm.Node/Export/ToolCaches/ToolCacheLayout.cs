@@ -1,0 +1,27 @@
+using System.Collections.Immutable;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Export.ToolCaches;
+
+/// <summary>
+/// The files to create in another tool's cache so that it finds a model. Paths are relative to the cache folder.
+/// </summary>
+/// <param name="Files">The model's files.</param>
+/// <param name="Texts">Metadata files, written once the model's files are in place.</param>
+/// <param name="Name">The tool's name for the model.</param>
+public sealed record ToolCacheLayout(
+    ImmutableArray<ToolCacheFile> Files, ImmutableArray<ToolCacheText> Texts, string Name);
+
+/// <summary>A model file in another tool's cache.</summary>
+/// <param name="Source">The file and its current location.</param>
+/// <param name="Path">The destination.</param>
+/// <param name="Link">The path of a symbolic link to create to it; empty for none.</param>
+public sealed record ToolCacheFile(LocatedFileInfo Source, string Path, string Link = "");
+
+/// <summary>A small metadata file that the tool reads to find the model's files.</summary>
+/// <param name="Path">The destination.</param>
+/// <param name="Text">The contents.</param>
+/// <param name="SignificantText">The significant part of the text. An existing file that contains it is
+/// equivalent.</param>
+/// <param name="IsRequired">Whether the tool needs it to find the model.</param>
+public sealed record ToolCacheText(string Path, string Text, string SignificantText, bool IsRequired);

@@ -1,0 +1,81 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Hosting;
+
+/// <summary>
+/// Keeps a backup of the database in case it is damaged. Refreshes it soon after each change that exists only on this
+/// machine, and every few hours. Also clears the notice of a past recovery once it has been shown long enough.
+/// </summary>
+internal sealed partial class DatabaseBackupLoop(
+    NodeStore store, SwarmInbox inbox, Clock clock, HostFailure failure, ILogger<DatabaseBackupLoop> log)
+    : BackgroundLoop(failure)
+{
+    // Limits backups of a large database to about a twentieth of the time.
+    private const int IdleFactor = 20;
+
+    private static readonly TimeSpan _maxInterval = TimeSpan.FromHours(6);
+    private static readonly TimeSpan _settleDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan _maxShutdownBackupTime = TimeSpan.FromSeconds(1);
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        var elapsed = TimeSpan.Zero;
+        if (store.Rescue is { } rescue) LogRescued(rescue.Aside, rescue.Detail);
+        try
+        {
+            while (true)
+            {
+                var last = clock.Time.GetTimestamp();
+                while (!await store.WaitForIrreplaceableChangeAsync(
+                    await ExpireRecoveryNoticeAsync(stopping), stopping))
+                    if (clock.Time.GetElapsedTime(last) >= _maxInterval)
+                        break;
+                await Task.Delay(_settleDelay + IdleFactor * elapsed, clock.Time, stopping);
+                elapsed = BackUp(stopping);
+            }
+        }
+        finally
+        {
+            // Back up last-second changes too, unless that would delay the shutdown noticeably.
+            if (elapsed < _maxShutdownBackupTime
+                && await store.WaitForIrreplaceableChangeAsync(TimeSpan.Zero, CancellationToken.None))
+                BackUp(CancellationToken.None);
+        }
+    }
+
+    /// <summary>Clears an expired recovery notice, and returns the maximum time to sleep.</summary>
+    private async Task<TimeSpan> ExpireRecoveryNoticeAsync(CancellationToken stopping)
+    {
+        if (store.Rescue is not { } rescue) return _maxInterval;
+        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, stopping) ?? Timings.Real;
+        var remaining = TimeSpan.FromMilliseconds(rescue.AtMs + timings.TrashMs - clock.Now.UnixMs);
+        if (remaining > TimeSpan.Zero) return remaining < _maxInterval ? remaining : _maxInterval;
+        store.ClearRescue();
+        return _maxInterval;
+    }
+
+    private TimeSpan BackUp(CancellationToken stopping)
+    {
+        var started = clock.Time.GetTimestamp();
+        try
+        {
+            store.SaveBackup(stopping);
+        }
+        catch (StoreException e) when (e is not StoreCorruptException)
+        {
+            LogBackupFailed(e.Message);
+        }
+        return clock.Time.GetElapsedTime(started);
+    }
+
+    [LoggerMessage(2102, LogLevel.Warning, "The database was damaged and has been moved to {Aside}: {Detail}")]
+    private partial void LogRescued(string aside, string detail);
+
+    [LoggerMessage(2100, LogLevel.Warning, "Could not back up the database; keeping the previous backup: {Problem}")]
+    private partial void LogBackupFailed(string problem);
+}

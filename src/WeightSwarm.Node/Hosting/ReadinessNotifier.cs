@@ -1,0 +1,33 @@
+using WeightSwarm.Node.Networking.Gossip;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Hosting;
+
+/// <summary>
+/// Starts last: prints the daemon's ports, notifies systemd that it is ready, and pings the watchdog.
+/// </summary>
+internal sealed class ReadinessNotifier(
+    DaemonOptions options, StateFolder state, NodeKey key, GossipServer gossip, EngineHost engine, LocalWebPort web,
+    SwarmInbox inbox, Clock clock, HostFailure failure, SystemdNotifier systemd) : BackgroundLoop(failure)
+{
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        Console.WriteLine(
+            $"weightswarm {DaemonVersion.Text}: node {key.Id} in {state.FolderPath}\n" +
+            $"listening on {options.Listen}: gossip {gossip.Port}, torrent {engine.Engine.ListenPort}; " +
+            $"http on 127.0.0.1: {web.Number}");
+        systemd.NotifyReady($"node {key.Id.ShortId}");
+        using var timer = new PeriodicTimer(systemd.WatchdogTimeout / 2 ?? TimeSpan.FromSeconds(30), clock.Time);
+        while (await timer.WaitForNextTickAsync(stopping))
+        {
+            // Ping the watchdog only if the core's loop still responds.
+            var held = await inbox.QueryAsync(core => core?.Held.Values.Sum(s => s.Count) ?? 0, stopping);
+            systemd.PingWatchdog();
+            systemd.NotifyStatus($"storing {held} model parts");
+        }
+    }
+}

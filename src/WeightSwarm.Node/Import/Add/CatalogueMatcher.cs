@@ -1,0 +1,160 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>Catalogue entries that may match a folder, found without reading its files.</summary>
+/// <param name="Named">Active entries with the given name (and revision).</param>
+/// <param name="SameSize">Entries of any name with the same number of files and bytes.</param>
+internal sealed record CatalogueCandidates(ImmutableArray<Entry> Named, ImmutableArray<Entry> SameSize);
+
+/// <summary>Matches an owner's folder against the catalogue and describes any differences.</summary>
+internal sealed class CatalogueMatcher(SwarmInbox inbox, NodeStore store, ModelContentProvider contents)
+{
+    // Each comparison may have to fetch a manifest from other nodes.
+    private const int MaxCompared = 8;
+
+    /// <summary>Finds the entries that match the folder by name or by size.</summary>
+    public Task<CatalogueCandidates> FindCandidatesAsync(
+        ModelName? name, string revision, FolderScanResult scan, CancellationToken cancellation) => inbox.QueryAsync(
+        core =>
+        {
+            var entries = GetEntries(core).ToList();
+            return new CatalogueCandidates(
+                [.. entries.Where(e => e.Active && e.Model == name?.ToString()
+                    && (revision.Length == 0 || e.Revision == revision))],
+                [.. entries.Where(e => e.Bytes == scan.Bytes && e.Files == scan.Files.Length)]);
+        },
+        cancellation);
+
+    /// <summary>
+    /// Drops named entries that are other selections from the same commit: they lack one of the folder's files and
+    /// agree on the rest. The folder is not a damaged copy of those, and may be added alongside them.
+    /// </summary>
+    public async Task<CatalogueCandidates> ExcludeSelectionsAsync(
+        CatalogueCandidates candidates, FolderScanResult scan, CancellationToken cancellation)
+    {
+        var named = candidates.Named;
+        foreach (var entry in candidates.Named.Where(entry => entry.Extent != Extent.Commit).Take(MaxCompared))
+        {
+            if (await GetContentAsync(entry, cancellation) is not ({ } content, _)) continue;
+            var sizes = content.Manifest.Files.ToDictionary(file => file.Path, file => file.Bytes);
+            if (scan.Files.Any(file => !sizes.ContainsKey(file.Path))
+                && scan.Files.All(file => sizes.GetValueOrDefault(file.Path, file.Bytes) == file.Bytes))
+                named = named.Remove(entry);
+        }
+        return candidates with { Named = named };
+    }
+
+    /// <summary>
+    /// Returns the entry and the served files if this node serves the complete folder and no file changed since it was
+    /// hashed; otherwise null. Files that are excluded now may have been catalogued earlier.
+    /// </summary>
+    public async Task<(Entry Entry, FolderScanResult Scan)?> FindServedAsync(
+        FolderScanResult scan, CancellationToken cancellation)
+    {
+        ImmutableArray<FileInPlace> files = [.. scan.Files.Select(file => file.InPlace)];
+        ImmutableArray<FileInPlace> all = [.. files, .. scan.Spare.Select(file => file.InPlace)];
+        var local = store.Models.List().FirstOrDefault(m => m.InPlace &&
+            m.Files.Length <= all.Length && m.Files.ToHashSet() is var served &&
+            served.IsSupersetOf(files) && served.IsSubsetOf(all) && ModelSource.Resolve(m.Key.Folder) == scan.Root);
+        if (local is null) return null;
+        var entry = await inbox.QueryAsync(
+            core => GetEntries(core).FirstOrDefault(e => e.ModelId == local.Key.Model) is { } entry
+                && local.Verified.Count == entry.Slices
+                && core!.Held.GetValueOrDefault(entry.ModelId)?.Count == entry.Slices ? entry : null,
+            cancellation);
+        return entry is null ? null : (entry, scan.WithFiles(local.Files.Select(file => file.Path).ToHashSet()));
+    }
+
+    /// <summary>
+    /// Extends the scan with the spare files that a catalogued model includes, matched by name and size; null if no
+    /// model includes any.
+    /// </summary>
+    public async Task<FolderScanResult?> IncludeSpareFilesAsync(
+        ModelName name, FolderScanResult scan, CancellationToken cancellation)
+    {
+        if (scan.Spare.IsEmpty) return null;
+        var sizes = scan.Files.Concat(scan.Spare).ToDictionary(f => f.Path, f => f.Bytes, StringComparer.Ordinal);
+        var maxBytes = sizes.Values.Sum();
+        var entries = await inbox.QueryAsync(
+            core => GetEntries(core).Where(e => e.Files > scan.Files.Length && e.Files <= sizes.Count &&
+                e.Bytes >= scan.Bytes && e.Bytes <= maxBytes).ToList(), cancellation);
+        foreach (var entry in entries.OrderByDescending(e => e.Model == name.ToString()).Take(MaxCompared))
+        {
+            var (content, _) = await GetContentAsync(entry, cancellation);
+            if (content is null || !content.Manifest.Files.All(f => sizes.GetValueOrDefault(f.Path, -1) == f.Bytes))
+                continue;
+            var paths = content.Manifest.Files.Select(f => f.Path).ToHashSet();
+            if (scan.Files.All(file => paths.Contains(file.Path))) return scan.WithFiles(paths);
+        }
+        return null;
+    }
+
+    /// <summary>Finds the entry with the same info hash (layout and name) or the same manifest (files).</summary>
+    public Task<Entry?> FindExactAsync(HashedModel model, CancellationToken cancellation) => inbox.QueryAsync(
+        core => GetEntries(core).FirstOrDefault(
+            e => e.ModelId == model.Metainfo.InfoHashV2 || e.ManifestHash == model.Manifest.Hash), cancellation);
+
+    /// <summary>Gets an entry's manifest and .torrent from this node or from a holder.</summary>
+    public async Task<(ModelContent? Content, string Problem)> GetContentAsync(
+        Entry entry, CancellationToken cancellation)
+    {
+        IReadOnlyList<NodeId> holders =
+            await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), cancellation);
+        return await contents.GetAsync(entry, holders, cancellation);
+    }
+
+    /// <summary>
+    /// Describes how the files differ from the closest of several entries of one name, as in "org/model@r1: 'a.bin' is
+    /// missing". Returns null if no manifest is available.
+    /// </summary>
+    public async Task<string?> DescribeClosestAsync(
+        ImmutableArray<Entry> entries, Func<Manifest, IReadOnlyList<string>> differences,
+        CancellationToken cancellation)
+    {
+        (Entry Entry, IReadOnlyList<string> Differences)? nearest = null;
+        foreach (var entry in entries)
+        {
+            var (content, _) = await GetContentAsync(entry, cancellation);
+            if (content is null) continue;
+            var found = differences(content.Manifest);
+            if (nearest is null || found.Count < nearest.Value.Differences.Count) nearest = (entry, found);
+        }
+        return nearest is { } one
+            ? $"{one.Entry.Model}@{one.Entry.Revision}: {FolderDifference.Format(one.Differences)}"
+            : null;
+    }
+
+    /// <summary>Creates the error that explains why a folder cannot join a model's holders.</summary>
+    public async Task<ControlException> CreateMismatchErrorAsync(
+        AddModelRequest request, string cardProblem, ImmutableArray<Entry> named,
+        Func<Manifest, IReadOnlyList<string>> differences, CancellationToken cancellation)
+    {
+        if (named.IsEmpty) return CreateNoLicenceError(request.Name, cardProblem);
+        var difference = await DescribeClosestAsync(named, differences, cancellation)
+            ?? $"{request.Name}, whose file list is not available from any reachable node";
+        return new ControlException(
+            ControlExit.VerificationFailed, "differs",
+            $"'{request.Path}' is not the catalogued {difference}; fix that to join its holders (or add it as " +
+            $"another " +
+            $"--revision, with its --licence)");
+    }
+
+    /// <summary>Creates the error for a new model with no known licence.</summary>
+    public static ControlException CreateNoLicenceError(string name, string cardProblem) => new(
+        ControlExit.Usage, "no-licence",
+        $"{name} is not catalogued yet: specify its licence to add it, such as --licence Apache-2.0"
+            + (cardProblem.Length == 0 ? "" : $"; the licence in its model card cannot be used: {cardProblem}"));
+
+    private static IEnumerable<Entry> GetEntries(SwarmCore? core) => core?.View?.Models.Select(m => m.Entry) ?? [];
+}

@@ -1,0 +1,96 @@
+using System.Security.Cryptography;
+using Microsoft.Win32.SafeHandles;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Import.Add.Hashing;
+
+/// <summary>
+/// Hashing state of one file. One thread at a time reads the file sequentially and computes its SHA-256; any thread can
+/// hash its pieces, in any order.
+/// </summary>
+/// <param name="file">The scanned file.</param>
+/// <param name="pieceLength">Piece length in bytes.</param>
+/// <param name="v1">Receives the SHA-1 of each piece.</param>
+/// <param name="padded">Whether the last v1 piece is padded with zeros.</param>
+internal sealed class FileHashState(ScannedFile file, long pieceLength, Memory<byte> v1, bool padded) : IDisposable
+{
+    private readonly int _pieces = (int)PieceLength.CountPieces(file.Bytes, pieceLength);
+    private IncrementalHash? _fileHash;
+    private byte[] _layer = [];
+    private Hash256 _root;
+    private int _pendingHashes;
+
+    public ScannedFile File => file;
+    /// <summary>The piece to read next.</summary>
+    public int NextPiece { get; set; }
+    /// <summary>Whether the file was read to its end without changing.</summary>
+    public bool IsRead { get; private set; }
+    /// <summary>Open while the file is being read.</summary>
+    public SafeFileHandle? Handle { get; set; }
+    /// <summary>SHA-256 of the file; valid once it has been read.</summary>
+    public Hash256 Sha256 { get; private set; }
+
+    /// <summary>Initialises the hash state for an opened file.</summary>
+    public void Start(SafeFileHandle handle)
+    {
+        Handle = handle;
+        _fileHash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        if (_pieces > 1) _layer = new byte[_pieces * Hash256.Size];
+        _pendingHashes = _pieces + 1;
+    }
+
+    /// <summary>Appends the next block to the file's SHA-256.</summary>
+    public void AppendToFileHash(ReadOnlySpan<byte> block) => _fileHash!.AppendData(block);
+
+    /// <summary>Finishes the file's SHA-256; true if all of the file's hashes are now known.</summary>
+    public bool FinishFileHash()
+    {
+        Sha256 = new Hash256(_fileHash!.GetHashAndReset());
+        IsRead = true;
+        Dispose();
+        return Interlocked.Decrement(ref _pendingHashes) == 0;
+    }
+
+    /// <summary>Stores the v1 and v2 hashes of the piece in the hasher; true if all hashes are now known.</summary>
+    public bool FinishPiece(int index, PieceHasher hasher)
+    {
+        var leaves = hasher.Finish(padded, v1.Span.Slice(index * Sha1.Size, Sha1.Size));
+        if (_pieces == 1) _root = MerkleTree.ComputeSmallFileRoot(leaves);
+        else MerkleTree.ComputePieceHash(leaves, pieceLength).CopyTo(_layer.AsSpan(index * Hash256.Size));
+        return Interlocked.Decrement(ref _pendingHashes) == 0;
+    }
+
+    /// <summary>Creates the journal entry for a later run. Requires all hashes to be known.</summary>
+    public IngestedFile ToJournalEntry() => new(
+        file.FullPath, file.Bytes, file.Stamp.ModifiedNs, file.Stamp.ChangedNs, file.Stamp.Inode, Sha256, _root,
+        v1.ToArray(), _layer);
+
+    /// <summary>
+    /// Restores the hashes from an earlier run instead of reading; false if their sizes do not match.
+    /// </summary>
+    public bool TryRestore(IngestedFile saved)
+    {
+        var layer = _pieces > 1 ? _pieces * Hash256.Size : 0;
+        if (saved.PiecesV1.Length != v1.Length || saved.Layer.Length != layer) return false;
+        saved.PiecesV1.CopyTo(v1);
+        (Sha256, _root, _layer, IsRead) = (saved.Sha256, saved.Root, saved.Layer, true);
+        return true;
+    }
+
+    /// <summary>Returns the file's torrent data. Requires all hashes to be known.</summary>
+    public HashedFile ToHashedFile()
+    {
+        var root = _pieces > 1 ? MerkleTree.ComputeLargeFileRoot(_layer, pieceLength) : _root;
+        return new HashedFile(file.Path, file.Bytes, root, _layer);
+    }
+
+    public void Dispose()
+    {
+        _fileHash?.Dispose();
+        Handle?.Dispose();
+        (_fileHash, Handle) = (null, null);
+    }
+}

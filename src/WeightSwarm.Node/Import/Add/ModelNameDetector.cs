@@ -1,0 +1,74 @@
+using System.Text.RegularExpressions;
+using WeightSwarm.Core.Common.Names;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Import.Add.Scanning;
+
+namespace WeightSwarm.Node.Import.Add;
+
+/// <summary>
+/// Detects the name of a model in an ordinary folder from a clone's remote, text-generation-webui's metadata, the model
+/// card's mention of its own repository, or an ORG/MODEL download path.
+/// </summary>
+internal static partial class ModelNameDetector
+{
+    private const int MaxCardBytes = 1 << 20;
+
+    // Common folder names that should not be mistaken for an organisation.
+    private static readonly string[] _commonFolders =
+    [
+        "models", "model", "weights", "checkpoints", "checkpoint", "downloads", "download", "data", "home", "users",
+        "tmp", "temp", "mnt", "media", "srv", "opt", "var", "root", "hub", "cache", "llm", "llms", "ai", "ml",
+        "huggingface", "hf", "gguf", "safetensors", "desktop", "documents", "src", "projects", "workspace", "work",
+        "snapshots", "output", "outputs", "loras", "lora", "diffusers", "unet", "vae", "disk", "backup", "storage",
+    ];
+
+    /// <summary>Returns ORG/MODEL, or an empty string if it cannot be detected.</summary>
+    public static string Detect(string folder)
+    {
+        if (GitClone.ReadRemote(folder) is { } remote && ValidateName(ModelAddress.Parse(remote).Name) is { } cloned)
+            return cloned;
+        if (FromWebUiMetadata(folder) is { } written) return written;
+        var folderName = Path.GetFileName(folder);
+        if (ValidateName(folderName.Replace("--", "/", StringComparison.Ordinal)) is { } split) return split;
+        return FromCard(folder, folderName) ?? FromDownloadPath(folder, folderName) ?? "";
+    }
+
+    private static string? FromWebUiMetadata(string folder)
+    {
+        var url = SmallFile.ReadLines(Path.Combine(folder, "huggingface-metadata.txt"))
+            .FirstOrDefault(line => line.StartsWith("url:", StringComparison.Ordinal));
+        return url is null ? null : ValidateName(ModelAddress.Parse(url[4..]).Name);
+    }
+
+    /// <summary>Returns the ORG/MODEL in the card whose last segment is the folder's name, if it is unique.</summary>
+    private static string? FromCard(string folder, string folderName)
+    {
+        var card = CardFile.Find(folder);
+        if (card is null || folderName.Length < 3) return null;
+        var mention = new Regex(
+            $@"(?<![\w.-])[A-Za-z0-9][\w.-]{{0,95}}/{Regex.Escape(folderName)}(?![\w-]|\.\w)", RegexOptions.IgnoreCase);
+        var names = SmallFile.ReadLines(card, MaxCardBytes).SelectMany(line => mention.Matches(line))
+            .Select(match => ValidateName(match.Value)).OfType<string>().Distinct(StringComparer.OrdinalIgnoreCase)
+            .ToList();
+        return names is [var only] ? only : null;
+    }
+
+    /// <summary>Takes ORG/MODEL from the path, if a Hugging Face client or LM Studio downloaded to it.</summary>
+    private static string? FromDownloadPath(string folder, string folderName)
+    {
+        var isDownload = Directory.Exists(Path.Combine(folder, ".cache", "huggingface"))
+            || Directory.Exists(Path.Combine(folder, ".huggingface"))
+            || LmStudioRegex().IsMatch(folder);
+        var parent = Path.GetFileName(Path.GetDirectoryName(folder)) ?? "";
+        var isHome = Path.GetFileName(Path.GetDirectoryName(Path.GetDirectoryName(folder))) == "home";
+        return isDownload && !isHome && !_commonFolders.Contains(parent, StringComparer.OrdinalIgnoreCase)
+            ? ValidateName($"{parent}/{folderName}")
+            : null;
+    }
+
+    private static string? ValidateName(string name) =>
+        ModelName.Parse(name, out _) is { Organisation: not ("datasets" or "spaces") } valid ? valid.ToString() : null;
+
+    [GeneratedRegex(@"/\.?lm-?studio/(hub/)?models/[^/]+/[^/]+$", RegexOptions.IgnoreCase)]
+    private static partial Regex LmStudioRegex();
+}

@@ -1,0 +1,42 @@
+using WeightSwarm.Node.Import.Add;
+
+namespace WeightSwarm.Node.Import.Adopt;
+
+/// <summary>Recognises folders that were made or changed on this machine, or that come from a private server.</summary>
+internal static class PrivateModelDetector
+{
+    private static readonly string[] _publicHosts = ["huggingface.co", "hf.co", "modelscope.cn", "hf-mirror.com"];
+
+    private static readonly string[] _trainingFiles =
+        ["trainer_state.json", "training_args.bin", "optimizer.pt", "optimizer.bin", "scheduler.pt"];
+
+    /// <summary>
+    /// Explains why a model may be private, as a phrase to follow its name; empty if nothing suggests it.
+    /// </summary>
+    public static string Explain(AddPlan plan)
+    {
+        var (root, files) = (plan.Scan.Root, plan.Scan.Files);
+        if (GitClone.ReadRemote(root) is { } remote && !IsPublic(remote))
+            return "was cloned from a server that may be private";
+        if (plan.Revision.Length > 0)
+        {
+            // A cache snapshot consists of links to blobs; a program that saves into it leaves regular files.
+            var links = files.Count(file => new FileInfo(file.FullPath).LinkTarget is not null);
+            return links > 0 && links < files.Length ? "has files that were added or changed after the download" : "";
+        }
+        if (GitClone.FindObjectsFolder(root) is not null || HubDownloadMetadata.ExistsIn(root))
+            return "differs from what was downloaded";
+        if (files.Any(file => _trainingFiles.Contains(Path.GetFileName(file.Path)))) return "was trained here";
+        return root.Contains("/imported-models/", StringComparison.Ordinal) ? "was imported into LM Studio" : "";
+    }
+
+    /// <summary>Whether a host is a public model hub.</summary>
+    public static bool IsPublicHost(string host) => Array.Exists(_publicHosts, known =>
+        host.Equals(known, StringComparison.OrdinalIgnoreCase)
+            || host.EndsWith($".{known}", StringComparison.OrdinalIgnoreCase));
+
+    // A remote is a URL or has git's user@host:path form.
+    private static bool IsPublic(string remote) => IsPublicHost(
+        remote.Contains("://", StringComparison.Ordinal) && Uri.TryCreate(remote, UriKind.Absolute, out var url)
+            ? url.Host : remote.Split(':')[0].Split('@')[^1]);
+}

@@ -1,0 +1,62 @@
+using System.Net.Sockets;
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// Fetches a model's commit from the hub that served its files, under the same rules: the same addresses are allowed,
+/// and the token is sent to no one else.
+/// </summary>
+internal sealed class CommitFetcher(DaemonOptions options, OriginTracker origins, Clock clock)
+{
+    // The model is already downloaded, so a hub that keeps failing costs only the proof.
+    private const int MaxAttempts = 4;
+
+    // The server has to build the pack before it responds.
+    private const long MinStallTimeoutMs = 10_000;
+
+    private readonly CommitSource _source = new(clock);
+
+    /// <summary>Fetches the commit and the trees that lead to the files.</summary>
+    /// <param name="hub">The hub to fetch from.</param>
+    /// <param name="model">ORG/MODEL, as named on the hub.</param>
+    /// <param name="token">The access token for this hub; may be empty.</param>
+    /// <param name="commit">40 hexadecimal digits.</param>
+    /// <param name="paths">The model's files.</param>
+    /// <param name="folder">Scratch folder for git, on a disk with free space; deleted afterwards.</param>
+    /// <param name="onRetry">Called with the reason for each retry.</param>
+    /// <param name="cancellation">Cancels the fetch.</param>
+    /// <exception cref="GitException">The commit cannot be fetched.</exception>
+    /// <exception cref="IOException">A disk error occurred, or the hub's address is not allowed.</exception>
+    public async Task<CommitProof> FetchAsync(
+        Hub hub, string model, string token, string commit, IReadOnlyList<string> paths, string folder,
+        Action<string> onRetry, CancellationToken cancellation)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                var addresses = await HubClient.ResolveAddressesAsync(hub, options, cancellation);
+                var remote = new GitRemote(hub.GetGitUrl(model), token, addresses);
+                return await _source.FetchAsync(
+                    remote, commit, paths, folder,
+                    TimeSpan.FromMilliseconds(Math.Max(MinStallTimeoutMs, origins.Timings.OriginStallMs)),
+                    cancellation);
+            }
+            catch (Exception e) when (e is GitException { IsFinal: false } or SocketException && attempt < MaxAttempts)
+            {
+                onRetry(e.Message);
+                await Task.Delay(
+                    TimeSpan.FromMilliseconds(origins.Timings.OriginRetryMs << attempt), clock.Time, cancellation);
+            }
+            catch (SocketException e)
+            {
+                throw new GitException($"cannot resolve {hub}: {e.Message}", e);
+            }
+        }
+    }
+}

@@ -1,0 +1,56 @@
+using WeightSwarm.Core.Content.Provenance;
+using WeightSwarm.Node.Catalogue.Curation;
+using WeightSwarm.Node.Catalogue.Provenance;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// Adds a commit proof to a model that was catalogued without one, by an older version or while its commit was
+/// unavailable. Only the entry's author can do this.
+/// </summary>
+internal sealed class CommitProofBackfill(
+    DaemonOptions options, OriginTracker origins, CatalogueKeys keys, CatalogueService catalogue,
+    ModelContentProvider contents, IHeldModels held, ContentStore store, SwarmInbox inbox, Clock clock)
+{
+    private readonly CommitFetcher _commits = new(options, origins, clock);
+
+    /// <summary>
+    /// Builds the proof for the plan's known entry from the plan's hub. The token may be empty. Returns a note for the
+    /// owner, or an empty string.
+    /// </summary>
+    public async Task<string> AddAsync(HubPlan plan, string token, CancellationToken cancellation)
+    {
+        if (plan.Known is not { ProofHash: null } entry ||
+            CommitProofVerifier.GetCommitId(entry.Revision) is not { } commit) return "";
+        using var key = await keys.FindForModelAsync(entry.Model, cancellation);
+        if (key is null || !(await catalogue.GetAuthorsAsync(entry, cancellation)).Contains(key.Author.Id)) return "";
+        var holders = await inbox.QueryAsync(core => SourcePeers.GetHolders(core, entry.ModelId), cancellation);
+        var (content, problem) = await contents.GetAsync(entry, holders, cancellation);
+        if (content is null) return CommitProofCreation.None(problem).Note;
+        var folder = Directory.CreateTempSubdirectory("weightswarm-git-").FullName;
+        try
+        {
+            var proof = await _commits.FetchAsync(
+                plan.Choice.Hub, entry.Model, token, commit, [.. content.Manifest.Files.Select(file => file.Path)],
+                folder, _ => { }, cancellation);
+            var stored = await Task.Run(
+                () => CommitProofCreation.VerifyAndStore(
+                    proof, entry.Revision, content.Manifest, HeldFiles.CreatePathResolver(held, entry.ModelId),
+                    isHashed: false, store, cancellation),
+                cancellation);
+            if (stored.Hash is not null)
+                await catalogue.WriteAsync(key, entry with { ProofHash = stored.Hash }, cancellation);
+            return stored.Note;
+        }
+        catch (Exception e) when (e is GitException or IOException or UnauthorizedAccessException)
+        {
+            return CommitProofCreation.None(e.Message).Note;
+        }
+    }
+}

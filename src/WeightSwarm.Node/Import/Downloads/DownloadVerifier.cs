@@ -1,0 +1,58 @@
+using System.Text;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Import.Add.Hashing;
+using WeightSwarm.Node.Import.Add.Scanning;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// Verifies a downloaded file against its hub's hashes. Also hashes it for the torrent, while it is still in the page
+/// cache.
+/// </summary>
+internal sealed class DownloadVerifier(IngestStore ingest, IngestKey key) : IDisposable
+{
+    // The hub lists a SHA-256 for large files; small ones have only a git hash.
+    private const long MaxBytesWithoutSha256 = 256 << 20;
+
+    private readonly ModelHasher _hasher = new();
+    private readonly IngestJournal _journal = new(ingest, key);
+
+    /// <summary>Returns null if the file matches the hub's hash, otherwise a description of the mismatch.</summary>
+    /// <exception cref="IOException">The file cannot be read.</exception>
+    public async Task<string?> VerifyAsync(HubFile file, string path, CancellationToken cancellation)
+    {
+        var sha256 = await HashAsync(file, path, cancellation);
+        if (file.Sha256.Length > 0)
+            return sha256.ToString() == file.Sha256 ? null : $"its SHA-256 is {sha256}, not {file.Sha256}";
+        if (file.GitId.Length == 0 || file.Bytes > MaxBytesWithoutSha256) return null;
+        var id = await Task.Run(() => ComputeGitId(path, file.Bytes), cancellation);
+        return id == file.GitId ? null : $"its git hash is {id}, not {file.GitId}";
+    }
+
+    /// <summary>Flushes the hash journal.</summary>
+    public void Dispose() => _journal.Flush();
+
+    private async Task<Hash256> HashAsync(HubFile file, string path, CancellationToken cancellation)
+    {
+        var stamp = FileStamp.Read(path) ?? throw new IOException($"'{path}' no longer exists");
+        try
+        {
+            return await _hasher.HashFileAsync(new ScannedFile(file.Path, path, stamp), key, _journal, cancellation);
+        }
+        catch (IOException) when (FileStamp.Read(path) is { } now && now != stamp && now.HasSameContentAs(stamp))
+        {
+            // Another model linked or unlinked the same file in the meantime.
+            return await HashAsync(file, path, cancellation);
+        }
+    }
+
+    private static string ComputeGitId(string path, long bytes)
+    {
+        var header = Encoding.ASCII.GetBytes(FormattableString.Invariant($"blob {bytes}\0"));
+        return Convert.ToHexStringLower(Sha1.Compute([.. header, .. File.ReadAllBytes(path)]));
+    }
+}

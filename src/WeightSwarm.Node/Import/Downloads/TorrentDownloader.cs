@@ -1,0 +1,125 @@
+using System.Net;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Import.Downloads;
+
+/// <summary>
+/// Downloads third-party torrents. Each gets its own engine, so the daemon's seeding is not affected.
+/// </summary>
+internal sealed class TorrentDownloader(
+    IEngineFactory engines, BandwidthLimiter bandwidth, DaemonOptions options, Clock clock)
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromMilliseconds(500),
+        _errorWait = TimeSpan.FromSeconds(3), _timeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>Resolves a magnet link or .torrent to a plan, without downloading its files.</summary>
+    /// <exception cref="ControlException">The torrent is invalid, or no peer sent its metadata.</exception>
+    internal async Task<TorrentPlan> PlanAsync(TorrentAddRequest request, CancellationToken cancellation)
+    {
+        if (request.Magnet.Length == 0) return TorrentPlan.Create(request, request.Metainfo, [], [], options);
+        var link = MagnetLink.Parse(request.Magnet) ?? throw ControlException.Usage(
+            "bad-magnet",
+            $"'{request.Magnet}' does not identify a torrent: a magnet link needs xt=urn:btih:… or xt=urn:btmh:…");
+        TorrentPlan.Validate(request, torrentName: "");
+        if (options.IsLoopbackOnly) link = link with { Trackers = [.. link.Trackers.Where(TorrentPlan.IsLoopback)] };
+        var peers = TorrentPlan.FilterAllowed(link.Peers, options).ToList();
+        var found = await MagnetLookup.FindAsync(CreateEngineOptions(), link.ToString(), peers, _timeout, cancellation)
+            ?? throw new ControlException(
+                ControlExit.Incomplete, "no-peer",
+                $"no peer sent the metadata of {link.Hashes[0]} within {_timeout.TotalMinutes:0} minutes: try again " +
+                $"later, or give the .torrent file");
+        return TorrentPlan.Create(request, found, link.Trackers, peers, options);
+    }
+
+    /// <summary>Downloads until every piece is durably on disk, reusing existing data.</summary>
+    /// <param name="torrent">The torrent and its sources.</param>
+    /// <param name="folder">Receives the torrent's top folder or single file.</param>
+    /// <param name="progress">Receives progress updates.</param>
+    /// <param name="checkCanContinue">Throws if the download must stop.</param>
+    /// <param name="cancellation">Stops the download and keeps its data.</param>
+    /// <exception cref="IOException">A disk error occurred.</exception>
+    internal async Task RunAsync(
+        TorrentList torrent, string folder, JobProgress progress, Action checkCanContinue,
+        CancellationToken cancellation)
+    {
+        try
+        {
+            await FetchAsync(torrent, folder, progress, checkCanContinue, cancellation);
+        }
+        catch (TorrentEngineException e)
+        {
+            throw new IOException($"the torrent cannot be downloaded to '{folder}': {e.Message}", e);
+        }
+        await Task.Run(
+            () =>
+            {
+                foreach (var file in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
+                    Durable.FlushFile(file);
+            },
+            cancellation);
+    }
+
+    private async Task FetchAsync(
+        TorrentList torrent, string folder, JobProgress progress, Action checkCanContinue,
+        CancellationToken cancellation)
+    {
+        await using var engine = await Task.Run(() => engines.Create(CreateEngineOptions()), cancellation);
+        using var membership = await bandwidth.JoinAsync(engine, cancellation);
+        var failed = WaitForFailureAsync(engine);
+        var key = await engine.AddAsync(
+            new TorrentSpec { Metainfo = torrent.Metainfo, SaveFolder = folder, Trackers = torrent.Trackers },
+            cancellation);
+        while (true)
+        {
+            checkCanContinue();
+            if (failed.IsCompleted) throw await failed;
+            var status = await engine.GetStatusAsync(key, cancellation)
+                ?? throw new IOException($"the torrent in '{folder}' disappeared from its engine");
+            progress.Set(
+                status.State == TorrentState.Checking ? "checking" : "downloading", status.TotalWantedDoneBytes,
+                status.TotalWantedBytes);
+            if (status.State is TorrentState.Finished or TorrentState.Seeding) break;
+            if (status.State == TorrentState.Error)
+            {
+                // The error state can precede the event that names the file and says whether the disk was full.
+                await Task.WhenAny(failed, Task.Delay(_errorWait, clock.Time, cancellation));
+                throw failed.IsCompleted ? await failed : new IOException(status.Error);
+            }
+            if (status is { State: TorrentState.Downloading, Peers: 0 }) progress.SetWaiting("no peer has responded");
+            foreach (var peer in torrent.Peers)
+                await engine.ConnectPeerAsync(key, IPEndPoint.Parse(peer), cancellation);
+            await Task.Delay(_pollInterval, clock.Time, cancellation);
+        }
+        await engine.FlushAsync(key, cancellation);
+        await engine.RemoveAsync(key, cancellation);
+    }
+
+    /// <summary>
+    /// Creates the engine options. In loopback mode no traffic leaves the machine, whatever addresses a tracker
+    /// returns.
+    /// </summary>
+    private TorrentEngineOptions CreateEngineOptions() => EngineHost.CreateOptions(options, port: 0) with
+    {
+        // With more threads, libtorrent 2.0 may hash a piece before it is written. If the file's hashes arrive from
+        // another peer at that moment, as they can after a magnet link, it reports a valid hybrid torrent as
+        // inconsistent and stops.
+        DiskThreads = 1,
+        Settings = options.IsLoopbackOnly ? [$"outgoing_interfaces={options.BindAddress}"] : [],
+    };
+
+    /// <summary>Waits for the first error that stops the torrent, and converts it to an I/O exception.</summary>
+    private static async Task<IOException> WaitForFailureAsync(ITorrentEngine engine)
+    {
+        await foreach (var engineEvent in engine.ReadEventsAsync(CancellationToken.None))
+            if (engineEvent is TorrentFileError error)
+                return new IOException(
+                    error.File.Length > 0 ? $"'{error.File}' cannot be written: {error.Message}"
+                        : $"the torrent has stopped: {error.Message}. Add it again, or find another torrent",
+                    error.NoSpace ? DiskFaults.NoSpace : 0);
+        return new IOException("the torrent engine has stopped");
+    }
+}

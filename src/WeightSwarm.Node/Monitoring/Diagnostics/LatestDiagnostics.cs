@@ -1,0 +1,20 @@
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Holds the result of the latest background check. Thread-safe.</summary>
+internal sealed class LatestDiagnostics
+{
+    private volatile IReadOnlyList<Diagnostic>? _all;
+
+    /// <summary>The diagnostics, most severe first; null until the first check, a minute after startup.</summary>
+    public IReadOnlyList<Diagnostic>? All => _all;
+
+    /// <summary>Raised with the result of each check.</summary>
+    public event Action<IReadOnlyList<Diagnostic>>? Checked;
+
+    /// <summary>Records the result of a check.</summary>
+    internal void Set(IReadOnlyList<Diagnostic> diagnostics)
+    {
+        _all = diagnostics;
+        Checked?.Invoke(diagnostics);
+    }
+}

@@ -1,0 +1,79 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.Planning.Counting;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+using WeightSwarm.Core.Replication.Planning.Selection;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Reports catalogued models that are about to be lost, and the owner's incomplete models.</summary>
+internal sealed class ModelDiagnostics(SwarmInbox inbox, DonationLedger ledger, Clock clock) : IDiagnosticSource
+{
+    /// <inheritdoc/>
+    public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
+    {
+        // Counting a large catalogue is slow, so do it off the core's thread.
+        var view = await inbox.QueryAsync(core => core?.View, cancellation);
+        return view is null ? [] : CheckModels(OwnDonation.ApplyTo(view, ledger), clock.Now);
+    }
+
+    /// <summary>Returns the diagnostics for a view.</summary>
+    internal static IEnumerable<Diagnostic> CheckModels(SwarmView view, Instant now)
+    {
+        if (CheckAtRisk(view, now) is { } risk) yield return risk;
+        if (CheckIncomplete(view) is { } incomplete) yield return incomplete;
+    }
+
+    private static Diagnostic? CheckAtRisk(SwarmView view, Instant now)
+    {
+        var endangered = HealthReport.FromView(view, now).Models
+            .Where(m => m is { Risk: Risk.Critical or Risk.Lost, Fetching: 0 } && m.Entry.Slices > 0).ToList();
+        if (endangered.Count == 0) return null;
+        var models = view.Models.ToDictionary(model => model.Entry.ModelId);
+        var (next, unwanted) = (new NextCopyEstimator(view, now), new UnplaceableSlices(view, now));
+        var stuck = endangered.Select(m => (m.Entry, m.Risk, WhyNobody: unwanted.Explain(models[m.Entry.ModelId])))
+            // If another copy is about to be made, no action is needed.
+            .Where(m => m.WhyNobody is not null || next.Estimate(models[m.Entry.ModelId]) is not { IsExpected: true })
+            .OrderByDescending(m => m.Risk).ToList();
+        if (stuck.Count == 0) return null;
+        var (first, risk, why) = stuck[0];
+        var text = stuck.Count > 1
+            ? $"{stuck.Count} models have at most one copy, and no node is making another: " +
+                Sentence.JoinFirst([.. stuck.Select(m => m.Entry.Model)])
+            : risk == Risk.Lost ? $"Part of {first.Model} is lost: no node has a copy that counts"
+            : $"{first.Model} is down to its last copy, and no node is making another";
+        return new Diagnostic(
+            DiagnosticKinds.ModelAtRisk, "", text,
+            risk == Risk.Lost || why is null || NetworkDiagnostics.HasSpareNode(view, now)
+                ? $"Find out why: `weightswarm why {ShellText.Quote(first.Model)}`" : NetworkDiagnostics.InviteRemedy)
+        {
+            Items = [.. stuck.Select(m => m.Entry.Model)],
+        };
+    }
+
+    /// <summary>
+    /// Reports models served in place that lack files, which only the folder's owner can fix. A complete model with the
+    /// same name clears the problem.
+    /// </summary>
+    private static Diagnostic? CheckIncomplete(SwarmView view)
+    {
+        var complete = view.Models.Where(m => !LacksFiles(m.Entry)).Select(m => m.Entry.Model).ToHashSet();
+        var incompleteModels = view.Models.Where(m => LacksFiles(m.Entry) && !complete.Contains(m.Entry.Model)
+            && m.Holders.Any(holder => holder.Node == view.Self && holder.InPlace)).Select(m => m.Entry.Model).ToList();
+        return incompleteModels.Count == 0 ? null : new Diagnostic(
+            DiagnosticKinds.ModelIncomplete, "",
+            $"{Sentence.JoinFirst(incompleteModels)} {(incompleteModels.Count == 1 ? "is" : "are")} missing files " +
+            $"and cannot run without them",
+            $"`weightswarm show {ShellText.Quote(incompleteModels[0])}` lists them: put them in the model's folder " +
+            $"and " +
+            $"`weightswarm add` it again");
+    }
+
+    private static bool LacksFiles(Entry entry) =>
+        entry.Facts is { } facts && facts.ShardsPresent != facts.ShardsExpected;
+}

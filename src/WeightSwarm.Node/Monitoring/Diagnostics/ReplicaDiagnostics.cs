@@ -1,0 +1,34 @@
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Reports problems with local replicas.</summary>
+internal sealed class ReplicaDiagnostics(ReplicaWarnings warnings, DonationLedger ledger) : IDiagnosticSource
+{
+    /// <inheritdoc/>
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
+    {
+        if (warnings.All.Count == 0) return Task.FromResult<IEnumerable<Diagnostic>>([]);
+        var donations = ledger.GetStatus().ToDictionary(d => d.Donation.Id, d => d.Donation.Path);
+        return Task.FromResult<IEnumerable<Diagnostic>>(
+            [.. warnings.All.Select(warning => FromWarning(warning, donations))]);
+    }
+
+    private static Diagnostic FromWarning(ReplicaWarning warning, Dictionary<Guid, string> donations)
+    {
+        var (kind, about) = warning.Subject switch
+        {
+            ReplicaWarnings.Space space => (DiagnosticKinds.DiskFull, donations.GetValueOrDefault(space.Donation, "")),
+            ReplicaWarnings.Damage damage =>
+                (DiagnosticKinds.CopyDamaged, FormattableString.Invariant($"{damage.Folder} slice {damage.Slice}")),
+            ReplicaWarnings.LeftBehind left => (DiagnosticKinds.FilesLeftBehind, left.Folder),
+            ReplicaWarnings.Files files => (
+                donations.Values.Any(path => files.Folder.StartsWith(path + "/", StringComparison.Ordinal))
+                    ? DiagnosticKinds.FilesRefused : DiagnosticKinds.FolderChanged,
+                files.Folder),
+            var other => throw new InvalidOperationException($"{other} has no diagnostic kind"),
+        };
+        return new Diagnostic(kind, about, warning.Text, warning.Remedy);
+    }
+}

@@ -1,0 +1,50 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Reports local slices that are overdue for a scrub.</summary>
+internal sealed class ScrubDiagnostics(IHeldModels held, ScrubProgress scrub, SwarmInbox inbox, Clock clock)
+    : IDiagnosticSource
+{
+    private const int DayMs = 86_400_000;
+
+    /// <inheritdoc/>
+    public async Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation)
+    {
+        var timings = await inbox.QueryAsync(core => core?.Charter?.Policy.Timings, cancellation) ?? Timings.Real;
+        var models = held.List().ToDictionary(model => model.Key);
+        return FindOverdue(
+            scrub.GetReadTimes()
+                .Where(read => models.TryGetValue(read.Key, out var model) && model.Held.Contains(read.Slice)),
+            key => models[key].Content.Entry.Model, timings.ScrubMs, clock.Now.UnixMs);
+    }
+
+    /// <summary>Reports slices that are overdue by a thirtieth of the scrub period (one day in thirty).</summary>
+    /// <param name="reads">The read times of each held slice.</param>
+    /// <param name="getName">Returns a model's display name.</param>
+    /// <param name="periodMs">The approximate time within which every byte is re-read.</param>
+    /// <param name="nowMs">Unix milliseconds.</param>
+    internal static IEnumerable<Diagnostic> FindOverdue(
+        IEnumerable<SliceReadTime> reads, Func<LocalModelKey, string> getName, long periodMs, long nowMs)
+    {
+        var latest = nowMs - ScrubSchedule.GetMaxIntervalMs(periodMs) - ScrubSchedule.GetSuspectPeriodMs(periodMs);
+        var late = reads.Select(read => (read.Key, LastMs: GetLastReadMs(read, nowMs)))
+            .Where(read => read.LastMs < latest).ToList();
+        if (late.Count == 0) return [];
+        var (key, lastMs) = late.MinBy(read => read.LastMs);
+        return [new Diagnostic(
+            DiagnosticKinds.NotChecked, "",
+            $"{Plural.Format(late.Count, "part")} on this disk {(late.Count == 1 ? "is" : "are")} overdue for " +
+            $"verification: {getName(key)} was last read {Plural.Format((nowMs - lastMs) / DayMs, "day")} ago",
+            "Verify everything now with `weightswarm verify`. A pause or a constantly busy disk delays verification")];
+    }
+
+    // A fetch dated in the future by a wrong clock must not hide that the reads have stopped.
+    private static long GetLastReadMs(SliceReadTime read, long nowMs) =>
+        read.VerifiedMs > nowMs && read.ReadMs > 0 ? read.ReadMs.Value : Math.Max(read.VerifiedMs, read.ReadMs ?? 0);
+}

@@ -1,0 +1,23 @@
+using WeightSwarm.Node.State.Settings;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Reports a configuration that the daemon rejected on its last reload.</summary>
+public sealed class SettingDiagnostics(LiveSettings settings) : IDiagnosticSource
+{
+    /// <summary>Summarises configuration errors in one diagnostic; returns none if there are no errors.</summary>
+    /// <param name="faults">All errors in the configuration.</param>
+    /// <param name="outcome">The consequence, as a clause that follows "so".</param>
+    public static IEnumerable<Diagnostic> FromFaults(IReadOnlyList<SettingError> faults, string outcome)
+    {
+        if (faults.Count == 0) yield break;
+        var more = faults.Count == 1 ? "" : FormattableString.Invariant($", and {faults.Count - 1} more");
+        yield return new Diagnostic(
+            DiagnosticKinds.ConfigurationRefused, "", $"The configuration has errors, so {outcome}: {faults[0]}{more}",
+            "List all errors with `weightswarm config check`");
+    }
+
+    /// <inheritdoc/>
+    Task<IEnumerable<Diagnostic>> IDiagnosticSource.CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult(FromFaults(settings.ReloadErrors, "the daemon is still using the previous settings"));
+}

@@ -1,0 +1,12 @@
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>The severity of a diagnostic. Higher values are more severe.</summary>
+public enum Severity
+{
+    /// <summary>For information; no action is needed.</summary>
+    Note,
+    /// <summary>The node works at reduced capacity until its owner acts.</summary>
+    Attention,
+    /// <summary>Copies are at risk until the owner acts.</summary>
+    Danger,
+}

@@ -1,0 +1,50 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Swarm;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Reports version differences between the nodes of a network.</summary>
+internal sealed class VersionDiagnostics(SwarmInbox inbox) : IDiagnosticSource
+{
+    /// <inheritdoc/>
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        inbox.QueryAsync<IEnumerable<Diagnostic>>(core => core is null ? [] : [.. CheckVersions(core)], cancellation);
+
+    private static IEnumerable<Diagnostic> CheckVersions(SwarmCore core)
+    {
+        var others = core.Nodes.Where(node => node.Key != core.Self).ToList();
+        if (CheckOldVersion(DaemonVersion.Text, others.ConvertAll(node => node.Value.Version)) is { } old)
+            yield return old;
+        if (core.Charter is { Policy.IsPrivate: true } && CheckPrivateLeaks(others) is { } leaks) yield return leaks;
+    }
+
+    /// <summary>
+    /// Reports that over a quarter of the peers run a newer version. A single peer could claim any version.
+    /// </summary>
+    internal static Diagnostic? CheckOldVersion(string own, IReadOnlyCollection<string> others)
+    {
+        if (!Version.TryParse(own, out var mine)) return null;
+        var newer = others.Select(text => Version.TryParse(text, out var version) ? version : mine)
+            .Where(version => version > mine).Order().ToList();
+        return 4 * newer.Count <= others.Count ? null : new Diagnostic(
+            DiagnosticKinds.OldVersion, "",
+            $"This node runs version {own}, and {Plural.Format(newer.Count, "other node")} of {others.Count} " +
+            $"{(newer.Count == 1 ? "runs" : "run")} a newer one, such as {newer[newer.Count / 2]}",
+            "Upgrade the same way you installed, for example with `sudo apt install --only-upgrade weightswarm`; the " +
+            "node keeps its data");
+    }
+
+    /// <summary>Reports nodes whose daemons predate private networks; null if there are none.</summary>
+    /// <param name="others">The other nodes' records, by node id.</param>
+    internal static Diagnostic? CheckPrivateLeaks(IEnumerable<KeyValuePair<NodeId, V1.Node>> others)
+    {
+        var older = others.Where(n => !n.Value.KeepsPrivate).Select(n => n.Key.ShortId).ToList();
+        return older.Count == 0 ? null : new Diagnostic(
+            DiagnosticKinds.PrivateLeaks, "",
+            $"This network is private, but these nodes run versions too old to support that, and announce its models " +
+            $"publicly: {string.Join(", ", older)}", "Ask their owners to upgrade");
+    }
+}

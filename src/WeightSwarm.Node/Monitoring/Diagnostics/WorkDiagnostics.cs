@@ -1,0 +1,21 @@
+using WeightSwarm.Node.Import.Downloads;
+using WeightSwarm.Node.Networking.Origins;
+
+namespace WeightSwarm.Node.Monitoring.Diagnostics;
+
+/// <summary>Reports requested models that could not be added, and origins that serve wrong data.</summary>
+internal sealed class WorkDiagnostics(DownloadJobs jobs, OriginTracker origins) : IDiagnosticSource
+{
+    /// <inheritdoc/>
+    public Task<IEnumerable<Diagnostic>> CheckAsync(CancellationToken cancellation) =>
+        Task.FromResult<IEnumerable<Diagnostic>>(
+        [
+            .. jobs.Warnings.Select(warning => new Diagnostic(
+                DiagnosticKinds.ModelNotAdded, warning.Model, warning.Text,
+                FormattableString.Invariant(
+                    $"`weightswarm jobs` lists it; to remove it: `weightswarm jobs cancel {warning.Number}`"))),
+            .. origins.Warnings.Select(warning => new Diagnostic(
+                DiagnosticKinds.OriginUnusable, warning.Origin, warning.Text,
+                "Other sources are used in the meantime")),
+        ]);
+}

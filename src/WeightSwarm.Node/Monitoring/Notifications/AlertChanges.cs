@@ -1,0 +1,11 @@
+using System.Collections.Immutable;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Monitoring.Notifications;
+
+/// <summary>The changes that a receiver has not been notified of yet.</summary>
+/// <param name="Raised">New alerts, most severe first.</param>
+/// <param name="Resolved">Alerts that have been resolved.</param>
+/// <param name="OtherCount">Number of other alerts that still need attention.</param>
+internal sealed record AlertChanges(
+    ImmutableArray<Alert> Raised, ImmutableArray<NotifiedProblem> Resolved, int OtherCount);

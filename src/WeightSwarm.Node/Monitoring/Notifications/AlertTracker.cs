@@ -1,0 +1,40 @@
+namespace WeightSwarm.Node.Monitoring.Notifications;
+
+/// <summary>
+/// Tracks when each alert was first and last seen. A flapping alert counts as continuously present until it has been
+/// absent for a quiet period. Not thread-safe.
+/// </summary>
+internal sealed class AlertTracker
+{
+    private readonly Dictionary<(string Name, string About), (long FirstMs, long LastMs)> _seen = [];
+    private long? _firstCheckMs;
+
+    /// <summary>Records the current alerts.</summary>
+    /// <param name="present">All current alerts.</param>
+    /// <param name="nowMs">Monotonic time.</param>
+    /// <param name="quietMs">An alert that recurs after this long counts as new.</param>
+    public void Record(IEnumerable<Alert> present, long nowMs, long quietMs)
+    {
+        _firstCheckMs ??= nowMs;
+        foreach (var alert in present)
+            _seen[alert.Key] = _seen.TryGetValue(alert.Key, out var seen) && nowMs - seen.LastMs < quietMs
+                ? (seen.FirstMs, nowMs) : (nowMs, nowMs);
+    }
+
+    /// <summary>Returns the milliseconds since an alert was first seen.</summary>
+    public long GetDurationMs((string Name, string About) alert, long nowMs) =>
+        _seen.TryGetValue(alert, out var seen) ? nowMs - seen.FirstMs : 0;
+
+    /// <summary>
+    /// Returns the milliseconds since an alert was last seen, or since the first check if it never was.
+    /// </summary>
+    public long GetAbsenceMs((string Name, string About) alert, long nowMs) =>
+        nowMs - (_seen.TryGetValue(alert, out var seen) ? seen.LastMs : _firstCheckMs ?? nowMs);
+
+    /// <summary>Forgets alerts that have been absent for longer than the given time.</summary>
+    public void Forget(long nowMs, long afterMs)
+    {
+        foreach (var (alert, seen) in _seen)
+            if (nowMs - seen.LastMs > afterMs) _seen.Remove(alert);
+    }
+}

@@ -1,0 +1,96 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Replication.OriginChecks;
+using WeightSwarm.Node.Import.Add;
+using WeightSwarm.Node.Networking.HuggingFace;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Monitoring.OriginChecks;
+
+/// <summary>Checks anonymously, without a token, what a hub currently serves under a model's name.</summary>
+internal sealed class HubOriginProbe(OriginTracker origins, Clock clock)
+{
+    /// <summary>Returns the most severe change to the model.</summary>
+    public async Task<OriginProbeResult> ProbeAsync(
+        HubLocation place, ModelContent content, CancellationToken cancellation)
+    {
+        try
+        {
+            var current = await ReadAsync(place, revision: "", cancellation);
+            var preserved = current.Commit == place.Revision
+                ? current : await ReadPreservedCommitAsync(place, cancellation);
+            return Compare(place.Model, content.Entry.Licence, content.Manifest.Files, preserved, current);
+        }
+        catch (ControlException e)
+        {
+            return new OriginProbeResult(e.Code switch
+            {
+                "gated" => OriginState.Gated,
+                "disabled" => OriginState.Disabled,
+                "gone" or "no-such-model" or "private" => OriginState.Gone,
+                "address-refused" => OriginState.Unknown,
+                _ => OriginState.Unreachable,
+            });
+        }
+    }
+
+    /// <summary>Compares the preserved model with the hub's main branch.</summary>
+    /// <param name="name">The model's original name on the hub.</param>
+    /// <param name="licence">The licence in the catalogue.</param>
+    /// <param name="files">The preserved files.</param>
+    /// <param name="preserved">The preserved commit; null if the hub no longer has it.</param>
+    /// <param name="current">The main branch.</param>
+    internal static OriginProbeResult Compare(
+        string name, string licence, IEnumerable<ManifestFile> files, HubModel? preserved, HubModel current)
+    {
+        var hashes = current.Files.Select(file => file.Sha256).ToHashSet(StringComparer.Ordinal);
+        var byPath = current.Files.ToLookup(file => file.Path, StringComparer.Ordinal);
+        foreach (var file in GetWeightFiles(files).Where(file => !hashes.Contains(file.Sha256.ToString())))
+        {
+            var hubFile = byPath[file.Path].FirstOrDefault();
+            if (hubFile is null && preserved is null) return new OriginProbeResult(OriginState.Gone);
+            // For files stored directly in git, the hub reports a size but no SHA-256.
+            if (hubFile is not { Sha256.Length: 0 } || hubFile.Bytes != file.Bytes)
+                return new OriginProbeResult(OriginState.Replaced, file.Path);
+        }
+        // Prefer the hub's licence at the preserved commit, since a curator may have corrected the card's.
+        var (before, now) = (preserved is null ? licence : GetLicence(preserved), GetLicence(current));
+        if (before.Length > 0 && (preserved is not null || now.Length > 0) && !AddPlan.IsSameLicence(before, now))
+            return new OriginProbeResult(OriginState.LicenceChanged, now);
+        return current.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
+            ? new OriginProbeResult(OriginState.There) : new OriginProbeResult(OriginState.Moved, current.Name);
+    }
+
+    /// <summary>
+    /// Returns the weight files, largest first. Cards, configuration and tokenizers change often and are a hundred
+    /// times smaller, so they are excluded.
+    /// </summary>
+    private static IEnumerable<ManifestFile> GetWeightFiles(IEnumerable<ManifestFile> files)
+    {
+        var all = files.OrderByDescending(file => file.Bytes).ToList();
+        return all.TakeWhile(file => file.Bytes >= all[0].Bytes / 100);
+    }
+
+    private static string GetLicence(HubModel model) => model.Licences.IsEmpty ? ""
+        : LicenceNameParser.ParseCard(model.Licences, model.LicenceName).Licence ?? string.Join('+', model.Licences);
+
+    private async Task<HubModel?> ReadPreservedCommitAsync(HubLocation place, CancellationToken cancellation)
+    {
+        try
+        {
+            return await ReadAsync(place, place.Revision, cancellation);
+        }
+        catch (ControlException e) when (e.Code == "no-such-revision")
+        {
+            return null;
+        }
+    }
+
+    private async Task<HubModel> ReadAsync(HubLocation place, string revision, CancellationToken cancellation)
+    {
+        var target = new HubModelReference(new Hub(place.Root), place.Model, revision);
+        using var client = new HubClient(target, token: "", origins.Rule, () => origins.Timings, clock);
+        return await new HubReader(client, target, hasToken: false).ReadAsync(cancellation);
+    }
+}

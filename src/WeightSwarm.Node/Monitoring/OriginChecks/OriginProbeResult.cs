@@ -1,0 +1,8 @@
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Node.Monitoring.OriginChecks;
+
+/// <summary>The result of probing an origin.</summary>
+/// <param name="State"><see cref="OriginState.Unknown"/> if this node may not connect to the origin.</param>
+/// <param name="Detail">See <see cref="OriginFinding.Detail"/>.</param>
+internal readonly record struct OriginProbeResult(OriginState State, string Detail = "");

@@ -1,0 +1,51 @@
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Monitoring.OriginChecks;
+
+/// <summary>Fetches the first piece of a model's largest file from a plain web server and verifies its hash.</summary>
+internal sealed class WebOriginProbe(OriginTracker origins, Clock clock)
+{
+    private const int BufferBytes = 64 << 10;
+
+    /// <summary>Returns the origin's state, as far as one piece can show it.</summary>
+    public async Task<OriginProbeResult> ProbeAsync(Origin origin, Metainfo metainfo, CancellationToken cancellation)
+    {
+        var file = metainfo.Files.MaxBy(file => file.Bytes)!;
+        return (await FetchAsync(origin, metainfo, file, cancellation))?.Fault switch
+        {
+            null => new OriginProbeResult(OriginState.There),
+            OriginFault.Gone => new OriginProbeResult(OriginState.Gone),
+            OriginFault.Refused => new OriginProbeResult(OriginState.Gated),
+            OriginFault.WrongContent or OriginFault.WrongBytes =>
+                new OriginProbeResult(OriginState.Replaced, file.Path),
+            OriginFault.NotAllowed => new OriginProbeResult(OriginState.Unknown),
+            _ => new OriginProbeResult(OriginState.Unreachable),
+        };
+    }
+
+    private async Task<OriginDiagnostic?> FetchAsync(
+        Origin origin, Metainfo metainfo, MetainfoFile file, CancellationToken cancellation)
+    {
+        using var client = new OriginClient(() => origins.Rule);
+        var (response, error) = await new RangeSource(client, clock).OpenAsync(
+            new OriginFiles(origin, _ => (file.Path, file.Bytes)), file: 0,
+            new ByteRange(0, Math.Min(file.Bytes, metainfo.PieceLength) - 1), origins.Timings, cancellation);
+        using (response)
+        {
+            if (response is null || !metainfo.IsHybrid) return error;
+            using var verifier = new StreamingPieceVerifier(metainfo, file, offset: 0);
+            for (var buffer = new byte[BufferBytes]; verifier.Offset <= response.Last;)
+            {
+                var wanted = buffer.AsMemory(0, (int)Math.Min(BufferBytes, response.Last + 1 - verifier.Offset));
+                var (read, diagnostic) = await response.ReadAsync(wanted, origins.Timings, clock, cancellation);
+                if (diagnostic is not null) return diagnostic;
+                verifier.Append(buffer.AsSpan(0, read));
+            }
+            return verifier.BadPiece is null
+                ? null : new OriginDiagnostic(OriginFault.WrongBytes, "the server returned different data");
+        }
+    }
+}

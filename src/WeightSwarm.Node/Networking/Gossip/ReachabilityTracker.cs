@@ -1,0 +1,48 @@
+namespace WeightSwarm.Node.Networking.Gossip;
+
+/// <summary>A snapshot of this node's DHT discovery and port mappings.</summary>
+/// <param name="DhtNodes">Number of known DHT nodes; null before the first round or if the DHT is off.</param>
+/// <param name="Found">Number of distinct addresses the DHT has returned since the daemon started.</param>
+/// <param name="ExternalPort">The router's TCP port that is forwarded to the gossip port; null if none.</param>
+/// <param name="ExternalTorrentPort">The router's port that is forwarded to BitTorrent; null if none.</param>
+internal sealed record ReachabilityState(long? DhtNodes, int Found, int? ExternalPort, int? ExternalTorrentPort)
+{
+    /// <summary>Number of torrents announced in the DHT, two for most models; 0 before the first round.</summary>
+    public int Announced { get; init; }
+
+    /// <summary>Interval between announcements of a torrent, in milliseconds.</summary>
+    public long AnnounceIntervalMs { get; init; }
+}
+
+/// <summary>Holds the results of DHT discovery and port mapping. Thread-safe.</summary>
+internal sealed class ReachabilityTracker
+{
+    private readonly Lock _lock = new();
+    private ReachabilityState _state = new(null, 0, null, null);
+
+    public ReachabilityState Current
+    {
+        get
+        {
+            lock (_lock) return _state;
+        }
+    }
+
+    /// <summary>Records the result of a DHT round.</summary>
+    internal void SetDht(long nodes, int found)
+    {
+        lock (_lock) _state = _state with { DhtNodes = nodes, Found = found };
+    }
+
+    /// <summary>Records the start of a round of torrent announcements.</summary>
+    internal void SetAnnounced(int torrents, long intervalMs)
+    {
+        lock (_lock) _state = _state with { Announced = torrents, AnnounceIntervalMs = intervalMs };
+    }
+
+    /// <summary>Records the ports that the router forwards; null for none.</summary>
+    internal void SetExternalPorts(int? gossip, int? torrent)
+    {
+        lock (_lock) _state = _state with { ExternalPort = gossip, ExternalTorrentPort = torrent };
+    }
+}

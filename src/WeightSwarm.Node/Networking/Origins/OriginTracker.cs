@@ -1,0 +1,142 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>A warning about an origin, for the node's owner.</summary>
+/// <param name="Origin">The origin's URL.</param>
+/// <param name="Text">A sentence without a full stop.</param>
+internal sealed record OriginWarning(string Origin, string Text);
+
+/// <summary>
+/// Tracks every origin this daemon has used, its health, and the secret paths through which the engines reach it. An
+/// origin is not contacted until an engine requests data. Thread-safe.
+/// </summary>
+internal sealed class OriginTracker : IDisposable
+{
+    private const int TokenBytes = 16;
+
+    private readonly ConcurrentDictionary<string, OriginModel> _modelsByToken = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(Hash256 Model, string Origin), OriginModel> _models = new();
+    private readonly ConcurrentDictionary<string, OriginServer> _servers = new(StringComparer.Ordinal);
+    private readonly OriginClient _client;
+    private readonly DaemonOptions _options;
+    private readonly Clock _clock;
+    private volatile Timings _timings = Timings.Real;
+
+    /// <summary>Creates an empty tracker.</summary>
+    public OriginTracker(DaemonOptions options, Clock clock, ILogger<OriginTracker> log)
+    {
+        (_options, _clock) = (options, clock);
+        _client = new OriginClient(() => Rule);
+        Relay = new RangeRelay(_client, () => _timings, clock, log);
+    }
+
+    internal RangeRelay Relay { get; }
+
+    /// <summary>The addresses that may currently be connected to.</summary>
+    internal AddressRule Rule => AddressRule.Create(_options.Listen, _timings == Timings.Drill, _options.LocalOrigins);
+
+    /// <summary>The network's timing profile; the real-time profile until set.</summary>
+    public Timings Timings
+    {
+        get => _timings;
+        set => _timings = value;
+    }
+
+    /// <summary>Current warnings for the owner.</summary>
+    public IReadOnlyList<OriginWarning> Warnings =>
+    [
+        .. _models.Values.Select(GetWarning).OfType<OriginWarning>().Distinct()
+            .OrderBy(warning => warning.Text, StringComparer.Ordinal),
+    ];
+
+    /// <summary>
+    /// Returns why entries should not use this origin (most nodes would not connect to it), as text that follows the
+    /// URL; null if it is acceptable.
+    /// </summary>
+    public string? GetRejectionReason(Origin origin)
+    {
+        var rule = Rule with { Public = true };
+        var isLocalhost = origin.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+        var address = isLocalhost ? IPAddress.Loopback : IPAddress.TryParse(origin.Host, out var literal)
+            ? literal : null;
+        return address is null || rule.Allows(address) ? null
+            : "is not on the internet, and nodes do not fetch from local addresses unless started with --local-origins";
+    }
+
+    /// <summary>Whether the entry has an origin that is believed to be usable now.</summary>
+    public bool IsUsable(Entry entry)
+    {
+        if (entry.Origin.Length == 0 || Origin.Parse(entry.Origin, out _) is not { } origin) return false;
+        var now = _clock.Now.MonotonicMs;
+        // A backoff shorter than the request timeout does not make the origin unusable.
+        if (_servers.TryGetValue(origin.Server, out var server)
+            && server.Health.GetRemainingBackoffMs(now) > _timings.OriginStallMs)
+            return false;
+        return !_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
+            || model.Health.GetRemainingBackoffMs(now) == 0;
+    }
+
+    /// <summary>Describes the current status of an entry's origin; empty if it has none.</summary>
+    public string Describe(Entry entry)
+    {
+        if (entry.Origin.Length == 0) return "";
+        if (Origin.Parse(entry.Origin, out var fault) is not { } origin) return $"not used: it {fault}";
+        var now = _clock.Now.MonotonicMs;
+        if (_models.TryGetValue((entry.ModelId, origin.ToString()), out var model)
+            && model.Health.GetRemainingBackoffMs(now) > 0)
+            return $"not used for {DurationText.FormatCompact(model.Health.GetRemainingBackoffMs(now))}: " +
+                $"{model.Health.Diagnostic?.Detail}";
+        if (_servers.TryGetValue(origin.Server, out var server) && server.Health.GetRemainingBackoffMs(now) > 0)
+            return $"not used for {DurationText.FormatCompact(server.Health.GetRemainingBackoffMs(now))}: " +
+                $"{server.Health.Diagnostic?.Detail}";
+        return "available: used as a source while too few holders are online; never counts as a copy";
+    }
+
+    /// <summary>Creates a secret path token for an engine; null if the entry has no valid origin.</summary>
+    internal string? IssueToken(ModelContent content)
+    {
+        if (content.Entry.Origin.Length == 0 || Origin.Parse(content.Entry.Origin, out _) is not { } origin)
+            return null;
+        var model = _models.GetOrAdd((content.Entry.ModelId, origin.ToString()), _ => new OriginModel(
+            content, origin, GetServer(origin)));
+        var token = RandomNumberGenerator.GetHexString(2 * TokenBytes, lowercase: true);
+        _modelsByToken[token] = model;
+        return token;
+    }
+
+    /// <summary>Revokes a token.</summary>
+    internal void RevokeToken(string token) => _modelsByToken.TryRemove(token, out _);
+
+    /// <summary>Returns the health and concurrency limit of the server that hosts an origin.</summary>
+    internal OriginServer GetServer(Origin origin) => _servers.GetOrAdd(origin.Server, _ => new OriginServer());
+
+    /// <summary>Returns the model that a token was issued for; null for an unknown token.</summary>
+    internal OriginModel? FindByToken(string token) => _modelsByToken.GetValueOrDefault(token);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _client.Dispose();
+        foreach (var server in _servers.Values) server.Dispose();
+    }
+
+    /// <summary>Warns only about faulty origins; a slow or busy server is not worth the owner's attention.</summary>
+    private OriginWarning? GetWarning(OriginModel model)
+    {
+        var wait = model.Health.GetRemainingBackoffMs(_clock.Now.MonotonicMs);
+        return wait > 0 && model.Health.Diagnostic is { } diagnostic
+            ? new OriginWarning(model.Origin.ToString(),
+                $"{model.Name}: its origin {model.Origin} is not used for {DurationText.FormatCompact(wait)}: " +
+                $"{diagnostic.Detail}")
+            : null;
+    }
+}

@@ -1,0 +1,114 @@
+using System.Net;
+using System.Net.Http.Headers;
+
+namespace WeightSwarm.Node.Networking.Origins;
+
+/// <summary>
+/// Checks that a response is the requested range or a prefix of it, since servers may cap the response size (RFC 9110
+/// section 14.2). Anything else is rejected before its first byte is forwarded.
+/// </summary>
+internal static class RangeResponseValidator
+{
+    // A server without range support sends the file from the start; skip at most this many bytes per range.
+    private const long MaxSkippedBytes = 256L << 20;
+
+    private const long MinPartBytes = 64 << 10;
+
+    /// <summary>
+    /// Returns null if the body is the range, a prefix of it or the whole file; otherwise the problem.
+    /// </summary>
+    /// <param name="response">The response, with its body still unread.</param>
+    /// <param name="range">The requested range.</param>
+    /// <param name="path">The file's path.</param>
+    /// <param name="fileBytes">The file's expected size.</param>
+    /// <param name="now">The current time, for interpreting dates in headers.</param>
+    public static OriginDiagnostic? Validate(
+        HttpResponseMessage response, ByteRange range, string path, long fileBytes, DateTimeOffset now)
+    {
+        var headers = response.Content.Headers;
+        return response.StatusCode switch
+        {
+            HttpStatusCode.PartialContent => ValidateBody(headers, path) ?? ValidatePartial(headers, range, fileBytes),
+            HttpStatusCode.OK => ValidateBody(headers, path) ?? ValidateFull(headers, range, fileBytes),
+            _ => ClassifyStatus(response, now),
+        };
+    }
+
+    /// <summary>Returns the number of body bytes to skip before the range starts.</summary>
+    public static long GetBytesToSkip(HttpResponseMessage response, ByteRange range) =>
+        response.StatusCode == HttpStatusCode.OK ? range.First : 0;
+
+    /// <summary>Returns the offset of the last byte of the range that the response contains.</summary>
+    public static long GetLastOffset(HttpResponseMessage response, ByteRange range) =>
+        response.StatusCode == HttpStatusCode.OK ? range.Last : response.Content.Headers.ContentRange!.To!.Value;
+
+    /// <summary>
+    /// Returns the server's problem, if any, after it delivered part of a range. Some servers cap the response size,
+    /// either openly or by disconnecting; reading continues unless each request yields very little.
+    /// </summary>
+    /// <param name="diagnostic">The problem that ended the response; null if it ended normally.</param>
+    /// <param name="receivedBytes">Number of bytes of the range received.</param>
+    /// <param name="isComplete">Whether the whole requested range was received.</param>
+    public static OriginDiagnostic? CheckPartialDelivery(
+        OriginDiagnostic? diagnostic, long receivedBytes, bool isComplete)
+    {
+        if (receivedBytes >= MinPartBytes) return diagnostic is { Fault: OriginFault.Failing } ? null : diagnostic;
+        return diagnostic is null && !isComplete
+            ? new OriginDiagnostic(OriginFault.Failing, $"the server sends only {receivedBytes} bytes per request")
+            : diagnostic;
+    }
+
+    /// <summary>Maps an unsuccessful status to a problem.</summary>
+    public static OriginDiagnostic ClassifyStatus(HttpResponseMessage response, DateTimeOffset now)
+    {
+        var status = (int)response.StatusCode;
+        var retryAfterMs = RetryAfter.GetDelayMs(response.Headers, now);
+        return status switch
+        {
+            429 => new OriginDiagnostic(OriginFault.Busy, "the server returned 429: too many requests", retryAfterMs),
+            408 or >= 500 => new OriginDiagnostic(OriginFault.Failing, $"the server returned {status}", retryAfterMs),
+            401 or 403 or 451 =>
+                new OriginDiagnostic(OriginFault.Refused, $"the server returned {status}: access denied"),
+            404 or 410 =>
+                new OriginDiagnostic(OriginFault.Gone, $"the server returned {status}: the file no longer exists"),
+            416 => WrongFile("the server's file is shorter than the model's"),
+            _ => WrongFile($"the server returned {status}"),
+        };
+    }
+
+    private static OriginDiagnostic? ValidateBody(HttpContentHeaders headers, string path)
+    {
+        if (headers.ContentEncoding.FirstOrDefault(e => !e.Equals("identity", StringComparison.OrdinalIgnoreCase))
+            is { } encoding)
+            return WrongFile($"the server encoded the file ({encoding}) although it was asked not to");
+        var isPage = headers.ContentType?.MediaType is { } type
+            && type.Equals("text/html", StringComparison.OrdinalIgnoreCase);
+        var mayBePage = Path.GetExtension(path).ToUpperInvariant() is ".HTML" or ".HTM";
+        return isPage && !mayBePage ? WrongFile("the server returned a web page instead of the file") : null;
+    }
+
+    private static OriginDiagnostic? ValidatePartial(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    {
+        if (headers.ContentRange is not { Unit: "bytes", From: { } from, To: { } to } given)
+            return WrongFile("the server sent part of the file without saying which range");
+        if (from != range.First || to > range.Last)
+            return WrongFile($"the server sent bytes {from}-{to} instead of {range.First}-{range.Last}");
+        var part = to - from + 1;
+        if (given.Length is { } length && length != fileBytes)
+            return WrongFile($"the server's file has {length} bytes instead of {fileBytes}");
+        return headers.ContentLength is { } body && body != part
+            ? WrongFile($"the server sent {body} bytes for a range of {part}")
+            : null;
+    }
+
+    private static OriginDiagnostic? ValidateFull(HttpContentHeaders headers, ByteRange range, long fileBytes)
+    {
+        if (headers.ContentLength is { } length && length != fileBytes)
+            return WrongFile($"the server's file has {length} bytes instead of {fileBytes}");
+        return range.First > MaxSkippedBytes
+            ? WrongFile("the server sends only whole files, and the range starts too far into this one")
+            : null;
+    }
+
+    private static OriginDiagnostic WrongFile(string detail) => new(OriginFault.WrongContent, detail);
+}

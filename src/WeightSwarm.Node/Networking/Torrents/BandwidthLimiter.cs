@@ -1,0 +1,196 @@
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Networking.Torrents;
+
+/// <summary>
+/// Applies the owner's rate limits across all of the daemon's engines: its own and those of restores. Times of day are
+/// in the machine's time zone. Thread-safe.
+/// </summary>
+internal sealed class BandwidthLimiter : IDisposable
+{
+    private const string Received = "net.recv_bytes", Sent = "net.sent_bytes";
+
+    private readonly SemaphoreSlim _applyLock = new(1, 1);
+    private readonly SemaphoreSlim _wakeSignal = new(0, 1);
+    private readonly Lock _lock = new();
+    private readonly NodeStore _store;
+    private readonly LiveSettings _settings;
+    private readonly Clock _clock;
+    private readonly List<Member> _members;
+    private LimitSchedule? _commanded;
+
+    /// <summary>Starts with the daemon's engine; others can join later.</summary>
+    public BandwidthLimiter(EngineHost host, NodeStore store, LiveSettings settings, Clock clock)
+    {
+        (_store, _settings, _clock) = (store, settings, clock);
+        _members = [new Member(host.Engine)];
+        settings.Changed += Wake;
+    }
+
+    /// <summary>The rules set by commands and stored by the daemon.</summary>
+    public LimitSchedule Commanded
+    {
+        get
+        {
+            lock (_lock) return _commanded ??= new LimitSchedule(_store.Limits.Load());
+        }
+    }
+
+    /// <summary>The rules from the configuration file, the environment and the command line.</summary>
+    public LimitSchedule Configured => new(LimitSettings.ToRules(_settings.Latest));
+
+    /// <summary>All rules. Where two cover the same times, the one set by a command takes precedence.</summary>
+    public LimitSchedule Schedule => new([.. Commanded.Rules, .. Configured.Rules]);
+
+    /// <summary>Returns the limits currently in force and when they next change.</summary>
+    public LimitDecision GetCurrentDecision() => Schedule.Evaluate(_clock.Time.GetUtcNow(), _clock.Time.LocalTimeZone);
+
+    /// <summary>Stores new rules in place of <see cref="Commanded"/>; they are in force on return.</summary>
+    public Task SetAsync(LimitSchedule schedule, CancellationToken cancellation)
+    {
+        lock (_lock)
+        {
+            _store.Limits.Save(schedule.Rules);
+            _commanded = schedule;
+        }
+        Wake();
+        return ApplyAsync(cancellation);
+    }
+
+    /// <summary>Adds an engine to those that share the limits, until the result is disposed of.</summary>
+    public async Task<IDisposable> JoinAsync(ITorrentEngine engine, CancellationToken cancellation)
+    {
+        var member = new Member(engine);
+        lock (_lock) _members.Add(member);
+        Wake();
+        await ApplyAsync(cancellation);
+        return new Membership(this, member);
+    }
+
+    /// <summary>Sets each engine's limits, dividing them if there are several engines.</summary>
+    public async Task ApplyAsync(CancellationToken cancellation)
+    {
+        await _applyLock.WaitAsync(cancellation);
+        try
+        {
+            var limits = GetCurrentDecision().Limits;
+            Member[] members;
+            lock (_lock) members = [.. _members];
+            if (members.Length > 1)
+                foreach (var member in members)
+                    await member.MeasureAsync(_clock, cancellation);
+            var ups = LimitShares.Compute(
+                limits.Up, [.. members.Select(m => m.UpRate)], [.. members.Select(m => m.Assigned.Up)]);
+            var downs = LimitShares.Compute(
+                limits.Down, [.. members.Select(m => m.DownRate)], [.. members.Select(m => m.Assigned.Down)]);
+            // Lower limits before raising others, so that the sum never exceeds the total.
+            var shares = members.Select((m, i) => (Member: m, Share: new RateLimits(ups[i], downs[i])));
+            foreach (var (member, share) in shares.OrderByDescending(s => Shrinks(s.Member.Assigned, s.Share)))
+                await member.AssignAsync(share, cancellation);
+        }
+        finally
+        {
+            _applyLock.Release();
+        }
+    }
+
+    /// <summary>Waits until the limits need re-evaluating, which is within a second while engines share them.</summary>
+    internal async Task WaitAsync(TimeSpan maxWait, CancellationToken cancellation)
+    {
+        var wait = maxWait;
+        lock (_lock)
+            if (_members.Count > 1)
+                wait = TimeSpan.FromSeconds(1);
+        if (GetCurrentDecision().NextChange is { } change && change - _clock.Time.GetUtcNow() < wait)
+            wait = change - _clock.Time.GetUtcNow();
+        if (wait < TimeSpan.FromMilliseconds(10)) wait = TimeSpan.FromMilliseconds(10);
+        using var timer = new CancellationTokenSource(wait, _clock.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
+        try
+        {
+            await _wakeSignal.WaitAsync(linked.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // Timed out; re-evaluate.
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _settings.Changed -= Wake;
+        _applyLock.Dispose();
+        _wakeSignal.Dispose();
+    }
+
+    private static bool Shrinks(RateLimits before, RateLimits after) =>
+        IsLess(after.Down, before.Down) || IsLess(after.Up, before.Up);
+
+    private static bool IsLess(int after, int before) => after != 0 && (before == 0 || after < before);
+
+    private void Wake()
+    {
+        lock (_lock)
+            if (_wakeSignal.CurrentCount == 0)
+                _wakeSignal.Release();
+    }
+
+    private void Leave(Member member)
+    {
+        lock (_lock) _members.Remove(member);
+        Wake();
+    }
+
+    private sealed class Membership(BandwidthLimiter bandwidth, Member member) : IDisposable
+    {
+        public void Dispose() => bandwidth.Leave(member);
+    }
+
+    /// <summary>An engine with its assigned limits and its rates since the last measurement.</summary>
+    private sealed class Member(ITorrentEngine engine)
+    {
+        private (long Up, long Down, long Ms)? _last;
+
+        public RateLimits Assigned { get; private set; }
+        public long UpRate { get; private set; }
+        public long DownRate { get; private set; }
+
+        public async Task MeasureAsync(Clock clock, CancellationToken cancellation)
+        {
+            try
+            {
+                var counters = await engine.GetCountersAsync(cancellation);
+                var (up, down, now) = (counters[Sent], counters[Received], clock.Now.MonotonicMs);
+                if (_last is { } last && now > last.Ms)
+                {
+                    UpRate = (up - last.Up) * 1000 / (now - last.Ms);
+                    DownRate = (down - last.Down) * 1000 / (now - last.Ms);
+                }
+                _last = (up, down, now);
+            }
+            catch (ObjectDisposedException)
+            {
+                // A restore has just ended and its engine is closed.
+                (UpRate, DownRate) = (0, 0);
+            }
+        }
+
+        public async Task AssignAsync(RateLimits share, CancellationToken cancellation)
+        {
+            if (share == Assigned) return;
+            try
+            {
+                await engine.SetLimitsAsync(share.Up, share.Down, cancellation);
+                Assigned = share;
+            }
+            catch (ObjectDisposedException)
+            {
+                Assigned = default;
+            }
+        }
+    }
+}

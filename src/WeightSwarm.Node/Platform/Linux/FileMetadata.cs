@@ -1,0 +1,26 @@
+namespace WeightSwarm.Node.Platform.Linux;
+
+/// <summary>File metadata from statx(2). Symbolic links are not followed.</summary>
+/// <param name="Kind">File type.</param>
+/// <param name="Bytes">Apparent size.</param>
+/// <param name="AllocatedBytes">Allocated size: 512 times the block count. Less than the size for a sparse
+/// file.</param>
+/// <param name="ModifiedNs">Modification time, Unix nanoseconds.</param>
+/// <param name="Device">The volume's device number; may change after a reboot.</param>
+/// <param name="Inode">Inode number.</param>
+/// <param name="Links">Number of hard links.</param>
+public sealed record FileMetadata(
+    FileKind Kind, long Bytes, long AllocatedBytes, long ModifiedNs, ulong Device, ulong Inode, int Links)
+{
+    /// <summary>Reads a path's metadata. Returns null if the path does not exist.</summary>
+    /// <exception cref="IOException">The file system returned an error.</exception>
+    public static FileMetadata? Read(string path)
+    {
+        if (Posix.Statx(Path.GetFullPath(path)) is not { } stat) return null;
+        var modified = stat.ModifiedSeconds * 1_000_000_000 + stat.ModifiedNanoseconds;
+        var device = (ulong)stat.DeviceMajor << 32 | stat.DeviceMinor;
+        return new FileMetadata(
+            LinuxFiles.GetKind(stat.Mode), (long)stat.Size, (long)stat.Blocks * 512, modified, device,
+            stat.Inode, (int)stat.Links);
+    }
+}

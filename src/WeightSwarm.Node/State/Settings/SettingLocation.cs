@@ -1,0 +1,45 @@
+using System.Globalization;
+
+namespace WeightSwarm.Node.State.Settings;
+
+/// <summary>The source of a value, in ascending order of precedence.</summary>
+public enum SettingSource
+{
+    /// <summary>The built-in default.</summary>
+    Standard,
+    /// <summary>The configuration file.</summary>
+    File,
+    /// <summary>The daemon's environment.</summary>
+    Environment,
+    /// <summary>The daemon's command line.</summary>
+    Flag,
+    /// <summary>A command sent to the running daemon, which stores the value.</summary>
+    Command,
+}
+
+/// <summary>The location where a value was set, so that the owner can find it.</summary>
+/// <param name="Source">The kind of source.</param>
+/// <param name="Name">The file's path, or the name of the variable, option or command.</param>
+/// <param name="Line">One-based line number in the file; 0 if there is none.</param>
+public readonly record struct SettingLocation(SettingSource Source, string Name, int Line = 0)
+{
+    /// <summary>The location of a default value.</summary>
+    public static SettingLocation Default { get; } = new(SettingSource.Standard, "default");
+
+    /// <summary>"/etc/weightswarm/weightswarm.toml:3", "WEIGHTSWARM_LISTEN", "--listen" or "default".</summary>
+    public override string ToString() =>
+        Line == 0 ? Name : string.Create(CultureInfo.InvariantCulture, $"{Name}:{Line}");
+}
+
+/// <summary>An error in one value or line.</summary>
+/// <param name="Place">The error's location.</param>
+/// <param name="Setting">The setting's name; empty if unknown.</param>
+/// <param name="Value">The text as written; may be empty.</param>
+/// <param name="Problem">The error message, including the remedy.</param>
+public sealed record SettingError(SettingLocation Place, string Setting, string Value, string Problem)
+{
+    /// <summary>Formats the error as one line.</summary>
+    public override string ToString() =>
+        Setting.Length == 0 || Place.Source != SettingSource.File ? $"{Place}: {Problem}"
+            : $"{Place}: {Setting}: {Problem}";
+}

@@ -1,0 +1,59 @@
+using WeightSwarm.Node.Platform.Linux;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>Maintains the backup that replaces a corrupt database.</summary>
+internal static class DatabaseBackup
+{
+    private const long SpareBytes = 64 << 20;
+
+    /// <summary>
+    /// Writes a new backup beside the old one, and replaces the old one only if the new one is intact.
+    /// </summary>
+    /// <exception cref="StoreCorruptException">The database itself is corrupt.</exception>
+    /// <exception cref="StoreException">There is not enough free space, or the write failed.</exception>
+    internal static void Save(Database database, CancellationToken cancellation)
+    {
+        var (path, unfinished) = (database.FilePath, database.FilePath + DatabaseRescue.UnfinishedSuffix);
+        try
+        {
+            DatabaseRescue.Delete(unfinished);
+            EnsureFreeSpace(path);
+            database.CopyTo(unfinished, cancellation);
+            CheckCopy(path, unfinished);
+            Durable.FlushFile(unfinished);
+            File.Move(unfinished, path + DatabaseRescue.CopySuffix, overwrite: true);
+            Durable.FlushFolder(Path.GetDirectoryName(path)!);
+        }
+        catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
+        {
+            throw new StoreException($"the copy of {path} cannot be written: {e.Message}", e);
+        }
+        finally
+        {
+            DatabaseRescue.Delete(unfinished);
+        }
+    }
+
+    /// <summary>A corrupt page is also corrupt in the backup, so on failure check the source database too.</summary>
+    private static void CheckCopy(string path, string copy)
+    {
+        try
+        {
+            DatabaseCheck.CheckAndGetVersion(copy);
+        }
+        catch (StoreCorruptException e)
+        {
+            DatabaseCheck.CheckAndGetVersion(path);
+            throw new StoreException($"the copy of {path} failed verification: {e.Detail}", e);
+        }
+    }
+
+    /// <summary>Leaves the last free space on the volume to the database itself.</summary>
+    private static void EnsureFreeSpace(string path)
+    {
+        var needed = new FileInfo(path).Length + SpareBytes;
+        var free = Posix.GetSpace(Path.GetDirectoryName(path)!).Free;
+        if (free < needed) throw new IOException($"the volume has {free} bytes free, and {needed} are needed");
+    }
+}

@@ -1,0 +1,107 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using Microsoft.Data.Sqlite;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Recovers rows from a corrupt database whose schema table is lost, as in a truncated small file. The pages are placed
+/// after a new first page that defines a single table. That table's root is then pointed at each leaf page in turn, so
+/// that SQLite reads any matching rows.
+/// </summary>
+internal static class DatabasePageSalvage
+{
+    private const int PageBytes = 4096, SizeOffset = 28; // SQLite file format, section 1.3
+    private const int MaxPages = 2_000;
+    private const byte TableLeafPage = 0x0D;
+
+    // Conditions that distinguish each table's rows from those of all other tables.
+    private static readonly (string Table, string Check)[] _tables =
+    [
+        ("membership", "typeof(network) = 'blob' AND length(network) = 32 AND typeof(charter) = 'blob'"),
+        ("donation", "typeof(id) = 'blob' AND length(id) = 16 AND typeof(path) = 'text' AND typeof(quota_bytes) = " +
+            "'integer'"),
+        ("label", "typeof(operator) = 'text' AND typeof(site) = 'text' AND typeof(asn) = 'integer' AND " +
+            "typeof(country) = 'text' AND length(country) <= 2"),
+        ("record", "typeof(author) = 'blob' AND length(author) = 32 AND typeof(kind) = 'integer' AND " +
+            "typeof(subject) = 'blob' AND typeof(envelope) = 'blob'"),
+    ];
+
+    /// <summary>Copies the recoverable membership, donation, label and record rows.</summary>
+    /// <param name="damaged">The corrupt file, which is not modified.</param>
+    /// <param name="database">The new, empty database.</param>
+    internal static void Salvage(string damaged, Database database)
+    {
+        var (scratch, head) = (database.FilePath + "-pages", database.FilePath + "-head");
+        try
+        {
+            foreach (var (table, check) in _tables)
+                database.Write(session =>
+                {
+                    WriteHead(head, session, table);
+                    Assemble(damaged, head, scratch);
+                    return Search(scratch, session, table, check);
+                });
+        }
+        finally
+        {
+            DatabaseRescue.Delete(scratch);
+            DatabaseRescue.Delete(head);
+        }
+    }
+
+    /// <summary>
+    /// Creates a database with only this table and no constraints, which would need pages of their own.
+    /// </summary>
+    private static void WriteHead(string head, SqlSession session, string table)
+    {
+        File.Delete(head);
+        var columns = session.Query(
+            "SELECT name || CASE WHEN pk = 1 AND type = 'INTEGER' THEN ' INTEGER PRIMARY KEY' ELSE '' END " +
+            $"FROM pragma_table_info('{table}')", row => row.GetString(0));
+        using var connection = new SqliteConnection(Database.ConnectionString(head, SqliteOpenMode.ReadWriteCreate));
+        connection.Open();
+        new SqlSession(connection).Execute($"CREATE TABLE {table} ({string.Join(", ", columns)})");
+    }
+
+    private static void Assemble(string damaged, string head, string scratch)
+    {
+        File.Copy(damaged, scratch, overwrite: true);
+        using var file = File.Open(scratch, FileMode.Open, FileAccess.ReadWrite);
+        var first = File.ReadAllBytes(head)[..PageBytes];
+        BinaryPrimitives.WriteUInt32BigEndian(first.AsSpan(SizeOffset), (uint)(file.Length / PageBytes));
+        file.Write(first);
+        file.SetLength(file.Length / PageBytes * PageBytes);
+    }
+
+    private static int Search(string scratch, SqlSession to, string table, string check)
+    {
+        var rows = 0;
+        var leaves = FindLeafPages(scratch);
+        using var connection = new SqliteConnection(Database.ConnectionString(scratch, SqliteOpenMode.ReadWrite));
+        connection.Open();
+        var session = new SqlSession(connection);
+        session.Execute("PRAGMA journal_mode = OFF");
+        session.Execute("PRAGMA synchronous = OFF");
+        foreach (var page in leaves)
+        {
+            session.Execute("PRAGMA writable_schema = ON");
+            session.Execute(string.Create(CultureInfo.InvariantCulture, $"UPDATE sqlite_schema SET rootpage = {page}"));
+            session.Execute("PRAGMA writable_schema = RESET");
+            rows += DatabaseSalvage.Copy(connection, to, table, check);
+        }
+        return rows;
+    }
+
+    private static List<int> FindLeafPages(string scratch)
+    {
+        using var file = File.OpenRead(scratch);
+        var leaves = new List<int>();
+        for (var page = 2; page <= Math.Min(MaxPages, file.Length / PageBytes); page++)
+        {
+            file.Position = (page - 1L) * PageBytes;
+            if (file.ReadByte() == TableLeafPage) leaves.Add(page);
+        }
+        return leaves;
+    }
+}

@@ -1,0 +1,73 @@
+using Microsoft.Data.Sqlite;
+
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Salvages data that neither the disks nor other nodes can restore from a corrupt database: the network membership,
+/// the donations and the owner's settings. Replicas are rediscovered from the disks.
+/// </summary>
+internal static class DatabaseSalvage
+{
+    private static readonly string[] _tables =
+    [
+        "membership", "invite_peer", "sequence", "label", "limit_rule", "decline_rule", "donation", "record", "peer",
+    ];
+
+    /// <summary>Copies the intact rows and skips the rest.</summary>
+    /// <param name="damaged">The corrupt file, which is not modified.</param>
+    /// <param name="database">The new, empty database.</param>
+    internal static void Salvage(string damaged, Database database)
+    {
+        if (!File.Exists(damaged) || new FileInfo(damaged).Length == 0) return;
+        using var connection = new SqliteConnection(Database.ConnectionString(damaged, SqliteOpenMode.ReadOnly));
+        try
+        {
+            connection.Open();
+            // Without this, SQLite reads nothing from a truncated file.
+            new SqlSession(connection).Execute("PRAGMA writable_schema = ON");
+            new SqlSession(connection).Scalar("SELECT count(*) FROM sqlite_schema");
+            foreach (var table in _tables) database.Write(session => Copy(connection, session, table));
+        }
+        catch (SqliteException)
+        {
+            DatabasePageSalvage.Salvage(damaged, database);
+        }
+        // A donation being returned is removed once the store lists nothing in it, which is now true of all.
+        database.Write("UPDATE donation SET is_returning = 0");
+    }
+
+    /// <summary>Copies the intact rows of one table and returns their number.</summary>
+    internal static int Copy(SqliteConnection from, SqlSession to, string table, string check = "true")
+    {
+        var columns = to.Query($"SELECT name FROM pragma_table_info('{table}')", row => row.GetString(0));
+        var insert = $"INSERT OR IGNORE INTO {table} ({string.Join(", ", columns)}) " +
+            $"VALUES ({string.Join(", ", columns.Select(column => $"${column}"))})";
+        var rows = 0;
+        try
+        {
+            using var command = from.CreateCommand();
+            command.CommandText = $"SELECT {string.Join(", ", columns)} FROM {table} WHERE {check}";
+            using var reader = command.ExecuteReader();
+            while (reader.Read())
+            {
+                var values = new object[columns.Count];
+                reader.GetValues(values);
+                if (values.All(IsPlausible))
+                    rows += to.Execute(insert, [.. columns.Select((column, n) => ($"${column}", (object?)values[n]))]);
+            }
+        }
+        catch (SqliteException)
+        {
+            // The rest of the table is unreadable, or a row was not written by this program.
+        }
+        return rows;
+    }
+
+    /// <summary>Lost bytes mostly read as zeros, which never occur in valid text or make up a whole id.</summary>
+    private static bool IsPlausible(object value) => value switch
+    {
+        string text => !text.Contains('\0') && !text.Contains('\uFFFD'),
+        byte[] { Length: >= 16 } bytes => bytes.AsSpan().ContainsAnyExcept((byte)0),
+        _ => true,
+    };
+}

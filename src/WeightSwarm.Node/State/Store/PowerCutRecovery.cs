@@ -1,0 +1,72 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>
+/// Guards against flushed data being lost in a power cut, since disks may acknowledge writes early and a controller
+/// without a battery loses its cache. Slices verified shortly before the cut are withdrawn and marked suspect, so that
+/// they are re-verified before they are advertised again.
+/// </summary>
+/// <remarks>
+/// Killing the process loses nothing already passed to the kernel, so nothing is suspect unless the system has
+/// rebooted. The owner's own files are not withdrawn, because this program did not write them, but they are scrubbed
+/// first.
+/// </remarks>
+internal static class PowerCutRecovery
+{
+    /// <summary>
+    /// Slices verified within this many milliseconds of the last verified slice are suspect. That slice preceded the
+    /// power cut, so the window reaches back at least this far before the cut.
+    /// </summary>
+    internal const long SuspectWindowMs = 10 * 60_000;
+
+    private const string BootKey = "boot";
+
+
+    // Times after $now mean that the clock was ahead then or is behind now, as after any power cut on a board without
+    // a clock. The last slices under both readings are suspect, but not all those in between.
+    private const string RecentSlicesSql =
+        "FROM local_slice s JOIN local_model m ON m.id = s.local_model " +
+        "WHERE (s.verified_ms >= (SELECT max(verified_ms) FROM local_slice) - $doubt OR s.verified_ms " +
+        "BETWEEN (SELECT max(verified_ms) FROM local_slice WHERE verified_ms <= $now) - $doubt AND $now)";
+
+    private const string BootFile = "/proc/sys/kernel/random/boot_id";
+
+    /// <summary>Returns the kernel's boot id, or an empty string if it is unavailable.</summary>
+    internal static string ReadBootId() => File.Exists(BootFile) ? File.ReadAllText(BootFile).Trim() : "";
+
+    /// <summary>
+    /// Marks slices suspect after a possible power cut, in one transaction. Call once per run, before the store is
+    /// used.
+    /// </summary>
+    /// <param name="database">The store.</param>
+    /// <param name="closedCleanly">Whether the last run shut down cleanly.</param>
+    /// <param name="bootId">The current boot id.</param>
+    /// <param name="nowMs">Unix milliseconds.</param>
+    /// <returns>The number of slices marked suspect.</returns>
+    internal static int Run(Database database, bool closedCleanly, string bootId, long nowMs) =>
+        database.Write(session =>
+        {
+            var last = session.Query(
+                "SELECT value FROM meta WHERE key = $key", row => row.GetString(0), ("$key", BootKey));
+            var sameBoot = bootId.Length > 0 && last is [var known] && known == bootId;
+            var suspectCount = closedCleanly || sameBoot ? 0 : MarkSuspect(session, nowMs);
+            session.Execute(
+                "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $boot)", ("$key", BootKey), ("$boot", bootId));
+            return suspectCount;
+        });
+
+    private static int MarkSuspect(SqlSession session, long nowMs)
+    {
+        (string, object?)[] values = [("$doubt", SuspectWindowMs), ("$now", nowMs)];
+        session.Execute(
+            $"INSERT INTO doubted_slice (local_model, slice, since_ms) SELECT s.local_model, s.slice, $now " +
+            $"{RecentSlicesSql} " +
+            "AND m.donation IS NOT NULL ON CONFLICT DO NOTHING", values);
+        session.Execute(
+            $"INSERT INTO scrub_read (local_model, slice, read_ms) SELECT s.local_model, s.slice, 0 " +
+            $"{RecentSlicesSql} " +
+            "ON CONFLICT DO UPDATE SET read_ms = 0", values);
+        return session.Execute(
+            "DELETE FROM local_slice WHERE (local_model, slice) IN " +
+            $"(SELECT s.local_model, s.slice {RecentSlicesSql} AND m.donation IS NOT NULL)", values);
+    }
+}

@@ -1,0 +1,32 @@
+namespace WeightSwarm.Node.State.Store;
+
+/// <summary>The total that the node has uploaded to others.</summary>
+/// <param name="Bytes">Bytes of model data sent over BitTorrent.</param>
+/// <param name="SinceMs">The time at which counting started, Unix milliseconds.</param>
+internal sealed record UploadTotal(long Bytes, long SinceMs);
+
+/// <summary>Stores the node's upload total. Thread-safe.</summary>
+internal sealed class UploadTotalStore
+{
+    private const string BytesKey = "given_bytes", SinceKey = "given_since_ms";
+
+    private readonly Database _database;
+
+    internal UploadTotalStore(Database database) => _database = database;
+
+    /// <summary>Returns the last saved total, or null if there is none.</summary>
+    public UploadTotal? Get() => _database.Read(session => GetMetaValue(session, BytesKey) is { } bytes
+        && GetMetaValue(session, SinceKey) is { } since ? new UploadTotal(bytes, since) : null);
+
+    /// <summary>Durably replaces the total.</summary>
+    public void Save(UploadTotal total) => _database.Write(session =>
+    {
+        foreach (var (key, value) in new[] { (BytesKey, total.Bytes), (SinceKey, total.SinceMs) })
+            session.Execute(
+                "INSERT OR REPLACE INTO meta (key, value) VALUES ($key, $value)", ("$key", key), ("$value", value));
+        return 0;
+    });
+
+    private static long? GetMetaValue(SqlSession session, string key) =>
+        session.Scalar("SELECT value FROM meta WHERE key = $key", ("$key", key));
+}

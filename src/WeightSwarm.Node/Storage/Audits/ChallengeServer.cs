@@ -1,0 +1,48 @@
+using System.Threading.Channels;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Answers one kind of challenge from other members, sequentially because each one reads from disk. Challenges and
+/// answers use the gossip streams, so a holder behind NAT can answer too.
+/// </summary>
+/// <typeparam name="TChallenge">The parsed and validated challenge.</typeparam>
+internal abstract class ChallengeServer<TChallenge>(int maxQueued, HostFailure failure) : BackgroundLoop(failure)
+    where TChallenge : class
+{
+    private readonly Channel<QueuedChallenge> _queue = Channel.CreateBounded<QueuedChallenge>(
+        new BoundedChannelOptions(maxQueued) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
+
+    private sealed record QueuedChallenge(TChallenge Challenge, NodeId Peer, Action<Frame> Send);
+
+    /// <summary>Queues an incoming challenge. Drops it if it exceeds the limits.</summary>
+    public void Serve(Challenge message, NodeId peer, Action<Frame> send)
+    {
+        if (Parse(message) is not { } challenge) return;
+        if (!TryAdmit(peer) || !_queue.Writer.TryWrite(new QueuedChallenge(challenge, peer, send)))
+            OnRejected(challenge, peer);
+    }
+
+    /// <summary>Parses a challenge. Returns null if it exceeds the limits.</summary>
+    protected abstract TChallenge? Parse(Challenge message);
+
+    /// <summary>Charges one challenge to the peer's budget. Returns false if the budget is used up.</summary>
+    protected virtual bool TryAdmit(NodeId peer) => true;
+
+    /// <summary>Called when a challenge is dropped because the peer's budget is used up or the queue is full.</summary>
+    protected abstract void OnRejected(TChallenge challenge, NodeId peer);
+
+    /// <summary>Returns the signed answer, or null if the peer gets none.</summary>
+    protected abstract Task<Answer?> AnswerAsync(TChallenge challenge, NodeId peer, CancellationToken stopping);
+
+    /// <inheritdoc/>
+    protected sealed override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        await foreach (var queued in _queue.Reader.ReadAllAsync(stopping))
+            if (await AnswerAsync(queued.Challenge, queued.Peer, stopping) is { } answer)
+                queued.Send(new Frame { Answer = answer });
+    }
+}

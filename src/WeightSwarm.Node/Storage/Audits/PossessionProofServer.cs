@@ -1,0 +1,88 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+using LeafProof = WeightSwarm.Core.Protocol.Proofs.LeafProof;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>Answers proof-of-possession challenges: reads the selected leaves from disk and signs the answer.</summary>
+internal sealed partial class PossessionProofServer(
+    ReplicaTable replica, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock, HostFailure failure,
+    ILogger<PossessionProofServer> log) : ChallengeServer<PossessionChallenge>(maxQueued: 256, failure)
+{
+    private readonly ChallengeBudget _budget = new(clock.Time);
+
+    /// <inheritdoc/>
+    protected override PossessionChallenge? Parse(Challenge message) => PossessionChallenge.Read(message);
+
+    /// <inheritdoc/>
+    protected override bool TryAdmit(NodeId peer) => _budget.TryTake(peer);
+
+    /// <inheritdoc/>
+    protected override void OnRejected(PossessionChallenge challenge, NodeId peer) =>
+        LogBusy(peer.ShortId, challenge.Slice);
+
+    /// <inheritdoc/>
+    protected override async Task<Answer?> AnswerAsync(
+        PossessionChallenge challenge, NodeId peer, CancellationToken stopping)
+    {
+        var snapshot = await inbox.QueryAsync(
+            core => core is null || !core.Nodes.ContainsKey(peer) ? null : new CoreSnapshot(
+            core.Network, core.GetReleaseTicketMs(challenge.Model, challenge.Slice),
+            core.Held.TryGetValue(challenge.Model, out var held) && held.Contains(challenge.Slice)), stopping);
+        if (snapshot is null)
+        {
+            LogNotMember(peer.ShortId);
+            return null;
+        }
+        var (held, trash) = replica.GetSliceState(challenge.Model, challenge.Slice);
+        // A slice that the core no longer advertises is not a replica, even if it has not reached the trash yet.
+        var state = held && snapshot.Advertised ? AnswerState.Held
+            : held || trash ? AnswerState.Trash : AnswerState.NotHeld;
+        IReadOnlyList<LeafProof> proofs = [];
+        if (state != AnswerState.NotHeld && !gate.IsPaused && Prove(challenge) is { } proven) proofs = proven;
+        else if (state != AnswerState.NotHeld) state = AnswerState.Busy;
+        return PossessionAnswer.Create(key, snapshot.Network, challenge, state, proofs, snapshot.TicketMs);
+    }
+
+    private sealed record CoreSnapshot(NetworkId Network, long TicketMs, bool Advertised);
+
+    /// <summary>Builds the proofs, or returns null if the files cannot be read.</summary>
+    private List<LeafProof>? Prove(PossessionChallenge challenge)
+    {
+        if (replica.GetContent(challenge.Model) is not { } content) return null;
+        var layout = SliceLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
+        try
+        {
+            List<LeafProof> proofs = [];
+            foreach (var place in LeafDraw.Select(
+                layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Leaves))
+            {
+                var piece = replica.ReadPiece(challenge.Model, layout.GetPieceIndex(place));
+                proofs.Add(PossessionProof.Prove(content.Metainfo, layout, place, piece));
+            }
+            return proofs;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
+            return null;
+        }
+    }
+
+    [LoggerMessage(3001, LogLevel.Debug, "{Peer} exceeded the rate limit for proofs; not proving slice {Slice}")]
+    private partial void LogBusy(string peer, int slice);
+
+    [LoggerMessage(3002, LogLevel.Debug, "Ignoring a challenge from {Peer}, which is not a member")]
+    private partial void LogNotMember(string peer);
+
+    [LoggerMessage(3003, LogLevel.Warning, "{Model}: cannot prove slice {Slice}: {Problem}")]
+    private partial void LogNotReadable(string model, int slice, string problem);
+}

@@ -1,0 +1,70 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Sends timed challenges to other holders, hashes the same spans locally, and checks whether the answer matches and
+/// arrived in time.
+/// </summary>
+internal sealed partial class TimedChallengeSender(
+    ReplicaTable replica, ChallengeExchange exchange, SwarmInbox inbox, WorkGate gate, HostFailure failure,
+    ILogger<TimedChallengeSender> log)
+    : ChallengeSender<CoreOutput.RequestTimedHash>(inbox, failure)
+{
+    private readonly EcdsaVerifier _verifier = new();
+    private readonly SwarmInbox _inbox = inbox;
+
+    /// <summary>One at a time, because each challenge reads as much locally as on the peer.</summary>
+    protected override int MaxConcurrent => 1;
+
+    /// <inheritdoc/>
+    protected override async Task<CoreInput> RunChallengeAsync(
+        CoreOutput.RequestTimedHash request, CancellationToken cancellation) =>
+        new CoreInput.TimedEnded(request.Copy, request.Nonce, await ChallengeAsync(request, cancellation));
+
+    private async Task<TimedOutcome> ChallengeAsync(CoreOutput.RequestTimedHash request, CancellationToken cancellation)
+    {
+        var (copy, timeout) = (request.Copy, TimeSpan.FromMilliseconds(request.TimeoutMs));
+        if (gate.IsPaused || replica.GetContent(copy.Model) is not { } content) return TimedOutcome.Unknown;
+        var challenge = new TimedChallenge(request.Nonce, copy.Model, copy.Slice, request.Spans);
+        var layout = SliceLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
+        var runs = SpanDraw.Select(layout, request.Nonce, copy.Model, copy.Slice, request.Spans);
+        // Connect first, so that dialling is not included in the measured time.
+        if (!await exchange.EnsureConnectedAsync(copy.Holder, timeout, cancellation)) return TimedOutcome.Unknown;
+        var (answer, elapsed) = await exchange.SendAsync(
+            copy.Holder, request.Nonce, challenge.ToMessage(), timeout, cancellation);
+        if (answer is null) return TimedOutcome.Unknown;
+        try
+        {
+            // Hash only after the answer, or two nodes on one machine would compete for the disk.
+            var expected = SpanHash.Compute(replica, challenge, layout, runs, cancellation);
+            var isLate = elapsed.TotalMilliseconds > TimedAnswer.GetTimeLimitMs(SpanDraw.CountBytes(layout, runs));
+            if (await _inbox.QueryAsync(core => core?.Network, cancellation) is not { } network)
+                return TimedOutcome.Unknown;
+            var outcome = TimedAnswer.Check(
+                answer, copy.Holder, network, _verifier, challenge, expected, isLate);
+            if (outcome == TimedOutcome.Different) LogDifferent(copy.Holder.ShortId, content.Entry.Model, copy.Slice);
+            return outcome;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogNotReadable(content.Entry.Model, copy.Slice, e.Message);
+            return TimedOutcome.Unknown;
+        }
+    }
+
+    [LoggerMessage(3040, LogLevel.Warning,
+        "{Holder}'s hash of {Model} slice {Slice} differs from this node's; auditing it")]
+    private partial void LogDifferent(string holder, string model, int slice);
+
+    [LoggerMessage(3041, LogLevel.Warning, "{Model}: cannot hash slice {Slice}: {Problem}")]
+    private partial void LogNotReadable(string model, int slice, string problem);
+}

@@ -1,0 +1,75 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Proofs;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Node.Storage.Audits;
+
+/// <summary>
+/// Answers timed challenges from other holders of a slice: reads and hashes the selected spans, and signs the hash. It
+/// has its own queue, so it does not delay proofs of possession.
+/// </summary>
+internal sealed partial class TimedChallengeServer(
+    ReplicaTable replica, SwarmInbox inbox, WorkGate gate, NodeKey key, Clock clock, HostFailure failure,
+    ILogger<TimedChallengeServer> log)
+    : ChallengeServer<TimedChallenge>(maxQueued: 8, failure)
+{
+    private readonly TimedBudget _budget = new(clock.Time);
+
+    private sealed record CoreSnapshot(NetworkId Network, bool Held, bool PeerHolds);
+
+    /// <inheritdoc/>
+    protected override TimedChallenge? Parse(Challenge message) => TimedChallenge.Read(message);
+
+    /// <inheritdoc/>
+    protected override void OnRejected(TimedChallenge challenge, NodeId peer) => LogBusy(peer.ShortId, challenge.Slice);
+
+    /// <inheritdoc/>
+    protected override async Task<Answer?> AnswerAsync(
+        TimedChallenge challenge, NodeId peer, CancellationToken stopping)
+    {
+        var snapshot = await inbox.QueryAsync(
+            core => core is null || !core.Nodes.ContainsKey(peer) ? null : new CoreSnapshot(
+            core.Network, core.Held.TryGetValue(challenge.Model, out var held) && held.Contains(challenge.Slice),
+            core.View?.Models.FirstOrDefault(m => m.Entry.ModelId == challenge.Model)?.Holders
+                .Any(h => h.Node == peer && h.Verified.Contains(challenge.Slice)) ?? false), stopping);
+        if (snapshot is null) return null;
+        if (!snapshot.Held || !replica.GetSliceState(challenge.Model, challenge.Slice).Held)
+            return TimedAnswer.Create(key, snapshot.Network, challenge, AnswerState.NotHeld, null);
+        // A peer that does not hold the slice cannot check the hash, so read nothing for it.
+        var hash = snapshot.PeerHolds && !gate.IsPaused && _budget.TryTake(peer)
+            ? ComputeHash(challenge, stopping) : null;
+        if (hash is null) LogBusy(peer.ShortId, challenge.Slice);
+        return TimedAnswer.Create(
+            key, snapshot.Network, challenge, hash is null ? AnswerState.Busy : AnswerState.Held, hash);
+    }
+
+    private Core.Common.Values.Hash256? ComputeHash(TimedChallenge challenge, CancellationToken stopping)
+    {
+        if (replica.GetContent(challenge.Model) is not { } content) return null;
+        var layout = SliceLeafMap.Create(content.Metainfo, content.Entry.PiecesPerSlice);
+        var runs = SpanDraw.Select(layout, challenge.Nonce, challenge.Model, challenge.Slice, challenge.Spans);
+        try
+        {
+            return SpanHash.Compute(replica, challenge, layout, runs, stopping);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogNotReadable(content.Entry.Model, challenge.Slice, e.Message);
+            return null;
+        }
+    }
+
+    [LoggerMessage(
+        3030, LogLevel.Debug, "Not hashing slice {Slice} for {Peer}: busy or over the limit for timed hashes")]
+    private partial void LogBusy(string peer, int slice);
+
+    [LoggerMessage(3031, LogLevel.Warning, "{Model}: cannot hash slice {Slice}: {Problem}")]
+    private partial void LogNotReadable(string model, int slice, string problem);
+}

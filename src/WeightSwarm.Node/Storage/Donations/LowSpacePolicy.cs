@@ -1,0 +1,50 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Donations;
+
+/// <summary>
+/// Handles the owner's own files eating into the reserved free space. Short dips are ignored: data is released only
+/// after a grace period, and after a further deadline it is deleted whether or not other replicas exist. Any moment
+/// with enough space resets the timer. Only daemon uptime counts, because peers cannot make copies while it is stopped.
+/// </summary>
+internal sealed class LowSpacePolicy(ShortageStore store, Clock clock)
+{
+    private const long SaveIntervalMs = 600_000;
+
+    private readonly Dictionary<Guid, Shortage> _shortages = [];
+    private readonly HashSet<Guid> _known = [];
+
+    private sealed record Shortage(long DurationMs, long AtMs, long SavedMs);
+
+    /// <summary>Returns how long space may be low before anything is released: an hour in production.</summary>
+    public static long GetGracePeriodMs(Timings timings) => 2 * timings.ReleaseWaitMs;
+
+    /// <summary>Returns how long peers then have to make copies: a week in production.</summary>
+    public static long GetDeadlineMs(Timings timings) => timings.TrashMs;
+
+    /// <summary>
+    /// Applies the grace period and deadline to a low-space demand, returning null during the grace period. Demands
+    /// with other reasons pass through unchanged. Must be called periodically.
+    /// </summary>
+    public ReleaseDemand? Apply(Guid donation, ReleaseDemand? demand, Timings timings)
+    {
+        var now = clock.Now;
+        if (demand is not { Reason: ReleaseReason.LowSpace })
+        {
+            // A shortage from an earlier run is recorded only in the store.
+            if (_shortages.Remove(donation) || _known.Add(donation)) store.Save(donation, 0);
+            return demand;
+        }
+        var before = _shortages.GetValueOrDefault(donation)
+            ?? new Shortage(store.Get(donation), now.MonotonicMs, now.MonotonicMs);
+        var durationMs = before.DurationMs + now.MonotonicMs - before.AtMs;
+        var shouldSave = now.MonotonicMs - before.SavedMs >= SaveIntervalMs;
+        if (shouldSave) store.Save(donation, durationMs);
+        _shortages[donation] = new Shortage(durationMs, now.MonotonicMs, shouldSave ? now.MonotonicMs : before.SavedMs);
+        var left = GetGracePeriodMs(timings) + GetDeadlineMs(timings) - durationMs;
+        return durationMs < GetGracePeriodMs(timings) ? null : demand with { DeadlineUnixMs = now.UnixMs + left };
+    }
+}

@@ -1,0 +1,131 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Node.Networking.Pausing;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Dedup;
+
+/// <summary>
+/// Replaces identical files in a donation with hard links; duplicates come from concurrent fetches or earlier versions.
+/// Both files are compared on disk first, so a good file is never replaced by a corrupt one. The replacement is a
+/// single rename, so a crash never leaves a model without the file.
+/// </summary>
+internal sealed partial class FileDeduplicator(
+    ReplicaTable table, IdenticalFiles identical, ModelTorrents torrents, DonationLedger ledger, FetchQueue queue,
+    WorkGate gate, Func<IScrubReader> readers, ILogger<FileDeduplicator> log)
+{
+    private bool _isComparing;
+
+    /// <summary>
+    /// Starts comparing the files of one model that has gained slices since its last check. The duplicates are queued
+    /// as <see cref="FetchQueue.FilesCompared"/>.
+    /// </summary>
+    public void Update(CancellationToken stopping)
+    {
+        if (_isComparing || gate.IsPaused) return;
+        var replica = table.Models.Values.FirstOrDefault(c => !c.InPlace && !c.IsBusy && !c.IsDeduplicated);
+        if (replica is null) return;
+        replica.IsDeduplicated = true;
+        var files = identical.FindIdentical(DonatedFile.List(replica).Where(file => file.IsHeld))
+            .Where(file => file.Alike.Count > 1).ToList();
+        if (files.Count == 0) return;
+        _isComparing = true;
+        queue.RunInBackground(async () =>
+        {
+            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stopping, gate.PauseToken);
+            using var thread = new ReadingThread("merge", idle: true);
+            var found = await thread.RunAsync(
+                () => files.Select(file => Compare(file.File, file.Alike, cancellation.Token)).OfType<Duplicate>()
+                    .ToList());
+            return new FetchQueue.FilesCompared(replica, found, IsComplete: !cancellation.IsCancellationRequested);
+        });
+    }
+
+    /// <summary>Links the duplicates that are unchanged since they were compared.</summary>
+    public async Task OnComparedAsync(FetchQueue.FilesCompared compared, CancellationToken stopping)
+    {
+        _isComparing = false;
+        var replica = compared.Replica;
+        // Merging closes the files in the engine, which would drop in-flight pieces.
+        if (replica.IsBusy || !compared.IsComplete) replica.IsDeduplicated = false;
+        if (replica.IsBusy || replica.Stopped || !table.IsCurrent(replica) || compared.Duplicates.Count == 0) return;
+        await torrents.CloseAsync(replica, stopping);
+        var freed = await Task.Run(() => compared.Duplicates.Where(IsUnchanged).Sum(Merge), stopping);
+        await torrents.ReopenAsync(replica, replica.GetPresentPieces(), stopping);
+        await ledger.RecountAsync(replica.Donation!.Value, stopping);
+        if (freed > 0) LogMerged(replica.Entry.Model, freed);
+    }
+
+    private Duplicate? Compare(
+        DonatedFile file, IReadOnlyList<DonatedFile> identicalFiles, CancellationToken cancellation)
+    {
+        // Keep the file with the most links, which would not be freed anyway.
+        var (kept, keptBefore) = identicalFiles.Where(other => other.IsHeld)
+            .Select(other => (File: other, Facts: other.Stat()))
+            .OrderByDescending(other => other.Facts?.Links).ThenBy(other => other.File.Replica == file.Replica)
+            .FirstOrDefault();
+        if (keptBefore is null || file.Stat() is not { } own || own.Inode == keptBefore.Inode) return null;
+        try
+        {
+            if (HaveSameBytes(file, kept, cancellation)) return new Duplicate(file, kept, keptBefore);
+            LogNotMerged(file.Path, kept.Path, "they differ, so one is damaged: run `weightswarm verify` to repair it");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogNotMerged(file.Path, kept.Path, e.Message);
+        }
+        catch (OperationCanceledException)
+        {
+            // The comparison restarts after the pause.
+        }
+        return null;
+    }
+
+    private bool HaveSameBytes(DonatedFile one, DonatedFile other, CancellationToken cancellation)
+    {
+        using var left = readers().Open(one.Path, followLinks: false);
+        using var right = readers().Open(other.Path, followLinks: false);
+        for (long offset = 0; offset < one.Layout.Bytes; offset += DiskReader.BlockBytes)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var bytes = (int)Math.Min(DiskReader.BlockBytes, one.Layout.Bytes - offset);
+            var block = left.Read(offset, bytes);
+            if (block.Length < bytes || !block.SequenceEqual(right.Read(offset, bytes))) return false;
+        }
+        return true;
+    }
+
+    private bool IsUnchanged(Duplicate pair) =>
+        table.IsCurrent(pair.Kept.Replica) && pair.Redundant.IsHeld && pair.Kept.IsHeld
+        && pair.Kept.Stat() is { } now
+        && (now.Inode, now.ModifiedNs) == (pair.KeptBefore.Inode, pair.KeptBefore.ModifiedNs);
+
+    /// <summary>Replaces a duplicate with a hard link, and returns the bytes saved.</summary>
+    private long Merge(Duplicate pair)
+    {
+        var (spare, link) = (pair.Redundant.Path, SliceEraser.GetScratchPath(pair.Redundant.Replica.SaveFolder));
+        try
+        {
+            File.Delete(link);
+            if (!HardLink.TryCreate(pair.Kept.Path, link, pair.Kept.Layout.Bytes))
+                throw new IOException("their volume does not support hard links");
+            File.Move(link, spare, overwrite: true);
+            Durable.FlushFolder(Path.GetDirectoryName(spare)!);
+            return pair.Redundant.Layout.Bytes;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            LogNotMerged(spare, pair.Kept.Path, e.Message);
+            return 0;
+        }
+    }
+
+    [LoggerMessage(2510, LogLevel.Information, "{Model}: deduplicated {Bytes} bytes")]
+    private partial void LogMerged(string model, long bytes);
+
+    [LoggerMessage(2511, LogLevel.Warning, "{File} and {Other} were not deduplicated: {Problem}")]
+    private partial void LogNotMerged(string file, string other, string problem);
+}

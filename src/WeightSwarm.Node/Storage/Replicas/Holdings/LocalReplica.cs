@@ -1,0 +1,224 @@
+using System.Collections.Immutable;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Origins;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Scrub;
+
+namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+
+/// <summary>The local replica of a loaded model: the state of its slices and which pieces are present.</summary>
+internal sealed class LocalReplica(ModelContent content, LocalModelKey key, Guid? donation, SliceStates slices)
+{
+    // The sequence number of each slice's last repair.
+    private readonly Dictionary<int, int> _lastRepair = [];
+    private volatile int _repairs;
+
+    /// <summary>Replaced when the entry changes; the slice size never changes.</summary>
+    public ModelContent Content { get; set; } = content;
+    public Entry Entry => Content.Entry;
+    public LocalModelKey LocalKey => key;
+
+    /// <summary>The donation that holds the files; null for the owner's own files.</summary>
+    public Guid? Donation => donation;
+    public bool InPlace => donation is null;
+
+    /// <summary>The parent of the torrent's own folder.</summary>
+    public required string SaveFolder { get; init; }
+
+    /// <summary>The on-disk files that hold its pieces.</summary>
+    public required DiskFiles DiskFiles { get; init; }
+
+    /// <summary>The owner's files as they were hashed; empty for a donation.</summary>
+    public ImmutableArray<FileInPlace> Files { get; set; } = [];
+
+    /// <summary>
+    /// Whether nothing is trusted on load: the engine hashes the folder, and the complete slices it finds are flushed.
+    /// </summary>
+    public bool VerifiesOnLoad { get; init; }
+
+    /// <summary>Whether a file error stopped the torrent. It must be reopened before it can fetch again.</summary>
+    public bool Stopped { get; set; }
+
+    /// <summary>The model's status in the current network.</summary>
+    public ListingState Listing { get; set; }
+
+    /// <summary>
+    /// Whether the model is in the engine and reported to the core. Set once, on loading: a change reloads the model.
+    /// </summary>
+    public bool IsShared { get; set; }
+
+    /// <summary>
+    /// Slices whose space the owner wants back, but that no node will copy because the model is unlisted.
+    /// </summary>
+    public BlockedRelease? BlockedRelease { get; set; }
+
+    /// <summary>Incomplete slices whose pieces were once part of a copy. They are not deleted to free space.</summary>
+    public SliceSet Partial { get; set; } = SliceSet.Empty;
+
+    /// <summary>Other folders of the model, with the free bytes that an import from each needs.</summary>
+    public Dictionary<ImportSource, long> Imports { get; } = [];
+
+    /// <summary>Whether the folder has <see cref="FolderMark.Scan"/>.</summary>
+    public bool NeedsScan { get; set; }
+
+    /// <summary>The engine's key for the torrent; empty unless the model is shared.</summary>
+    public string Key { get; set; } = "";
+
+    /// <summary>
+    /// The sequence number under which it was added to the engine. Events from earlier additions are stale.
+    /// </summary>
+    public long Addition { get; set; }
+
+    /// <summary>Whether the network is private, so that outsiders must not discover the torrents.</summary>
+    public bool IsPrivate { get; set; }
+
+    /// <summary>The engine's key for the v1 torrent; empty if there is none.</summary>
+    public string V1Key { get; set; } = "";
+
+    /// <summary>The slices that the v1 torrent serves.</summary>
+    public SliceSet V1Held { get; set; } = SliceSet.Empty;
+
+    /// <summary>The state of the model's origin in the engine; null until first checked.</summary>
+    public OriginLink? Origin { get; set; }
+
+    /// <summary>The earliest time to retry after a failed deletion, in monotonic milliseconds.</summary>
+    public long EraseNotBeforeMs { get; set; } = long.MinValue;
+
+    public LocalPieces Pieces { get; } = new(content.Entry, slices.GetSlices(SliceState.Held));
+
+    /// <summary>Tracks when to retry peers that sent a corrupt piece.</summary>
+    public BanMonitor Bans { get; } = new();
+
+    /// <summary>Space reserved for slices that are being scanned, fetched or flushed.</summary>
+    public SortedDictionary<int, SpaceReservation> Reserved { get; } = [];
+
+    /// <summary>
+    /// Slices with data that the donation's usage already includes, left by an earlier fetch or in a file shared with
+    /// another model.
+    /// </summary>
+    public HashSet<int> PartlyCounted { get; } = [];
+
+    /// <summary>Incomplete slices that the planner no longer wants. Their data is reclaimable.</summary>
+    public HashSet<int> Dropped { get; } = [];
+
+    /// <summary>
+    /// Missing slices whose bytes were kept in a shared file for another model that has since released them.
+    /// </summary>
+    public HashSet<int> LeftByOthers { get; } = [];
+
+    /// <summary>Slices that are suspect because another model found corruption in a shared file.</summary>
+    public HashSet<int> SuspectViaSharedFile { get; } = [];
+
+    /// <summary>Whether its files have been deduplicated against other models since its last slice arrived.</summary>
+    public bool IsDeduplicated { get; set; }
+
+    /// <summary>Bytes on disk of dropped slices, counting complete pieces only.</summary>
+    public long DroppedBytes => Dropped.Sum(slice => Entry.GetSliceBytes(slice) * Pieces.GetPercent(slice) / 100);
+
+    public SliceSet Held => slices.GetSlices(SliceState.Held);
+    public SliceSet Trash => slices.GetSlices(SliceState.Trash);
+    public SliceSet Suspect => slices.GetSlices(SliceState.Doubted);
+    public SliceSet Scanning => slices.GetSlices(SliceState.Reading);
+    public SliceSet Fetching => slices.GetSlices(SliceState.Fetching);
+    public SliceSet Flushing => slices.GetSlices(SliceState.Securing);
+
+    /// <summary>Slices in any state other than missing.</summary>
+    public SliceSet NotMissing =>
+        SliceSet.Create(Enumerable.Range(0, Entry.Slices).Where(slice => slices[slice] != SliceState.Missing));
+
+    /// <summary>Wanted slices that are still incomplete.</summary>
+    public IReadOnlyList<int> Wanted => [.. Scanning.Slices.Concat(Fetching.Slices).Order()];
+
+    /// <summary>
+    /// Whether this donated replica should be replaced by an owner's folder that has come back with the given slices. A
+    /// model is served from one place, and the owner's folder wins if it has a strict superset.
+    /// </summary>
+    public bool IsSupersededBy(SliceSet others) =>
+        !InPlace && Trash.IsEmpty && others.Count > Held.Count && Held.Slices.All(others.Contains);
+
+    /// <summary>Whether any slice is being scanned, fetched or flushed.</summary>
+    public bool IsBusy => !(Scanning.IsEmpty && Fetching.IsEmpty && Flushing.IsEmpty);
+
+    /// <summary>
+    /// Formerly held slices whose corrupt pieces are being fetched or flushed. Repairs continue regardless of the plan,
+    /// because most of the data is already present.
+    /// </summary>
+    public SliceSet Mending { get; private set; } = SliceSet.Empty;
+
+    /// <summary>Slices that may have unrecorded pieces on disk, and so are scanned before they are fetched.</summary>
+    public SliceSet Unscanned { get; set; } = SliceSet.Empty;
+
+    /// <summary>Whether the folder is being scanned for complete slices that the store does not list.</summary>
+    public bool IsScanningForStrays { get; set; }
+
+    /// <summary>The slices currently being scanned; null if no scan is running.</summary>
+    public SliceSet? BeingScanned { get; set; }
+
+    /// <summary>The state of a slice. Thread-safe.</summary>
+    public SliceState this[int slice] => slices[slice];
+
+    /// <summary>Changes a slice's state.</summary>
+    /// <exception cref="InvalidOperationException">The transition is not allowed.</exception>
+    public void SetState(int slice, SliceState to)
+    {
+        var from = slices[slice];
+        slices.SetState(slice, to);
+        if (to != SliceState.Missing) Dropped.Remove(slice);
+        LeftByOthers.Remove(slice);
+        if (to is SliceState.Held or SliceState.Missing) SuspectViaSharedFile.Remove(slice);
+        if (to == SliceState.Held) IsDeduplicated = false;
+        if (to == SliceState.Held && Mending.Contains(slice)) _lastRepair[slice] = ++_repairs;
+        if (from == SliceState.Reading) BeingScanned = BeingScanned?.Without(slice);
+        // After an unfinished scan or flush, the data on disk is unknown.
+        if (to == SliceState.Reading) Unscanned = Unscanned.Without(slice);
+        else if (to == SliceState.Missing && from is SliceState.Reading or SliceState.Securing)
+            Unscanned = Unscanned.With(slice);
+        if (to is not (SliceState.Fetching or SliceState.Securing)) Mending = Mending.Without(slice);
+    }
+
+    /// <summary>Starts fetching the corrupt pieces of a formerly held slice.</summary>
+    public void StartRepair(int slice)
+    {
+        SetState(slice, SliceState.Fetching);
+        Mending = Mending.With(slice);
+    }
+
+    /// <summary>Turns repairs into ordinary fetches, which continue only while the planner wants them.</summary>
+    public void StopRepairs() => Mending = SliceSet.Empty;
+
+    /// <summary>Returns a snapshot of the model's on-disk state.</summary>
+    public HeldModel ToHeldModel() => new(
+        key, Content, donation, DiskFiles,
+        InPlace ? key.Folder : Path.Combine(SaveFolder, Content.Metainfo.Name), Held, Suspect, Mending)
+    {
+        Repairs = _repairs,
+    };
+
+    /// <summary>Whether the slice was repaired after the check started, which makes the finding stale.</summary>
+    public bool WasRepairedSince(SliceFinding finding) =>
+        _lastRepair.GetValueOrDefault(finding.Slice) > finding.Repairs;
+
+    /// <summary>
+    /// Returns the engine's priority for each piece: 1 for held and wanted pieces, otherwise 0. Repairs wait until no
+    /// slice is suspect.
+    /// </summary>
+    public byte[] GetPriorities() =>
+    [
+        .. LocalPieces.CreateMask(
+            Entry, Held.Slices.Concat(Fetching.Slices.Where(ShouldRequest)).Concat(Flushing.Slices))
+            .Select(wanted => wanted ? (byte)1 : (byte)0),
+    ];
+
+    /// <summary>Returns the pieces that this node trusts: those of held and trashed slices.</summary>
+    public bool[] GetVerifiedPieces() =>
+        VerifiesOnLoad ? [] : LocalPieces.CreateMask(Entry, Held.Slices.Concat(Trash.Slices));
+
+    /// <summary>Returns every verified piece on disk, including those of incomplete slices.</summary>
+    public bool[] GetPresentPieces() => Pieces.CreateMaskWith(Trash);
+
+    // The model is re-added to the engine after each suspect slice is verified, which drops in-flight pieces.
+    private bool ShouldRequest(int slice) => Suspect.IsEmpty || !Mending.Contains(slice);
+}

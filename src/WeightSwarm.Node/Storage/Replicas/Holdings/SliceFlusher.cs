@@ -1,0 +1,46 @@
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas.Holdings;
+
+/// <summary>
+/// Makes complete slices durable: the engine writes out its buffers, then the files and their parent folders are
+/// fsynced. Only then may a slice be recorded and advertised.
+/// </summary>
+internal sealed class SliceFlusher(EngineHost host, FetchQueue queue)
+{
+    /// <summary>Starts flushing a slice that is being fetched, if all of its pieces are present.</summary>
+    public void FlushIfComplete(LocalReplica replica, int slice, CancellationToken stopping)
+    {
+        if (replica[slice] == SliceState.Fetching && replica.Pieces.IsComplete(slice))
+            StartFlush(replica, slice, stopping);
+    }
+
+    /// <summary>Starts flushing a slice. The result is queued as <see cref="FetchQueue.SliceFlushed"/>.</summary>
+    public void StartFlush(LocalReplica replica, int slice, CancellationToken stopping)
+    {
+        replica.SetState(slice, SliceState.Securing);
+        queue.RunInBackground(() => FlushAsync(replica, slice, stopping));
+    }
+
+    private async Task<FetchQueue.Work?> FlushAsync(LocalReplica replica, int slice, CancellationToken stopping)
+    {
+        try
+        {
+            if (replica.IsShared) await host.Engine.FlushAsync(replica.Key, stopping);
+            // The owner's files are never written to, so they need no fsync.
+            if (replica.ToHeldModel() is { InPlace: false } model)
+                await Task.Run(() => SliceFiles.Sync(model, slice), stopping);
+            return new FetchQueue.SliceFlushed(replica, slice, Problem: null);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or TorrentEngineException)
+        {
+            return new FetchQueue.SliceFlushed(replica, slice, e);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // Not recorded, so not held: the next run fetches it again.
+            return null;
+        }
+    }
+}

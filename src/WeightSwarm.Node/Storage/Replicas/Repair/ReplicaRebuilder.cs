@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+
+namespace WeightSwarm.Node.Storage.Replicas.Repair;
+
+/// <summary>
+/// Finds models that are on disk but not in the store: donated models and in-place links after the database was lost,
+/// and the models on a disk that was taken over. Those with a known entry are queued for verification; everything else
+/// is left alone.
+/// </summary>
+internal sealed partial class ReplicaRebuilder(
+    NodeStore store, DonationLedger ledger, StateFolder state, SwarmInbox inbox, ModelContentProvider contents,
+    FetchQueue queue, ReplicaTable table, Clock clock, HostFailure failure, ILogger<ReplicaRebuilder> log)
+    : BackgroundLoop(failure)
+{
+    private static readonly TimeSpan _pollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>State whose change triggers a search before the interval has elapsed.</summary>
+    private sealed record Inputs(object Entries, int Donations, int Catalogued, Timings Timings);
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var inputs = await ReadInputsAsync(stopping);
+            try
+            {
+                await RebuildAsync(stopping);
+            }
+            catch (Exception e) when (e is IOException and not StoreException or UnauthorizedAccessException)
+            {
+                // A donation's volume can disappear at any time. It is searched again when it returns.
+                LogNotReadable(e.Message);
+            }
+            var dueMs = clock.Now.MonotonicMs + inputs.Timings.PlanMs;
+            do await Task.Delay(_pollInterval, clock.Time, stopping);
+            while (clock.Now.MonotonicMs < dueMs && inputs == await ReadInputsAsync(stopping));
+        }
+    }
+
+    private Task<Inputs> ReadInputsAsync(CancellationToken cancellation)
+    {
+        var (entries, donations) =
+            (store.Entries.Snapshot, ledger.GetStatus().Count(d => d.State == DonationState.Present));
+        return inbox.QueryAsync(
+            core => new Inputs(
+                entries, donations, core?.View?.Models.Length ?? 0, core?.Charter?.Policy.Timings ?? Timings.Real),
+            cancellation);
+    }
+
+    private async Task RebuildAsync(CancellationToken cancellation)
+    {
+        var known = store.Models.List();
+        var inPlace = known.Where(m => m.InPlace).Select(m => m.Key.Model).ToHashSet();
+        var folders = known.Select(m => m.Key).ToHashSet();
+        foreach (var (model, saveFolder) in ListModelFolders(Path.Combine(state.FolderPath, "in-place")))
+            if (!inPlace.Contains(model) && InPlaceFolder.FindOwnerFolder(saveFolder) is { } ownerFolder)
+                await RebuildAsync(new LocalModelKey(model, ownerFolder), donation: null, cancellation);
+        foreach (var donation in ledger.GetStatus().Where(d => d.State == DonationState.Present)
+            .Select(d => d.Donation))
+            foreach (var (model, folder) in ListModelFolders(DonationFolder.GetModelsFolder(donation.Path)))
+                if (!folders.Contains(new LocalModelKey(model, folder)))
+                    await RebuildAsync(new LocalModelKey(model, folder), donation.Id, cancellation);
+    }
+
+    private async Task RebuildAsync(LocalModelKey key, Guid? donation, CancellationToken cancellation)
+    {
+        if ((table.GetContent(key.Model) ?? await FindContentAsync(key.Model, cancellation)) is not { } content) return;
+        ImmutableArray<FileInPlace> files =
+            donation is null ? InPlaceFolder.ReadStamps(content.Manifest, key.Folder) : [];
+        // The owner's disk is unavailable; a later pass checks it again.
+        if (donation is null && files.IsEmpty) return;
+        queue.Post(new FetchQueue.Rebuild(new LocalModel(key, donation, SliceSet.Empty, files), content.Entry));
+    }
+
+    private async Task<ModelContent?> FindContentAsync(Hash256 model, CancellationToken cancellation)
+    {
+        var stored = store.Entries.Get(model);
+        if (stored is not null && ModelContentProvider.Read(store.Content, stored).Content is { } content)
+            return content;
+        // A deleted model's folder remains if someone put other files in it.
+        if (stored is null && store.Unshared.List().Contains(model)) return null;
+        var (listing, holders) = await inbox.QueryAsync(
+            core => (Listing.Find(core, model), SourcePeers.GetHolders(core, model)), cancellation);
+        return listing.Entry is { } entry ? (await contents.GetAsync(entry, holders, cancellation)).Content : null;
+    }
+
+    private static IEnumerable<(Hash256 Model, string Folder)> ListModelFolders(string folder)
+    {
+        if (!Directory.Exists(folder)) yield break;
+        foreach (var path in Directory.EnumerateDirectories(folder))
+            if (Hash256.TryParseHex(Path.GetFileName(path), out var model))
+                yield return (model, path);
+    }
+
+    [LoggerMessage(2040, LogLevel.Warning, "Cannot search for files that are missing from the store: {Problem}")]
+    private partial void LogNotReadable(string problem);
+}

@@ -1,0 +1,135 @@
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.Storage.Replicas.Dedup;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Node.Storage.Replicas.Repair;
+using WeightSwarm.Node.Storage.Replicas.Seeding;
+using WeightSwarm.Torrent;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Turns the planner's decisions into torrent calls, and their results into holdings. <para> The data may be the last
+/// copy of a model. Safety depends on ordering: a crash between any two of the steps below loses nothing and advertises
+/// nothing that is missing. </para> <para> Adding a slice: reserve space; obtain the manifest and .torrent and check
+/// that they agree; fetch and hash-verify the pieces; flush and fsync the files and their parent folders; record the
+/// slice in the store; advertise it. </para> <para> Removing a slice: withdraw it from the network, then from the
+/// store; have the engine close its files; delete the data only if the slice was released and its time in the trash has
+/// expired. The owner's own files are never modified or deleted. </para> Work items run one at a time, in order. Slow
+/// operations (getting metadata from peers, disk scans, fsync) run in the background and queue their results.
+/// </summary>
+internal sealed class ReplicaLoop(
+    FetchQueue queue, EngineHost engine, Clock clock, SliceFetcher fetcher, TrashBin trash, HoldingTracker holdings,
+    FilesInPlace inPlace, DonationVolumeMonitor volumes, SliceRepair repair, ModelTorrents torrents,
+    EngineEventHandler events,
+    ModelUnsharing unsharing, ModelIngester arrivals, FileDeduplicator merger, ReplicaUpdate update,
+    ReplicaReconciler reconciler, SliceImporter importer, HostFailure failure) : BackgroundLoop(failure)
+{
+    private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(1);
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stopping)
+    {
+        try
+        {
+            // The first task to finish ends the loop, which stops the daemon.
+            await await Task.WhenAny(
+                PumpEventsAsync(stopping), PumpRefreshesAsync(stopping), ProcessQueueAsync(stopping), queue.Failed);
+        }
+        finally
+        {
+            queue.Close();
+        }
+    }
+
+    private async Task PumpEventsAsync(CancellationToken stopping)
+    {
+        PieceRun? run = null;
+        await foreach (var engineEvent in engine.Engine.ReadEventsAsync(stopping))
+        {
+            if (engineEvent is not PieceVerified piece)
+            {
+                // Later pieces must not overtake this event.
+                run = null;
+                queue.Post(new FetchQueue.EngineEvent(engineEvent));
+            }
+            else if (run?.TryAppend(piece) != true) queue.Post(run = new PieceRun(piece));
+        }
+    }
+
+    private async Task PumpRefreshesAsync(CancellationToken stopping)
+    {
+        using var timer = new PeriodicTimer(_refreshInterval, clock.Time);
+        while (await timer.WaitForNextTickAsync(stopping)) queue.Post(new FetchQueue.Refresh());
+    }
+
+    private async Task ProcessQueueAsync(CancellationToken stopping)
+    {
+        await foreach (var work in queue.Reader.ReadAllAsync(stopping)) await DispatchAsync(work, stopping);
+    }
+
+    private Task DispatchAsync(FetchQueue.Work work, CancellationToken stopping) => work switch
+    {
+        FetchQueue.StartFetch start => StartFetchAsync(start, stopping),
+        FetchQueue.StopFetch stop => fetcher.CancelFetchAsync(stop.Model, stop.Slice, stopping),
+        FetchQueue.ContentPrepared prepared => fetcher.OnPreparedAsync(prepared, stopping),
+        FetchQueue.PiecesScanned scan => fetcher.OnExistingPiecesScannedAsync(scan, stopping),
+        FetchQueue.Imported imported => importer.OnImportedAsync(imported, stopping),
+        FetchQueue.StrayPiecesScanned strays => volumes.OnStraysScannedAsync(strays, stopping),
+        FetchQueue.EngineEvent engineEvent => events.OnEventAsync(engineEvent.Event, stopping),
+        PieceRun run => events.OnVerifiedAsync(run, stopping),
+        FetchQueue.SliceFlushed flushed => events.OnFlushedAsync(flushed, stopping),
+        FetchQueue.FilesCompared compared => merger.OnComparedAsync(compared, stopping),
+        FetchQueue.TrashSlices request => MoveToTrashAsync(request, stopping),
+        FetchQueue.SliceChecked found => CompleteAsync(found.Done, repair.OnFindingAsync(found.Finding, stopping)),
+        FetchQueue.Adopt adopt => CompleteAsync(adopt.Done, inPlace.AdoptAsync(adopt, stopping)),
+        FetchQueue.Ingest ingest => CompleteAsync(ingest.Done, arrivals.IngestAsync(ingest, stopping)),
+        FetchQueue.Reconcile reconcile => CompleteAsync(reconcile.Done, update.ReconcileAsync(stopping)),
+        FetchQueue.ReplaceNetwork replace => reconciler.ReplaceNetworkAsync(replace, stopping),
+        FetchQueue.Rebuild rebuild => reconciler.RebuildAsync(rebuild, stopping),
+        FetchQueue.Unshare unshare =>
+            CompleteAsync(unshare.Done, unsharing.UnshareAsync(unshare.Model, unshare.DeleteFiles, stopping)),
+        FetchQueue.EndDrain end => EndDrain(end),
+        FetchQueue.CheckInPlace check => inPlace.CheckAsync(check.Key, stopping),
+        FetchQueue.PeerCalled called => torrents.ConnectAsync(called.Model, called.Address, stopping),
+        FetchQueue.Refresh => update.RunAsync(stopping),
+        _ => throw new ArgumentOutOfRangeException(nameof(work), work, "unknown type of replica work"),
+    };
+
+    /// <summary>Passes the work's result or failure to the waiting caller, so that the loop continues.</summary>
+    private static async Task CompleteAsync(TaskCompletionSource done, Task work)
+    {
+        try
+        {
+            await work;
+            done.SetResult();
+        }
+        catch (Exception e) when (e is TorrentEngineException or IOException or UnauthorizedAccessException)
+        {
+            done.SetException(e);
+        }
+    }
+
+    // The core may act on a new entry before the next pass sees it, so fetches and releases reconcile their model
+    // first.
+    private async Task StartFetchAsync(FetchQueue.StartFetch start, CancellationToken stopping)
+    {
+        await reconciler.RunAsync(start.Model, stopping);
+        if (queue.IsStale(start.Model, start.Sequence)) holdings.PublishFailed(start.Model, start.Slice);
+        else await fetcher.StartFetchAsync(start.Model, start.Slice, stopping);
+    }
+
+    private async Task MoveToTrashAsync(FetchQueue.TrashSlices request, CancellationToken stopping)
+    {
+        await reconciler.RunAsync(request.Release.Model, stopping);
+        if (!queue.IsStale(request.Release.Model, request.Sequence)) trash.Put(request.Release);
+    }
+
+    private Task EndDrain(FetchQueue.EndDrain end)
+    {
+        end.Done.SetResult(update.EndDrain());
+        return Task.CompletedTask;
+    }
+}

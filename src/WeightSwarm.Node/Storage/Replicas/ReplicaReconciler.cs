@@ -1,0 +1,140 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Fetch;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+
+namespace WeightSwarm.Node.Storage.Replicas;
+
+/// <summary>
+/// Keeps local replicas in line with the store and the current network: every local model with a known entry is loaded,
+/// and is shared exactly while its <see cref="Listing"/> allows. A pass that finds no change reads no files.
+/// </summary>
+internal sealed partial class ReplicaReconciler(
+    NodeStore store, DonationLedger ledger, Listings listings, ReplicaTable table, HoldingTracker holdings,
+    EntryResolver resolver, ModelLoader loader, OriginFeeds origins, Clock clock, ILogger<ReplicaReconciler> log)
+{
+    private const long FirstRetryMs = 1_000, MaxRetryMs = 600_000;
+
+    private readonly Dictionary<Hash256, Applied> _applied = [];
+
+    /// <summary>The inputs that a model was last reconciled with, and when (monotonic) to retry a failure.</summary>
+    private readonly record struct Applied(Listing Listing, Entry? Stored, long RetryAtMs, long BackoffMs);
+
+    /// <summary>Reconciles every local model.</summary>
+    public async Task RunAsync(CancellationToken stopping)
+    {
+        var models = store.Models.ListIds();
+        foreach (var gone in _applied.Keys.Where(model => !models.Contains(model))) _applied.Remove(gone);
+        foreach (var (model, listing) in await listings.FindAsync(models, stopping))
+            await ReconcileAsync(model, listing, stopping);
+    }
+
+    /// <summary>Reconciles one model, if it is local.</summary>
+    public async Task RunAsync(Hash256 model, CancellationToken stopping)
+    {
+        if (store.Models.ListIds().Contains(model))
+            await ReconcileAsync(model, await listings.FindAsync(model, stopping), stopping);
+    }
+
+    /// <summary>Reconciles a model whose folders have changed.</summary>
+    public Task RefreshAsync(Hash256 model, CancellationToken stopping)
+    {
+        _applied.Remove(model);
+        return RunAsync(model, stopping);
+    }
+
+    /// <summary>Records a folder that is missing from the store, and starts verifying its files.</summary>
+    public async Task RebuildAsync(FetchQueue.Rebuild rebuild, CancellationToken stopping)
+    {
+        var (key, donation, _, files) = rebuild.Local;
+        if (table.Models.TryGetValue(key.Model, out var loaded))
+        {
+            if (!loaded.InPlace && loaded.LocalKey != key && donation is { } other)
+                loaded.Imports.TryAdd(new ImportSource(other, key.Folder), 0);
+            return;
+        }
+        if (store.Models.Find(key) is not null || !Directory.Exists(key.Folder)
+            || donation is { } id && ledger.GetStatus(id) is null) return;
+        if (store.Entries.Get(key.Model) is null) store.Entries.Save(rebuild.Entry);
+        store.Models.Marks.Set(key, FolderMark.Scan);
+        store.Models.Add(key, donation, files);
+        LogRebuilding(rebuild.Entry.Model, key.Folder);
+        await RefreshAsync(key.Model, stopping);
+    }
+
+    /// <summary>Carries out <see cref="FetchQueue.ReplaceNetworkAsync"/>.</summary>
+    public async Task ReplaceNetworkAsync(FetchQueue.ReplaceNetwork work, CancellationToken stopping)
+    {
+        foreach (var model in store.Models.ListIds())
+            if (table.Models.GetValueOrDefault(model) is not { IsShared: false })
+                await loader.UnloadAsync(model, stopping);
+        var replaced = Task.Run(work.ReplaceCore, CancellationToken.None);
+        await replaced.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await loader.CancelQueuedAsync(model: null, stopping);
+        _applied.Clear();
+        origins.Reset();
+        await RunAsync(stopping);
+        holdings.PublishCapacity();
+        work.Done.SetFromTask(replaced);
+    }
+
+    private async Task ReconcileAsync(Hash256 model, Listing listing, CancellationToken stopping)
+    {
+        var stored = store.Entries.Get(model);
+        var isSame = _applied.TryGetValue(model, out var last) && ReferenceEquals(last.Stored, stored)
+            && (last.Listing.State, last.Listing.IsPrivate) == (listing.State, listing.IsPrivate)
+            && LocalEntryStore.AreEqual(last.Listing.Entry, listing.Entry)
+            && (!table.Models.TryGetValue(model, out var replica) || replica.Listing == listing.State);
+        if (isSame && clock.Now.MonotonicMs < last.RetryAtMs)
+        {
+            // With the newest instance of the entry, the next comparison is by reference.
+            _applied[model] = last with { Listing = listing };
+            return;
+        }
+        var isDone = await ApplyAsync(model, listing, stopping);
+        var backoff = isSame ? Math.Min(2 * last.BackoffMs, MaxRetryMs) : FirstRetryMs;
+        _applied[model] = new Applied(
+            listing, store.Entries.Get(model), isDone ? long.MaxValue : clock.Now.MonotonicMs + backoff, backoff);
+    }
+
+    /// <summary>Returns false if it must be retried.</summary>
+    private async Task<bool> ApplyAsync(Hash256 model, Listing listing, CancellationToken stopping)
+    {
+        var replica = table.Models.GetValueOrDefault(model);
+        var (content, isFinal) = resolver.Resolve(model, listing, stopping);
+        content ??= replica?.Content;
+        if (content is null)
+        {
+            // Without its metadata the model cannot be loaded, but its owner can still see and remove it.
+            if (store.Entries.Get(model) is null && listing.Entry is { } entry) store.Entries.Save(entry);
+            return isFinal;
+        }
+        var isShared = listing.Shares(content.Entry);
+        var isResliced = (replica?.Entry ?? store.Entries.Get(model)) is { } old
+            && !LocalEntryStore.HaveSameSlices(old, content.Entry);
+        if (replica is not null && !isResliced && replica.IsShared == isShared
+            && (!isShared || replica.IsPrivate == listing.IsPrivate))
+        {
+            store.Entries.Replace(content.Entry);
+            (replica.Content, replica.Listing) = (content, listing.State);
+            return isFinal;
+        }
+        // A model on an unavailable disk is not loaded, but may still have a holding.
+        if (replica is not null || isResliced || !isShared) await loader.UnloadAsync(model, stopping);
+        store.Entries.Replace(content.Entry);
+        if (replica is { IsShared: true } && !isShared) LogNotShared(content.Entry.Model, listing.State);
+        return await loader.LoadAsync(content, stopping) && isFinal;
+    }
+
+    [LoggerMessage(2021, LogLevel.Information,
+        "{Folder} has files of {Model} that are not in the store: verifying them")]
+    private partial void LogRebuilding(string model, string folder);
+
+    [LoggerMessage(2034, LogLevel.Information, "{Model} is no longer seeded ({State}); its files are kept")]
+    private partial void LogNotShared(string model, ListingState state);
+}

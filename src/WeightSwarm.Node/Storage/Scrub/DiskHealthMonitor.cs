@@ -1,0 +1,80 @@
+using Microsoft.Extensions.Logging;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+
+namespace WeightSwarm.Node.Storage.Scrub;
+
+/// <summary>
+/// Detects failing disks. Three bad pieces within a day, or one I/O error on reading, drains every donation on the
+/// volume. Missing, truncated, sparse or entirely replaced files are attributed to a person rather than the disk: they
+/// are repaired and speed up the scrub, but nothing more.
+/// </summary>
+internal sealed partial class DiskHealthMonitor(
+    ScrubStore store, DonationLedger ledger, Clock clock, ILogger<DiskHealthMonitor> log)
+{
+    /// <summary>Number of bad pieces within a day that triggers a drain.</summary>
+    public const int MaxBadPieces = 3;
+
+    /// <summary>Records a finding, and returns whether the volume is now being drained because of it.</summary>
+    /// <param name="model">The affected model.</param>
+    /// <param name="finding">Must have bad pieces. They are counted only once the slice has been read in full, because
+    /// only then is a replaced file recognisable.</param>
+    /// <param name="timings">The timing profile that defines a day.</param>
+    public bool RecordFinding(HeldModel model, SliceFinding finding, Timings timings)
+    {
+        var folder = model.Donation is { } id ? ledger.GetStatus(id)?.Donation.Path ?? model.Root : model.Root;
+        var today = store.GetFaultsSince(clock.Now.UnixMs - ScrubSchedule.GetSuspectPeriodMs(timings.ScrubMs))
+            .Where(fault => fault.Folder == folder).ToList();
+        var count = finding.IsComplete ? CountBadPieces(model, finding, today) : 0;
+        store.AddFault(new DiskFault(folder, clock.Now.UnixMs, count, finding.Bad[0].Detail));
+        var bad = today.Sum(fault => fault.BadPieces) + count;
+        var unreadable = finding.Bad.FirstOrDefault(piece => piece.Fault == PieceFault.Unreadable);
+        if (model.Donation is not { } donation || unreadable is null && bad < MaxBadPieces) return false;
+        var reason = unreadable is not null
+            ? $"its disk cannot be read: {unreadable.Detail}"
+            : FormattableString.Invariant($"its disk had {bad} bad pieces within a day, most recently: ") +
+                finding.Bad[^1].Detail;
+        foreach (var drained in ledger.DrainVolume(donation, reason)) LogDrained(drained.Path, reason);
+        return true;
+    }
+
+    /// <summary>
+    /// Handles a disk error during a write, flush or upload: drains every donation on the volume, and scrubs its data
+    /// sooner.
+    /// </summary>
+    public void RecordDiskError(Guid donation, string detail)
+    {
+        if (ledger.GetStatus(donation) is not { } status) return;
+        store.AddFault(new DiskFault(status.Donation.Path, clock.Now.UnixMs, 0, detail));
+        var reason = $"its disk is broken: {detail}";
+        foreach (var drained in ledger.DrainVolume(donation, reason)) LogDrained(drained.Path, reason);
+    }
+
+    private static int CountBadPieces(HeldModel model, SliceFinding finding, List<DiskFault> today)
+    {
+        var count = 0;
+        foreach (var pieces in finding.Bad.Where(bad => bad.Fault == PieceFault.HashMismatch).GroupBy(bad => bad.Path))
+        {
+            var first = pieces.First();
+            var all = CountPiecesInSlice(model, model.Files.Of(first.Piece), first.Piece);
+            var isReplaced = all > 1 && pieces.Count() == all;
+            var path = Path.Combine(model.Root, first.Path) + " ";
+            // A large file spans many slices, but its replacement counts once.
+            var isKnown = today.Any(f => f.BadPieces > 0 && f.Description.StartsWith(path, StringComparison.Ordinal));
+            count += !isReplaced ? pieces.Count() : isKnown ? 0 : 1;
+        }
+        return count;
+    }
+
+    private static int CountPiecesInSlice(HeldModel model, DiskFile file, int piece)
+    {
+        var (first, count) = model.Content.Entry.GetPieceRange(model.Content.Entry.GetSliceIndex(piece));
+        return Math.Min(first + count, file.FirstPiece + file.Pieces) - Math.Max(first, file.FirstPiece);
+    }
+
+    [LoggerMessage(2061, LogLevel.Error, "Draining the donation {Folder}: {Reason}")]
+    private partial void LogDrained(string folder, string reason);
+}

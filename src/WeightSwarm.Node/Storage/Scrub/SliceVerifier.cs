@@ -1,0 +1,139 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Torrents;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Node.Storage.Scrub;
+
+/// <summary>
+/// Reads a slice piece by piece and compares each with its BEP 52 hash. A bad piece is read a second time before it
+/// counts. Modifies nothing.
+/// </summary>
+internal sealed class SliceVerifier
+{
+    private readonly HeldModel _model;
+    private readonly IScrubReader _reader;
+    private readonly int _end;
+    private readonly List<BadPiece> _bad = [];
+    private readonly byte[] _leaves;
+
+    /// <summary>Starts at <paramref name="firstPiece"/>, which must be in the slice.</summary>
+    public SliceVerifier(HeldModel model, int slice, int firstPiece, IScrubReader reader, long startedMs)
+    {
+        (_model, Slice, Piece, _reader, StartedMs) = (model, slice, firstPiece, reader, startedMs);
+        var (first, count) = model.Content.Entry.GetPieceRange(slice);
+        _end = first + count;
+        ArgumentOutOfRangeException.ThrowIfLessThan(firstPiece, first);
+        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(firstPiece, _end);
+        _leaves = new byte[model.Content.Metainfo.PieceLength / PieceLength.LeafBytes * Hash256.Size];
+    }
+
+    /// <summary>Resumes at the cursor of an earlier read, or starts at the beginning of the slice.</summary>
+    public static SliceVerifier Resume(
+        HeldModel model, int slice, ScrubCursor? cursor, IScrubReader reader, long nowMs)
+    {
+        var (first, count) = model.Content.Entry.GetPieceRange(slice);
+        return cursor is not null && cursor.Piece > first && cursor.Piece < first + count
+            ? new SliceVerifier(model, slice, cursor.Piece, reader, cursor.StartedMs)
+            : new SliceVerifier(model, slice, first, reader, nowMs);
+    }
+
+    public HeldModel Model => _model;
+    public int Slice { get; }
+    /// <summary>The next piece to read.</summary>
+    public int Piece { get; private set; }
+    /// <summary>The time of the first read, in Unix milliseconds.</summary>
+    public long StartedMs { get; }
+    public bool IsDone => Piece == _end;
+    /// <summary>The findings so far.</summary>
+    public SliceFinding Finding => new(_model.Key, Slice, [.. _bad], IsDone)
+    {
+        Repairs = _model.Repairs,
+        PiecesPerSlice = _model.Content.Entry.PiecesPerSlice,
+    };
+
+    private Metainfo Metainfo => _model.Content.Metainfo;
+
+    /// <summary>Reads the next piece. Returns its size and, if it is bad, the fault.</summary>
+    public (long Bytes, BadPiece? Bad) VerifyNextPiece()
+    {
+        var piece = Piece;
+        var bad = VerifyPiece(piece) is null ? null : VerifyPiece(piece);
+        Piece++;
+        if (bad is not null) _bad.Add(bad);
+        return (Metainfo.GetPieceBytes(piece), bad);
+    }
+
+    private BadPiece? VerifyPiece(int piece)
+    {
+        if (CheckFile(piece) is { } absent) return absent;
+        try
+        {
+            return CheckHash(piece);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return CreateReadFailure(piece, e);
+        }
+    }
+
+    private BadPiece? CheckFile(int piece)
+    {
+        try
+        {
+            var (content, bytes) = _reader.Stat(GetPath(piece), _model.InPlace);
+            if (content == PathContent.Nothing) return CreateBadPiece(piece, PieceFault.Missing, "is missing");
+            if (content == PathContent.Other)
+                return CreateBadPiece(piece, PieceFault.NotAFile, "is not a regular file");
+            var needed = GetOffset(piece) + Metainfo.GetPieceBytes(piece);
+            return bytes < needed ? CreateBadPiece(piece, PieceFault.Truncated, $"ends after {bytes} bytes") : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return CreateReadFailure(piece, e);
+        }
+    }
+
+    private BadPiece? CheckHash(int piece)
+    {
+        using var file = _reader.Open(GetPath(piece), _model.InPlace);
+        var (offset, left, leaves, zeros) = (GetOffset(piece), Metainfo.GetPieceBytes(piece), 0, true);
+        while (left > 0)
+        {
+            var block = file.Read(offset, (int)Math.Min(left, DiskReader.BlockBytes));
+            if (block.IsEmpty) return CreateBadPiece(piece, PieceFault.Truncated, $"ends after {offset} bytes");
+            zeros &= !block.ContainsAnyExcept((byte)0);
+            (offset, left) = (offset + block.Length, left - block.Length);
+            for (; !block.IsEmpty; leaves++)
+            {
+                var leaf = block[..Math.Min(PieceLength.LeafBytes, block.Length)];
+                MerkleTree.HashLeaf(leaf).CopyTo(_leaves.AsSpan(leaves * Hash256.Size));
+                block = block[leaf.Length..];
+            }
+        }
+        if (ComputeRoot(piece, _leaves.AsSpan(0, leaves * Hash256.Size)) == Metainfo.GetPieceHashV2(piece)) return null;
+        return zeros ? CreateBadPiece(piece, PieceFault.Hole, "has a hole")
+            : CreateBadPiece(piece, PieceFault.HashMismatch, "does not match its hash");
+    }
+
+    private Hash256 ComputeRoot(int piece, ReadOnlySpan<byte> leaves) =>
+        Metainfo.Files[Metainfo.GetFileIndex(piece)].Pieces == 1
+            ? MerkleTree.ComputeSmallFileRoot(leaves)
+            : MerkleTree.ComputePieceHash(leaves, Metainfo.PieceLength);
+
+    private BadPiece CreateReadFailure(int piece, Exception e) => e is IOException io && DiskFaults.IsDiskError(io)
+        ? CreateBadPiece(piece, PieceFault.Unreadable, $"cannot be read: {e.Message}")
+        : CreateBadPiece(piece, PieceFault.AccessDenied, $"cannot be read: {e.Message}");
+
+    private BadPiece CreateBadPiece(int piece, PieceFault fault, string description)
+    {
+        var file = _model.Files.Of(piece);
+        var detail = FormattableString.Invariant(
+            $"{Path.Combine(_model.Root, file.Path)} {description} (piece {piece}, at byte {GetOffset(piece)})");
+        return new BadPiece(piece, fault, file.Path, detail);
+    }
+
+    private string GetPath(int piece) => Path.Combine(_model.Root, _model.Files.Of(piece).Path);
+
+    private long GetOffset(int piece) => (piece - _model.Files.Of(piece).FirstPiece) * Metainfo.PieceLength;
+}

@@ -1,0 +1,67 @@
+using System.CommandLine;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Lifecycle.Recovery;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.V1;
+using RestoreProgress = WeightSwarm.Node.Export.Restore.RestoreProgress;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>ls --from</c> and <c>restore --from</c>, which run in this process and need no daemon.</summary>
+internal static class OfflineDiskCommands
+{
+    public static Option<string[]> CreateOption() => new("--from")
+    {
+        Description = "Read these donated disks or folders directly, without a daemon, key or network",
+        HelpName = "DISK",
+        Arity = ArgumentArity.OneOrMore,
+        AllowMultipleArgumentsPerToken = true,
+    };
+
+    public static async Task<ExitCode> ListAsync(string[] disks, bool verify, Session session)
+    {
+        List<string> warnings = [];
+        var models = await RunAsync(session, warnings, report =>
+            Task.FromResult(DiskListing.List(disks, verify, report, warnings.Add, session.Cancellation)));
+        DiskReport.Print(session, models, verify, warnings);
+        return ExitCode.Ok;
+    }
+
+    /// <summary>Restores or verifies a folder, and adds read errors and damage to the warnings.</summary>
+    /// <exception cref="CliException">The operation failed, or byte ranges are missing.</exception>
+    public static async Task<RestoreResult> RestoreAsync(
+        RestoreRequest request, string[] disks, List<string> warnings, Session session)
+    {
+        var started = session.Terminal.Clock.GetTimestamp();
+        var restored = !request.Verify && Session.IsRoot ? new RestoredFiles(request.Folder) : null;
+        var (result, missing) = await RunAsync(session, warnings, report =>
+            DiskRestoreHandler.RunAsync(request, disks, report, warnings.Add, session.Cancellation));
+        if (Directory.Exists(request.Folder))
+            restored?.TransferOwnership(
+                result.Made, FileOwner.CurrentUserId, RestoredFiles.GetInvokingUser(session.Terminal.Environment));
+        if (missing.Count > 0) throw DiskReport.ExplainMissing(result, missing, session.Json ? warnings : []);
+        result.Milliseconds = (ulong)session.Terminal.Clock.GetElapsedTime(started).TotalMilliseconds;
+        return result;
+    }
+
+    private static async Task<T> RunAsync<T>(
+        Session session, List<string> warnings, Func<Action<RestoreProgress>, Task<T>> work)
+    {
+        try
+        {
+            return await ProgressDisplay.ShowAsync(session.Terminal, report => Task.Run(() => work(at =>
+                report($"{at.Phase} {Path.GetFileName(at.File)}", (ulong)at.Bytes, (ulong)at.TotalBytes))));
+        }
+        catch (ControlException e)
+        {
+            throw new CliException((ExitCode)e.Exit, e.Code, e.Message) { Details = session.Json ? warnings : [] };
+        }
+        finally
+        {
+            foreach (var warning in warnings) session.PrintHint($"Warning: {warning}");
+        }
+    }
+}

@@ -1,0 +1,101 @@
+using System.CommandLine;
+using Grpc.Core;
+using WeightSwarm.Cli.Connection;
+using WeightSwarm.Cli.Output;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Cli.Commands;
+
+/// <summary><c>--watch</c>: redraws a command's output in place until Ctrl-C.</summary>
+internal static class WatchMode
+{
+    private const string Footer = "Press Ctrl-C to exit", FooterSuffix = "; the daemon keeps running";
+
+    // Switch to and from the alternate screen, with the cursor hidden and line wrapping off.
+    private const string Enter = "\e[?1049h\e[?25l\e[?7l", Leave = "\e[?7h\e[?25h\e[?1049l";
+    private const string Home = "\e[H", RestOfLine = "\e[K", RestOfScreen = "\e[J";
+
+    private static readonly TimeSpan _refreshInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>Binds a read-only command and adds the --watch option.</summary>
+    public static void Bind<TOptions>(
+        CommandLine commandLine, Command command, Func<ParseResult, TOptions> options,
+        Func<TOptions, Session, Task<ExitCode>> run)
+    {
+        var watch = new Option<bool>("--watch", "-w")
+        {
+            Description = "Refresh every 2 seconds until Ctrl-C (terminal only)",
+        };
+        command.Add(watch);
+        commandLine.Bind(command, parsed => (Options: options(parsed), Watch: parsed.GetValue(watch)),
+            (chosen, session) => chosen.Watch
+                ? RunAsync(session, screen => run(chosen.Options, screen)) : run(chosen.Options, session));
+    }
+
+    /// <summary>Returns the exit code of the last refresh and leaves its output on the terminal.</summary>
+    private static async Task<ExitCode> RunAsync(Session session, Func<Session, Task<ExitCode>> render)
+    {
+        var terminal = session.Terminal;
+        if (session.Json || !terminal.OutIsTerminal || terminal.Environment("TERM") == "dumb")
+            throw new CliException(
+                ExitCode.Usage, "usage",
+                "--watch needs a terminal and text output: in scripts, run the command repeatedly without it");
+        // The first run fails as it would without --watch.
+        var (code, text) = await CaptureAsync(session, render);
+        var problem = "";
+        terminal.Out.Write(Enter);
+        try
+        {
+            while (true)
+            {
+                Draw(terminal, problem + text);
+                await Task.Delay(_refreshInterval, terminal.Clock, session.Cancellation);
+                try
+                {
+                    (code, text) = await CaptureAsync(session, render);
+                    problem = "";
+                }
+                catch (Exception e)
+                    when (!session.Cancellation.IsCancellationRequested && GetErrorMessage(e) is { } message)
+                {
+                    // Keep polling: the daemon may be restarting.
+                    problem = $"{DisplayText.ToPrintable(message)}\nLast output:\n\n";
+                }
+            }
+        }
+        catch (Exception) when (session.Cancellation.IsCancellationRequested)
+        {
+            return code;
+        }
+        finally
+        {
+            terminal.Out.Write(Leave + text);
+            terminal.Out.Flush();
+        }
+    }
+
+    private static async Task<(ExitCode Code, string Text)> CaptureAsync(
+        Session session, Func<Session, Task<ExitCode>> render)
+    {
+        using var text = new StringWriter { NewLine = "\n" };
+        var code = await render(session.WithTerminal(session.Terminal with { Out = text }));
+        return (code, text.ToString());
+    }
+
+    private static string? GetErrorMessage(Exception e) =>
+        (e as CliException ?? (e is RpcException failed ? DaemonErrors.From(failed) : null))?.Message;
+
+    private static void Draw(Terminal terminal, string text)
+    {
+        var lines = text.TrimEnd('\n').Split('\n');
+        var maxLines = Math.Max(1, terminal.Height() - 2);
+        var more = lines.Length > maxLines ? $"{Plural.Format((ulong)(lines.Length - maxLines), "line")} more below; "
+            : "";
+        var footer = more + Footer + FooterSuffix;
+        if (footer.Length > terminal.Columns) footer = more + Footer;
+        terminal.Out.Write(
+            Home + string.Concat(lines.Take(maxLines).Select(line => line + RestOfLine + "\n"))
+                + RestOfLine + "\n" + footer + RestOfLine + RestOfScreen);
+        terminal.Out.Flush();
+    }
+}

@@ -1,0 +1,111 @@
+using System.Text.Json;
+using Spectre.Console;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Prints diagnostics and their remedies, starting with a one-line summary.</summary>
+internal static class DiagnosticReport
+{
+    private const string Note = "note";
+
+    /// <summary>Counts the problems that need the owner's attention. Those with the same remedy count as one.</summary>
+    public static int CountActionable(IEnumerable<TroubleInfo> diagnostics) => ActionItems.Group(diagnostics).Count;
+
+    /// <summary>Returns the summary line. For a single problem, it includes the problem and the next step.</summary>
+    public static string Summarise(IEnumerable<TroubleInfo> diagnostics) => ActionItems.Group(diagnostics) switch
+    {
+        [] => "No problems.",
+        [[{ Brief.Length: > 0 } only, ..]] => $"1 problem needs attention: {only.Brief}. Next: {GetNextStep(only)}",
+        [_] => "1 problem needs attention.",
+        var needs => FormattableString.Invariant($"{needs.Count} problems need attention."),
+    };
+
+    /// <summary>Writes the summary line, coloured by the highest severity.</summary>
+    public static void WriteSummary(TextOutput text, IReadOnlyCollection<TroubleInfo> diagnostics)
+    {
+        var style = new Style(
+            diagnostics.Any(t => t.Gravity == "danger") ? Color.Red
+                : CountActionable(diagnostics) > 0 ? Color.Yellow : Color.Green);
+        text.Line(Summarise(diagnostics), style);
+    }
+
+    /// <summary>
+    /// Adds <c>--state</c> to the suggested commands if the user passed it, so they reach the same daemon.
+    /// </summary>
+    public static TroubleInfo WithStateOption(Session session, TroubleInfo diagnostic)
+    {
+        const string program = "weightswarm ";
+        if (session.StateOption is not { Length: > 0 } state) return diagnostic;
+        var prefix = $"{program}--state {ShellText.Quote(Path.GetFullPath(state))} ";
+        var adjusted = diagnostic.Clone();
+        adjusted.Remedy = diagnostic.Remedy.Replace($"`{program}", $"`{prefix}", StringComparison.Ordinal)
+            .Replace($"{prefix}--state", $"{program}--state", StringComparison.Ordinal);
+        if (diagnostic.Command.StartsWith(program, StringComparison.Ordinal)
+            && !diagnostic.Command.StartsWith(program + "--state", StringComparison.Ordinal))
+            adjusted.Command = prefix + diagnostic.Command[program.Length..];
+        return adjusted;
+    }
+
+    public static void WriteFields(Utf8JsonWriter writer, IEnumerable<TroubleInfo> diagnostics) =>
+        writer.WriteObjects("troubles", diagnostics, (item, diagnostic) =>
+        {
+            item.WriteString("name", diagnostic.Name);
+            item.WriteString("gravity", diagnostic.Gravity);
+            item.WriteOptional("about", diagnostic.About);
+            item.WriteString("text", diagnostic.Text);
+            item.WriteOptional("remedy", diagnostic.Remedy);
+            item.WriteOptional("command", diagnostic.Command);
+            item.WriteTime("since", diagnostic.SinceMs);
+            item.WriteOptional("brief", diagnostic.Brief);
+        });
+
+    /// <summary>Writes each problem that needs attention with its remedy, numbered if there are several.</summary>
+    /// <param name="text">The output.</param>
+    /// <param name="diagnostics">All diagnostics.</param>
+    /// <param name="now">The current time; null omits each diagnostic's name and age.</param>
+    public static void WriteActionable(TextOutput text, IEnumerable<TroubleInfo> diagnostics, DateTimeOffset? now)
+    {
+        var needs = ActionItems.Group(diagnostics);
+        for (var i = 0; i < needs.Count; i++)
+            Write(text, needs.Count == 1 ? "" : FormattableString.Invariant($"{i + 1}. "), needs[i], now);
+    }
+
+    /// <summary>Writes the informational diagnostics, which need no action.</summary>
+    public static void WriteNotes(TextOutput text, IEnumerable<TroubleInfo> diagnostics, DateTimeOffset now)
+    {
+        var notes = diagnostics.Where(t => t.Gravity == Note).ToList();
+        if (notes.Count == 0) return;
+        text.Line();
+        text.Line("Notes:");
+        foreach (var diagnostic in notes) Write(text, "-  ", [diagnostic], now);
+    }
+
+    private static void Write(TextOutput text, string start, IReadOnlyList<TroubleInfo> need, DateTimeOffset? now)
+    {
+        text.Line();
+        var indent = new string(' ', start.Length);
+        // A single problem is already named in the summary line.
+        if (start.Length > 0 && need[0].Brief.Length > 0)
+        {
+            text.Hanging(start, Capitalise(need[0].Brief));
+            start = indent;
+        }
+        text.Hanging(start, string.Join(' ', need.Select(diagnostic => $"{diagnostic.Text}.")));
+        if (need[0].Remedy.Length > 0) text.Hanging(indent, $"{need[0].Remedy}.");
+        if (now is null) return;
+        foreach (var diagnostic in need)
+        {
+            var seen = diagnostic.SinceMs > 0 ? $", seen {DisplayText.FormatAge(diagnostic.SinceMs, now.Value)}" : "";
+            text.Line($"{indent}({diagnostic.Name}{seen})");
+        }
+    }
+
+    private static string Capitalise(string brief) => char.ToUpperInvariant(brief[0]) + brief[1..];
+
+    /// <summary>Returns the command that fixes the problem, or else the first sentence of the remedy.</summary>
+    private static string GetNextStep(TroubleInfo diagnostic) =>
+        diagnostic.Command.Length > 0 ? $"`{diagnostic.Command}`" : $"{diagnostic.Remedy.Split(". ")[0]}.";
+}

@@ -1,0 +1,25 @@
+using System.Globalization;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Formats times for use in sentences.</summary>
+internal static class FriendlyTime
+{
+    /// <summary>
+    /// Formats Unix milliseconds in local time: "14:05", "tomorrow 14:05", "Tuesday 14:05", "3 May 2027".
+    /// </summary>
+    public static string Format(ulong unixMs, TimeProvider clock)
+    {
+        var at = TimeZoneInfo.ConvertTime(
+            DateTimeOffset.FromUnixTimeMilliseconds((long)unixMs), clock.LocalTimeZone);
+        var format = (at.Date - clock.GetLocalNow().Date).Days switch
+        {
+            0 => "HH:mm",
+            1 => "'tomorrow' HH:mm",
+            -1 => "'yesterday' HH:mm",
+            > -7 and < 7 => "dddd HH:mm",
+            _ => "d MMMM yyyy",
+        };
+        return at.ToString(format, CultureInfo.InvariantCulture);
+    }
+}

@@ -1,0 +1,13 @@
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Formats model names, adding the revision only where a name is ambiguous.</summary>
+/// <param name="models">All models that are shown together.</param>
+internal sealed class ModelNameFormatter(IEnumerable<(string Name, string Revision)> models)
+{
+    private readonly HashSet<string> _ambiguous =
+        [.. models.Distinct().GroupBy(model => model.Name).Where(g => g.Count() > 1).Select(g => g.Key)];
+
+    /// <summary>Returns "org/model" or "org/model@d3bb257b8e3b".</summary>
+    public string Format(string name, string revision) =>
+        _ambiguous.Contains(name) ? $"{name}@{DisplayText.Abbreviate(revision)}" : name;
+}

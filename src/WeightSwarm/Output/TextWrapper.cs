@@ -1,0 +1,75 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
+using Spectre.Console;
+
+namespace WeightSwarm.Cli.Output;
+
+/// <summary>Wraps text to the terminal width.</summary>
+internal static partial class TextWrapper
+{
+    // A long name, path or URL may be broken after these characters.
+    private static readonly SearchValues<char> _breakChars = SearchValues.Create("/-_.,;:&?=@");
+
+    /// <summary>
+    /// Returns the width in terminal columns. CJK characters and emoji take two, combining marks none.
+    /// </summary>
+    public static int GetWidth(string text) => Ascii.IsValid(text) ? text.Length : text.GetCellWidth();
+
+    /// <summary>
+    /// Wraps text into lines of at most the given width. Keeps commands together where possible, and numbers with their
+    /// units. Breaks overlong words, preferably after a slash or dash.
+    /// </summary>
+    public static IReadOnlyList<string> Wrap(string text, int columns)
+    {
+        if (GetWidth(text) <= columns) return [text];
+        var lines = new List<string>();
+        var line = "";
+        foreach (var word in TokenPattern().Matches(text).SelectMany(match => SplitToken(match.Value, columns)))
+        {
+            if (line.Length > 0 && GetWidth(line) + 1 + GetWidth(word) > columns)
+            {
+                lines.Add(line);
+                line = "";
+            }
+            line += line.Length == 0 ? word : $" {word}";
+        }
+        if (line.Length > 0 || lines.Count == 0) lines.Add(line);
+        return lines;
+    }
+
+    private static IEnumerable<string> SplitToken(string text, int columns) => GetWidth(text) <= columns
+        ? [text]
+        : text.Split(' ', StringSplitOptions.RemoveEmptyEntries).SelectMany(word => SplitWord(word, columns));
+
+    private static IEnumerable<string> SplitWord(string word, int columns)
+    {
+        while (GetWidth(word) > columns)
+        {
+            var end = FindFittingEnd(word, columns);
+            if (word.AsSpan(0, end).LastIndexOfAny(_breakChars) is var breakAt and > 0) end = breakAt + 1;
+            yield return word[..end];
+            word = word[end..];
+        }
+        yield return word;
+    }
+
+    /// <summary>Returns the end index of the last character that fits. Always includes the first character.</summary>
+    private static int FindFittingEnd(string word, int columns)
+    {
+        var end = StringInfo.GetNextTextElementLength(word);
+        while (end < word.Length)
+        {
+            var next = end + StringInfo.GetNextTextElementLength(word.AsSpan(end));
+            if (GetWidth(word[..next]) > columns) break;
+            end = next;
+        }
+        return end;
+    }
+
+    // An unquoted command after a colon at the end of a sentence is also kept together.
+    [GeneratedRegex(@"(?<!\S)'[^']+'\S*|(?<!\S)`[^`]+`\S*|(?<=: )weightswarm [^,;]+$|"
+        + @"(?<!\S)[\d.]+ [kMGTPE]?i?B\b\S*|\S+")]
+    private static partial Regex TokenPattern();
+}

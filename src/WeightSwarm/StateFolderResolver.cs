@@ -1,0 +1,37 @@
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Cli;
+
+/// <summary>Resolves the state folder: <c>--state</c>, then WEIGHTSWARM_STATE, then the user's default.</summary>
+internal static class StateFolderResolver
+{
+    /// <summary>
+    /// Returns the state folder of the daemon to connect to. Falls back to the system's, if it exists, when the user
+    /// has none.
+    /// </summary>
+    /// <exception cref="CliException">See <see cref="Resolve"/>.</exception>
+    public static string ResolveForClient(
+        string? option, Func<string, string?> environment, bool isRoot, Func<string, bool> folderExists)
+    {
+        var own = Resolve(option, environment, isRoot);
+        var isNamed = !string.IsNullOrEmpty(option) || !string.IsNullOrEmpty(environment("WEIGHTSWARM_STATE"));
+        return !isNamed && !folderExists(own) && folderExists(StateFolder.SystemPath) ? StateFolder.SystemPath : own;
+    }
+
+    /// <summary>Returns the absolute path of the state folder.</summary>
+    /// <exception cref="CliException">No folder was specified and there is no home folder.</exception>
+    public static string Resolve(string? option, Func<string, string?> environment, bool isRoot)
+    {
+        if (!string.IsNullOrEmpty(option)) return Path.GetFullPath(option);
+        if (environment("WEIGHTSWARM_STATE") is { Length: > 0 } named) return Path.GetFullPath(named);
+        try
+        {
+            return StateFolder.GetDefaultPath(isRoot, environment);
+        }
+        catch (SetupException e)
+        {
+            throw new CliException(ExitCode.Usage, "no-state-folder", e.Message);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using System.CommandLine;
+using System.CommandLine.Completions;
+using System.CommandLine.Help;
+
+namespace WeightSwarm.Cli.Usage;
+
+/// <summary>Describes a command and its syntax, as input for the completion scripts and the manual page.</summary>
+/// <param name="CommandPath">The command path with a space before each word, such as <c> network create</c>; empty for
+/// the root.</param>
+/// <param name="Description">One sentence without a full stop.</param>
+/// <param name="Options">This command's own options.</param>
+/// <param name="Arguments">The arguments, in order.</param>
+/// <param name="Subcommands">The subcommands.</param>
+internal sealed record CommandUsage(
+    string CommandPath, string Description, IReadOnlyList<OptionUsage> Options, IReadOnlyList<ValueUsage> Arguments,
+    IReadOnlyList<CommandUsage> Subcommands)
+{
+    /// <summary>The last word of the command path.</summary>
+    public string Name => CommandPath[(CommandPath.LastIndexOf(' ') + 1)..];
+
+    /// <summary>This command and all its descendants.</summary>
+    public IEnumerable<CommandUsage> All => Subcommands.SelectMany(subcommand => subcommand.All).Prepend(this);
+
+    /// <summary>Describes a command, omitting hidden subcommands, options and arguments.</summary>
+    public static CommandUsage From(Command command, string commandPath = "") => new(
+        commandPath, TrimFullStop(command.Description),
+        [.. command.Options.Where(option => !option.Hidden).Select(OptionUsage.From)],
+        [.. command.Arguments.Where(argument => !argument.Hidden).Select(ValueUsage.From)],
+        [.. command.Subcommands.Where(subcommand => !subcommand.Hidden)
+            .Select(subcommand => From(subcommand, $"{commandPath} {subcommand.Name}"))]);
+
+    internal static string TrimFullStop(string? description) => (description ?? "").TrimEnd('.');
+}
+
+/// <summary>Describes an option.</summary>
+/// <param name="Names">The names, longest first.</param>
+/// <param name="Value">The option's value; null for a switch.</param>
+/// <param name="Description">One sentence without a full stop.</param>
+/// <param name="IsGlobal">Whether every command accepts it.</param>
+internal sealed record OptionUsage(IReadOnlyList<string> Names, ValueUsage? Value, string Description, bool IsGlobal)
+{
+    public static OptionUsage From(Option option) => new(
+        // Omit aliases from other platforms, such as /h and -?.
+        [.. option.Aliases.Prepend(option.Name).Distinct().Where(name => name[0] == '-' && name != "-?")
+            .OrderByDescending(name => name.Length)],
+        option is HelpOption || option.ValueType == typeof(bool) ? null : ValueUsage.From(option),
+        CommandUsage.TrimFullStop(option.Description), option.Recursive);
+}
+
+/// <summary>Describes an argument or an option's value.</summary>
+/// <param name="Name">The placeholder shown in the help, such as <c>SIZE</c>.</param>
+/// <param name="Description">One sentence without a full stop.</param>
+/// <param name="Choices">The allowed values; empty if unrestricted.</param>
+/// <param name="IsOptional">Whether it may be omitted.</param>
+/// <param name="Repeats">Whether it may be repeated.</param>
+internal sealed record ValueUsage(
+    string Name, string Description, IReadOnlyList<string> Choices, bool IsOptional, bool Repeats)
+{
+    private static readonly string[] _paths = ["PATH", "DIR", "FILE"];
+
+    /// <summary>Whether the value can be a path, judging by its name or description.</summary>
+    public bool IsPath => _paths.Contains(Name)
+        || Description.Split(' ', ',', ';', ':').Any(word => _paths.Contains(word));
+
+    /// <summary>Whether the value is a catalogued model.</summary>
+    public bool IsModel => Name == "MODEL" && !IsPath;
+
+    public static ValueUsage From(Argument argument) => new(
+        argument.HelpName ?? argument.Name, CommandUsage.TrimFullStop(argument.Description),
+        GetLabels(argument.GetCompletions(CompletionContext.Empty)),
+        argument.Arity.MinimumNumberOfValues == 0, argument.Arity.MaximumNumberOfValues > 1);
+
+    public static ValueUsage From(Option option)
+    {
+        var choices = GetLabels(option.GetCompletions(CompletionContext.Empty));
+        var name = choices.Length > 0 ? string.Join('|', choices) : option.Name.TrimStart('-').ToUpperInvariant();
+        return new(
+            option.HelpName ?? name, "", choices, IsOptional: false, Repeats: option.Arity.MaximumNumberOfValues > 1);
+    }
+
+    private static string[] GetLabels(IEnumerable<CompletionItem> items) => [.. items.Select(item => item.Label)];
+}

@@ -1,0 +1,49 @@
+using WeightSwarm.Tests.Support;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Tests.Cli.Commands;
+
+public sealed class WatchModeTests
+{
+    private static readonly TimeSpan _deadline = TimeSpan.FromSeconds(60);
+
+    [Theory]
+    [InlineData(false, "status", "--watch")]
+    [InlineData(true, "status", "--watch", "--json")]
+    [InlineData(false, "health", "-w")]
+    public async Task Watch_ForAProgram_IsRefusedKindly(bool isTerminal, params string[] args)
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        var result = await daemon.RunAsync(new CliRun { IsTerminal = isTerminal }, args);
+        Assert.Equal((2, ""), (result.Code, result.Out));
+        Assert.Contains("--watch draws on a terminal", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Watch_LooksAgain_AndLeavesItsLastLookAndCode()
+    {
+        await using var daemon = await FakeDaemon.StartAsync();
+        daemon.Answer(new HealthReply { Models = { Samples.Health("a/first", "lost", 0) } });
+        using var interrupt = new CancellationTokenSource();
+        var terminal = new CliRun { IsTerminal = true, Variables = { ["NO_COLOR"] = "1" } };
+        var run = daemon.RunAsync(terminal, ["health", "--watch"], interrupt.Token);
+        await Eventually.True(() => daemon.Control.Requests.Count >= 1, _deadline, () => "it did not look");
+        daemon.Answer(new HealthReply { Models = { Samples.Health("a/second", "lost", 0) } });
+        // By the third look the second one was drawn.
+        await Eventually.True(() => daemon.Control.Requests.Count >= 3, _deadline, () => "it did not look again");
+        await interrupt.CancelAsync();
+        var result = await Eventually.Ends(run, _deadline, () => "the command still runs");
+        Assert.Equal((10, ""), (result.Code, result.Error));
+        Assert.Contains("a/first", result.Out, StringComparison.Ordinal);
+        var left = result.Out.Split("\e[?1049l")[^1];
+        Assert.Contains("a/second", left, StringComparison.Ordinal);
+        Assert.DoesNotContain('\e', left);
+    }
+
+    [Fact]
+    public async Task Watch_WithoutADaemon_FailsAsTheVerbDoes()
+    {
+        var result = await new CliRun { IsTerminal = true }.RunAsync(["--state", "/nonexistent", "status", "--watch"]);
+        Assert.Equal((4, ""), (result.Code, result.Out));
+    }
+}

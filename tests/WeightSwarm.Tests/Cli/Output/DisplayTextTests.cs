@@ -1,0 +1,29 @@
+using WeightSwarm.Cli.Output;
+
+namespace WeightSwarm.Tests.Cli.Output;
+
+public class DisplayTextTests
+{
+    [Fact]
+    public void Ago_OfTheFuture_IsJustNow() =>
+        Assert.Equal("just now", DisplayText.FormatAge(2000, DateTimeOffset.FromUnixTimeMilliseconds(1000)));
+
+    [Fact]
+    public void Ago_OfAnUnknownTime_IsADash() => Assert.Equal("-", DisplayText.FormatAge(0, DateTimeOffset.UnixEpoch));
+
+    [Fact]
+    public void Table_AlignsNumbersRight_AndPadsNoLineEnd()
+    {
+        var table = new Table("NAME", ">SIZE", "REASON");
+        table.Add("a", "1 B", "x");
+        table.Add("longer", "1000 B", "");
+        Assert.Equal(
+            ["NAME       SIZE   REASON", "a           1 B   x", "longer   1000 B   "],
+            new TableLayout(table, int.MaxValue).GetLines()
+                .Select(line => string.Concat(line.Select(cell => cell.Text))));
+    }
+
+    [Fact]
+    public void Table_RowOfAnotherWidth_IsABug() =>
+        Assert.Throws<ArgumentOutOfRangeException>(() => new Table("A", "B").Add("only one"));
+}

@@ -1,0 +1,49 @@
+using WeightSwarm.Cli;
+
+namespace WeightSwarm.Tests.Cli;
+
+public class StateFolderResolverTests
+{
+    [Theory]
+    [InlineData("/opt/s", "/e", "/x", "/h", true, "/opt/s")]
+    [InlineData(null, "/e", "/x", "/h", true, "/e")]
+    [InlineData(null, null, "/x", "/h", true, "/var/lib/weightswarm")]
+    [InlineData(null, null, "/x", "/h", false, "/x/weightswarm")]
+    [InlineData(null, null, "relative", "/h", false, "/h/.local/state/weightswarm")]
+    [InlineData(null, null, null, "/h", false, "/h/.local/state/weightswarm")]
+    [InlineData(null, "", null, "/h", false, "/h/.local/state/weightswarm")]
+    public void StateFolder_IsChosen_InThisOrder(
+        string? option, string? named, string? xdg, string? home, bool isRoot, string expected)
+    {
+        var variables = new Dictionary<string, string?>
+        {
+            ["WEIGHTSWARM_STATE"] = named,
+            ["XDG_STATE_HOME"] = xdg,
+            ["HOME"] = home,
+        };
+        Assert.Equal(expected, StateFolderResolver.Resolve(option, variables.GetValueOrDefault, isRoot));
+    }
+
+    [Theory]
+    [InlineData(null, null, false, "", "/h/.local/state/weightswarm")]
+    [InlineData(null, null, false, "/var/lib/weightswarm", "/var/lib/weightswarm")]
+    [InlineData(null, null, false, "/var/lib/weightswarm /h/.local/state/weightswarm", "/h/.local/state/weightswarm")]
+    [InlineData("/opt/s", null, false, "/var/lib/weightswarm", "/opt/s")]
+    [InlineData(null, "/e", false, "/var/lib/weightswarm", "/e")]
+    [InlineData(null, null, true, "", "/var/lib/weightswarm")]
+    public void Command_WithoutAStateFolderOfItsOwn_TalksToTheSystemsDaemon(
+        string? option, string? named, bool isRoot, string folders, string expected)
+    {
+        var variables = new Dictionary<string, string?> { ["WEIGHTSWARM_STATE"] = named, ["HOME"] = "/h" };
+        Assert.Equal(expected, StateFolderResolver.ResolveForClient(
+            option, variables.GetValueOrDefault, isRoot, folders.Split(' ').Contains));
+    }
+
+    [Fact]
+    public void StateFolder_WithoutHome_IsAskedFor()
+    {
+        var error = Assert.Throws<CliException>(() => StateFolderResolver.Resolve(null, _ => null, isRoot: false));
+        Assert.Equal(ExitCode.Usage, error.ExitCode);
+        Assert.Contains("--state", error.Message, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,48 @@
+using WeightSwarm.Core.Cluster.FailureDetection;
+using WeightSwarm.Core.Cluster.Membership;
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Core.Common.Values;
+
+namespace WeightSwarm.Tests.Core.Cluster.FailureDetection;
+
+public sealed class MonitorAssignmentsTests
+{
+    private static readonly NodeId[] _nodes =
+        [.. Enumerable.Range(0, 120).Select(i => NodeId.FromPublicKey(BitConverter.GetBytes(i)))];
+
+    /// <summary>Nodes come with an address or without, gain one later, and sometimes one goes.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Duties_AsNodesComeAndGo_AreThoseWhoseMonitorsHaveThisNode(ulong seed)
+    {
+        var random = new SplitMix64(seed);
+        var self = _nodes[0];
+        var duties = new MonitorAssignments(self);
+        SortedSet<NodeId> known = [], reachable = [];
+        var most = 0;
+        for (var step = 0; step < 600; step++)
+        {
+            var node = _nodes[random.NextBelow(_nodes.Length)];
+            var hasAddress = random.NextBelow(4) > 0;
+            if (random.NextBelow(40) == 0 && known.Remove(node))
+            {
+                reachable.Remove(node);
+                duties.Rebuild(known, reachable);
+            }
+            else
+            {
+                var arrival = new Arrival(node, known.Add(node), hasAddress && reachable.Add(node));
+                if (!arrival.IsNew && !arrival.GainedAddress) continue;
+                if (!duties.TryApply(arrival)) duties.Rebuild(known, reachable);
+            }
+            Assert.Equal(
+                known.Where(s => s != self && Monitors.Select(s, reachable).Contains(self)), duties.Subjects);
+            Assert.Equal(Monitors.Select(self, reachable), duties.GetMonitors(self));
+            most = Math.Max(most, duties.Subjects.Count);
+        }
+        // On average there are as many as each has monitors.
+        Assert.True(most >= Monitors.PerNode / 2, $"only {most} duties at once: nothing was tested");
+    }
+}

@@ -1,0 +1,176 @@
+using System.Collections.Immutable;
+using System.Text;
+using WeightSwarm.Core.Content.Formats;
+
+namespace WeightSwarm.Tests.Core.Content.Formats;
+
+public class ModelInspectionTests
+{
+    [Fact]
+    public void Of_ShardedModel_SumsItsShards()
+    {
+        var facts = ModelInspection.FromFindings(
+        [
+            Config("config.json", "LlamaForCausalLM"), Tensors("model-00001-of-00003.safetensors", 100),
+            Tensors("model-00003-of-00003.safetensors", 50),
+        ]);
+        Assert.Equal((150, "LlamaForCausalLM", 2, 3),
+            (facts.Facts.Parameters, facts.Facts.Architecture, facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
+        Assert.Equal(["model-00002-of-00003.safetensors"], facts.MissingShards.AsEnumerable());
+        Assert.Equal([HazardLabels.SafeFormatsOnly], facts.Facts.Hazards.AsEnumerable());
+        Assert.Equal([new DtypeCount("BF16", 150, 300)], facts.Facts.Dtypes.AsEnumerable());
+    }
+
+    [Fact]
+    public void Of_OtherFormsOfTheSameWeights_CountsThemOnce()
+    {
+        Assert.Equal(100, Parameters(Tensors("model.safetensors", 100), Tensors("model.fp16.safetensors", 100),
+            Tensors("original/consolidated.safetensors", 100), Tensors("m-q4.gguf", 100)));
+        Assert.Equal(90, Parameters(
+            Tensors("consolidated.00.safetensors", 40), Tensors("consolidated.01.safetensors", 50)));
+        Assert.Equal(120, Parameters(
+            Tensors("unet/diffusion.safetensors", 70), Tensors("vae/diffusion.safetensors", 50)));
+        Assert.Equal(100, Parameters(Tensors("Q4/m-00001-of-00002.gguf", 60), Tensors("Q4/m-00002-of-00002.gguf", 40),
+            Tensors("Q8/m.gguf", 99)));
+        Assert.Equal(100, Parameters(Tensors("model.fp16.safetensors", 100), Tensors("model.fp32.safetensors", 100)));
+        Assert.Equal(120, Parameters(
+            new FileFinding { Path = "model_index.json", Kind = ModelFileKind.Config }, Tensors("all.safetensors", 120),
+            Tensors("unet/diffusion.safetensors", 70), Tensors("vae/diffusion.safetensors", 50)));
+        Assert.Equal(7, Parameters(Tensors("original/consolidated.safetensors", 7)));
+    }
+
+    [Fact]
+    public void Of_Index_SaysWhatLacksAndWhatIsOneSet()
+    {
+        var index = new FileFinding
+        {
+            Path = "model.safetensors.index.json",
+            Kind = ModelFileKind.ShardIndex,
+            Shards = [new("a.safetensors", 1), new("b.safetensors", 2), new("gone.safetensors", 1)],
+        };
+        var facts = ModelInspection.FromFindings([index, Tensors("a.safetensors", 10), Tensors("b.safetensors", 20)]);
+        Assert.Equal((30, 2, 3), (facts.Facts.Parameters, facts.Facts.ShardsPresent, facts.Facts.ShardsExpected));
+        Assert.Equal(["gone.safetensors"], facts.MissingShards.AsEnumerable());
+        Assert.Equal(["'b.safetensors' has 1 tensors, and the index says 2"], facts.Notes.AsEnumerable());
+    }
+
+    [Fact]
+    public void Of_IndexOfFilesThatWereLeftOut_IsNoGap()
+    {
+        var index = new FileFinding
+        {
+            Path = "pytorch_model.bin.index.json",
+            Kind = ModelFileKind.ShardIndex,
+            Shards = [new("pytorch_model-00001-of-00002.bin", 1), new("pytorch_model-00002-of-00002.bin", 1)],
+        };
+        Assert.Empty(ModelInspection.FromFindings([index, Tensors("model.safetensors", 10)]).MissingShards);
+        Assert.Empty(
+            ModelInspection.FromFindings([index, Tensors("original/consolidated.safetensors", 10)]).MissingShards);
+        Assert.Equal(2, ModelInspection.FromFindings([index]).MissingShards.Length);
+        Assert.Equal(2, ModelInspection.FromFindings([index, Tensors("training_args.bin", 0)]).MissingShards.Length);
+        Assert.Equal(
+            2, ModelInspection.FromFindings([index, Tensors("vae/model.safetensors", 10)]).MissingShards.Length);
+        Assert.Single(ModelInspection.FromFindings(
+            [index, Tensors("pytorch_model-00001-of-00002.bin", 0), Tensors("model.safetensors", 10)]).MissingShards);
+    }
+
+    [Fact]
+    public void Of_RenamedShardsOfGguf_AreCountedByWhatTheySay()
+    {
+        var (first, second) = (Tensors("a.gguf", 5) with { Splits = 2 }, Tensors("b.gguf", 5) with { Splits = 2 });
+        Assert.Equal(2, ModelInspection.FromFindings([first]).Facts.ShardsExpected);
+        Assert.Equal(2, ModelInspection.FromFindings([first, second]).Facts.ShardsExpected);
+        Assert.Equal(
+            4, ModelInspection.FromFindings([first, second, second with { Path = "c.gguf" }]).Facts.ShardsExpected);
+    }
+
+    [Fact]
+    public void Of_FileThatAnotherNeeds_IsMissingOrTooShortOrFine()
+    {
+        var model = new FileFinding { Path = "m.onnx", Kind = ModelFileKind.Onnx,
+            RequiredFiles = [new("m.onnx_data", 100)] };
+        var data = new FileFinding
+        {
+            Path = "m.onnx_data",
+            Kind = ModelFileKind.Unknown,
+            Bytes = 100,
+            Hazards = [new(HazardLabels.Unknown, "m.onnx_data", "is of no form that is known here")],
+        };
+        Assert.Equal(["m.onnx_data"], ModelInspection.FromFindings([model]).Facts.Missing.AsEnumerable());
+        Assert.Equal(
+            "m.onnx_data", Assert.Single(ModelInspection.FromFindings([model, data with { Bytes = 99 }]).Errors).File);
+        var whole = ModelInspection.FromFindings([model, data]);
+        Assert.Empty(whole.Errors);
+        Assert.Equal((2, 2), (whole.Facts.ShardsPresent, whole.Facts.ShardsExpected));
+        Assert.Equal([HazardLabels.SafeFormatsOnly], whole.Facts.Hazards.AsEnumerable());
+    }
+
+    [Fact]
+    public void Of_ManyDtypes_SumsTheRest()
+    {
+        var dtypes = Enumerable.Range(0, 20).Select(i => new DtypeCount($"T{i:00}", 100 - i, 1)).ToImmutableArray();
+        var facts = ModelInspection.FromFindings(
+            [Tensors("m.safetensors", 0) with { Tensors = new TensorTotals(20, dtypes) }]).Facts;
+        Assert.Equal(WeightFacts.MaxDtypes, facts.Dtypes.Length);
+        Assert.Equal((WeightFacts.OtherDtypes, 13), (facts.Dtypes[^1].Dtype, facts.Dtypes[^1].Bytes));
+        Assert.Equal(facts.Parameters, facts.Dtypes.Sum(d => d.Parameters));
+    }
+
+    [Fact]
+    public void Of_EnormousClaims_StopsAtALimit()
+    {
+        var dtypes = Enumerable.Range(0, 20)
+            .Select(i => new DtypeCount($"T{i}", 1L << 60, 1L << 60)).ToImmutableArray();
+        var file = Tensors("m.safetensors", 0) with { Tensors = new TensorTotals(1, dtypes) };
+        var facts = ModelInspection.FromFindings([file, file with { Path = "b/m.safetensors" }]).Facts;
+        Assert.Equal(1L << 60, facts.Parameters);
+        Assert.All(facts.Dtypes, d => Assert.InRange(d.Parameters, 0, 1L << 60));
+    }
+
+    [Fact]
+    public void Of_PicklesAlone_CountsThemAsShards()
+    {
+        var pickle = new FileFinding
+        {
+            Path = "pytorch_model.bin",
+            Kind = ModelFileKind.Archive,
+            Hazards = [new(HazardLabels.ContainsPickle, "pytorch_model.bin", "is a pickle")],
+        };
+        var facts = ModelInspection.FromFindings([pickle]).Facts;
+        Assert.Equal((1, 1, 0), (facts.ShardsPresent, facts.ShardsExpected, facts.Parameters));
+        Assert.Equal([HazardLabels.ContainsPickle], facts.Hazards.AsEnumerable());
+    }
+
+    [Fact]
+    public void Config_OfTransformersAndDiffusers_SayTheirArchitecture()
+    {
+        Assert.Equal("A", Parse("""{"x":{"architectures":["No"]},"architectures":["A","B"]}""").Architecture);
+        Assert.Equal("llama", Parse("""{"model_type":"llama","a":{"model_type":"inner"}}""").Architecture);
+        Assert.Equal("FluxPipeline", Parse("""{"_class_name":"FluxPipeline","vae":["diffusers","X"]}""").Architecture);
+        Assert.Equal("a??b", Parse("{\"model_type\":\"a\\u0007 b\"}").Architecture);
+        Assert.Equal(64, Parse("{\"model_type\":\"" + new string('x', 500) + "\"}").Architecture.Length);
+    }
+
+    [Fact]
+    public void Config_WithAutoMap_SaysSo()
+    {
+        Assert.True(Parse("""{"auto_map":{"AutoModel":"modeling_x.XModel"}}""").HasAutoMap);
+        Assert.False(Parse("""{"auto_map":{},"other":{"AutoModel":"x"}}""").HasAutoMap);
+        Assert.False(Parse("""{"a":{"auto_map":{"AutoModel":"x"}}}""").HasAutoMap);
+    }
+
+    private static ConfigParser Parse(string text) =>
+        Feeder.Run(new ConfigParser("c"), Encoding.UTF8.GetBytes(text), 5);
+
+    private static long Parameters(params FileFinding[] files) => ModelInspection.FromFindings(files).Facts.Parameters;
+
+    private static FileFinding Config(string path, string architecture) =>
+        new() { Path = path, Kind = ModelFileKind.Config, Architecture = architecture };
+
+    private static FileFinding Tensors(string path, long parameters) => new()
+    {
+        Path = path,
+        Kind = ModelFileClassifier.Classify(path, []),
+        Tensors = new TensorTotals(1, [new DtypeCount("BF16", parameters, 2 * parameters)]),
+    };
+}

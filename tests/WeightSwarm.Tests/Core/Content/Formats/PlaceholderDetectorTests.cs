@@ -1,0 +1,69 @@
+using System.Text;
+using WeightSwarm.Core.Content.Formats;
+
+namespace WeightSwarm.Tests.Core.Content.Formats;
+
+public class PlaceholderDetectorTests
+{
+    private const string Hash = "0123456789abcdef0123456789abcdef01234567";
+
+    [Theory]
+    [InlineData("version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 5\n", "git lfs pull")]
+    [InlineData("version https://git-lfs.github.com/spec/v1\r\noid sha256:00\r\nsize 5\r\n", "git lfs pull")]
+    [InlineData("version https://hawser.github.com/spec/v1\noid sha256:00\nsize 5\n", "git lfs pull")]
+    [InlineData("/annex/objects/SHA256E-s5--00.bin\n", "git annex get")]
+    [InlineData("../.git/annex/objects/wQ/1z/SHA256E-s5--00/SHA256E-s5--00", "git annex get")]
+    [InlineData("# xet version 0\nfilesize = 5\nhash = '00'\n", "Xet")]
+    [InlineData("../../blobs/" + Hash, "symbolic link")]
+    [InlineData("../../../blobs/" + Hash + "\n", "symbolic link")]
+    [InlineData("XSym\n0012\n00000000000000000000000000000000\n../../blobs/x", "symbolic link")]
+    public void Pointer_OfEachTool_NamesIt(string text, string expected) =>
+        Assert.Contains(expected, Pointer(text), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("# Fetch it with Git LFS\nversion https://git-lfs.github.com/spec/v1\n")]
+    [InlineData("../../blobs/readme.txt")]
+    [InlineData("{}")]
+    [InlineData("")]
+    public void Pointer_OfOtherTexts_IsNone(string text) => Assert.Null(Pointer(text));
+
+    [Fact]
+    public void Pointer_OfALargeFile_IsNone() =>
+        Assert.Null(PlaceholderDetector.DescribePointer(
+            "version https://git-lfs.github.com/spec/v1\n"u8, PlaceholderDetector.MaxPointerBytes + 1));
+
+    [Theory]
+    [InlineData("\uFEFF\n <!DOCTYPE html><html>", "a web page")]
+    [InlineData("<html lang=\"en\">", "a web page")]
+    [InlineData("<?xml version=\"1.0\"?>\n<Error><Code>AccessDenied</Code></Error>", "a server's error in XML")]
+    [InlineData("{\"error\":\"Repository not found\"}", "a server's error in JSON")]
+    [InlineData("{ \"message\" : \"Bad credentials\" }", "a server's error in JSON")]
+    [InlineData("Entry not found", "a server's error")]
+    [InlineData("Access to model org/m is restricted. You must be authenticated to access it.", "a server's error")]
+    [InlineData("Invalid username or password.", "a server's error")]
+    [InlineData("404: Not Found", "a server's error")]
+    public void Answer_OfServers_SaysWhatItIs(string text, string expected) => Assert.Equal(expected, Answer(text));
+
+    [Theory]
+    [InlineData("the 1\nof 2\n")]
+    [InlineData("error\nnot\nfound\n")]
+    [InlineData("<|endoftext|>")]
+    [InlineData("\u0080\u0002}q\u0000.")]
+    public void Answer_OfOtherTexts_IsNone(string text) => Assert.Null(Answer(text));
+
+    [Fact]
+    public void Answer_InJsonWhereJsonBelongs_IsNone() =>
+        Assert.Null(PlaceholderDetector.DescribeServerResponse("{\"error\": 1}"u8, 12, isBinary: false));
+
+    private static string? Pointer(string text)
+    {
+        var bytes = Encoding.UTF8.GetBytes(text);
+        return PlaceholderDetector.DescribePointer(bytes, bytes.Length);
+    }
+
+    private static string? Answer(string text)
+    {
+        var bytes = Encoding.UTF8.GetBytes(text);
+        return PlaceholderDetector.DescribeServerResponse(bytes, bytes.Length, isBinary: true);
+    }
+}

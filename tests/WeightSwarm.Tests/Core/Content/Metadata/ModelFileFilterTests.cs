@@ -1,0 +1,95 @@
+using WeightSwarm.Core.Content.Metadata;
+
+namespace WeightSwarm.Tests.Core.Content.Metadata;
+
+public sealed class ModelFileFilterTests
+{
+    [Theory]
+    [InlineData(".env")]
+    [InlineData(".env.local")]
+    [InlineData(".netrc")]
+    [InlineData(".ssh")]
+    [InlineData("server.pem")]
+    [InlineData("TLS.KEY")]
+    [InlineData("id_rsa")]
+    [InlineData("id_ed25519.pub")]
+    [InlineData("id_work")]
+    [InlineData("credentials.json")]
+    public void Of_NameOfASecret_IsLeftOutAtEveryDepth(string name)
+    {
+        Assert.Equal(FileSkipReason.Secret, ModelFileFilter.Default.GetSkipReason(name));
+        Assert.Equal(FileSkipReason.Secret, ModelFileFilter.Default.GetSkipReason($"a/b/{name}"));
+        Assert.True(ModelFileFilter.IsSecret($"a/{name}/b"));
+    }
+
+    [Theory]
+    [InlineData(".DS_Store")]
+    [InlineData("._model.safetensors")]
+    [InlineData(".git")]
+    [InlineData(".gitignore")]
+    [InlineData(".cache")]
+    [InlineData(".huggingface")]
+    [InlineData("Thumbs.db")]
+    [InlineData("thumbs.DB")]
+    [InlineData("desktop.ini")]
+    [InlineData("@eaDir")]
+    [InlineData("lost+found")]
+    [InlineData("$RECYCLE.BIN")]
+    [InlineData("System Volume Information")]
+    [InlineData("config.json~")]
+    [InlineData("config.json.swp")]
+    [InlineData("#config.json#")]
+    [InlineData("Icon\r")]
+    [InlineData("__pycache__")]
+    [InlineData("model.safetensors:Zone.Identifier")]
+    public void Of_Litter_IsLeftOutAtEveryDepth(string name)
+    {
+        Assert.Equal(FileSkipReason.Litter, ModelFileFilter.Default.GetSkipReason(name));
+        Assert.Equal(FileSkipReason.Litter, ModelFileFilter.Default.GetSkipReason($"a/{name}"));
+    }
+
+    [Theory]
+    [InlineData(".gitattributes")]
+    [InlineData("model-00001-of-00002.safetensors")]
+    [InlineData("id_to_label.json")]
+    [InlineData("tokens.txt")]
+    [InlineData("tokenizer.json")]
+    [InlineData("README.md")]
+    [InlineData("keys.json")]
+    [InlineData("#")]
+    [InlineData("original/consolidated.00.pth")]
+    public void Of_FileOfAModel_IsTaken(string path) => Assert.Null(ModelFileFilter.Default.GetSkipReason(path));
+
+    [Fact]
+    public void Of_WhatTheOwnerNames_GoesBeforeTheList()
+    {
+        var choice = new ModelFileFilter([".env", "notes/.keep", ".vscode/"], ["*.bin", "old/"]);
+        Assert.Null(choice.GetSkipReason("a/.env"));
+        Assert.Null(choice.GetSkipReason("notes/.keep"));
+        Assert.Equal(FileSkipReason.Litter, choice.GetSkipReason("other/.keep"));
+        Assert.True(choice.IsIncluded(".vscode/settings.json"));
+        Assert.Equal(FileSkipReason.Excluded, choice.GetSkipReason("x/y.bin"));
+        Assert.Equal(FileSkipReason.Excluded, choice.GetSkipReason("old"));
+        Assert.Null(choice.GetSkipReason("model.safetensors"));
+    }
+
+    [Theory]
+    [InlineData("*", ".env")]
+    [InlineData("*.safetensors", "._model.safetensors")]
+    [InlineData("sub", "sub/.env")]
+    [InlineData("sub/**", "sub/.git")]
+    public void IsIncluded_ByAWidePattern_TakesNoDotfile(string pattern, string path) =>
+        Assert.NotNull(new ModelFileFilter([pattern], []).GetSkipReason(path));
+
+    [Theory]
+    [InlineData("*.pem", "a/server.pem")]
+    [InlineData("id_*", "id_rsa")]
+    [InlineData(".*", ".env")]
+    [InlineData("a/.e*", "a/.env")]
+    public void IsIncluded_ByItsKind_IsTaken(string pattern, string path) =>
+        Assert.Null(new ModelFileFilter([pattern], []).GetSkipReason(path));
+
+    [Fact]
+    public void Of_WhatIsBothIncludedAndExcluded_IsLeftOut() =>
+        Assert.Equal(FileSkipReason.Excluded, new ModelFileFilter([".env"], [".env"]).GetSkipReason(".env"));
+}

@@ -1,0 +1,46 @@
+using System.Text;
+using WeightSwarm.Core.Content.Metadata;
+
+namespace WeightSwarm.Tests.Core.Content.Metadata;
+
+public sealed class SecretScannerTests
+{
+    // Put together here, so that no file of the repository has the form of a token itself.
+    private static readonly string _token = "hf_" + new string('a', 17) + "Zz0123456789ABCDE";
+
+    [Theory]
+    [InlineData("{0}")]
+    [InlineData("HF_TOKEN={0}\n")]
+    [InlineData("login(token=\"{0}\")")]
+    [InlineData("hf_ and then\thf_short and {0}")]
+    public void Find_TokenOfAHub_IsFound(string text) =>
+        Assert.Contains("hub", Find(string.Format(null, text, _token)), StringComparison.Ordinal);
+
+    [Fact]
+    public void Find_TokenInUtf16_IsFound()
+    {
+        Assert.NotNull(SecretScanner.Find([.. Encoding.Unicode.GetPreamble(), .. Encoding.Unicode.GetBytes(_token)]));
+        Assert.NotNull(SecretScanner.Find(Encoding.BigEndianUnicode.GetBytes(_token)));
+    }
+
+    [Theory]
+    [InlineData("OPENSSH ")]
+    [InlineData("RSA ")]
+    [InlineData("")]
+    public void Find_PrivateKey_IsFound(string kind) =>
+        Assert.Contains(
+            "private key", Find($"x\n-----BEGIN {kind}PRIVATE " + "KEY-----\nAAAA"), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("hf_")]
+    [InlineData("export HF_TOKEN=hf_xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx")]
+    [InlineData("hf_hub_download(repo_id, filename)")]
+    [InlineData("-----BEGIN CERTIFICATE-----")]
+    public void Find_WhatDocumentationWrites_IsNothing(string text) => Assert.Null(Find(text));
+
+    [Fact]
+    public void Find_TokenInsideALongerWord_IsNothing() => Assert.Null(Find("a" + _token));
+
+    private static string? Find(string text) => SecretScanner.Find(Encoding.UTF8.GetBytes(text));
+}

@@ -1,0 +1,49 @@
+using WeightSwarm.Core.Content.Formats;
+using WeightSwarm.Core.Content.Models;
+
+namespace WeightSwarm.Tests.Core.Content.Models;
+
+/// <summary>What is left of a model of which somebody knows only a name, a commit or an address.</summary>
+public sealed class CatalogueFinderTests
+{
+    private const string Old = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
+    private const string New = "9921aa00f00dc0ffee00c0ffee00c0ffee00c0ff";
+
+    private static readonly Entry[] _entries =
+    [
+        NamedEntry.Of("meta-llama/Meta-Llama-3-8B-Instruct", Old, 1),
+        NamedEntry.Of("meta-llama/Meta-Llama-3-8B-Instruct", New, 2),
+        NamedEntry.Of("mirror/alpaca", "r1", 3) with { Source = "https://huggingface.co/tatsu/alpaca-7b" },
+        NamedEntry.Of("acme/merge", "r1", 4) with
+        {
+            Facts = new WeightFacts { Related = RelatedModels.Create([], ["gone/base"]) },
+        },
+    ];
+
+    [Theory]
+    [InlineData("meta-llama-3-8b-instruct", FoundBy.Name, 1, 2)]
+    [InlineData("5fa94bd", FoundBy.Revision, 1)]
+    [InlineData(Old, FoundBy.Revision, 1)]
+    [InlineData("someone/else@9921aa00", FoundBy.Revision, 2)]
+    [InlineData("meta-llama/Meta-Llama-3-8B-Instruct@v7", FoundBy.OtherRevision, 1, 2)]
+    [InlineData("https://huggingface.co/tatsu/alpaca-7b/tree/main", FoundBy.Source, 3)]
+    [InlineData("tatsu/alpaca-7b", FoundBy.Source, 3)]
+    [InlineData("llama 3 8b", FoundBy.Words, 1, 2)]
+    [InlineData("gone/base", FoundBy.Relative, 4)]
+    [InlineData("magnet:?xt=urn:btih:0404040404040404040404040404040404040404", FoundBy.Name, 4)]
+    [InlineData(
+        "magnet:?xt=urn:btmh:12200303030303030303030303030303030303030303030303030303030303030303", FoundBy.Name, 3)]
+    public void Find_WhatPeopleStillKnow_GivesWhatIsLeft(string text, FoundBy by, params int[] found)
+    {
+        var entries = CatalogueFinder.Find(text, _entries, out var reason);
+        Assert.Equal(found, entries.Select(entry => (int)entry.ModelId.ToArray()[0]));
+        Assert.Equal(by, reason);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("tatsu/alpaca")]
+    [InlineData("5fa94")]
+    [InlineData("llama-4")]
+    public void Find_SomethingElse_IsNothing(string text) => Assert.Empty(CatalogueFinder.Find(text, _entries, out _));
+}

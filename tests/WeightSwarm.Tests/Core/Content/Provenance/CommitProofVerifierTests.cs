@@ -1,0 +1,150 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Provenance;
+
+namespace WeightSwarm.Tests.Core.Content.Provenance;
+
+/// <summary>A proof holds when every hash from the commit to the files is right, and else says what is not.</summary>
+public sealed class CommitProofVerifierTests
+{
+    private const long Gigabyte = 1_000_000_000;
+
+    [Fact]
+    public void Objects_HaveGitsIds()
+    {
+        // As `git hash-object -t tree /dev/null` and `echo hello | git hash-object --stdin` print them.
+        Assert.Equal("4b825dc642cb6eb9a060e54bf8d69288fbee4904", GitObject.ComputeId("tree", []));
+        Assert.Equal("ce013625030ba8dba906f756967f9e9ca394464a", GitObject.ComputeId("blob", "hello\n"u8));
+        Assert.Equal("ce013625030ba8dba906f756967f9e9ca394464a", GitObject.ComputeBlobId(new MemoryStream([
+            .. "hello\n"u8]), 6));
+    }
+
+    [Fact]
+    public void Files_AreBound_InFoldersAndWithAnyMode()
+    {
+        var parents = $"parent {new string('1', 40)}\nparent {new string('2', 40)}\n";
+        var repository = new TestRepository { Parents = parents }
+            .Small("config.json", "{}").Small("run.sh", "#!/bin/sh", mode: "100755")
+            .Small("a.b/c.txt", "deep").Small("a/b.txt", "as deep").Small("left/out.txt", "other", isInModel: false)
+            .Large("model.safetensors", 8 * Gigabyte).Submodule("tools");
+
+        var (chain, problem) =
+            CommitProofVerifier.Verify(repository.Proof(), repository.Revision, repository.Manifest());
+
+        Assert.Equal("", problem);
+        Assert.Equal(repository.Revision, chain!.Id);
+        Assert.Equal(["model.safetensors"], chain.Files.Where(file => file.IsPointer).Select(file => file.File.Path));
+        Assert.Equal(5, chain.Files.Length);
+        Assert.Equal(
+            GitObject.ComputeId("blob", "deep"u8), chain.Files.Single(file => file.File.Path == "a.b/c.txt").Id);
+        // The root folder and two others: what is left out of the model is no part of its proof.
+        Assert.Equal(3, repository.Proof().Trees.Length);
+        Assert.Equal(
+            new GitCommit(
+                chain.Commit.Tree, 2, new GitPerson("Ann <ann@example.org>", 1700000000),
+                new GitPerson("Hub <hub@example.org>", 1700000060), IsSigned: false, "Upload the model"),
+            chain.Commit);
+    }
+
+    [Fact]
+    public void Signature_IsSeen_AndAPartOfTheFilesHasTheSameCommit()
+    {
+        var repository = new TestRepository
+        {
+            Signature = "gpgsig -----BEGIN PGP SIGNATURE-----\n \n abc\n -----END PGP SIGNATURE-----\n",
+        }.Small("config.json", "{}");
+        var (chain, _) = CommitProofVerifier.Verify(
+            repository.Proof(), repository.Revision + "+0a1b2c3d", repository.Manifest());
+        Assert.True(chain!.Commit.IsSigned);
+        Assert.Equal("Upload the model", chain.Commit.Title);
+    }
+
+    [Fact]
+    public void Links_AreFollowed_WhereTheirTextIsKnown()
+    {
+        var repository = new TestRepository()
+            .Small("data/real.txt", "text").Small("shown.txt", "data/real.txt", mode: "120000")
+            .Small("to", "data", mode: "120000", isInModel: false);
+        repository.InModel("shown.txt", Hash256.Compute("text"u8), 4)
+            .InModel("to/real.txt", Hash256.Compute("text"u8), 4);
+        var (chain, problem) = CommitProofVerifier.Verify(
+            repository.Proof(followsLinks: true), repository.Revision, repository.Manifest());
+        Assert.Equal("", problem);
+        Assert.All(chain!.Files, file => Assert.Equal(GitObject.ComputeId("blob", "text"u8), file.Id));
+    }
+
+    [Fact]
+    public void Links_OfAHub_AreFilesThemselves()
+    {
+        var repository = new TestRepository().Small("shown.txt", "data/real.txt", mode: "120000");
+        var (chain, problem) =
+            CommitProofVerifier.Verify(repository.Proof(), repository.Revision, repository.Manifest());
+        Assert.Equal("", problem);
+        Assert.Equal(GitObject.ComputeId("blob", "data/real.txt"u8), chain!.Files.Single().Id);
+    }
+
+    [Theory]
+    [InlineData("../../etc/passwd", "leads out of the commit")]
+    [InlineData("/etc/passwd", "leads out of the commit")]
+    [InlineData("link", "again and again")]
+    [InlineData("nothing", "is not in the commit")]
+    public void Links_ThatLeadNowhere_BindNothing(string target, string problem)
+    {
+        var repository = new TestRepository().Small("link", target, mode: "120000");
+        AssertRefused(repository, repository.Proof(followsLinks: true), repository.Revision, problem);
+    }
+
+    [Fact]
+    public void Proofs_ThatAreWrong_AreRefusedWithTheReason()
+    {
+        var repository = new TestRepository().Small("a/config.json", "{}").Large("model.bin", 8 * Gigabyte)
+            .Submodule("tools");
+        var (proof, revision) = (repository.Proof(), repository.Revision);
+
+        AssertRefused(repository, proof, new string('0', 40), revision);
+        AssertRefused(repository, proof, "v1", "v1");
+        AssertRefused(repository, proof with { Trees = proof.Trees[..1] }, revision, "'a/config.json' lies in");
+        AssertRefused(repository, proof with { Trees = [] }, revision, "root folder");
+        // One byte of a tree is another: its id is, too.
+        var forged = proof.Trees[0].ToArray();
+        forged[^1] ^= 1;
+        AssertRefused(repository, proof with { Trees = proof.Trees.SetItem(0, forged) }, revision, "root folder");
+        AssertRefused(
+            repository.InModel("model.bin", Hash256.Compute("another"u8), 8 * Gigabyte), proof, revision,
+            "'model.bin' is another file in the commit");
+        repository.InModel("model.bin", Hash256.Compute("model.bin"u8), 8 * Gigabyte);
+        AssertRefused(
+            repository.InModel("tools/x", Hash256.Compute("x"u8), 1), proof, revision,
+            "'tools/x' lies in what is no folder");
+    }
+
+    [Fact]
+    public void Proof_ComesBack_AsItWasWritten_AndNothingElseThrows()
+    {
+        var repository = new TestRepository().Small("a/config.json", "{}").Large("model.bin", 8 * Gigabyte);
+        var bytes = repository.Proof().ToBytes();
+        var manifest = repository.Manifest();
+        Assert.NotNull(CommitProofVerifier.Verify(CommitProof.Parse(bytes)!, repository.Revision, manifest).Chain);
+        const int Seed = 20;
+        var random = new Random(Seed);
+        for (var round = 0; round < 5000; round++)
+        {
+            var spoilt = bytes.ToArray();
+            for (var i = random.Next(1, 4); i > 0; i--) spoilt[random.Next(spoilt.Length)] = (byte)random.Next(256);
+            if (spoilt.AsSpan().SequenceEqual(bytes)) continue;
+            if (CommitProof.Parse(spoilt) is not { } proof) continue;
+            // Whatever its own id is, the files are not bound by it.
+            var revision = GitObject.ComputeId("commit", proof.Commit.Span);
+            var chain = CommitProofVerifier.Verify(proof, revision, manifest).Chain;
+            Assert.True(
+                chain is null || chain.Commit.Tree == GitObject.ComputeId("tree", proof.Trees[0].Span),
+                $"seed {Seed}, round {round}");
+        }
+    }
+
+    private static void AssertRefused(TestRepository repository, CommitProof proof, string revision, string problem)
+    {
+        var (chain, found) = CommitProofVerifier.Verify(proof, revision, repository.Manifest());
+        Assert.Null(chain);
+        Assert.Contains(problem, found, StringComparison.Ordinal);
+    }
+}

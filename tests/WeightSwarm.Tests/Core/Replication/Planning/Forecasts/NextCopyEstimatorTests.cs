@@ -1,0 +1,52 @@
+using WeightSwarm.Core.Cluster.Views;
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Core.Replication.Planning.Forecasts;
+
+namespace WeightSwarm.Tests.Core.Replication.Planning.Forecasts;
+
+public sealed class NextCopyEstimatorTests
+{
+    private const long Mebibyte = 1 << 20;
+
+    private static SwarmFixture TwoSlices =>
+        new SwarmFixture().Wanting(2, timings: Timings.Real).With(SwarmFixture.Model(0, slices: 2))
+        .Nodes(1, 3).Holds(1, 0, 1);
+
+    [Fact]
+    public void Copy_ThatIsFetched_EndsAsItWentOn()
+    {
+        // Half of one slice of two in a minute: three minutes more.
+        var next = Of(TwoSlices.Claims(2, 0, progress: 50, quietMs: 60_000).SeenBy(1));
+        Assert.Equal((128 * Mebibyte, 32 * Mebibyte), (next!.Bytes, next.BytesDone));
+        Assert.Equal((0, 180_000L, "", true), (next.StartsInMs, next.EndsInMs, next.WaitReason, next.IsExpected));
+        Assert.Null(Of(TwoSlices.Claims(2, 0).SeenBy(1))!.EndsInMs);
+    }
+
+    [Fact]
+    public void Copy_WaitsForNodesThatHaveJustStarted()
+    {
+        var next = Of(Started(TwoSlices.SeenBy(1), agoMs: 60_000))!;
+        Assert.InRange(next.StartsInMs, 4 * 60_000, 8 * 60_000);
+        Assert.Contains("just started", next.WaitReason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Copy_ThatShouldHaveBegun_IsNotExpected() =>
+        Assert.False(Of(Started(TwoSlices.SeenBy(1), agoMs: 3_600_000))!.IsExpected);
+
+    [Fact]
+    public void Copy_IsNoneToCome_WhereAllAreThere_OrNone()
+    {
+        Assert.Null(Of(TwoSlices.Holds(2, 0, 1).SeenBy(1)));
+        Assert.Null(Of(new SwarmFixture().Wanting(2).With(SwarmFixture.Model(0, slices: 1)).Nodes(1, 2).SeenBy(1)));
+    }
+
+    private static NextCopyEstimate? Of(SwarmView view) =>
+        new NextCopyEstimator(view, SwarmFixture.Now).Estimate(view.Models[0]);
+
+    private static SwarmView Started(SwarmView view, long agoMs) => view with
+    {
+        Nodes = view.Nodes.SetItems(view.Nodes.Select(node => KeyValuePair.Create(
+            node.Key, node.Value with { StartedMs = SwarmFixture.Now.UnixMs - agoMs }))),
+    };
+}

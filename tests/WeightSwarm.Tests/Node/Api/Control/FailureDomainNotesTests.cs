@@ -1,0 +1,36 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Api.Control;
+using WeightSwarm.Tests.Core.Replication.Planning;
+
+namespace WeightSwarm.Tests.Node.Api.Control;
+
+public sealed class FailureDomainNotesTests
+{
+    private const string Home = "v4:192.168.1.0/24", Elsewhere = "v4:203.0.113.0/24";
+
+    [Fact]
+    public void Alone_InvitesOthers() => Assert.Contains(
+        "weightswarm invite", Assert.Single(FailureDomainNotes.Build(new SwarmFixture().Nodes(1, 1).SeenBy(1))),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void TwoInOneHome_AreOneCopy_AndHearHowToTryItOut()
+    {
+        var swarm = new SwarmFixture().Wanting(2, DomainRule.Subnet).Node(1, subnet: Home).Node(2, subnet: Home);
+        var notes = string.Join('\n', FailureDomainNotes.Build(swarm.SeenBy(1)));
+        Assert.Contains("count as one copy", notes, StringComparison.Ordinal);
+        Assert.Contains("weightswarm network set --domains node", notes, StringComparison.Ordinal);
+        Assert.StartsWith("This node and 1 of the 2 others share a home",
+            Assert.Single(FailureDomainNotes.Build(swarm.Node(3, subnet: Elsewhere).SeenBy(1))),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void NothingToSay_WhereEachCountsByItself()
+    {
+        Assert.Empty(FailureDomainNotes.Build(null));
+        Assert.Empty(FailureDomainNotes.Build(new SwarmFixture().Wanting(2, DomainRule.Node).Nodes(1, 2).SeenBy(1)));
+        Assert.Empty(FailureDomainNotes.Build(new SwarmFixture().Wanting(2, DomainRule.Subnet)
+            .Node(1, subnet: Home).Node(2, subnet: Elsewhere).SeenBy(1)));
+    }
+}

@@ -1,0 +1,39 @@
+using WeightSwarm.Core.Common.Policies;
+using WeightSwarm.Node.Api.Dashboard.Models;
+using WeightSwarm.Tests.Core.Replication.Planning;
+
+namespace WeightSwarm.Tests.Node.Api.Dashboard.Models;
+
+public sealed class NodeLocationTests
+{
+    private const string Home = "v4:192.168.1.0/24", Elsewhere = "v4:203.0.113.0/24";
+
+    [Fact]
+    public void Nodes_ThatShareAnything_AreInOnePlace_AndOwnComesFirst()
+    {
+        var swarm = new SwarmFixture().Wanting(2, DomainRule.Subnet)
+            .Node(1, subnet: Elsewhere, site: "Ghent").Node(2, subnet: Home).Node(3, op: "acme").Node(4, subnet: Home)
+            // Only the last one shows that the first and the third are one.
+            .Node(5, subnet: Elsewhere, op: "acme").In(5, asn: 0, "BE");
+        Assert.Equal(
+            [("Your home or provider", "4 2"), ("Ghent, acme, BE", "1 3 5"), ("Nobody knows where", "6")],
+            Places(swarm));
+    }
+
+    [Fact]
+    public void Machines_WhereEachCountsByItself_AreAPlaceEach()
+    {
+        var swarm = new SwarmFixture().Node(1, subnet: Home).Node(4, subnet: Home);
+        Assert.Equal(
+            [("This machine", "4"), ("Another machine", "1")],
+            Places(swarm, 1, 4));
+    }
+
+    private static IEnumerable<(string, string)> Places(SwarmFixture swarm, params int[] nodes)
+    {
+        int[] asked = nodes.Length > 0 ? nodes : [1, 2, 3, 4, 5, 6, 1];
+        return NodeLocation.GroupNodes(swarm.SeenBy(4), asked.Select(SwarmFixture.Id)).Select(place => (place.Name,
+            string.Join(
+                ' ', place.Nodes.Select(node => Enumerable.Range(1, 6).Single(n => SwarmFixture.Id(n) == node)))));
+    }
+}

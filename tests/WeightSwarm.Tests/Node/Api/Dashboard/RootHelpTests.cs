@@ -1,0 +1,141 @@
+using System.Text.RegularExpressions;
+using WeightSwarm.Node.Api.Dashboard;
+using WeightSwarm.Node.Api.Dashboard.Markup;
+using WeightSwarm.Tests.Cli;
+using WeightSwarm.V1;
+
+namespace WeightSwarm.Tests.Node.Api.Dashboard;
+
+/// <summary>What the owner reads on the first page.</summary>
+public class RootHelpTests
+{
+    private const string Hostile = "<img src=x onerror=alert(1)>\"'&";
+
+    private static readonly DateTimeOffset _now = DateTimeOffset.FromUnixTimeMilliseconds((long)Samples.SomeTimeMs);
+
+    [Fact]
+    public void Heading_OfAGoodDay_SaysSo()
+    {
+        var page = PageOf(Node(), Samples.Health("org/model", "safe", 3));
+        Assert.Contains(">All well</span></h1>", page, StringComparison.Ordinal);
+        Assert.Contains("You keep 1 model alive.", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Heading_CountsWhatNeedsTheOwner_AndNotes_AreNotAmongIt()
+    {
+        var node = Node();
+        node.Troubles.Add(Diagnostic("donation-away", "attention"));
+        node.Troubles.Add(Diagnostic("disk-fails", "danger"));
+        node.Troubles.Add(Diagnostic("ports-closed", "note"));
+        var page = PageOf(node);
+        Assert.Contains(
+            ">2 things need you <small>It is donation-away, it is disk-fails</small>", page, StringComparison.Ordinal);
+        Assert.Contains("Good to know (1)", page, StringComparison.Ordinal);
+        Assert.Contains("<code>weightswarm mend disk-fails</code>", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Models_AreListed_ThoseAtRiskFirst()
+    {
+        var node = Node();
+        node.Reads.Add(new ModelReadInfo { Name = "org/b", InfoHashV2 = "b", Slices = 3 });
+        var (fine, last) = (Samples.Health("org/a", "safe", 3), Samples.Health("org/b", "critical", 1));
+        last.InfoHashV2 = "b";
+        var page = PageOf(node, fine, last);
+        Assert.Matches(new Regex("critical.*the last copy.*safe", RegexOptions.Singleline), page);
+    }
+
+    [Fact]
+    public void Copies_AreSaid_ToThoseWhoDoNotSeeThem()
+    {
+        var model = Samples.Health("org/model", "thin", 3);
+        (model.TargetCopies, model.Verified, model.Fetching) = (6, 2, 1);
+        Assert.Contains(
+            "Copies: 1 here; 1 in other homes, checked; 1 in other homes, not checked yet; 1 on the way; 2 missing",
+            PageOf(Node(), model), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Buttons_AreTheOwners_AndCommands_ForEverybodyElse()
+    {
+        var facts = new OverviewData(Node(), new HealthReply(), _now);
+        var (owner, reader) = (TextOf(facts, isOwner: true), TextOf(facts, isOwner: false));
+        Assert.Contains("action=\"/do/pause\"", owner, StringComparison.Ordinal);
+        Assert.DoesNotContain("<form", reader, StringComparison.Ordinal);
+        Assert.Contains("weightswarm pause 1h", reader, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Node_WithoutANetwork_IsToldHowToBegin()
+    {
+        var node = new StatusReply { Troubles = { Diagnostic("no-network", "attention") } };
+        var page = PageOf(node);
+        Assert.Contains(">Welcome</span></h1>", page, StringComparison.Ordinal);
+        Assert.Contains("weightswarm network join INVITE", page, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Texts_OfOthers_StayText_WhereverTheyStand(bool isOwner)
+    {
+        var node = Node();
+        node.Network.Name = Hostile;
+        node.Reads[0].Name = Hostile;
+        node.Donations.Add(new DonationInfo { Path = $"/{Hostile}", QuotaBytes = 10, State = "present" });
+        node.Donations.Add(new DonationInfo { Path = $"/b{Hostile}", State = "away", Reason = Hostile });
+        node.Troubles.Add(new TroubleInfo
+        {
+            Name = Hostile,
+            Gravity = "danger",
+            About = Hostile,
+            Text = Hostile,
+            Remedy = $"`{Hostile}`",
+        });
+        node.Paused.Add(new PauseReasonInfo { Name = Hostile, Text = Hostile });
+        var model = Samples.Health(Hostile, "thin", 1);
+        model.LastDrill = new DrillInfo { AtMs = 1, Outcome = Hostile };
+        var facts = new OverviewData(node, new HealthReply { Models = { model } }, _now);
+        var page = TextOf(facts, isOwner);
+        Assert.DoesNotContain("<img src=x", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("\"'&", page, StringComparison.Ordinal);
+        Assert.True(Regex.Count(page, "&lt;img src=x") >= 8, page);
+    }
+
+    /// <summary>The policy that is sent with each page forbids both, so they would do nothing.</summary>
+    [Fact]
+    public void Page_HasNoInlineStyleOrScript()
+    {
+        var page = PageOf(Node(), Samples.Health("org/model", "safe", 3));
+        Assert.DoesNotMatch(new Regex(@"\sstyle=|\son\w+=|<style|<script(?! src=""/assets/)"), page);
+    }
+
+    private static StatusReply Node() => new()
+    {
+        Network = new NetworkInfo { Name = "friends", CharterKnown = true },
+        NodesKnown = 5,
+        NodesOnline = 4,
+        ModelsHeld = 1,
+        BytesHeld = 3_000_000_000,
+        Reads =
+        {
+            new ModelReadInfo { Name = "org/model", InfoHashV2 = Samples.HashV2, Slices = 3, ReadMs = 1 },
+        },
+    };
+
+    private static TroubleInfo Diagnostic(string name, string severity) => new()
+    {
+        Name = name,
+        Gravity = severity,
+        Text = $"It is {name}",
+        Remedy = $"Mend it: `weightswarm mend {name}`",
+        Brief = $"it is {name}",
+    };
+
+    private static string PageOf(StatusReply node, params ModelHealth[] models) =>
+        TextOf(new OverviewData(node, new HealthReply { Models = { models } }, _now), isOwner: false);
+
+    private static string TextOf(OverviewData facts, bool isOwner) =>
+        OverviewPage.Render(facts, new ActionControls(isOwner)).Render().ToString();
+}

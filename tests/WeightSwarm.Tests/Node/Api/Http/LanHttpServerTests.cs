@@ -1,0 +1,24 @@
+using WeightSwarm.Node.Api.Http;
+
+namespace WeightSwarm.Tests.Node.Api.Http;
+
+public class LanHttpServerTests
+{
+    [Theory]
+    [InlineData("192.168.1.5")]
+    [InlineData("[fd00::5]")]
+    [InlineData("nas")]
+    [InlineData("nas.local")]
+    [InlineData("NAS.home.arpa")]
+    [InlineData("nas.physics.example.edu")]
+    public void Host_OfTheLocalNetwork_IsAnswered(string host) =>
+        Assert.True(LanHttpServer.IsLocalHostName(host, "nas.physics.example.edu"));
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("example.com")]
+    [InlineData("nas.example.com")]
+    [InlineData("local.example.com")]
+    public void Host_ThatAPageOfTheInternetMayHave_IsNot(string host) =>
+        Assert.False(LanHttpServer.IsLocalHostName(host, "nas.physics.example.edu"));
+}

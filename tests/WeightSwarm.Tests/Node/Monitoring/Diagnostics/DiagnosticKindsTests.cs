@@ -1,0 +1,43 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Tests.Repository;
+
+namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
+
+/// <summary>The manual and the program know the same troubles.</summary>
+public sealed class DiagnosticKindsTests
+{
+    private const string Page = "docs/guides/troubleshooting.md";
+
+    private static readonly DiagnosticKind[] _all = [.. typeof(DiagnosticKinds)
+        .GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (DiagnosticKind)field.GetValue(null)!)
+        .OrderByDescending(kind => kind.Severity)];
+
+    [Fact]
+    public void Names_AreDifferent_AndInKebabCase()
+    {
+        Assert.Equal(_all.Length, _all.Select(kind => kind.Name).Distinct().Count());
+        Assert.All(_all, kind => Assert.Matches("^[a-z]+(-[a-z]+)*$", kind.Name));
+    }
+
+    [Fact]
+    public void Table_OfTheManual_HasARowForEach()
+    {
+        var expected = _all.SelectMany(kind => new[]
+        {
+            $"| `{kind.Name}`{Mark(kind.Severity)} | {kind.Meaning} |", $"| | {kind.Remedy} |",
+        });
+        var actual = RepositoryFiles.Lines(Page).Where(line => Regex.IsMatch(line, "^\\| (`[a-z-]+`[!?]? )?\\| "));
+        Assert.True(
+            expected.SequenceEqual(actual), $"the table of {Page} must be\n{string.Join('\n', expected)}");
+    }
+
+    /// <summary>As the page explains them.</summary>
+    private static string Mark(Severity severity) => severity switch
+    {
+        Severity.Danger => "!",
+        Severity.Note => "?",
+        _ => "",
+    };
+}

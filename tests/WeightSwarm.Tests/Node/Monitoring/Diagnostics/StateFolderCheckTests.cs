@@ -1,0 +1,49 @@
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Tests.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
+
+public sealed class StateFolderCheckTests : IDisposable
+{
+    private const UnixFileMode Closed = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    private readonly TempFolder _state = new();
+
+    public StateFolderCheckTests()
+    {
+        File.WriteAllText(_state.At("node.key"), "secret");
+        File.SetUnixFileMode(_state.At("node.key"), Closed);
+        File.WriteAllText(_state.At("weightswarm.db"), "");
+    }
+
+    public void Dispose() => _state.Dispose();
+
+    private IEnumerable<string> Names =>
+        StateFolderCheck.FindProblems(_state.Root).Select(diagnostic => diagnostic.Kind.Name);
+
+    [Fact]
+    public void Key_ThatOthersCanRead_IsTold_UntilItIsClosed()
+    {
+        Assert.Empty(Names);
+        File.SetUnixFileMode(_state.At("node.key"), Closed | UnixFileMode.OtherRead);
+        Assert.Equal(["key-readable"], Names);
+        File.SetUnixFileMode(_state.At("node.key"), Closed);
+        Assert.Empty(Names);
+    }
+
+    [Fact]
+    public void Database_OfAnotherUser_IsTold_WithTheCommandThatGivesItBack()
+    {
+        // Only root can give files away.
+        if (!Environment.IsPrivilegedProcess) return;
+        var own = FileOwner.GetUserId(_state.Root);
+        FileOwner.Change(_state.At("weightswarm.db"), own, 4321);
+        var diagnostic = Assert.Single(StateFolderCheck.FindProblems(_state.Root));
+        Assert.Equal("wrong-owner", diagnostic.Kind.Name);
+        Assert.Contains("weightswarm.db", diagnostic.Text, StringComparison.Ordinal);
+        Assert.Equal($"sudo chown -R --reference={_state.Root} {_state.Root}", diagnostic.Command);
+        FileOwner.Change(_state.At("weightswarm.db"), 4321, own);
+        Assert.Empty(Names);
+    }
+}

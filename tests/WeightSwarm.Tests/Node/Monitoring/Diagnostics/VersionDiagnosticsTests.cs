@@ -1,0 +1,31 @@
+using WeightSwarm.Core.Common.Identity;
+using WeightSwarm.Node.Monitoring.Diagnostics;
+using WeightSwarm.Simulation.World;
+
+namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
+
+public sealed class VersionDiagnosticsTests
+{
+    [Fact]
+    public void Leaks_NamesTheNodes_WhoseDaemonsDoNotKnowTheRule()
+    {
+        NodeId older = new SimKey(7, 1).Id, newer = new SimKey(7, 2).Id;
+        KeyValuePair<NodeId, V1.Node> follows = new(newer, new V1.Node { KeepsPrivate = true });
+
+        var diagnostic = VersionDiagnostics.CheckPrivateLeaks([new(older, new V1.Node()), follows]);
+
+        Assert.Contains(older.ShortId, diagnostic?.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain(newer.ShortId, diagnostic?.Text, StringComparison.Ordinal);
+        Assert.Null(VersionDiagnostics.CheckPrivateLeaks([follows]));
+    }
+
+    [Theory]
+    [InlineData("0.2.0", "0.2.0 0.1.0 0.2.0", false)]
+    [InlineData("0.2.0", "0.10.0 0.1.0 0.2.0", true)]
+    [InlineData("0.2.0", "99.0.0 0.2.0 0.2.0 0.2.0", false)] // one alone may say what it likes
+    [InlineData("0.2.0", "0.3.0 0.3.0 0.2.0 0.2.0", true)]
+    [InlineData("0.2.0", "newest  1", false)]
+    [InlineData("0.2.0", "", false)]
+    public void OldVersion_WhenMoreThanAQuarterOfTheOthersAreNewer(string own, string others, bool isOld) =>
+        Assert.Equal(isOld, VersionDiagnostics.CheckOldVersion(own, others.Split(' ')) is not null);
+}

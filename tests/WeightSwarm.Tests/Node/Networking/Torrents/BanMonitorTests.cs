@@ -1,0 +1,47 @@
+using WeightSwarm.Node.Networking.Torrents;
+
+namespace WeightSwarm.Tests.Node.Networking.Torrents;
+
+public sealed class BanMonitorTests
+{
+    private const int Day = 86_400;
+
+    private readonly BanMonitor _bans = new();
+    private long _nowMs;
+
+    [Fact]
+    public void WithoutAWrongPiece_NothingIsLifted() => Assert.Equal(Day, SecondsUntilLift(done: 0));
+
+    [Fact]
+    public void WhileOthersDeliver_BansStay()
+    {
+        _bans.OnPieceFailed();
+
+        Assert.DoesNotContain(Enumerable.Range(0, 100), n => _bans.ShouldLift(received: n, done: 0, n * 60_000L));
+    }
+
+    [Fact]
+    public void OneWrongPiece_LiftsOnce()
+    {
+        Assert.Equal(8, AfterWrongPiece(done: 0));
+        Assert.Equal(Day, SecondsUntilLift(done: 0));
+    }
+
+    [Fact]
+    public void LiftsThatBringNothing_ComeEverLater_UntilOneBringsSomething()
+    {
+        var waits = Enumerable.Range(0, 11).Select(_ => AfterWrongPiece(done: 5)).ToList();
+
+        Assert.Equal([8, 16, 32, 64, 128, 256, 512, 1024, 2048, 3600, 3600], waits);
+        Assert.Equal(8, AfterWrongPiece(done: 6));
+    }
+
+    private int AfterWrongPiece(long done)
+    {
+        _bans.OnPieceFailed();
+        return SecondsUntilLift(done);
+    }
+
+    private int SecondsUntilLift(long done) =>
+        Enumerable.Range(0, Day).TakeWhile(_ => !_bans.ShouldLift(received: 1, done, _nowMs += 1_000)).Count();
+}

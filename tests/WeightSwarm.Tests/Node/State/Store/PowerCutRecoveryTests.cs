@@ -1,0 +1,127 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.State.Store;
+
+namespace WeightSwarm.Tests.Node.State.Store;
+
+/// <summary>What is in doubt after the power failed, and after what else it is not.</summary>
+public sealed class PowerCutRecoveryTests : IDisposable
+{
+    private const long Start = 1_800_000_000_000, Minute = 60_000;
+
+    private static readonly LocalModelKey
+        _donated = new(Hash256.Compute("a"u8), "/d/models/a"), _inPlace = new(Hash256.Compute("b"u8), "/home/me/b");
+    private static readonly Donation _donation = new(Guid.NewGuid(), "/d", 10, 1, 5, Returning: false);
+
+    private readonly TempFolder _folder = new();
+    private readonly ManualTime _time = new(Start);
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void Open_AfterAPowerCut_DoubtsWhatWasVerifiedInTheLastTenMinutes()
+    {
+        using var left = Crash(Run);
+        using var store = NodeStore.Open(left.Root, _time, "second");
+
+        Assert.Equal(2, store.SuspectSliceCount);
+        Assert.Equal(SliceSet.Create([0]), store.Models.Find(_donated)!.Verified);
+        Assert.Equal([1, 2], store.Scrubs.ListSuspect(_donated));
+        // An owner's files stay; they are read before all others.
+        Assert.Equal(SliceSet.Create([7]), store.Models.Find(_inPlace)!.Verified);
+        Assert.Empty(store.Scrubs.ListSuspect(_inPlace));
+        Assert.Equal(
+            [(_donated, 0, null), (_inPlace, 7, 0L)],
+            store.Scrubs.ListReadTimes().OrderBy(r => r.Slice).Select(r => (r.Key, r.Slice, r.ReadMs)));
+    }
+
+    [Fact]
+    public void Open_AfterTheProcessWasKilled_DoubtsNothing()
+    {
+        using var left = Crash(Run);
+        using var store = NodeStore.Open(left.Root, _time, "first");
+
+        Assert.Equal(0, store.SuspectSliceCount);
+        Assert.Equal(SliceSet.Create([0, 1, 2]), store.Models.Find(_donated)!.Verified);
+    }
+
+    [Fact]
+    public void Open_AfterACleanEndAndARestartOfTheSystem_DoubtsNothing()
+    {
+        using (var store = NodeStore.Open(_folder.Root, _time, "first")) Run(store);
+        using var again = NodeStore.Open(_folder.Root, _time, "second");
+
+        Assert.Equal(0, again.SuspectSliceCount);
+        Assert.Equal(SliceSet.Create([0, 1, 2]), again.Models.Find(_donated)!.Verified);
+    }
+
+    [Fact]
+    public void Open_KilledAfterAPowerCut_StillDoubts()
+    {
+        using var left = Crash(Run);
+        using var store = NodeStore.Open(left.Root, _time, "second");
+        using var again = StoreFiles.CopyOf(left);
+        using var third = NodeStore.Open(again.Root, _time, "second");
+
+        Assert.Equal(0, third.SuspectSliceCount);
+        Assert.Equal([1, 2], third.Scrubs.ListSuspect(_donated));
+        Assert.Equal(SliceSet.Create([0]), third.Models.Find(_donated)!.Verified);
+    }
+
+    /// <summary>A system that does not say which run of it this is may have been started anew.</summary>
+    [Fact]
+    public void Open_OfASystemWithoutAName_TakesEachCrashForAPowerCut()
+    {
+        using var left = Crash(Run, boot: "");
+        using var store = NodeStore.Open(left.Root, _time, "");
+
+        Assert.Equal(2, store.SuspectSliceCount);
+    }
+
+    [Fact]
+    public void Open_WithTheClockIn1970_DoubtsOnlyTheLatestSlices()
+    {
+        using var left = Crash(Run);
+        _time.UnixMs = 30_000;
+        using var again = NodeStore.Open(left.Root, _time, "second");
+
+        Assert.Equal([1, 2], again.Scrubs.ListSuspect(_donated));
+    }
+
+    [Fact]
+    public void Open_AfterTheClockWasAhead_DoubtsWhatWasVerifiedThen()
+    {
+        using var left = Crash(store =>
+        {
+            Run(store);
+            _time.UnixMs = Start + 365L * 24 * 60 * Minute;
+            store.Models.MarkSliceVerified(_donated, 3);
+            _time.UnixMs = Start + 60 * Minute;
+        });
+        using var again = NodeStore.Open(left.Root, _time, "second");
+
+        Assert.Equal([1, 2, 3], again.Scrubs.ListSuspect(_donated));
+    }
+
+    /// <summary>Slice 0 long before the end; 1 just within ten minutes of the last one; in place as late.</summary>
+    private void Run(NodeStore store)
+    {
+        store.Donations.Save(_donation);
+        store.Models.Add(_donated, _donation.Id, []);
+        store.Models.Add(_inPlace, donation: null, []);
+        store.Models.MarkSliceVerified(_donated, 0);
+        _time.UnixMs = Start + Minute;
+        store.Models.MarkSliceVerified(_donated, 1);
+        _time.UnixMs = Start + 11 * Minute;
+        store.Models.MarkSliceVerified(_donated, 2);
+        store.Models.MarkSliceVerified(_inPlace, 7);
+        _time.UnixMs = Start + 60 * Minute;
+    }
+
+    private TempFolder Crash(Action<NodeStore> run, string boot = "first")
+    {
+        using var store = NodeStore.Open(_folder.Root, _time, boot);
+        run(store);
+        return StoreFiles.CopyOf(_folder);
+    }
+}

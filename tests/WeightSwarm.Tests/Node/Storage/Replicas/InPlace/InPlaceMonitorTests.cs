@@ -1,0 +1,71 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Node.Platform.Linux;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Tests.Support;
+using TempFolder = WeightSwarm.Tests.Node.State.Store.TempFolder;
+
+namespace WeightSwarm.Tests.Node.Storage.Replicas.InPlace;
+
+public sealed class InPlaceMonitorTests : IDisposable
+{
+    private const string Weights = "model.safetensors";
+    private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
+
+    private readonly TempFolder _state = new();
+    private readonly TempFolder _owner = new();
+    private readonly NodeStore _store;
+    private readonly FetchQueue _replica = new();
+    private readonly InPlaceFindings _findings = new();
+    private readonly LocalModelKey _key;
+    private readonly InPlaceMonitor _watch;
+
+    public InPlaceMonitorTests()
+    {
+        _store = NodeStore.Open(_state.Root, TimeProvider.System);
+        File.WriteAllText(_owner.At(Weights), "weights");
+        _key = new LocalModelKey(Hash256.Compute([1]), _owner.Root);
+        _store.Models.Add(
+            _key, donation: null, [FileInPlace.FromStamp(Weights, FileStamp.Read(_owner.At(Weights))!.Value)]);
+        _watch = new InPlaceMonitor(
+            _store, _replica, _findings, new Clock(TimeProvider.System),
+            new HostFailure(new NoLifetime(), NullLogger<HostFailure>.Instance), NullLogger<InPlaceMonitor>.Instance);
+    }
+
+    public void Dispose()
+    {
+        _watch.Dispose();
+        _store.Dispose();
+        _state.Dispose();
+        _owner.Dispose();
+    }
+
+    /// <summary>The engine had complained, custody withdrew the model, and the owner put the file back at
+    /// once.</summary>
+    [Fact]
+    public async Task FileThatIsBack_BeforeTheWatchMissedIt_IsToldToReplica()
+    {
+        _findings.Set(_key, [new FileChange(Weights, "gone")]);
+        await _watch.StartAsync(default);
+        Assert.Equal(new FetchQueue.CheckInPlace(_key), await NextAsync());
+    }
+
+    [Fact]
+    public async Task WhatReplicaKnows_IsNotToldAgain_AndAChangeIs()
+    {
+        _findings.Set(_key, []);
+        await _watch.StartAsync(default);
+        File.Delete(_owner.At(Weights));
+        Assert.Equal(new FetchQueue.CheckInPlace(_key), await NextAsync());
+        Assert.False(_findings.Matches(_key, InPlaceFolder.FindChanges(_owner.Root, _store.Models.Find(_key)!.Files)));
+    }
+
+    private async Task<FetchQueue.Work> NextAsync()
+    {
+        using var late = new CancellationTokenSource(_timeout);
+        return await _replica.Reader.ReadAsync(late.Token);
+    }
+}

@@ -1,0 +1,233 @@
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Tests.Node.Storage.Scrub;
+
+namespace WeightSwarm.Tests.Node.Storage.Replicas;
+
+/// <summary>
+/// The order of effects, which is what keeps the last copy: nothing is advertised before it is on disk and recorded,
+/// and nothing changes on the disk before it is withdrawn.
+/// </summary>
+public sealed class ReplicaLoopTests : IAsyncDisposable
+{
+    private readonly ReplicaRig _rig = new();
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Fact]
+    public async Task Fetched_IsFlushedAndRecorded_BeforeItIsAdvertised()
+    {
+        await _rig.HoldAsync(0);
+        File.Delete(_rig.FileOf("b"));
+        await _rig.SeedAsync();
+        _rig.Queue.Start(_rig.Content.Entry.ModelId, 1);
+        await _rig.SeesAsync("core: verified 1");
+        _rig.AssertOrder("engine: Add", "core: held [0]", "engine: Flush", "core: verified 1");
+        Assert.Equal((true, false), _rig.StateOf(1));
+        Assert.Equal(new FileInfo(_rig.FileOf("b")).Length, _rig.Content.Metainfo.Files[1].Bytes);
+    }
+
+    [Fact]
+    public async Task Spoilt_IsWithdrawn_BeforeTheEngineLetsGo_AndHeldOnceItIsRepaired()
+    {
+        await _rig.HoldAsync(0, 1);
+        await _rig.SeedAsync();
+        await using (var file = File.OpenWrite(_rig.FileOf("a"))) file.WriteByte(0x5a);
+        await Find(slice: 0, new BadPiece(0, PieceFault.HashMismatch, "a", "a has other bytes"));
+        await _rig.SeesAsync("core: verified 0");
+        _rig.AssertOrder("core: lost 0", "engine: Remove", "engine: Add", "engine: Flush", "core: verified 0");
+        Assert.Empty(_rig.Store.Scrubs.ListSuspect(_rig.Key));
+        Assert.DoesNotContain("core: lost 1", _rig.Steps);
+    }
+
+    /// <summary>Pieces that are on their way would be dropped when the engine lets go of the next bad ones.</summary>
+    [Theory]
+    [InlineData(PieceFault.HashMismatch)]
+    [InlineData(PieceFault.Unreadable)]
+    public async Task TwoSlicesInDoubt_NothingIsFetched_UntilBothWereRead(PieceFault ofSecond)
+    {
+        await _rig.HoldAsync(0, 1);
+        await _rig.SeedAsync();
+        foreach (var name in new[] { "a", "b" })
+            await using (var file = File.OpenWrite(_rig.FileOf(name))) file.WriteByte(0x5a);
+        var second = new BadPiece(5, ofSecond, "b", "b is not right");
+        await _rig.Queue.ReportFindingAsync(new SliceFinding(_rig.Key, 1, [second], IsComplete: false));
+
+        await Find(slice: 0, new BadPiece(0, PieceFault.HashMismatch, "a", "a has other bytes"));
+        Assert.DoesNotContain((byte)1, _rig.Get<ReplicaTable>().Models[_rig.Key.Model].GetPriorities());
+        await Find(slice: 1, second);
+
+        await _rig.TickUntilAsync("core: verified 0");
+        Assert.Equal(ScrubbedModel.Files[0].Content, await File.ReadAllBytesAsync(_rig.FileOf("a")));
+    }
+
+    [Fact]
+    public async Task OnlySourceSentAWrongPiece_IsAskedAgain()
+    {
+        await _rig.HoldAsync(1);
+        await _rig.SeedAsync();
+        var source = Path.Combine(_rig.At("seeder"), _rig.Content.Metainfo.Name);
+        foreach (var path in new[] { Path.Combine(source, "a"), _rig.FileOf("a") })
+            await using (var file = File.OpenWrite(path)) file.WriteByte(0x5a);
+        _rig.Queue.Start(_rig.Content.Entry.ModelId, 0);
+        await _rig.UntilAsync(
+            () => _rig.Get<ReplicaTable>().Models[_rig.Content.Entry.ModelId].Bans.MayHaveBans, "a wrong piece");
+
+        ScrubbedModel.Write(source);
+
+        await _rig.TickUntilAsync("core: verified 0");
+        Assert.Equal(ScrubbedModel.Files[0].Content, await File.ReadAllBytesAsync(_rig.FileOf("a")));
+        Assert.DoesNotContain("core: lost 1", _rig.Steps);
+    }
+
+    /// <summary>The slow scrub meets a bad piece; `verify` overtakes it, and has the piece mended.</summary>
+    [Fact]
+    public async Task FoundBad_BeforeItWasRepaired_IsNotWithdrawnAgain()
+    {
+        await _rig.HoldAsync(0, 1);
+        await _rig.SeedAsync();
+        await using (var file = File.OpenWrite(_rig.FileOf("a"))) file.WriteByte(0x5a);
+        var slow = SliceVerifier.Resume(_rig.Get<IHeldModels>().List()[0], slice: 0, cursor: null, new DiskReader(), 0);
+        await Find(slice: 0, slow.VerifyNextPiece().Bad!);
+        await _rig.SeesAsync("core: verified 0");
+        while (!slow.IsDone) slow.VerifyNextPiece();
+        await _rig.Queue.ReportFindingAsync(slow.Finding);
+        Assert.Single(await _rig.StepsSoFarAsync(), "core: lost 0");
+        Assert.Equal(1, _rig.Store.Scrubs.GetFaultsSince(0).Sum(fault => fault.BadPieces));
+    }
+
+    /// <summary>Somebody reads a slice that was mended meanwhile, or never was bad.</summary>
+    [Fact]
+    public async Task FoundRight_WhileItIsHeld_ChangesNothing()
+    {
+        await _rig.HoldAsync(0, 1);
+        var before = await _rig.StepsSoFarAsync();
+        await Find(slice: 0);
+        Assert.Equal((true, false), _rig.StateOf(0));
+        Assert.Equal(before, await _rig.StepsSoFarAsync());
+    }
+
+    [Fact]
+    public async Task GivenUp_IsTakenBack_WithoutAFetch()
+    {
+        await _rig.HoldAsync(0, 1);
+        _rig.GiveUp(1);
+        await _rig.UntilAsync(() => _rig.StateOf(1) == (false, true), "slice 1 in the trash");
+        _rig.Queue.Start(_rig.Content.Entry.ModelId, 1);
+        await _rig.SeesAsync("core: verified 1");
+        Assert.Equal((true, false), _rig.StateOf(1));
+        Assert.DoesNotContain("engine: Flush", _rig.Steps);
+    }
+
+    [Fact]
+    public async Task Drained_ComesBackWhenTheDrainEnds_AndNothingElseDoes()
+    {
+        await _rig.HoldAsync(0, 1);
+        _rig.GiveUp(0, ReleaseReason.Drain);
+        _rig.GiveUp(1);
+        await _rig.UntilAsync(() => _rig.StateOf(1) == (false, true), "slice 1 in the trash");
+        Assert.Equal(1, await _rig.Queue.EndDrainAsync());
+        Assert.Equal([(true, false), (false, true)], [_rig.StateOf(0), _rig.StateOf(1)]);
+        await _rig.SeesAsync("core: verified 0");
+        Assert.Equal(0, await _rig.Queue.EndDrainAsync());
+    }
+
+    [Fact]
+    public async Task Drained_OfAModelThatIsSharedNoMore_StaysInTheTrash()
+    {
+        await _rig.HoldAsync(0, 1);
+        _rig.GiveUp(0, ReleaseReason.Drain);
+        _rig.Store.Unshared.Add(_rig.Content.Entry.ModelId, rule: 1);
+        Assert.Equal(0, await _rig.Queue.EndDrainAsync());
+        Assert.Equal((false, true), _rig.StateOf(0));
+    }
+
+    /// <summary>
+    /// A backup of the store was put back. What it calls verified may have been given up since, and what it calls given
+    /// up may have been taken back: then it may be the last copy.
+    /// </summary>
+    [Fact]
+    public async Task Resumed_FromAStoreThatIsOlderThanTheFolder_IsReadBeforeItIsVouchedForOrDeleted()
+    {
+        await _rig.RecordAsync(0, 1);
+        Assert.True(_rig.Store.Trash.Put(_rig.Key, 1, ReleaseReason.Trim, copiesLeft: 5, unproven: false));
+        var marker = DonationMarker.Read(_rig.Donation.Path)!;
+        (marker with { Generation = marker.Generation + 9 }).Write(_rig.Donation.Path);
+        await _rig.ResumeAsync();
+        Assert.Equal([0, 1], _rig.Store.Scrubs.ListSuspect(_rig.Key));
+        Assert.Empty(_rig.Store.Trash.List());
+        Assert.Equal([(false, false), (false, false)], [_rig.StateOf(0), _rig.StateOf(1)]);
+        await _rig.SeesAsync("core: held []");
+    }
+
+    [Fact]
+    public async Task Moved_AndAddedFromItsNewPlace_LeavesNoWarning()
+    {
+        var (old, now) = (_rig.At("old"), _rig.At("now"));
+        ScrubbedModel.Write(old);
+        await _rig.AddAsync(old);
+        Directory.Move(old, now);
+        _rig.Queue.Post(new FetchQueue.CheckInPlace(new LocalModelKey(_rig.Content.Entry.ModelId, old)));
+        var warnings = _rig.Get<ReplicaWarnings>();
+        await _rig.UntilAsync(() => warnings.All.Count == 1, "a warning of the old place");
+        await _rig.AddAsync(now);
+        Assert.Empty(warnings.All);
+        Assert.Equal([now], _rig.Store.Models.List().Select(local => local.Key.Folder));
+        await _rig.SeesAsync("core: held [0 1]", times: 2);
+    }
+
+    private Task Find(int slice, params BadPiece[] bad) =>
+        _rig.Get<IHeldModels>().ReportFindingAsync(new SliceFinding(_rig.Key, slice, [.. bad], IsComplete: true));
+}
+
+/// <summary>A donation that is full of what was given up: that makes room for what is wanted.</summary>
+public sealed class ReplicaRoomTests : IAsyncDisposable
+{
+    // The model's files, and room for half a slice more.
+    private readonly ReplicaRig _rig = new(quota: 300_000);
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Fact]
+    public async Task Trash_IsToldGone_BeforeTheEngineLetsGo_BeforeItsBytesGo()
+    {
+        await _rig.HoldAsync(1);
+        var (file, there) = (_rig.FileOf("b"), new List<bool>());
+        _rig.Called = call =>
+        {
+            if (call == "Remove") there.Add(File.Exists(file));
+        };
+        _rig.GiveUp(1);
+        _rig.Queue.Start(_rig.Content.Entry.ModelId, 0);
+        // Nothing of the model is left then, so that it begins anew; and this catalogue does not know it.
+        await _rig.SeesAsync("core: failed 0");
+        _rig.AssertOrder("core: held [1]", "core: trash []", "engine: Remove", "core: failed 0");
+        // It lets go once more when the folder goes, too.
+        Assert.True(there[0]);
+        Assert.False(File.Exists(file));
+        Assert.DoesNotContain("the daemon stops", _rig.Steps);
+    }
+
+    /// <summary>Or the next fetches would fill more of the disk than its owner gave.</summary>
+    [Fact]
+    public async Task WhatAnEndedFetchLeaves_IsCounted()
+    {
+        const int Left = 100_000;
+        await using var rig = new ReplicaRig();
+        DonationStatus Donation() => rig.Get<DonationLedger>().GetStatus(rig.Donation.Id)!;
+        await rig.RecordAsync(1);
+        using (var file = File.OpenWrite(rig.FileOf("a"))) file.WriteByte(0);
+        await rig.ResumeAsync();
+        var before = Donation();
+        rig.Queue.Start(rig.Content.Entry.ModelId, 0);
+        await rig.UntilAsync(() => Donation().ReservedBytes > 0, "room for the slice");
+        File.WriteAllBytes(Path.Combine(rig.Key.Folder, ".n.parts"), new byte[Left]);
+        rig.Queue.Stop(rig.Content.Entry.ModelId, 0);
+        rig.Queue.Post(new FetchQueue.Refresh());
+        await rig.UntilAsync(() => Donation().ReservedBytes == 0, "room that is free again");
+        Assert.InRange(Donation().UsedBytes - before.UsedBytes, Left, 2 * Left);
+    }
+}

@@ -1,0 +1,170 @@
+using WeightSwarm.Core.Common.Values;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Scrub;
+using WeightSwarm.Tests.Node.Storage.Scrub;
+
+namespace WeightSwarm.Tests.Node.Storage.Replicas;
+
+/// <summary>Custody follows the stored entries and the current network.</summary>
+public sealed class ReplicaReconcilerTests : IAsyncDisposable
+{
+    private readonly ReplicaRig _rig = new();
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Fact]
+    public async Task StoredEntry_LoadsTheModel_AndOnlyAListingSharesIt()
+    {
+        await _rig.RecordAsync(0, 1);
+        await _rig.ListAsync(ListingState.Local);
+        Assert.Empty(_rig.Get<IHeldModels>().List());
+
+        _rig.Store.Entries.Save(_rig.Content.Entry);
+        await _rig.TickAsync();
+        Assert.Equal(2, Assert.Single(_rig.Get<IHeldModels>().List()).Held.Count);
+        Assert.All(await _rig.StepsSoFarAsync(), step => Assert.Equal("core: dropped", step));
+        Assert.Equal((false, false), _rig.StateOf(0));
+
+        await _rig.ListAsync(ListingState.Proposed);
+        await _rig.SeesAsync("core: held [0 1]");
+        Assert.Equal((true, false), _rig.StateOf(0));
+    }
+
+    [Fact]
+    public async Task Withdrawal_StopsSeeding_OnlyIfItIsTheFounders()
+    {
+        await _rig.HoldAsync(0, 1);
+        await _rig.ListAsync(ListingState.WithdrawnByCurator);
+        Assert.DoesNotContain("engine: Remove", await _rig.StepsSoFarAsync());
+
+        await _rig.ListAsync(ListingState.WithdrawnByFounder);
+        await _rig.TickAsync();
+        await _rig.StepsSoFarAsync();
+        _rig.AssertOrder("core: dropped", "engine: Remove");
+        Assert.Equal(("", "", 2), (_rig.Loaded.Key, _rig.Loaded.V1Key, _rig.Loaded.Held.Count));
+    }
+
+    [Fact]
+    public async Task NewNameAndTorrentHash_AreFollowed_WithoutInterruptingSeeding()
+    {
+        await _rig.HoldAsync(0, 1);
+        byte[] torrent = [.. "d7:comment1:x"u8, .. _rig.Content.Metainfo.ToEngineBytes().AsSpan(1)];
+        var entry = _rig.Content.Entry with
+        {
+            Model = "other/name",
+            MetainfoHash = Hash256.Compute(torrent),
+            MetainfoBytes = torrent.Length,
+        };
+        await _rig.ListAsync(ListingState.Catalogued, entry);
+        var stored = _rig.Store.Entries.Get(entry.ModelId)!;
+        Assert.Equal(("other/name", _rig.Content.Entry.MetainfoHash), (stored.Model, stored.MetainfoHash));
+
+        _rig.Store.Content.Put(torrent);
+        await _rig.TickAsync();
+        Assert.Equal(entry.MetainfoHash, _rig.Store.Entries.Get(entry.ModelId)!.MetainfoHash);
+        Assert.DoesNotContain("core: dropped", await _rig.StepsSoFarAsync());
+    }
+
+    [Theory]
+    [InlineData(1, "4 5 6 7")]
+    [InlineData(3, "2")]
+    [InlineData(8, "")]
+    public async Task OtherSliceSize_HoldsOnlyCoveredSlices_AndLosesNothing(int piecesPerSlice, string held)
+    {
+        await _rig.RecordAsync(1);
+        await using (var file = File.OpenWrite(_rig.FileOf("a"))) file.Write(new byte[4 * ScrubbedModel.Piece]);
+        await _rig.ResumeAsync();
+
+        await _rig.ListAsync(ListingState.Catalogued, Reslice(piecesPerSlice));
+        await _rig.UntilAsync(() => !_rig.Loaded.IsScanningForStrays, "the scan");
+        await _rig.StepsSoFarAsync();
+        _rig.AssertOrder("core: held [1]", "core: dropped", $"core: held [{held}]");
+        // An unshare deletes a folder without slices immediately; a new entry must not make this one look so.
+        await _rig.Queue.UnshareAsync(_rig.Key.Model, deleteFiles: false);
+
+        await _rig.ListAsync(ListingState.Catalogued);
+        await _rig.UntilAsync(() => _rig.StateOf(1).Held, "the original slice");
+        Assert.Equal([1], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
+    }
+
+    [Fact]
+    public async Task SavedEntry_WithOtherSliceSize_DoesNotRenumberALoadedModel()
+    {
+        await _rig.HoldAsync(1);
+        _rig.Store.Entries.Save(Reslice(1));
+        Assert.Equal([1], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
+        Assert.Equal(4, _rig.Store.Entries.Get(_rig.Key.Model)!.PiecesPerSlice);
+    }
+
+    [Fact]
+    public void CutFiles_KeepTheirLayout_UnderAnotherSliceSize()
+    {
+        Directory.CreateDirectory(_rig.Key.Folder);
+        DiskFiles.PinCut(_rig.Key.Folder, 4);
+        DiskFiles.PinCut(_rig.Key.Folder, 2);
+        var files = DiskFiles.Open(_rig.Content with { Entry = Reslice(1) }, areCut: true, _rig.Key.Folder);
+        Assert.Equal<DiskFile>(DiskFiles.Of(_rig.Content, areCut: true).All, files.All);
+    }
+
+    [Fact]
+    public async Task ReplacingTheNetwork_DropsItsReleases_AndReportsHoldingsAgain_EvenAfterAFailure()
+    {
+        await _rig.HoldAsync(0, 1);
+        await Assert.ThrowsAsync<TimeoutException>(() => _rig.Queue.ReplaceNetworkAsync(() =>
+        {
+            _rig.GiveUp(0);
+            throw new TimeoutException();
+        }));
+        await _rig.TickAsync();
+        await _rig.SeesAsync("core: held [0 1]", times: 2);
+        Assert.Equal((true, false), _rig.StateOf(0));
+    }
+
+    [Fact]
+    public async Task InterruptedScan_ResumesWithoutANetwork_AndAdoptsOnlyIntactSlices()
+    {
+        await _rig.RecordAsync();
+        File.Delete(_rig.FileOf("b"));
+        _rig.Store.Models.Marks.Set(_rig.Key, FolderMark.Scan);
+        _rig.Store.Entries.Save(_rig.Content.Entry);
+        await _rig.ListAsync(ListingState.Local);
+        await _rig.UntilAsync(() => !_rig.Loaded.Held.IsEmpty, "the scan");
+        await _rig.TickAsync();
+        Assert.Equal([0], _rig.Store.Models.Find(_rig.Key)!.Verified.Slices);
+        Assert.Empty(_rig.Store.Models.Marks.List(FolderMark.Scan));
+        Assert.DoesNotContain("core: verified 0", await _rig.StepsSoFarAsync());
+    }
+
+    [Fact]
+    public async Task SlicesOnASecondDisk_AreImported_OnceThereIsSpace()
+    {
+        await _rig.HoldAsync(0);
+        File.Delete(_rig.FileOf("b"));
+        var ledger = _rig.Get<DonationLedger>();
+        var second = ledger.Donate(10_000_000, _rig.At("second")).Donation!;
+        var key = _rig.Key with { Folder = DonationFolder.GetModelFolder(second.Path, _rig.Key.Model) };
+        ScrubbedModel.Write(Path.Combine(key.Folder, _rig.Content.Metainfo.Name));
+        using (ledger.TryReserve(_rig.Donation.Id, ledger.GetStatus(_rig.Donation.Id)!.AvailableBytes))
+        {
+            var local = new LocalModel(key, second.Id, SliceSet.Empty, []);
+            _rig.Queue.Post(new FetchQueue.Rebuild(local, _rig.Content.Entry));
+            await _rig.TickAsync();
+            await _rig.UntilAsync(() => _rig.Get<ReplicaWarnings>().All.Count > 0, "the warning");
+            Assert.False(File.Exists(_rig.FileOf("b")));
+        }
+        await _rig.TickUntilAsync("core: verified 1");
+        _rig.AssertIntact();
+        Assert.Empty(_rig.Get<ReplicaWarnings>().All);
+    }
+
+    private Entry Reslice(int piecesPerSlice)
+    {
+        var layout = SliceLayout.Compute(_rig.Content.Metainfo, piecesPerSlice * ScrubbedModel.Piece);
+        Assert.Equal(piecesPerSlice, layout.PiecesPerSlice);
+        return _rig.Content.Entry with { PiecesPerSlice = piecesPerSlice, SliceLeaves = layout.SliceLeaves };
+    }
+}

@@ -1,0 +1,288 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Reflection;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using WeightSwarm.Core.Content.Models;
+using WeightSwarm.Core.Protocol.Messages;
+using WeightSwarm.Node.Hosting;
+using WeightSwarm.Node.Networking.Manifests;
+using WeightSwarm.Node.Networking.Torrents;
+using WeightSwarm.Node.Platform.Runtime;
+using WeightSwarm.Node.State.Settings;
+using WeightSwarm.Node.State.Store;
+using WeightSwarm.Node.State.Swarm;
+using WeightSwarm.Node.Storage.Donations;
+using WeightSwarm.Node.Storage.Replicas;
+using WeightSwarm.Node.Storage.Replicas.Holdings;
+using WeightSwarm.Node.Storage.Replicas.InPlace;
+using WeightSwarm.Tests.Node.Storage.Donations;
+using WeightSwarm.Tests.Node.Storage.Scrub;
+using WeightSwarm.Tests.Support;
+using WeightSwarm.Tests.Torrent;
+using WeightSwarm.Torrent;
+using TempFolder = WeightSwarm.Tests.Node.State.Store.TempFolder;
+
+namespace WeightSwarm.Tests.Node.Storage.Replicas;
+
+/// <summary>
+/// Custody with a real store and real files, a simulated engine and no network. It writes down, in order, what custody
+/// asks of the engine and what it tells the core. Time stands still.
+/// </summary>
+internal sealed class ReplicaRig : IAsyncDisposable
+{
+    private static readonly TimeSpan _timeout = TimeSpan.FromMinutes(1);
+
+    private readonly TempFolder _folder = new();
+    private readonly SimulatedSwarm _swarm = new();
+    private readonly SimulatedTorrentEngine _engine, _seeder;
+    private readonly ConcurrentQueue<string> _steps = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly ServiceProvider _services;
+    private readonly ReplicaLoop _loop;
+    private bool _started;
+
+    /// <summary>With one donation of so many bytes.</summary>
+    public ReplicaRig(long quota = 10_000_000)
+    {
+        (_engine, _seeder) = (new SimulatedTorrentEngine(_swarm), new SimulatedTorrentEngine(_swarm));
+        var options = new DaemonOptions { StateFolder = _folder.At("state"), Listen = IPAddress.Loopback };
+        _services = new ServiceCollection().AddLogging().AddSingleton<IHostApplicationLifetime>(new Lifetime(_steps))
+            .AddMachine(options, NodeSettings.Read(SettingInput.Empty))
+            .AddStore().AddDonations().AddTorrents().AddOrigins().AddWeights().AddGossip()
+            .AddReplication().AddCuration().AddScrub().AddPausing(options)
+            .AddSingleton<TimeProvider>(new JumpingTime(1_800_000_000_000))
+            .AddSingleton<IVolumes>(new FakeVolumes())
+            .AddSingleton<IEngineFactory>(new Engines(this))
+            .AddSingleton(provider => new Listings(provider.GetRequiredService<SwarmInbox>(), (_, _) => Listing))
+            .BuildServiceProvider();
+        _ = ServeAsync(Get<SwarmInbox>());
+        Donation = Get<DonationLedger>().Donate(quota, _folder.At("donation")).Donation!;
+        var content = ScrubbedModel.At(_folder.Root).Content;
+        var torrent = content.Metainfo.ToEngineBytes();
+        Store.Content.Put(content.Manifest.ToBytes().Span);
+        Content = content with
+        {
+            Entry = content.Entry with { MetainfoHash = Store.Content.Put(torrent), MetainfoBytes = torrent.Length },
+        };
+        Listing = new Listing(ListingState.Catalogued, Content.Entry, IsPrivate: true);
+        Key = new LocalModelKey(
+            Content.Entry.ModelId, DonationFolder.GetModelFolder(Donation.Path, Content.Entry.ModelId));
+        _loop = Get<ReplicaLoop>();
+    }
+
+    /// <summary>The listing that custody finds for the model; catalogued at first.</summary>
+    public Listing Listing { get; set; }
+
+    public Donation Donation { get; }
+
+    /// <summary>The model, of <see cref="ScrubbedModel.Slices"/> slices.</summary>
+    public ModelContent Content { get; }
+
+    /// <summary>Where it lies in the donation.</summary>
+    public LocalModelKey Key { get; }
+
+    public NodeStore Store => Get<NodeStore>();
+
+    /// <summary>The model as it is loaded now.</summary>
+    public LocalReplica Loaded => Get<ReplicaTable>().Models[Key.Model];
+
+    public FetchQueue Queue => Get<FetchQueue>();
+
+    /// <summary>What custody did, such as "engine: Remove" and "core: lost 0".</summary>
+    public IReadOnlyList<string> Steps => [.. _steps];
+
+    /// <summary>The steps, those included that are on their way to the core.</summary>
+    public async Task<IReadOnlyList<string>> StepsSoFarAsync() =>
+        await Get<SwarmInbox>().QueryAsync(_ => Steps, _stop.Token);
+
+    /// <summary>Told of every call of the engine, before it is made.</summary>
+    public Action<string> Called { get; set; } = _ => { };
+
+    public T Get<T>() where T : notnull => _services.GetRequiredService<T>();
+
+    /// <summary>One of the model's files, in the donation.</summary>
+    public string FileOf(string path) => Path.Combine(Key.Folder, Content.Metainfo.Name, path);
+
+    /// <summary>A path that is this test's own.</summary>
+    public string At(string name) => _folder.At(name);
+
+    /// <summary>Writes the model into the donation, and takes it up with those slices held.</summary>
+    public async Task HoldAsync(params int[] held)
+    {
+        await RecordAsync(held);
+        await ResumeAsync();
+    }
+
+    /// <summary>Writes the model into the donation, and those slices into the store.</summary>
+    public async Task RecordAsync(params int[] held)
+    {
+        ScrubbedModel.Write(Path.Combine(Key.Folder, Content.Metainfo.Name));
+        Store.Models.Add(Key, Donation.Id, []);
+        foreach (var slice in held) Store.Models.MarkSliceVerified(Key, slice);
+        await Get<DonationLedger>().RecountAsync(Donation.Id, CancellationToken.None);
+    }
+
+    /// <summary>Starts custody, with what the store has.</summary>
+    public async Task ResumeAsync()
+    {
+        await StartAsync();
+        await Queue.ReconcileAsync();
+    }
+
+    /// <summary>The owner adds the model from a folder.</summary>
+    public async Task AddAsync(string folder)
+    {
+        await StartAsync();
+        await Queue.AdoptAsync(Content, folder, InPlaceFolder.ReadStamps(Content.Manifest, folder));
+    }
+
+    /// <summary>Lets custody's engine know another that has all of the model.</summary>
+    public async Task SeedAsync()
+    {
+        var folder = _folder.At("seeder");
+        ScrubbedModel.Write(Path.Combine(folder, Content.Metainfo.Name));
+        var key = await _seeder.AddAsync(
+            new TorrentSpec { Metainfo = Content.Metainfo.ToEngineBytes(), SaveFolder = folder }, _stop.Token);
+        await _engine.ConnectPeerAsync(key, new IPEndPoint(IPAddress.Loopback, _seeder.ListenPort), _stop.Token);
+    }
+
+    /// <summary>The core gives a slice up, as the plan does when enough others have it.</summary>
+    public void GiveUp(int slice, ReleaseReason reason = ReleaseReason.Trim) => Queue.MoveToTrash(
+        new CoreOutput.MoveToTrash(Content.Entry.ModelId, slice, reason, CopiesLeft: 5, Unproven: false));
+
+    /// <summary>The state of a slice as other parts of the daemon see it.</summary>
+    public (bool Held, bool Trash) StateOf(int slice) =>
+        Get<ReplicaTable>().GetSliceState(Content.Entry.ModelId, slice);
+
+    /// <summary>Returns when a step was made, and so many times.</summary>
+    public Task SeesAsync(string step, int times = 1) => UntilAsync(() => _steps.Count(s => s == step) >= times, step);
+
+    /// <summary>Lets second after second pass, until a step was made.</summary>
+    public Task TickUntilAsync(string step) => UntilAsync(
+        () =>
+        {
+            ((JumpingTime)Get<TimeProvider>()).Take(1_000);
+            Queue.Post(new FetchQueue.Refresh());
+            return _steps.Contains(step);
+        },
+        step);
+
+    /// <summary>Runs the periodic update once, and waits for it.</summary>
+    public Task TickAsync(long afterMs = 1_000)
+    {
+        ((JumpingTime)Get<TimeProvider>()).Take(afterMs);
+        Queue.Post(new FetchQueue.Refresh());
+        return Queue.ReconcileAsync();
+    }
+
+    /// <summary>Changes the model's listing, and waits until custody has applied it.</summary>
+    public Task ListAsync(ListingState state, Entry? entry = null)
+    {
+        Listing = new Listing(state, state == ListingState.Local ? null : entry ?? Content.Entry, IsPrivate: true);
+        return ResumeAsync();
+    }
+
+    /// <summary>Asserts that the donation has every byte of the model.</summary>
+    public void AssertIntact() =>
+        Assert.All(ScrubbedModel.Files, file => Assert.Equal(file.Content, File.ReadAllBytes(FileOf(file.Path))));
+
+    public Task UntilAsync(Func<bool> condition, string what) =>
+        Eventually.True(condition, _timeout, () => $"no '{what}' in\n{string.Join('\n', _steps)}");
+
+    /// <summary>The steps happened in this order, whatever else did.</summary>
+    public void AssertOrder(params string[] steps)
+    {
+        var at = 0;
+        foreach (var step in _steps)
+            if (at < steps.Length && step == steps[at]) at++;
+        Assert.True(at == steps.Length, $"'{steps.ElementAtOrDefault(at)}' is missing, or comes too early, in\n" +
+            string.Join('\n', _steps));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _loop.StopAsync(CancellationToken.None);
+        await _stop.CancelAsync();
+        await _services.DisposeAsync();
+        await _seeder.DisposeAsync();
+        _stop.Dispose();
+        _folder.Dispose();
+    }
+
+    private Task StartAsync()
+    {
+        if (_started) return Task.CompletedTask;
+        _started = true;
+        return _loop.StartAsync(CancellationToken.None);
+    }
+
+    /// <summary>In the place of the core: a node without a network, that writes down what it is told.</summary>
+    private async Task ServeAsync(SwarmInbox inbox)
+    {
+        await foreach (var work in inbox.Reader.ReadAllAsync(_stop.Token))
+            if (work is SwarmInbox.Query question) question.Run(null);
+            else if (work is SwarmInbox.Input { Value: var input } && Describe(input) is { } step) _steps.Enqueue(step);
+    }
+
+    private string? Describe(CoreInput input) => input switch
+    {
+        CoreInput.SliceVerified i => $"core: verified {i.Slice}{Recorded(i.Slice)}",
+        CoreInput.SliceLost i => $"core: lost {i.Slice}",
+        CoreInput.ModelDropped => "core: dropped",
+        CoreInput.FetchFailed i => $"core: failed {i.Slice}",
+        CoreInput.SlicesHeld i => $"core: held [{string.Join(' ', i.Slices.Slices)}]",
+        CoreInput.TrashHeld i => $"core: trash [{string.Join(' ', i.Slices.Slices)}]",
+        _ => null,
+    };
+
+    private string Recorded(int slice) =>
+        Store.Models.Find(Key)?.Verified.Contains(slice) == true ? "" : " without a record of it";
+
+    private sealed class Engines(ReplicaRig rig) : IEngineFactory
+    {
+        public ITorrentEngine Create(TorrentEngineOptions options)
+        {
+            var engine = DispatchProxy.Create<ITorrentEngine, EngineRecorder>();
+            ((EngineRecorder)engine).Begin(rig._engine, call =>
+            {
+                rig.Called(call);
+                // In the queue it stands behind what the core was told before, and before what comes after.
+                _ = rig.Get<SwarmInbox>().QueryAsync(_ => Note($"engine: {call}"), rig._stop.Token);
+            });
+            return engine;
+        }
+
+        private bool Note(string step)
+        {
+            rig._steps.Enqueue(step);
+            return true;
+        }
+    }
+
+    private sealed class Lifetime(ConcurrentQueue<string> steps) : IHostApplicationLifetime
+    {
+        public CancellationToken ApplicationStarted => default;
+        public CancellationToken ApplicationStopping => default;
+        public CancellationToken ApplicationStopped => default;
+
+        public void StopApplication() => steps.Enqueue("the daemon stops");
+    }
+}
+
+/// <summary>Passes every call on to an engine, and tells of it before.</summary>
+public class EngineRecorder : DispatchProxy
+{
+    private ITorrentEngine? _engine;
+    private Action<string>? _tell;
+
+    internal void Begin(ITorrentEngine engine, Action<string> tell) => (_engine, _tell) = (engine, tell);
+
+    /// <inheritdoc/>
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+    {
+        if (targetMethod!.Name is "AddAsync" or "RemoveAsync" or "FlushAsync")
+            _tell!(targetMethod.Name.Replace("Async", "", StringComparison.Ordinal));
+        return targetMethod.Invoke(_engine, BindingFlags.DoNotWrapExceptions, null, args, null);
+    }
+}

@@ -1,0 +1,40 @@
+using WeightSwarm.Torrent.Engine;
+
+namespace WeightSwarm.Tests.Torrent.Engine;
+
+/// <summary>Which ports of routers lead to this machine.</summary>
+public sealed class PortMappingsTests
+{
+    private const int Own = 0, Other = 2, OwnAgain = 3;
+
+    private readonly PortMappings _ports = new();
+
+    [Fact]
+    public void Of_IsWhatWasSaidLast_AndOnlyWhileItHolds()
+    {
+        _ports.RecordRequest(6890, [Other], [OwnAgain]);
+        Said(Own, 7000);
+        Said(Other, 7001);
+        Assert.Equal((7001, 7000), (_ports.GetExternalPort(isOther: true), _ports.GetExternalPort(isOther: false)));
+
+        Said(OwnAgain, 7002);
+        Assert.Equal(7002, _ports.GetExternalPort(isOther: false));
+
+        _ports.OnMappingFailed(At(Other));
+        Assert.Null(_ports.GetExternalPort(isOther: true));
+    }
+
+    [Fact]
+    public void Keep_ForgetsWhatLedToAnAddressThatIsGone()
+    {
+        Said(Own, 7000);
+        _ports.RetainAddresses(new HashSet<string> { "192.168.0.2" });
+        Assert.Equal(7000, _ports.GetExternalPort(isOther: false));
+        _ports.RetainAddresses(new HashSet<string> { "192.168.0.3" });
+        Assert.Null(_ports.GetExternalPort(isOther: false));
+    }
+
+    private void Said(int number, int port) => _ports.OnMapped(At(number), port);
+
+    private static PortMappings.Mapping At(int number) => new(0, "192.168.0.2", number);
+}
