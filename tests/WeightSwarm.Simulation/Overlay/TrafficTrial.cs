@@ -4,10 +4,11 @@ using WeightSwarm.Core.Protocol.Records;
 namespace WeightSwarm.Simulation.Overlay;
 
 /// <summary>
-/// What a node sends, in a network in which everybody says as much as whole cores say in an ordinary life: the rates
-/// are those of `steady-4` with 100 nodes, from the second day on, and of claims those of its first day, at as many
-/// repairs as nodes with lives of 180 and 540 days and fifty slices each need. In a network that is parted, claims and
-/// holdings are heard by those who watch their buckets, 17 of 1,024: so many fewer of them are said here, to all.
+/// Measures a node's outgoing traffic when all nodes publish at the rates of full cores in normal operation. The rates
+/// come from `steady-4` with 100 nodes, from the second day on. The claim rate comes from its first day, scaled to the
+/// repairs needed by nodes with lifetimes of 180 and 540 days and fifty slices each. In a sharded network only the
+/// watchers of a bucket (17 of 1,024) receive its claims and holdings, so proportionally fewer are published here, to
+/// all nodes.
 /// </summary>
 internal static class TrafficTrial
 {
@@ -16,14 +17,14 @@ internal static class TrafficTrial
 
     private const string Reports = "audit reports";
 
-    /// <summary>Copies in an audit report: as large as those of `steady-4`.</summary>
+    /// <summary>Replicas per audit report, as in `steady-4`.</summary>
     private const int AuditedCopies = 12;
 
-    /// <summary>A kind of what is said, and how often a node says it.</summary>
-    /// <param name="Name">In the figures.</param>
-    /// <param name="PerMilleADay">A thousand days of a node.</param>
-    /// <param name="IsOfABucket">Only those hear it who watch the bucket.</param>
-    /// <param name="Write">One of them.</param>
+    /// <summary>A kind of record and the rate at which a node publishes it.</summary>
+    /// <param name="Name">Name used in the figures.</param>
+    /// <param name="PerMilleADay">Records per node per 1,000 days.</param>
+    /// <param name="IsOfABucket">Whether only the bucket's watchers receive the record.</param>
+    /// <param name="Write">Creates one record.</param>
     private sealed record Saying(
         string Name, int PerMilleADay, bool IsOfABucket, Func<OverlayWorld, int, Record> Write);
 
@@ -48,7 +49,7 @@ internal static class TrafficTrial
         world.StartAll(nodes <= 256 ? nodes : nodes <= ShardedFrom ? 48 : 24, monitors: 8);
         world.RunFor(7 * Minute);
         progress?.WriteLine($"settled: {world.Events} events, {GC.GetTotalMemory(false) >> 20} MiB");
-        // As many broadcasts in each measure, whatever the size: it takes less time of a larger network.
+        // Keep the number of broadcasts constant: a larger network needs a shorter window.
         var window = Math.Clamp(50 * Day / nodes, 30 * Second, Day);
         Measure(world, [], window, "silence", figures, progress);
         Measure(world, [.. _life.Where(s => s.Name != Reports)], window, "life", figures, progress);

@@ -3,8 +3,9 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Simulation.Overlay;
 
-/// <summary>A key that signs by hashing, with keys and signatures as long as those of P-256: where bytes are
-/// counted.</summary>
+/// <summary>
+/// A key that signs by hashing, with P-256 key and signature lengths so that byte counts are realistic.
+/// </summary>
 internal sealed class WideKey : ISigner, ISignatureVerifier
 {
     private const int KeyBytes = 91;

@@ -6,7 +6,7 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Proofs;
 
-/// <summary>A model whose files have awkward sizes, around leaves and pieces, with all of its bytes.</summary>
+/// <summary>An in-memory model whose file sizes lie around leaf and piece boundaries.</summary>
 internal sealed class ProofModel
 {
     private const int PiecesPerSlice = 3, PieceBytes = 4 * Leaf, Leaf = PieceLength.LeafBytes;
@@ -31,7 +31,7 @@ internal sealed class ProofModel
     public SliceLeafMap Leaves { get; }
     public Hash256 Id => Metainfo.InfoHashV2;
 
-    /// <summary>What an honest holder sends for a leaf.</summary>
+    /// <summary>Returns the proof an honest holder sends for a leaf.</summary>
     public LeafProof Prove(LeafPosition place)
     {
         var file = Metainfo.Files[place.File];

@@ -3,11 +3,10 @@ using WeightSwarm.Simulation.Reports;
 
 namespace WeightSwarm.Simulation.Proofs;
 
-/// <summary>proofs [--trials N] [--seed S]: honest audits of which none may fail, and mutated proofs of which none may
-/// pass.</summary>
+/// <summary>proofs [--trials N] [--seed S]: checks that no honest audit fails and no mutated proof passes.</summary>
 internal static class ProofRun
 {
-    /// <summary>0: none did; 1: one did; 2: wrong arguments.</summary>
+    /// <summary>Returns 0 on success, 1 if a trial gave the wrong result, 2 for invalid arguments.</summary>
     public static int Run(string[] options, TextWriter output, TextWriter errors)
     {
         long trials = 20_000;
@@ -23,13 +22,14 @@ internal static class ProofRun
         output.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{tally.Trials} mutated proofs: {tally.Accepted} accepted"));
         if (tally.FirstWrong is not { } wrong) return 0;
-        errors.WriteLine(string.Create(CultureInfo.InvariantCulture, $"first wrong: trial {wrong} of seed {seed}"));
+        errors.WriteLine(
+            string.Create(CultureInfo.InvariantCulture, $"first wrong result: trial {wrong} of seed {seed}"));
         return 1;
     }
 
     private static int Complain(TextWriter errors, string option)
     {
-        errors.WriteLine($"cannot read \"{option}\"\n{Help.Of("proofs")}");
+        errors.WriteLine($"invalid option \"{option}\"\n{Help.Of("proofs")}");
         return 2;
     }
 }

@@ -10,8 +10,8 @@ using WeightSwarm.Core.Replication.Audits;
 namespace WeightSwarm.Simulation.Proofs;
 
 /// <summary>
-/// Each trial is an honest audit, through the real proof, the real check and the real verdict, of which one in twenty
-/// is lost on the way; and the same proof once more, mutated, which must not pass.
+/// Counts trial results. Each trial runs an honest audit through the real prover, verifier and verdict, losing one in
+/// twenty in transit. It then mutates the same proof, which must be rejected.
 /// </summary>
 internal sealed class ProofTally
 {
@@ -19,11 +19,11 @@ internal sealed class ProofTally
 
     public long Trials { get; private set; }
     public long Lost { get; private set; }
-    /// <summary>Honest answers that were refused, or cost a copy its credit.</summary>
+    /// <summary>Honest proofs that were rejected or cost a replica its audited status.</summary>
     public long FalseFailures { get; private set; }
     /// <summary>Mutated proofs that passed.</summary>
     public long Accepted { get; private set; }
-    /// <summary>The trial of the first that went wrong.</summary>
+    /// <summary>Number of the first trial with a wrong result.</summary>
     public long? FirstWrong { get; private set; }
 
     public static ProofTally Of(long trials, ulong seed)
@@ -69,9 +69,9 @@ internal sealed class ProofTally
             case 3: return [proof with { Block = block.AsMemory(..^1) }];
             case 4: return [proof with { Block = (byte[])[.. block, 0] }];
             case 5: return [proof, proof];
-            // Another leaf of the model, rightly proved.
+            // A valid proof of a different leaf.
             case 6 when Other(model, drawn[0], random) is { } other: return [model.Prove(other)];
-            // The parent of the leaf and its neighbour, in the place of a leaf.
+            // The parent of the leaf and its sibling, passed off as a leaf.
             case 7 when uncles.Length > 0:
                 byte[] pair = [.. MerkleTree.HashLeaf(block).ToArray(), .. uncles[0].ToArray()];
                 return [new LeafProof(pair, uncles[1..])];

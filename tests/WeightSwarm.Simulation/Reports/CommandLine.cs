@@ -9,10 +9,10 @@ using WeightSwarm.Simulation.Trims;
 
 namespace WeightSwarm.Simulation.Reports;
 
-/// <summary>The verbs of <c>tests/simulate</c>; <see cref="Help"/> says what each takes.</summary>
+/// <summary>The commands of <c>tests/simulate</c>. <see cref="Help"/> lists their options.</summary>
 internal static class CommandLine
 {
-    /// <summary>0: all is well; 1: a run failed, or a figure became worse; 2: the command line is wrong.</summary>
+    /// <summary>Returns 0 on success, 1 if a run failed or regressed, 2 for invalid arguments.</summary>
     public static int Run(string[] args, TextWriter output, TextWriter errors)
     {
         if (args is [] || args.Contains("--help") || args.Contains("-h"))
@@ -60,9 +60,9 @@ internal static class CommandLine
     {
         var chosen = ScenarioList.Named(name);
         if (chosen.Count == 0)
-            return Complain(errors, $"there is no scenario \"{name}\"; tests/simulate list names them");
+            return Complain(errors, $"unknown scenario \"{name}\"; see tests/simulate list");
         var runs = chosen.SelectMany(scenario => Seeds(options).Select(seed => (Scenario: scenario, Seed: seed)));
-        // Each has a world of its own; only what is told goes one after the other, and in order.
+        // Each run has its own world. Only the output is sequential and ordered.
         var results = runs.AsParallel().AsOrdered().WithMergeOptions(ParallelMergeOptions.NotBuffered)
             .WithDegreeOfParallelism(options.Jobs)
             .Select(run => Runner.Run(
@@ -94,7 +94,7 @@ internal static class CommandLine
     }
 }
 
-/// <summary>The options of run.</summary>
+/// <summary>Options of the run command.</summary>
 internal sealed record RunOptions(
     ulong FirstSeed, ulong LastSeed, int? Nodes, int Jobs, string? JsonFile, bool Trace, bool Literal,
     long? Seconds = null)
@@ -127,7 +127,7 @@ internal sealed record RunOptions(
                     break;
                 case "--json" when value.Length > 0: options = options with { JsonFile = value }; break;
                 default:
-                    problem = $"cannot read \"{args[i]} {value}\"";
+                    problem = $"invalid option \"{args[i]} {value}\"";
                     return null;
             }
             i++;

@@ -2,9 +2,7 @@ using System.Globalization;
 
 namespace WeightSwarm.Simulation.Reports;
 
-/// <summary>
-/// Two reports side by side, scenario by scenario: the median of every figure and by how much it moved.
-/// </summary>
+/// <summary>Compares two reports by scenario, showing each figure's median and how much it changed.</summary>
 internal static class Comparison
 {
     public static int Write(string before, string after, TextWriter output, TextWriter errors)
@@ -12,7 +10,7 @@ internal static class Comparison
         foreach (var file in new[] { before, after })
         {
             if (File.Exists(file)) continue;
-            errors.WriteLine($"there is no report \"{file}\"; tests/simulate run NAME --json {file} makes one");
+            errors.WriteLine($"report \"{file}\" not found; create it with tests/simulate run NAME --json {file}");
             return 2;
         }
         var (old, now) = (JsonReport.Read(before), JsonReport.Read(after));

@@ -3,72 +3,72 @@ using WeightSwarm.Simulation.Overlay;
 
 namespace WeightSwarm.Simulation.Reports;
 
-/// <summary>What each verb of <c>tests/simulate</c> does, and takes.</summary>
+/// <summary>Help text for the commands of <c>tests/simulate</c>.</summary>
 internal static class Help
 {
-    private const string Seeds = "  --seeds A..B      one run for each (1..1)";
-    private const string Jobs = "  --jobs N          runs at a time (1)";
-    private const string Json = "  --json FILE       writes the figures there too, for compare";
+    private const string Seeds = "  --seeds A..B      one run per seed (1..1)";
+    private const string Jobs = "  --jobs N          concurrent runs (1)";
+    private const string Json = "  --json FILE       also writes the figures to FILE, for compare";
 
     private static readonly (string Verb, string Summary, string Options)[] _verbs =
     [
-        ("list", "names the scenarios", ""),
-        ("run NAME", "runs a scenario, or all of gossip, of planner, or all, and checks what must always hold", $"""
+        ("list", "lists the scenarios", ""),
+        ("run NAME", "runs one scenario or a group (gossip, planner, all) and checks the invariants", $"""
             {Seeds}
-              --nodes N         (as the scenario has it)
-              --for SECONDS     of simulated time, instead of to the scenario's end
+              --nodes N         (set by the scenario)
+              --for SECONDS     stops after this much simulated time
             {Jobs}
               --trace           prints every event
-              --literal         saves no work between events: slower, and the log must be the same
+              --literal         disables shortcuts between events: slower, and must give the same log
             {Json}
             """),
-        ("compare A.json B.json", "tells what became worse from one report to the other", ""),
-        ("overlay", "measures gossip without the planner, at sizes that whole nodes are too large for", $"""
+        ("compare A.json B.json", "shows regressions between two reports", ""),
+        ("overlay", "measures gossip without the planner, in networks too large to simulate with full nodes", $"""
               --nodes N         10 to 1000000 (100)
             {Seeds}
               --only PART       {string.Join(", ", OverlayRun.PartNames)}
             {Json}
             """),
-        ("churn", "keeps a catalogue on machines that come, go and die, by our rules and by simpler ones", $"""
+        ("churn", "maintains a catalogue on machines that join, leave and fail, under our policy and simpler ones", $"""
             {Seeds}
               --nodes N         machines
               --slices S        in the catalogue
-              --days D          that are simulated
+              --days D          days to simulate
               --setting NAME    steady, harsh, outage or lose30 (steady)
               --policy NAME     ours, at-once, by-free-space or all (all)
             {Jobs}
             {Json}
             """),
-        ("durability", "compares the chance of loss that `health` tells with losses that are counted", $"""
+        ("durability", "compares the loss probability that `health` reports with simulated losses", $"""
             {Seeds}
             {Jobs}
             """),
-        ("trims", "counts how often copies fall below what is wanted, by the release rule and by naive ones", """
-              --trials N        of each rule (20000)
+        ("trims", "counts how often copies fall below the target, under the release rule and naive ones", """
+              --trials N        per rule (20000)
               --seed S          of the first trial (1)
             """),
-        ("proofs", "looks for honest audits that fail, and for altered proofs that pass", """
+        ("proofs", "checks that honest audits pass and mutated proofs fail", """
               --trials N        (20000)
               --seed S          (1)
             """),
-        ("fuzz", "feeds altered input to every parser", $"""
+        ("fuzz", "feeds mutated input to every parser", $"""
               --inputs N        over all parsers (1000000)
-              --seed S          of the changes (1)
+              --seed S          of the mutations (1)
               --only TARGET     {Targets()}
             """),
     ];
 
-    /// <summary>The help of a verb, or the list of all where there is none of that name.</summary>
+    /// <summary>Returns a command's help, or the command list if the name is unknown.</summary>
     public static string Of(string name)
     {
         foreach (var (verb, summary, options) in _verbs)
             if (verb.Split(' ')[0] == name)
                 return $"usage: tests/simulate {verb}{(options.Length > 0 ? " [options]" : "")}\n{summary}\n{options}";
-        return "usage: tests/simulate VERB; tests/simulate VERB --help names its options\n"
+        return "usage: tests/simulate COMMAND; tests/simulate COMMAND --help lists its options\n"
             + string.Join('\n', _verbs.Select(verb => $"  {verb.Verb,-22} {verb.Summary}"));
     }
 
-    // As many to a line as fit below the others.
+    // Five names per line fit the help layout.
     private static string Targets() => string.Join(
         ",\n                    ",
         FuzzTargets.Make().Select(target => target.Name).Chunk(5).Select(names => string.Join(", ", names)));

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace WeightSwarm.Simulation.Reports;
 
-/// <summary>Results as a file that another run can be compared with.</summary>
+/// <summary>Reads and writes results as JSON, for comparison between runs.</summary>
 internal static class JsonReport
 {
     private static readonly JsonSerializerOptions _options = new() { WriteIndented = true };

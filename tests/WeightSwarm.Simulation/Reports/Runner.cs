@@ -5,8 +5,8 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Reports;
 
 /// <summary>
-/// Runs one scenario with one seed and collects the figures. A literal run ticks every core at every moment and sends
-/// every frame as bytes: it takes its time, and its log must be the same.
+/// Runs one scenario with one seed and collects the figures. A literal run ticks every core at every step and
+/// serialises every frame. It is slower and must produce the same log.
 /// </summary>
 internal static class Runner
 {
@@ -30,7 +30,7 @@ internal static class Runner
         }
         catch (RunOverException)
         {
-            // What was asked for; the figures are those of the time that went by.
+            // The requested time limit was reached. The figures cover the elapsed time.
         }
         Collect(world, figures);
         return new RunResult(scenario.Name, seed, world.Nodes.Length, failure, world.Log.Digest().ToString(),
@@ -40,7 +40,7 @@ internal static class Runner
             figures);
     }
 
-    /// <summary>Memory of the process at its largest so far.</summary>
+    /// <summary>Peak memory of the process so far.</summary>
     public static long PeakMiB()
     {
         using var process = Process.GetCurrentProcess();

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Simulation.Reports;
 
-/// <summary>The figures of many seeds as people read them: least, median, most.</summary>
+/// <summary>Prints the minimum, median and maximum of each figure over all seeds.</summary>
 internal static class Table
 {
     public static void Write(IReadOnlyList<RunResult> results, TextWriter output)

@@ -5,7 +5,8 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// An open network of honest nodes, each in a wide network of its own, and of many hostile ones for each of them.
+/// Base for scenarios on an open network with many hostile nodes per honest node. Each honest node is in its own wide
+/// subnet.
 /// </summary>
 internal abstract class Besieged(int perHonest) : RealScenario
 {
@@ -19,6 +20,6 @@ internal abstract class Besieged(int perHonest) : RealScenario
         return world;
     }
 
-    /// <summary>The honest nodes are the first ones; so many are they.</summary>
+    /// <summary>Returns the number of honest nodes. They come first in the node list.</summary>
     protected int Honest(SimWorld world) => world.Nodes.Length / (perHonest + 1);
 }

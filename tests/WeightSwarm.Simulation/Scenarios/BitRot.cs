@@ -6,9 +6,9 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// One bit rots in each of many copies, in at most all but one of those of any slice, and
-/// nobody notices until the scrub comes by within 35 days, or an audit before. All is found and healed, and nothing is
-/// lost meanwhile. That nobody copies rotten bytes is the piece hashes' doing: here a rotten copy serves nothing.
+/// Flips one bit in many replicas, leaving at least one intact replica of each slice. The damage stays unnoticed until
+/// an audit or the scrub (within 35 days) finds it. All of it must be found and repaired without data loss. In
+/// production, piece hashes stop corrupt data from spreading; here a corrupt replica serves nothing.
 /// </summary>
 internal sealed class BitRot(string name, int flips, int days) : RealScenario
 {
@@ -18,7 +18,7 @@ internal sealed class BitRot(string name, int flips, int days) : RealScenario
 
     public override string Name => name;
     public override string Story => string.Create(CultureInfo.InvariantCulture,
-        $"{flips} copies rot, at most all but one of a slice; all are found within {days} days and healed");
+        $"{flips} copies rot, sparing at least one per slice; all are found within {days} days and repaired");
     public override int DefaultNodes => 12;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -38,10 +38,12 @@ internal sealed class BitRot(string name, int flips, int days) : RealScenario
             PowerCuts.NothingIsLost(world);
         }
         world.RunFor(Hour);
-        if (world.Nodes.Any(n => n.Faults.Hidden.Count > 0)) throw new ScenarioFailedException("rot was not found");
+        if (world.Nodes.Any(n => n.Faults.Hidden.Count > 0))
+            throw new ScenarioFailedException("corruption was not detected");
         figures["copies that are whole again"] = found.Count(f => f.Node.Disk.Has(f.Model, f.Slice));
         ConvergesAgain(world, figures, 5 * Minute);
-        if (world.Releases.Given.Unproven > 0) throw new ScenarioFailedException("slices went without receipts");
+        if (world.Releases.Given.Unproven > 0)
+            throw new ScenarioFailedException("slices were released without proofs of possession");
     }
 
     private List<(SimNode Node, Hash256 Model, int Slice)> Rot(
@@ -65,10 +67,13 @@ internal sealed class BitRot(string name, int flips, int days) : RealScenario
         return rotten;
     }
 
-    /// <summary>The scrub reads it: withdrawn, and one piece of it is fetched. An owner's file is left alone.</summary>
+    /// <summary>
+    /// Simulates the scrub finding the damage: withdraws the slice and refetches one piece. An owner's file is left
+    /// alone.
+    /// </summary>
     private static void Found(SimNode node, Hash256 model, int slice, long bytes)
     {
-        // It was given up meanwhile.
+        // Released in the meantime.
         if (!node.Faults.IsRotten(model, slice)) return;
         node.Faults.Found(model, slice);
         node.Handle(new CoreInput.SliceLost(model, slice), EventKind.Fault);

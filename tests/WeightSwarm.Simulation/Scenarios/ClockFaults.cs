@@ -3,13 +3,14 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Clocks an hour fast, a day slow, in 2038 and drifting by one percent, and two hosts
-/// that sleep for twelve hours, with clocks that count the sleep and that do not.
+/// Tests clocks that are an hour fast, a day slow, set to 2038 or drifting by one percent. Two more hosts sleep for
+/// twelve hours, one with a clock that counts the sleep and one without.
 /// </summary>
 internal sealed class ClockFaults : RealScenario
 {
     public override string Name => "clock-faults";
-    public override string Story => "+1 h, -1 day, 2038, 1 % drift, 12 h of sleep; nothing ends or goes wrongly";
+    public override string Story =>
+        "+1 h, -1 day, 2038, 1 % drift, 12 h of sleep; nothing wrongly expires or is released";
     public override int DefaultNodes => 30;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -32,14 +33,15 @@ internal sealed class ClockFaults : RealScenario
         }
         foreach (var node in bad) node.Clock.SetRight(world.NowMs);
         bad[3].Clock.Drift(world.NowMs, 0);
-        world.Log.Say(world.NowMs, -1, "all clocks are right again");
-        figures["s to recover"] = world.RunUntil("all records of the mended are heard", 10 * Minute, 10 * Second,
+        world.Log.Say(world.NowMs, -1, "all clocks are corrected");
+        figures["s to recover"] =
+            world.RunUntil("all records of the corrected nodes are accepted", 10 * Minute, 10 * Second,
             world.ViewsEqual, world.HowViewsDiffer) / Second;
         NothingIsReleased(world);
         ConvergesAgain(world, figures, 5 * Minute);
     }
 
-    /// <summary>Good nodes keep each other's records, and believe nothing from the future.</summary>
+    /// <summary>Checks that nodes with good clocks keep each other's records and accept none from the future.</summary>
     private static void NothingEndsWrongly(SimWorld world, List<SimNode> bad)
     {
         foreach (var node in world.Live.Except(bad))
@@ -50,7 +52,7 @@ internal sealed class ClockFaults : RealScenario
             foreach (var record in node.Core.Records)
                 if (record.IssuedMs > node.Now.UnixMs + world.Timings.ClockSkewMs)
                     throw new ScenarioFailedException(
-                        $"n{node.Number} believes {TraceWords.Of(world, record)}, from ahead");
+                        $"n{node.Number} accepted {TraceWords.Of(world, record)}, dated in the future");
         }
     }
 }

@@ -3,12 +3,12 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>Wall clocks differ by as much as is allowed, and one by more.</summary>
+/// <summary>Wall clocks differ by up to the allowed skew, and one clock by more.</summary>
 internal sealed class ClockSkew : Scenario
 {
     public override string Name => "clock-skew";
     public override string Story =>
-        "clocks off by up to half the allowed skew; one far ahead: it is not heard, until mended";
+        "clocks off by up to half the allowed skew; one far ahead is ignored until corrected";
     public override int DefaultNodes => 8;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
@@ -24,17 +24,17 @@ internal sealed class ClockSkew : Scenario
         StartAll(world);
         world.RunFor(5 * Second);
         world.AddModel(0, 1, 16, 64 * MiB);
-        figures["ms to target copies"] = world.RunUntil("3 copies at the good clocks", 2 * Minute, world.TickMs,
+        figures["ms to target copies"] = world.RunUntil("3 copies on nodes with good clocks", 2 * Minute, world.TickMs,
             () => GoodCopies(world, bad) >= 3, world.CopiesInWords);
         world.RunFor(20 * Second);
         NothingMoves(world, 30 * Second);
         foreach (var node in world.Nodes.Where(n => n != bad))
         {
             if (node.Core.Nodes.ContainsKey(bad.Id))
-                throw new ScenarioFailedException($"n{node.Number} believes a record from ten minutes ahead");
+                throw new ScenarioFailedException($"n{node.Number} accepted a record dated ten minutes ahead");
             foreach (var other in world.Nodes.Where(o => o != bad))
                 if (node.Misses(other.Id))
-                    throw new ScenarioFailedException($"n{node.Number} misses n{other.Number}, which runs");
+                    throw new ScenarioFailedException($"n{node.Number} considers running node n{other.Number} absent");
         }
         LossIsSeen(world, figures, bad);
         Repair(world, figures, bad);
@@ -44,20 +44,21 @@ internal sealed class ClockSkew : Scenario
     {
         var victim = world.Nodes[..^1].Skip(1).MaxBy(n => n.Disk.Intact.Count)!;
         world.Stop(victim.Number, hostToo: true);
-        figures["ms to miss the dead"] = world.RunUntil("the dead node is missed", Minute, world.TickMs,
+        figures["ms to miss the dead"] = world.RunUntil("the dead node is detected", Minute, world.TickMs,
             () => world.Live.Where(n => n != bad).All(n => n.Misses(victim.Id)));
         figures["ms to repair"] = world.RunUntil("3 copies again", 3 * Minute, world.TickMs,
             () => GoodCopies(world, bad) >= 3, world.CopiesInWords);
     }
 
-    /// <summary>The clock is set right and the daemon restarted, as an operator would.</summary>
+    /// <summary>Corrects the clock and restarts the daemon, as an operator would.</summary>
     private static void Repair(SimWorld world, SortedDictionary<string, long> figures, SimNode bad)
     {
         world.Stop(bad.Number, hostToo: false);
         bad.Clock.SetRight(world.NowMs);
         world.Start(bad.Number, 0);
-        // Its sequence is ten minutes ahead: it is heard when time has caught up.
-        figures["ms until the mended clock is heard"] = world.RunUntil("the mended node is heard", 11 * Minute, Second,
+        // The node's sequence number is ten minutes ahead, so it is accepted once time catches up.
+        figures["ms until the mended clock is heard"] =
+            world.RunUntil("the corrected node is accepted", 11 * Minute, Second,
             () => world.Live.All(n => n.Core.Nodes.ContainsKey(bad.Id)));
         ViewsBecomeEqual(world, Minute);
     }

@@ -4,17 +4,16 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// A virtual machine is cloned, and two nodes run with one key. Both
-/// find out, take on nothing while the other is there, and do not quarrel; when one is gone the other recovers.
+/// A virtual machine is cloned, so two nodes share one key. Both must detect this, fetch nothing while the other runs,
+/// and not keep overriding each other's records. When one stops, the other recovers.
 /// </summary>
 internal sealed class CloneOfANode : RealScenario
 {
-    /// <summary>Of two nodes that say once of each model what they hold, and each quarter of an hour that they
-    /// live.</summary>
+    /// <summary>Record limit for two nodes that publish one holding per model and a renewal every 15 minutes.</summary>
     private const int MaxWords = 250;
 
     public override string Name => "clone";
-    public override string Story => "two nodes run with one key: both find out, and take on nothing until one is gone";
+    public override string Story => "two nodes share one key: both detect it and fetch nothing until one stops";
     public override int DefaultNodes => 12;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -31,7 +30,7 @@ internal sealed class CloneOfANode : RealScenario
         var original = world.Nodes[1 + (int)world.Random.NextBelow(clone.Number - 1)];
         clone.Clone(original);
         world.Start(clone.Number, 0);
-        figures["s until both know"] = world.RunUntil("both know of each other", 10 * Minute, Second,
+        figures["s until both know"] = world.RunUntil("both nodes detect the clone", 10 * Minute, Second,
             () => original.Core.CloneReason is not null && clone.Core.CloneReason is not null,
             () => $"original: {original.Core.CloneReason}; clone: {clone.Core.CloneReason}") / Second;
         NeitherTakes(world, original, clone, figures);
@@ -39,7 +38,7 @@ internal sealed class CloneOfANode : RealScenario
         world.Stop(clone.Number, hostToo: true);
         world.RunFor(Policy.Timings.LeaseTtlMs + 2 * Day);
         if (original.Core.CloneReason is { } still)
-            throw new ScenarioFailedException($"the clone is long gone, and still: {still}");
+            throw new ScenarioFailedException($"the clone stopped long ago but is still reported: {still}");
         figures["fewest copies at the end"] = world.FewestCopies();
         if (world.FewestCopies() < Copies) throw new ScenarioFailedException(world.CopiesInWords());
     }
@@ -61,7 +60,7 @@ internal sealed class CloneOfANode : RealScenario
         world.FetchBegan = (node, _, _) =>
         {
             if (node == original || node == clone)
-                throw new ScenarioFailedException($"n{node.Number} takes on a slice beside its clone");
+                throw new ScenarioFailedException($"n{node.Number} fetches a slice while its clone is running");
         };
         SortedSet<Core.Common.Values.Hash256> words = [];
         for (var model = Models; model < 3 * Models; model++)
@@ -74,7 +73,7 @@ internal sealed class CloneOfANode : RealScenario
         world.FetchBegan = null;
         figures["records of the two in a day"] = words.Count;
         if (words.Count > MaxWords)
-            throw new ScenarioFailedException("the two quarrel about what their key says");
+            throw new ScenarioFailedException("the two nodes keep overriding each other's records");
         figures["copies of new slices"] = world.FewestCopies();
         if (world.FewestCopies() < Copies) throw new ScenarioFailedException(world.CopiesInWords());
     }

@@ -3,11 +3,11 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>Three nodes of ten lose power at the same moment and never come back.</summary>
+/// <summary>30% of the nodes lose power simultaneously and never return.</summary>
 internal sealed class CrashThirty : Scenario
 {
     public override string Name => "crash-30";
-    public override string Story => "30 % of the nodes die at once, pace real, 5 copies wanted";
+    public override string Story => "30 % of the nodes die simultaneously; real timings, target of 5 copies";
     public override int DefaultNodes => 50;
     protected override Policy Policy => new(5, Timings.Real, DomainRule.Node, 1024 * MiB);
 
@@ -34,7 +34,7 @@ internal sealed class CrashThirty : Scenario
         foreach (var victim in victims) world.Stop(victim, hostToo: true);
         var crashedMs = world.NowMs;
         figures["fewest copies after the crash"] = world.FewestCopies();
-        figures["s until all see all"] = world.RunUntil("everybody misses the dead", Hour, 10 * Second, () =>
+        figures["s until all see all"] = world.RunUntil("every node detects the dead nodes", Hour, 10 * Second, () =>
             world.Live.All(n => victims.All(v => n.Misses(world.Nodes[v].Id))),
             () => WhoMissesWhom(world, victims)) / Second;
         NobodyMissesTheLiving(world);
@@ -59,9 +59,9 @@ internal sealed class CrashThirty : Scenario
             foreach (var other in world.Live)
                 if (node.Misses(other.Id))
                     throw new ScenarioFailedException(
-                        $"n{node.Number} takes n{other.Number} for absent, which is running");
+                        $"n{node.Number} considers running node n{other.Number} absent");
     }
 
     private static string WhoMissesWhom(SimWorld world, List<int> victims) => string.Join(", ", victims
-        .Select(v => $"n{v} missed by {world.Live.Count(n => n.Misses(world.Nodes[v].Id))} of {world.Live.Count()}"));
+        .Select(v => $"n{v} absent for {world.Live.Count(n => n.Misses(world.Nodes[v].Id))} of {world.Live.Count()}"));
 }

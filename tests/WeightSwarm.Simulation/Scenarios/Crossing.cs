@@ -5,15 +5,15 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// A network grows over the threshold and shrinks below it again. The nodes that come and go have no room, so that all
-/// of it is about records: no copy is lost, and none is fetched that need not be.
+/// A network grows above the sharding threshold and shrinks below it again. The nodes that join and leave donate no
+/// space, so only records move: no replica may be lost or fetched needlessly.
 /// </summary>
 internal sealed class Crossing : Scenario
 {
     private const int Models = 24, Slices = 4, Copies = 3, Stay = 16, Above = 24, Below = 20;
 
     public override string Name => "buckets-cross";
-    public override string Story => $"a network grows over {Above} nodes and shrinks below {Below}, twice; 8 buckets";
+    public override string Story => $"a network grows above {Above} nodes and shrinks below {Below}, twice; 8 buckets";
     public override int DefaultNodes => 32;
     protected override Policy Policy => new(Copies, Timings.Drill, DomainRule.Node, 64 * MiB);
 
@@ -50,7 +50,7 @@ internal sealed class Crossing : Scenario
             world.RunFor(Second / 5);
             world.Start(node, world.AnyLive());
         }
-        figures["ms to part"] = world.RunUntil("all nodes are parted", Minute, world.TickMs,
+        figures["ms to part"] = world.RunUntil("all nodes are sharded", Minute, world.TickMs,
             () => world.Live.All(n => n.Core.Buckets is not null));
         HaveTheirs(world);
         world.RunFor(2 * Minute);
@@ -60,7 +60,7 @@ internal sealed class Crossing : Scenario
     private static void Shrink(SimWorld world, SortedDictionary<string, long> figures)
     {
         for (var node = Stay; node < world.Nodes.Length; node++) world.Stop(node, hostToo: true);
-        figures["ms to join"] = world.RunUntil("no node is parted", 2 * Minute, world.TickMs,
+        figures["ms to join"] = world.RunUntil("no node is sharded", 2 * Minute, world.TickMs,
             () => world.Live.All(n => n.Core.Buckets is null));
         HaveTheirs(world);
         world.RunFor(2 * Minute);

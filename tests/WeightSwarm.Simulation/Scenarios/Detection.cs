@@ -6,9 +6,9 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// How long it takes until everybody misses a node that lost power, and how often one is missed that runs, while
-/// frames are lost, and perhaps while some nodes hardly get a processor: they run for a second, and then not for up to
-/// a minute and a half.
+/// Measures how long all nodes take to detect a node that lost power, and how often a running node is considered
+/// absent. Frames are lost, and some nodes may be starved of CPU: they run for a second, then stall for up to 90
+/// seconds.
 /// </summary>
 internal sealed class Detection(string name, int days, int lostPerThousand, int starvedPercent) : Scenario
 {
@@ -16,7 +16,7 @@ internal sealed class Detection(string name, int days, int lostPerThousand, int 
 
     public override string Name => name;
     public override string Story => string.Create(CultureInfo.InvariantCulture,
-        $"{days} days, {lostPerThousand / 10} % loss, {starvedPercent} % of nodes starved: who misses whom, how soon");
+        $"{days} days, {lostPerThousand / 10} % loss, {starvedPercent} % of nodes starved: failure detection");
     public override int DefaultNodes => 40;
     protected override Policy Policy => new(5, Timings.Real, DomainRule.Node, 128 * MiB);
 
@@ -57,7 +57,7 @@ internal sealed class Detection(string name, int days, int lostPerThousand, int 
         if (node.Awake) node.Sleep(stallMs, countsSleep: true);
         world.In(stallMs + 1, () =>
         {
-            // As a daemon does that finds itself late.
+            // A real daemon reports its lag in the same way.
             if (node.Awake) node.Handle(new CoreInput.Lagged(stallMs), EventKind.Start);
             world.In(Second, () => Starve(world, number));
         });

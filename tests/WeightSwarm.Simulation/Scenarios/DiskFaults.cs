@@ -6,8 +6,8 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Disks rot, fill up and vanish. Of each slice at most four copies of five are hit, and what is hit is found within a
-/// day; a volume that vanishes comes back after some hours, with all that was on it.
+/// Disks corrupt data, fill up and disappear. At most four of each slice's five replicas are damaged, and the damage is
+/// found within a day. A volume that disappears returns intact after some hours.
 /// </summary>
 internal sealed class DiskFaults : RealScenario
 {
@@ -32,7 +32,8 @@ internal sealed class DiskFaults : RealScenario
             var lost = world.LostSlices(_ => true);
             if (lost > 0) throw new ScenarioFailedException($"I1: {lost} slices have no intact copy left");
         }
-        if (world.Nodes.Any(n => n.Faults.Hidden.Count > 0)) throw new ScenarioFailedException("rot was not found");
+        if (world.Nodes.Any(n => n.Faults.Hidden.Count > 0))
+            throw new ScenarioFailedException("corruption was not detected");
         NothingIsReleased(world);
         ConvergesAgain(world, figures, 5 * Minute);
     }

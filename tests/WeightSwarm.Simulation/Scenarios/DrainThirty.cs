@@ -6,14 +6,14 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Three nodes in ten drain at once, among them all holders of some slice, and one of
-/// these waits for nobody. The others leave only when copies elsewhere are proved; the one in a hurry serves its trash,
-/// and nothing is lost.
+/// 30% of the nodes drain simultaneously, including all holders of one slice. One has an immediate deadline and keeps
+/// serving from its trash. The others leave only when replicas elsewhere are proven. Nothing may be lost.
 /// </summary>
 internal sealed class DrainThirty : Scenario
 {
     public override string Name => "drain-30";
-    public override string Story => "30 % drain at once, with all holders of a slice; one of them at once, unproven";
+    public override string Story =>
+        "30 % drain together, including all holders of a slice; one does not wait for proofs";
     public override int DefaultNodes => 20;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
@@ -24,7 +24,7 @@ internal sealed class DrainThirty : Scenario
         world.RunFor(5 * Second);
         var entry = world.AddModel(0, 1, 24, 64 * MiB);
         CopiesReach(world, 3, 2 * Minute);
-        // Whoever added it is gone: all copies are in donations.
+        // Stop the node that added the model, so that all replicas are in donations.
         world.Stop(0, hostToo: true);
         CopiesReach(world, 3, 3 * Minute);
         world.RunFor(20 * Second);
@@ -37,13 +37,14 @@ internal sealed class DrainThirty : Scenario
             () => leaving.All(n => n.Disk.Intact.Count == 0),
             () => string.Join("\n  ", leaving.SelectMany(n => n.Core.Releases.Select(r => $"n{n.Number}: {r}"))));
         (figures["slices given up with receipts"], figures["without"]) = world.Releases.Given;
-        if (world.Releases.Given.Unproven > 24) throw new ScenarioFailedException("more than one node left unproven");
+        if (world.Releases.Given.Unproven > 24)
+            throw new ScenarioFailedException("more than one node released slices without proofs");
         foreach (var node in leaving) world.Stop(node.Number, hostToo: true);
         CopiesReach(world, 3, 3 * Minute);
         ViewsBecomeEqual(world, Minute);
     }
 
-    /// <summary>The holders of one slice first, then others.</summary>
+    /// <summary>Picks the nodes to drain: the holders of one slice first, then others.</summary>
     private static List<SimNode> Leaving(SimWorld world, Entry entry)
     {
         var slice = (int)world.Random.NextBelow(entry.Slices);

@@ -6,11 +6,12 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>A third of the nodes drain at once; each leaves only when others have proved their copies.</summary>
+/// <summary>A third of the nodes drain simultaneously. Each leaves only after others prove their replicas.</summary>
 internal sealed class Draining : Scenario
 {
     public override string Name => "drain";
-    public override string Story => "nine nodes, pace drill, 3 copies of 12 slices; three drain at once and end empty";
+    public override string Story =>
+        "nine nodes, drill timings, 3 copies of 12 slices; three drain together and end up empty";
     public override int DefaultNodes => 9;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
@@ -27,11 +28,12 @@ internal sealed class Draining : Scenario
             () => leaving.All(n => n.Disk.Intact.Count == 0),
             () => string.Join("\n  ", leaving.SelectMany(n => n.Core.Releases.Select(r => $"n{n.Number}: {r}"))));
         figures["slices given up"] = world.Releases.Given.Proven;
-        if (world.Releases.Given.Unproven > 0) throw new ScenarioFailedException("slices went without receipts");
+        if (world.Releases.Given.Unproven > 0)
+            throw new ScenarioFailedException("slices were released without proofs of possession");
         CopiesReach(world, 3, Minute);
     }
 
-    /// <summary>What the daemon tells its core when its owner says drain.</summary>
+    /// <summary>Sends the core the same inputs as the daemon's drain command.</summary>
     private static void Drain(SimNode node)
     {
         node.Describe(draining: true);

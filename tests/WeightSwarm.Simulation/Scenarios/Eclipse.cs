@@ -5,16 +5,15 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Nine of ten addresses that a node knows are one owner's, whose nodes dial it, let
-/// themselves be linked, and pass nothing on. Nodes restart, one after the other; each must find an honest neighbour,
-/// and see everything that it missed.
+/// Eclipse attack: nine in ten addresses a node knows belong to one attacker, whose nodes connect, become neighbours
+/// and forward nothing. Honest nodes restart in turn; each must find an honest neighbour and catch up.
 /// </summary>
 internal sealed class Eclipse() : Besieged(PerHonest)
 {
     private const int PerHonest = 9, Victims = 20;
 
     public override string Name => "eclipse";
-    public override string Story => "20 restarts among nine hostile nodes for each honest one; nobody is shut in";
+    public override string Story => "20 restarts with nine hostile nodes per honest one; no node is isolated";
     public override int DefaultNodes => 20;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -46,7 +45,7 @@ internal sealed class Eclipse() : Besieged(PerHonest)
             $"n{victim} has an honest neighbour", 15 * Minute, Second,
             () => HonestNeighbours(world, node) > 0, () => Words(world, node)) / Second);
         Most(figures, "s to what it missed", world.RunUntil(
-            $"n{victim} sees what it missed", 15 * Minute, Second,
+            $"n{victim} catches up", 15 * Minute, Second,
             () => node.Core.View is { } view && view.Models.Any(m => m.Entry.ModelId == missed.ModelId),
             () => Words(world, node)) / Second);
         world.RunFor(20 * Minute);
@@ -59,8 +58,8 @@ internal sealed class Eclipse() : Besieged(PerHonest)
         node.Core.Peers.Count(p => p.Active && world.NodeOf(p.Peer).Up);
 
     private static string Words(SimWorld world, SimNode node) =>
-        $"{HonestNeighbours(world, node)} of {node.Core.Peers.Count(p => p.Active)} neighbours are honest, " +
-        $"of {node.Core.Peers.Count()} streams {node.Core.Peers.Count(p => world.NodeOf(p.Peer).Up)}";
+        $"{HonestNeighbours(world, node)} of {node.Core.Peers.Count(p => p.Active)} neighbours and " +
+        $"{node.Core.Peers.Count(p => world.NodeOf(p.Peer).Up)} of {node.Core.Peers.Count()} streams are honest";
 
     private static void Most(SortedDictionary<string, long> figures, string name, long value) =>
         figures[name] = Math.Max(figures.GetValueOrDefault(name), value);

@@ -4,11 +4,11 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>Five nodes on one machine; one holder dies for good, and the others make its copies anew.</summary>
+/// <summary>Five nodes on one machine. One holder dies permanently and the others replace its replicas.</summary>
 internal sealed class FiveDrill : Scenario
 {
     public override string Name => "five-drill";
-    public override string Story => "five nodes, pace drill, 3 copies of 16 slices; one holder dies for good";
+    public override string Story => "five nodes, drill timings, 3 copies of 16 slices; one holder dies permanently";
     public override int DefaultNodes => 5;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
@@ -25,7 +25,7 @@ internal sealed class FiveDrill : Scenario
         var victim = world.Nodes.Skip(1).MaxBy(n => n.Disk.Intact.Count)!.Number;
         world.Stop(victim, hostToo: true);
         var witness = world.Live.First();
-        figures["ms to see the loss"] = world.RunUntil("health falls", Minute, world.TickMs,
+        figures["ms to see the loss"] = world.RunUntil("health drops", Minute, world.TickMs,
             () => witness.WorstHealth() is { Counted: < 3 });
         figures["ms to repair"] = CopiesReach(world, 3, 3 * Minute);
         world.RunUntil("health is safe again", 10 * Second, world.TickMs,

@@ -2,11 +2,11 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>Four sides that part and meet every ten minutes, for six hours.</summary>
+/// <summary>The network splits into four partitions and heals, alternating every ten minutes for six hours.</summary>
 internal sealed class FlappingFour : RealScenario
 {
     public override string Name => "flap-4";
-    public override string Story => "four sides part and meet every 10 min for 6 h; no oscillation, no releases";
+    public override string Story => "four partitions split or heal every 10 min for 6 h; no oscillation, no releases";
     public override int DefaultNodes => 24;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -28,7 +28,7 @@ internal sealed class FlappingFour : RealScenario
         }
         NothingIsReleased(world);
         figures["fetches while flapping"] = begun.Values.Sum();
-        // Six hours are less than the life of a claim.
+        // A claim lasts longer than six hours, so each side fetches a slice at most once.
         foreach (var ((side, _, slice), count) in begun)
             if (count > 1)
                 throw new ScenarioFailedException($"side {side} claimed slice {slice} {count} times");

@@ -5,16 +5,17 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// The part that a core sees: fifty strangers send well-formed garbage at 10 MB/s each to
-/// one node. (Bytes that are no frames, and content that nobody asked for, end before the core; a flood on real sockets
-/// is a test of the daemon.)
+/// Fifty unknown peers each send well-formed garbage to one node at 10 MB/s. Only traffic that reaches the core is
+/// simulated: invalid frames and unrequested content are dropped earlier, and the daemon's tests cover floods on real
+/// sockets.
 /// </summary>
 internal sealed class GarbageFlood : Scenario
 {
     private const int Strangers = 50, BytesPerSecond = 10_000_000, Rounds = 60, Victim = 1;
 
     public override string Name => "garbage";
-    public override string Story => "fifty strangers flood a node; banned in 5 s, honest records within twice p99";
+    public override string Story =>
+        "fifty peers flood a node; banned in 5 s, p99 latency of honest records at most doubles";
     public override int DefaultNodes => 12;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
@@ -29,15 +30,16 @@ internal sealed class GarbageFlood : Scenario
         world.RunFor(20 * Second);
         var quietMs = Say(world, honest, 2);
         var strangers = Flood(world, honest);
-        figures["ms to ban all"] = world.RunUntil("all strangers are banned", 5 * Second, 10,
+        figures["ms to ban all"] = world.RunUntil("all flooding peers are banned", 5 * Second, 10,
             () => world.Nodes[Victim].Core.Bans.Count() >= Strangers,
-            () => $"{world.Nodes[Victim].Core.Bans.Count()} of {Strangers} are");
+            () => $"{world.Nodes[Victim].Core.Bans.Count()} of {Strangers} banned");
         var floodedMs = Say(world, honest, 4);
         figures["honest p99 ms, quiet"] = quietMs;
         figures["honest p99 ms, flooded"] = floodedMs;
         figures["kB of garbage"] = strangers.Sum(s => s.Sent) / 1000;
         if (floodedMs > 2 * quietMs)
-            throw new ScenarioFailedException($"honest records take {floodedMs} ms, and {quietMs} without the flood");
+            throw new ScenarioFailedException(
+                $"honest records take {floodedMs} ms, against {quietMs} ms without the flood");
         foreach (var node in world.Live)
             if (node.Core.Bans.Any(b => world.NodeOf(b.Peer).Number < honest))
                 throw new ScenarioFailedException($"n{node.Number} bans an honest node");
@@ -56,21 +58,19 @@ internal sealed class GarbageFlood : Scenario
         return strangers;
     }
 
-    /// <summary>
-    /// Nodes say in turn what they donate; the 99th of a hundred delays from a saying to a node that hears it, ms.
-    /// </summary>
+    /// <summary>Has nodes announce new donation sizes in turn. Returns the p99 propagation delay in ms.</summary>
     private static long Say(SimWorld world, int honest, long gibibytes)
     {
         List<long> delays = [];
         for (var round = 0; round < Rounds; round++)
         {
-            // Each differs from the one before, as it is told: rounded to a power of two, or to one and a half of it.
+            // Sizes are published rounded to 1 or 1.5 times a power of two; each must differ from the last.
             var (author, bytes) = (round % honest, (gibibytes << 30) + (gibibytes << 29) * (round / honest % 2));
             world.Nodes[author].Disk.QuotaBytes = bytes;
             world.Nodes[author].Transfers.TellRoom();
             var deaf = world.Live.Where(n => n.Number != author).ToList();
             var saidMs = world.NowMs;
-            world.RunUntil("an honest record is everywhere", Minute, 10, () =>
+            world.RunUntil("an honest record reaches every node", Minute, 10, () =>
             {
                 var heard = deaf.RemoveAll(
                     n => (long)n.Core.Nodes[world.Nodes[author].Id].DonatedBytes == bytes);

@@ -5,9 +5,9 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// SIGKILL at random moments of download, verification and publication, ten thousand in
-/// twenty seeds of 500. What was recorded is held at once, nothing else is advertised, and little is fetched twice.
-/// Real daemons do the same in CrashTests, a few times.
+/// Sends SIGKILL at random moments of download, verification and publication (500 kills per seed, 10,000 over twenty
+/// seeds). After a restart, recorded slices are held immediately, nothing else is advertised, and little is fetched
+/// twice. CrashTests does the same a few times with real daemons.
 /// </summary>
 internal sealed class KillPoints(string name, int kills) : Scenario
 {
@@ -16,7 +16,7 @@ internal sealed class KillPoints(string name, int kills) : Scenario
 
     public override string Name => name;
     public override string Story => string.Create(CultureInfo.InvariantCulture,
-        $"{kills} kills in the middle of downloads, flushes and holdings, pace drill");
+        $"{kills} kills during downloads, flushes and publication of holdings; drill timings");
     public override int DefaultNodes => 6;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, 64 * MiB);
 
@@ -37,7 +37,7 @@ internal sealed class KillPoints(string name, int kills) : Scenario
         {
             if (kill % ModelEvery == 0) world.AddModel(0, kill, 4, 64 * MiB);
             world.RunFor(world.Random.NextBelow(1_500));
-            // One that fetches, if there is any: at rest there is little to break.
+            // Prefer a node that is fetching: killing an idle one tests little.
             var fetching = world.Live.Where(n => n.Transfers.Count > 0).ToList();
             var node = fetching.Count > 0 ? fetching[(int)world.Random.NextBelow(fetching.Count)]
                 : world.Nodes[world.Random.NextBelow(world.Nodes.Length)];

@@ -8,9 +8,9 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Three nodes in ten lie. Half of them claim every slice that is catalogued, at once,
-/// and hold nothing; the others hold what they took for some days and then drop it all, and claim it as before. Each
-/// false copy must be found, 99 in 100 within 48 hours, and the copies that are wanted must be there in the end.
+/// 30% of the nodes lie. Half of them immediately advertise every catalogued slice and hold nothing. The others hold
+/// their slices for some days, then delete them but keep advertising them. Every false replica must be detected, 99%
+/// within 48 hours, and the replica target must be met in the end.
 /// </summary>
 internal sealed class Liars(string name, int days) : RealScenario
 {
@@ -18,7 +18,7 @@ internal sealed class Liars(string name, int days) : RealScenario
 
     public override string Name => name;
     public override string Story => string.Create(CultureInfo.InvariantCulture,
-        $"30 % lie: half hold nothing of all that they claim, half drop it after {days} days; audits find it out");
+        $"30 % lie: half advertise slices they never held, half delete theirs after {days} days; audits detect both");
     public override int DefaultNodes => 40;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -43,9 +43,9 @@ internal sealed class Liars(string name, int days) : RealScenario
         world.RunFor(Math.Max(0, FoundWithin - (world.NowMs - startMs) + Day));
         book.Tell(figures);
         if (figures["min to find, p99"] > FoundWithin / Minute)
-            throw new ScenarioFailedException($"1 in 100 false copies is found only after {FoundWithin / Hour} h");
+            throw new ScenarioFailedException($"1 % of false copies take longer than {FoundWithin / Hour} h to detect");
         if (world.Audits.Outcomes.GetValueOrDefault(ChallengeOutcome.NotHeld) > 0)
-            throw new ScenarioFailedException("an honest holder denies what it claims");
+            throw new ScenarioFailedException("an honest holder denies holding a slice it advertises");
         HonestKeepTheirCredit(world, liars);
     }
 
@@ -78,10 +78,10 @@ internal sealed class Liars(string name, int days) : RealScenario
             foreach (var copy in node.Core.Audits.Failed.Keys)
                 if (!liars.Contains(world.NodeOf(copy.Holder)))
                     throw new ScenarioFailedException(
-                        $"n{node.Number} says that n{world.NodeOf(copy.Holder).Number}, which is honest, failed");
+                        $"n{node.Number} reports a failed audit of honest node n{world.NodeOf(copy.Holder).Number}");
     }
 
-    /// <summary>When each lie began, and when the first auditor found it.</summary>
+    /// <summary>Tracks when each lie started and when an auditor first detected it.</summary>
     private sealed class Lies
     {
         private readonly SimWorld _world;

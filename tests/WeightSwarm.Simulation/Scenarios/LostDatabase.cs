@@ -3,15 +3,15 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// The database is deleted, or found damaged and put aside, on one node and then on three
-/// in ten at once. They join anew, read what lies in their donations, and hold it again; not a byte is deleted.
+/// The database is deleted, or set aside as corrupt, on one node and then on 30% simultaneously. The nodes rejoin, scan
+/// their donations and hold the slices again. Nothing may be deleted.
 /// </summary>
 internal sealed class LostDatabase : RealScenario
 {
     private const long JoinMs = 5 * Minute;
 
     public override string Name => "database-lost";
-    public override string Story => "1 node and then 30 % lose their databases; their data is read and held again";
+    public override string Story => "1 node and then 30 % lose their databases; their data is scanned and held again";
     public override int DefaultNodes => 20;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -40,7 +40,7 @@ internal sealed class LostDatabase : RealScenario
         foreach (var number in numbers) world.Start(number, 0);
         var scanMs = before.Max(b => b.Value.Sum(k => world.Entry(k.Model).GetSliceBytes(k.Slice)))
             * Second / world.ReadBytesPerSecond;
-        return world.RunUntil("all that lay there is held again", JoinMs + scanMs, Second,
+        return world.RunUntil("all stored slices are held again", JoinMs + scanMs, Second,
             () => before.All(b => b.Value.All(k => Holds(world.Nodes[b.Key], k))),
             () => string.Join(", ", before.Select(b =>
                 $"n{b.Key} {b.Value.Count(k => Holds(world.Nodes[b.Key], k))} of {b.Value.Count}")));
@@ -49,7 +49,7 @@ internal sealed class LostDatabase : RealScenario
     private static bool Holds(SimNode node, (Core.Common.Values.Hash256 Model, int Slice) key)
     {
         if (!node.Disk.Has(key.Model, key.Slice))
-            throw new ScenarioFailedException($"n{node.Number} has deleted slice {key.Slice} without its database");
+            throw new ScenarioFailedException($"n{node.Number} deleted slice {key.Slice} after losing its database");
         return node.Core.Held.TryGetValue(key.Model, out var held) && held.Contains(key.Slice);
     }
 }

@@ -4,10 +4,10 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Volumes vanish, come up empty and are mounted read-only, some in the middle of
-/// downloads, one for longer than the grace, and one daemon is restarted meanwhile. To the daemon all three are the
-/// same: its marker is not there, or cannot be written. It is away, says so, holds what it held, and fetches nothing in
-/// its place; when the volume is back nothing is deleted.
+/// Volumes disappear, come up empty or are mounted read-only, some during downloads and one for longer than the grace
+/// period. One daemon restarts meanwhile. The daemon treats all three cases alike, because its marker file is missing
+/// or not writable: it reports the volume as unavailable, keeps its holdings and fetches no replacements. Nothing is
+/// deleted when the volume returns.
 /// </summary>
 internal sealed class Mounts : RealScenario
 {
@@ -25,7 +25,8 @@ internal sealed class Mounts : RealScenario
         world.FetchBegan = (node, _, slice) =>
         {
             if (!node.Disk.Mounted)
-                throw new ScenarioFailedException($"n{node.Number} fetches slice {slice}; its volume is away");
+                throw new ScenarioFailedException(
+                    $"n{node.Number} fetches slice {slice} while its volume is unavailable");
         };
         for (var i = 0; i < nodes.Count; i++)
         {
@@ -45,12 +46,12 @@ internal sealed class Mounts : RealScenario
         }
         foreach (var (node, slices) in held)
             if (!slices.IsSubsetOf(node.Disk.Intact.Keys))
-                throw new ScenarioFailedException($"n{node.Number} has lost what was on a volume that came back");
+                throw new ScenarioFailedException($"n{node.Number} lost slices from a volume that came back");
         NothingIsReleased(world);
         ConvergesAgain(world, figures, 10 * Minute);
     }
 
-    /// <summary>Away is not empty: the word of all that it holds stands, as another node has it.</summary>
+    /// <summary>Checks that another node still sees the full holdings of a node whose volume is unavailable.</summary>
     private static void SaysWhatItHolds(SimWorld world, SimNode node)
     {
         var other = world.Nodes.First(n => n != node);
@@ -62,7 +63,7 @@ internal sealed class Mounts : RealScenario
                 : 0;
             if (said < model.Count() && !node.Disk.Mounted)
                 throw new ScenarioFailedException(
-                    $"n{node.Number} says that it holds {said} slices; {model.Count()} are on a volume that is away");
+                    $"n{node.Number} advertises {said} slices but has {model.Count()} on an unavailable volume");
         }
     }
 }

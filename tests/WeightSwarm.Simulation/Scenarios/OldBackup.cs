@@ -3,11 +3,12 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>A node comes back from a backup of many days ago.</summary>
+/// <summary>A node is restored from a backup that is many days old.</summary>
 internal sealed class OldBackup(string name, int days) : RealScenario
 {
     public override string Name => name;
-    public override string Story => $"a node returns from a backup of {days} days ago; it is heard, nothing goes back";
+    public override string Story =>
+        $"a node is restored from a {days}-day-old backup; it is accepted, nothing is rolled back";
     public override int DefaultNodes => 12;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -29,10 +30,11 @@ internal sealed class OldBackup(string name, int days) : RealScenario
             node.Disk.Intact.Remove(key);
         node.Faults.HasOldRecords = true;
         world.Start(node.Number, 0);
-        figures["s until it is heard"] = world.RunUntil("all have a new record of the node", 10 * Minute, Second,
+        figures["s until it is heard"] =
+            world.RunUntil("all nodes have a new record from the restored node", 10 * Minute, Second,
             () => world.Live.All(n => n.Core.Records.Any(r =>
                 r.Author == node.Id && r.Kind == RecordKind.Node && r.Seq > newest))) / Second;
-        // What it says that it holds is what it has: the oracle sees to it at each of its records.
+        // The oracle checks each holding the node publishes against its disk.
         ConvergesAgain(world, figures, 10 * Minute);
         NothingIsReleased(world);
     }
