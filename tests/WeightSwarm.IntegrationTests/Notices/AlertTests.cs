@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Notices;
 
-/// <summary>The rules that users give to Prometheus, judged by its own tools, and fired by a real daemon.</summary>
+/// <summary>Checks the shipped Prometheus alert rules with promtool and against a real daemon.</summary>
 public sealed class AlertTests
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(90);
@@ -31,7 +31,7 @@ public sealed class AlertTests
         Directory.Move(swarm.DonationOf(0), swarm.At("unplugged"));
 
         var port = OtherProgram.FreePort();
-        // Nobody waits for hours here: what is true is told at once.
+        // Remove the hours-long waiting periods so that alerts fire immediately.
         await File.WriteAllTextAsync(
             swarm.At("alerts.yml"), Regex.Replace(await File.ReadAllTextAsync(_rules), @"for: \w+", "for: 0s"));
         await File.WriteAllTextAsync(swarm.At("prometheus.yml"), string.Create(CultureInfo.InvariantCulture, $$"""
@@ -48,7 +48,7 @@ public sealed class AlertTests
         ]))!;
         try
         {
-            // Nobody reads what it logs, and it must not wait for that.
+            // Drain the output so that Prometheus does not block on a full pipe.
             prometheus.BeginOutputReadLine();
             prometheus.BeginErrorReadLine();
             foreach (var alert in new[] { "WeightSwarmLastCopy", "WeightSwarmDanger", "WeightSwarmNeedsYou" })
@@ -81,7 +81,7 @@ public sealed class AlertTests
                 }
                 return seen.Contains($"\"alertname\":\"{alert}\"", StringComparison.Ordinal);
             },
-            _timeout, () => $"{alert} does not fire, but {seen}");
+            _timeout, () => $"{alert} did not fire; last response: {seen}");
     }
 
     private static string Here([CallerFilePath] string file = "") => Path.GetDirectoryName(file)!;

@@ -5,7 +5,7 @@ using System.Text;
 
 namespace WeightSwarm.IntegrationTests.Notices;
 
-/// <summary>A mail server on loopback (SMTP, RFC 5321) that keeps what it is given.</summary>
+/// <summary>An SMTP server (RFC 5321) on loopback that records the mail it receives.</summary>
 internal sealed class MailSink : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -19,7 +19,7 @@ internal sealed class MailSink : IDisposable
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    /// <summary>Each mail with its envelope.</summary>
+    /// <summary>The received messages, each with its envelope.</summary>
     public IReadOnlyList<string> Got => [.. _got];
 
     public void Dispose() => _listener.Dispose();
@@ -40,7 +40,7 @@ internal sealed class MailSink : IDisposable
         }
     }
 
-    /// <summary>Envelope and headers as they came, and behind them the text, which comes in base64.</summary>
+    /// <summary>Returns the envelope and headers unchanged, followed by the body decoded from base64.</summary>
     private static string Readable(string mail)
     {
         var body = mail.IndexOf("\n\n", StringComparison.Ordinal) + 2;

@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Notices;
 
-/// <summary>A real daemon whose donated folder goes away, and those who are told of it.</summary>
+/// <summary>Notifications from a real daemon, for example when its donated folder disappears.</summary>
 public sealed class NotifyTests
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
@@ -54,14 +54,14 @@ public sealed class NotifyTests
         chat.Status = StatusCodes.Status302Found;
         var test = await node.RunAsync("notify", "test");
         Assert.Equal(1, test.ExitCode);
-        Assert.Contains("answered 302", test.Output, StringComparison.Ordinal);
+        Assert.Contains("returned 302", test.Output, StringComparison.Ordinal);
         Assert.Equal(0, chat.Strays);
         await Eventually.True(
             async () => (await node.RunAsync("doctor")).Output.Contains("not-told", StringComparison.Ordinal),
             _timeout, () => node.LogTail);
 
         chat.Status = StatusCodes.Status200OK;
-        Assert.Contains("answered 200 OK: ok", (await node.RunAsync("notify", "test")).Succeeded().Output,
+        Assert.Contains("returned 200 OK: ok", (await node.RunAsync("notify", "test")).Succeeded().Output,
             StringComparison.Ordinal);
         Assert.DoesNotContain("not-told", (await node.RunAsync("doctor")).Output, StringComparison.Ordinal);
     }
@@ -84,12 +84,13 @@ public sealed class NotifyTests
         using var work = new WorkFolder();
         await using var node = await DaemonProcess.StartAsync(work.At("state"));
         (await node.RunAsync("notify", "add", "https://chat.example.org/hook"))
-            .Failed(2, "bad-receiver", "listens on 127.0.0.1 only");
-        (await node.RunAsync("notify", "add", "/bin/sh")).Failed(2, "bad-receiver", "take the message for commands");
+            .Failed(2, "bad-receiver", "listens only on 127.0.0.1");
+        (await node.RunAsync("notify", "add", "/bin/sh"))
+            .Failed(2, "bad-receiver", "would run the message as commands");
         (await node.RunAsync("notify", "remove", "anna")).Failed(3, "no-such-receiver", "weightswarm notify");
     }
 
     private static Task ToldAsync(WebhookSink chat, DaemonProcess node, string name) => Eventually.True(
         () => chat.Told.Contains(name), _timeout,
-        () => $"{name} is not told, but {string.Join(", ", chat.Told)}\n{node.LogTail}");
+        () => $"{name} was not reported; received: {string.Join(", ", chat.Told)}\n{node.LogTail}");
 }

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace WeightSwarm.IntegrationTests.Notices;
 
-/// <summary>A chat tool's webhook on loopback: keeps what it is sent.</summary>
+/// <summary>A chat webhook on loopback that records the messages it receives.</summary>
 internal sealed class WebhookSink : IAsyncDisposable
 {
     private readonly WebApplication _app;
@@ -36,18 +36,18 @@ internal sealed class WebhookSink : IAsyncDisposable
         });
     }
 
-    /// <summary>What it answers with.</summary>
+    /// <summary>The HTTP status to respond with.</summary>
     public int Status { get; set; } = StatusCodes.Status200OK;
 
-    /// <summary>Requests to other addresses than its own.</summary>
+    /// <summary>Number of requests to paths other than the webhook's.</summary>
     public int Strays { get; private set; }
 
-    /// <summary>Everything that it took.</summary>
+    /// <summary>The accepted messages.</summary>
     public IReadOnlyList<JsonElement> Got => [.. _got];
 
     public string Address => $"{_app.Urls.First()}/hook";
 
-    /// <summary>The names of the troubles that it was told of, in that order, with - before what is over.</summary>
+    /// <summary>Names of the reported problems, in order. Resolved problems are prefixed with "-".</summary>
     public IEnumerable<string> Told => Got.SelectMany(message => Names(message, "troubles", "")
         .Concat(Names(message, "over", "-")));
 

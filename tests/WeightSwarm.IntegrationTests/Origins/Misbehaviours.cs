@@ -5,12 +5,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace WeightSwarm.IntegrationTests.Origins;
 
-/// <summary>The ways in which origins are known to misbehave.</summary>
+/// <summary>Known ways in which origin servers misbehave.</summary>
 internal static class Misbehaviours
 {
     private const int Times = 2, MaxAtOnce = 100_000;
 
-    /// <summary>By name. Those that never end say so in their name.</summary>
+    /// <summary>Returns the misbehaviour with the given name.</summary>
     public static Misbehaviour Of(string name) => name switch
     {
         "none" => _ => Task.FromResult(false),
@@ -39,7 +39,7 @@ internal static class Misbehaviours
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "unknown"),
     };
 
-    /// <summary>Gives one byte of one file wrongly, always.</summary>
+    /// <summary>Always corrupts one byte of one file.</summary>
     public static Misbehaviour WrongBytes(string path, int at) => async request =>
     {
         if (request.Path != path || at < request.First || at > request.Last) return false;
@@ -136,12 +136,12 @@ internal static class Misbehaviours
         }
         catch (OperationCanceledException)
         {
-            // The other side has the part that it wants.
+            // The client disconnected once it had the part it needed.
         }
         return true;
     }
 
-    /// <summary>Never gives more than so much of a range, and says so (RFC 9110 section 14.2).</summary>
+    /// <summary>Caps the length of each range and reports the shorter range (RFC 9110 section 14.2).</summary>
     private static async Task<bool> Cap(OriginRequest request)
     {
         if (request.Last - request.First < MaxAtOnce) return false;
@@ -151,7 +151,7 @@ internal static class Misbehaviours
         return true;
     }
 
-    /// <summary>The same, but it promises the whole range and hangs up.</summary>
+    /// <summary>Announces the full range, but closes the connection after the capped length.</summary>
     private static async Task<bool> CutOff(OriginRequest request)
     {
         if (request.Last - request.First < MaxAtOnce) return false;
@@ -169,7 +169,7 @@ internal static class Misbehaviours
 
     private static string Escaped(string path) => string.Join('/', path.Split('/').Select(Uri.EscapeDataString));
 
-    /// <summary>To a signed URL, each of which is good for so many requests, and then refused with 403.</summary>
+    /// <summary>Redirects to signed URLs, each of which returns 403 after the given number of uses.</summary>
     private static Misbehaviour Redirects(int uses, bool cuts = false)
     {
         var issued = 0;

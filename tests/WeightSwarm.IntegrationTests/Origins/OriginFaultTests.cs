@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Origins;
 
-/// <summary>A real engine fetches through the shim, whatever the origin does; see the names.</summary>
+/// <summary>A real engine downloads through the shim however the origin misbehaves.</summary>
 public sealed class OriginFaultTests(ITestOutputHelper output)
 {
     [Theory]
@@ -100,7 +100,7 @@ public sealed class OriginFaultTests(ITestOutputHelper output)
 
         var rate = (torrent.Pieces - before) * (64L << 10) / Stopwatch.GetElapsedTime(begun).TotalSeconds;
         output.WriteLine($"{rate / limit:P1} of the limit");
-        // A busy machine may be slower; the first half has used up the allowance with which an engine begins.
+        // A busy machine may be slower. The first half used up the engine's initial burst allowance.
         Assert.InRange(rate, 0, 1.25 * limit);
     }
 

@@ -14,7 +14,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.IntegrationTests.Origins;
 
-/// <summary>A real engine, the daemon's shim and an origin, without a daemon around them.</summary>
+/// <summary>A real engine, the web seed shim and an origin, without a daemon.</summary>
 internal sealed class OriginRig : IAsyncDisposable
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
@@ -66,7 +66,7 @@ internal sealed class OriginRig : IAsyncDisposable
         UsesInternet = false,
     });
 
-    /// <summary>Tends the link, as the daemon does, until something holds.</summary>
+    /// <summary>Keeps updating the origin link, as the daemon does, until the condition holds.</summary>
     public Task UntilAsync(Func<bool> condition, string what) => Eventually.True(
         async () =>
         {
@@ -77,8 +77,8 @@ internal sealed class OriginRig : IAsyncDisposable
             + $"{Book.Describe(Content.Entry)}; {string.Join(", ", Book.Warnings.Select(w => w.Text))}\n"
             + string.Join('\n', Origin.Log.TakeLast(30)));
 
-    /// <summary>Fetches everything, right byte for byte.</summary>
-    /// <param name="meanwhile">Checked each time that it is looked at; null: nothing.</param>
+    /// <summary>Waits for the download to finish and verifies every byte.</summary>
+    /// <param name="meanwhile">An optional assertion to run on each poll.</param>
     public async Task FinishesAsync(Action? meanwhile = null)
     {
         await UntilAsync(() =>
@@ -91,7 +91,7 @@ internal sealed class OriginRig : IAsyncDisposable
             Assert.Equal(content, await File.ReadAllBytesAsync(Torrent.PathOf(Folder, path)));
     }
 
-    /// <summary>A new path into the shim, as an engine would be given one.</summary>
+    /// <summary>Issues a new shim URL like the one an engine receives.</summary>
     public Uri OpenDoor() => _shim.GetUrl(Book.IssueToken(Content)!);
 
     public async ValueTask DisposeAsync()

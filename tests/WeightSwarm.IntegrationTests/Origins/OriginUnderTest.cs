@@ -7,23 +7,23 @@ using Microsoft.Extensions.Logging;
 
 namespace WeightSwarm.IntegrationTests.Origins;
 
-/// <summary>What an origin under test does with one request; answers whether it has answered it.</summary>
+/// <summary>A fault injected into one request. Returns whether it handled the request.</summary>
 internal delegate Task<bool> Misbehaviour(OriginRequest request);
 
-/// <summary>One request to an origin under test.</summary>
-/// <param name="Context">Of the server.</param>
-/// <param name="Area">"files", or "signed" for where files are redirected to.</param>
+/// <summary>A request to the test origin.</summary>
+/// <param name="Context">The HTTP context.</param>
+/// <param name="Area">"files", or "signed" for redirect targets.</param>
 /// <param name="Path">The file's path.</param>
 /// <param name="Content">The file's bytes.</param>
-/// <param name="Number">From 1, over all requests to the area.</param>
-/// <param name="First">First byte asked for.</param>
-/// <param name="Last">Last byte asked for.</param>
+/// <param name="Number">Sequence number within the area, from 1.</param>
+/// <param name="First">First byte requested.</param>
+/// <param name="Last">Last byte requested, inclusive.</param>
 internal sealed record OriginRequest(
     HttpContext Context, string Area, string Path, byte[] Content, int Number, int First, int Last)
 {
     public HttpResponse Response => Context.Response;
 
-    /// <summary>The headers of the right answer.</summary>
+    /// <summary>Sets the status and headers of a correct response.</summary>
     public void Promise()
     {
         Response.StatusCode = StatusCodes.Status206PartialContent;
@@ -32,7 +32,7 @@ internal sealed record OriginRequest(
         Response.Headers.ContentRange = FormattableString.Invariant($"bytes {First}-{Last}/{Content.Length}");
     }
 
-    /// <summary>So many of the bytes that were asked for, from the first on.</summary>
+    /// <summary>Sends the given number of bytes from the start of the requested range.</summary>
     public async Task SendAsync(int count)
     {
         await Response.Body.WriteAsync(Content.AsMemory(First, count));
@@ -40,7 +40,7 @@ internal sealed record OriginRequest(
     }
 }
 
-/// <summary>An HTTP server on loopback that has a model's files, and misbehaves as it is told.</summary>
+/// <summary>An HTTP server on loopback that serves a model's files, with injectable faults.</summary>
 internal sealed class OriginUnderTest : IAsyncDisposable
 {
     private readonly WebApplication _app;
@@ -59,12 +59,12 @@ internal sealed class OriginUnderTest : IAsyncDisposable
         _app.Run(AnswerAsync);
     }
 
-    /// <summary>Under which the files lie.</summary>
+    /// <summary>Base URL of the files.</summary>
     public string Url => Root + "files/";
 
     public string Root => _app.Urls.Single() + "/";
 
-    /// <summary>What was asked for, in order: area, path and range.</summary>
+    /// <summary>The requests received, in order: area, path and range.</summary>
     public IReadOnlyList<string> Log => [.. _log];
 
     public int Requests(string area) => _counts.GetValueOrDefault(area);

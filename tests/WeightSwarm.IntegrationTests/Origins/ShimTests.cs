@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 
 namespace WeightSwarm.IntegrationTests.Origins;
 
-/// <summary>What the shim answers to whoever asks.</summary>
+/// <summary>HTTP responses of the web seed shim.</summary>
 public sealed class ShimTests
 {
     private const string File = "model/weights-1.bin";

@@ -13,7 +13,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Protocol;
 
 /// <summary>
-/// A daemon and a peer that was written from docs/internals/protocol.md, in Python and on Debian's grpcio.
+/// Tests a daemon against a Python peer written from docs/internals/protocol.md, using Debian's grpcio.
 /// </summary>
 public sealed class ForeignPeerTests : IDisposable
 {
@@ -61,7 +61,9 @@ public sealed class ForeignPeerTests : IDisposable
             made.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable);
     }
 
-    /// <summary>grpcio cannot be told to look at the key alone, so it is told to trust this one certificate.</summary>
+    /// <summary>
+    /// Fetches the daemon's certificate. grpcio cannot pin a public key, so it must trust this certificate.
+    /// </summary>
     private static async Task<X509Certificate2> ServerCertificate(int port, X509Certificate2 own)
     {
         using var client = new TcpClient();
@@ -96,7 +98,7 @@ public sealed class ForeignPeerTests : IDisposable
         var errors = process.StandardError.ReadToEndAsync();
         var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == 0, $"peer.py ended with {process.ExitCode}: {output}{await errors}");
+        Assert.True(process.ExitCode == 0, $"peer.py exited with {process.ExitCode}: {output}{await errors}");
         return JsonDocument.Parse(output).RootElement;
     }
 

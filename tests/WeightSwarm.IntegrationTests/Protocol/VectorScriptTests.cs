@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace WeightSwarm.IntegrationTests.Protocol;
 
 /// <summary>
-/// A second implementation of docs/internals/protocol.md, in Python's standard library alone, makes the same vectors
-/// byte for byte as those that the unit tests hold true of this one.
+/// Checks that an independent implementation of docs/internals/protocol.md, using only Python's standard library,
+/// reproduces the test vectors byte for byte.
 /// </summary>
 public sealed class VectorScriptTests : IDisposable
 {
@@ -17,7 +17,7 @@ public sealed class VectorScriptTests : IDisposable
     public async Task Script_MakesTheVectorsThatAreKept()
     {
         var (code, output) = await Run(Kept());
-        Assert.True(code == 0, $"these vectors are not what the script makes: {output}");
+        Assert.True(code == 0, $"the stored vectors differ from the script's output: {output}");
         Assert.Contains("files agree", output, StringComparison.Ordinal);
     }
 

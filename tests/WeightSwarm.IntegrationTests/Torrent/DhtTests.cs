@@ -7,7 +7,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.IntegrationTests.Torrent;
 
-/// <summary>The mainline DHT among engines of one machine.</summary>
+/// <summary>Mainline DHT between engines on one machine.</summary>
 public sealed class DhtTests
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
@@ -25,7 +25,7 @@ public sealed class DhtTests
                     UsesInternet = false,
                     PrivateDht = true,
                 }));
-            // Everybody knows the first; the others find each other through it.
+            // The first engine is the bootstrap node.
             foreach (var engine in engines.Skip(1))
                 await engine.AddDhtNodeAsync(new IPEndPoint(IPAddress.Loopback, engines[0].ListenPort), default);
             var key = Enumerable.Range(0, 20).Select(static i => (byte)(i * 11)).ToArray();
@@ -63,7 +63,7 @@ public sealed class DhtTests
             await engine.AddDhtNodeAsync(new IPEndPoint(IPAddress.Loopback, entrance.ListenPort), default);
         var metainfo = Metainfo.Parse(torrent.Metainfo).Metainfo!;
 
-        // BEP 52: in the DHT the hash of version 2 is cut to 20 bytes.
+        // BEP 52: the DHT uses the v2 hash truncated to 20 bytes.
         foreach (var key in new[] { metainfo.InfoHashV1.ToArray(), metainfo.InfoHashV2.ToArray()[..20] })
             await Eventually.True(
                 async () =>
@@ -72,7 +72,7 @@ public sealed class DhtTests
                     return (await other.DhtLookupAsync(key, TimeSpan.FromSeconds(2), default))
                         .Contains(seeder.Address);
                 },
-                _timeout, () => $"nobody is found under {Convert.ToHexStringLower(key)}");
+                _timeout, () => $"the seeder was not found under {Convert.ToHexStringLower(key)}");
         await seeder.Engine.AnnounceAsync("0123", default);
         folder.Delete();
     }
@@ -105,7 +105,7 @@ public sealed class DhtTests
         Assert.Null(engine.GetExternalPort(engine.ListenPort));
     }
 
-    // An announce goes to the nodes that are known by then, so it is repeated, as a daemon repeats it.
+    // An announce reaches only the nodes known at the time, so repeat it as a daemon does.
     private static async Task<IReadOnlyList<IPEndPoint>> AnnounceUntilFoundAsync(
         List<LibtorrentEngine> engines, ReadOnlyMemory<byte> key)
     {

@@ -7,7 +7,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Torrent;
 
-/// <summary>A program beside the test: what it says is kept, and it ends with the test.</summary>
+/// <summary>An external program run by a test. Its output is captured and it is killed on disposal.</summary>
 internal sealed class OtherProgram : IAsyncDisposable
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
@@ -41,8 +41,8 @@ internal sealed class OtherProgram : IAsyncDisposable
     }
 
     /// <summary>
-    /// A free port of 127.0.0.1, for programs that cannot choose one. It lies below those that the system hands out, so
-    /// that no connection of another test takes it meanwhile.
+    /// Finds a free port on 127.0.0.1 for programs that cannot choose one. The port is below the ephemeral range, so
+    /// another test's connection cannot take it in the meantime.
     /// </summary>
     public static int FreePort()
     {
@@ -52,10 +52,11 @@ internal sealed class OtherProgram : IAsyncDisposable
                 return port;
     }
 
-    /// <summary>Waits until somebody accepts connections on the port.</summary>
+    /// <summary>Waits until the port accepts connections.</summary>
     public async Task ListensOnAsync(int port)
     {
-        await Eventually.True(() => AnswersAsync(port), _timeout, () => $"nobody listens on {port}. Said: {Said}");
+        await Eventually.True(
+            () => AnswersAsync(port), _timeout, () => $"nothing is listening on {port}. Output: {Said}");
     }
 
     private async Task<bool> AnswersAsync(int port)
@@ -72,7 +73,7 @@ internal sealed class OtherProgram : IAsyncDisposable
         }
     }
 
-    /// <summary>The first line that begins so, already said or to come.</summary>
+    /// <summary>Waits for the first output line with the given prefix, including lines already printed.</summary>
     public async Task<string> LineAsync(string start)
     {
         using var timeout = new CancellationTokenSource(_timeout);
@@ -86,7 +87,7 @@ internal sealed class OtherProgram : IAsyncDisposable
             }
             catch (OperationCanceledException)
             {
-                Assert.Fail($"'{start}' was not said in {_timeout}. Said: {Said}");
+                Assert.Fail($"'{start}' was not printed within {_timeout}. Output: {Said}");
             }
         }
     }
@@ -108,9 +109,9 @@ internal sealed class OtherProgram : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            Assert.Fail($"The program did not end in {_timeout}. Said: {Said}");
+            Assert.Fail($"The program did not exit within {_timeout}. Output: {Said}");
         }
-        Assert.True(_process.ExitCode == 0, $"Exit code {_process.ExitCode}. Said: {Said}");
+        Assert.True(_process.ExitCode == 0, $"Exit code {_process.ExitCode}. Output: {Said}");
     }
 
     public async ValueTask DisposeAsync()

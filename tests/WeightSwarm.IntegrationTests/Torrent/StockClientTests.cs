@@ -7,7 +7,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.IntegrationTests.Torrent;
 
-/// <summary>Our engine and clients that people use, over 127.0.0.1.</summary>
+/// <summary>Interoperability of the engine with common BitTorrent clients, over 127.0.0.1.</summary>
 public sealed class StockClientTests : IAsyncLifetime
 {
     private readonly TestTorrent _torrent = TestTorrent.Make(seed: 7, "model", 64 * 1024,
@@ -110,8 +110,8 @@ public sealed class StockClientTests : IAsyncLifetime
         await Engine.AddAndCheckAsync(Spec("ours") with { ReadOnly = true });
     }
 
-    // aria2 before 1.37 and Transmission before 4.0 cannot read the empty names in a hybrid's file tree. So they are
-    // given what the hybrid says to v1 clients, and nothing else; its info-hash is another one.
+    // aria2 before 1.37 and Transmission before 4.0 cannot read the empty names in a hybrid torrent's file tree. They
+    // get only its v1 fields, which gives a different info-hash.
     private async Task SeedV1OnlyAsync()
     {
         var metainfo = V1Only(_torrent.Metainfo);
@@ -144,10 +144,10 @@ public sealed class StockClientTests : IAsyncLifetime
         return new LibtorrentPeer(program, port);
     }
 
-    // transmission-cli goes on seeding and says so with control characters; its files are the better witness.
+    // transmission-cli keeps seeding and prints its status with control characters, so check its files instead.
     private Task WaitForFilesAsync(string folder, OtherProgram program) => Eventually.True(
         () => WrongFile(folder) is null, TimeSpan.FromSeconds(60),
-        () => $"{WrongFile(folder)} is missing or differs. Said: {program.Said}. {string.Join("; ", Engine.Events)}");
+        () => $"{WrongFile(folder)} is missing or differs. Output: {program.Said}. {string.Join("; ", Engine.Events)}");
 
     private void AssertSameFiles(string folder) => Assert.Null(WrongFile(folder));
 

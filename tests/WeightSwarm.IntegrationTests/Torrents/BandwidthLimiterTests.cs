@@ -13,8 +13,8 @@ using Xunit.Abstractions;
 namespace WeightSwarm.IntegrationTests.Torrents;
 
 /// <summary>
-/// Limits over real engines on loopback. Only upper bounds are asserted: a busy machine may be slower, and nothing
-/// makes an engine faster than its limit. The benchmark `bandwidth` measures both sides.
+/// Bandwidth limits on real engines over loopback. Only upper bounds are asserted, because a busy machine may be
+/// slower. The `bandwidth` benchmark measures both bounds.
 /// </summary>
 public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposable
 {
@@ -75,7 +75,9 @@ public sealed class BandwidthLimiterTests(ITestOutputHelper output) : IDisposabl
         Assert.True(rate <= 1.1 * Limit, $"{rate:0} bytes per second at a limit of {Limit}");
     }
 
-    /// <summary>Payload of all engines between its first sight and their end.</summary>
+    /// <summary>
+    /// Measures the engines' total payload from the first poll that exceeds one second's limit until they finish.
+    /// </summary>
     private static async Task<(long Bytes, double Seconds)> MeasureAsync(
         ITorrentEngine[] engines, string[] keys, Func<Task>? everySecond = null)
     {

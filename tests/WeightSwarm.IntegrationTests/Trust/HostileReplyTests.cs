@@ -7,7 +7,7 @@ using WeightSwarm.IntegrationTests.Hubs;
 
 namespace WeightSwarm.IntegrationTests.Trust;
 
-/// <summary>No reply of a hub stops the daemon or hangs a job.</summary>
+/// <summary>Malformed replies from a Hugging Face server must not crash the daemon or hang a job.</summary>
 public sealed class HostileReplyTests
 {
     [Fact]
@@ -33,7 +33,7 @@ public sealed class HostileReplyTests
             if (request.Area == "resolve") request.Response.Redirect($"http://{broken.LocalEndpoint}/");
             return Task.FromResult(request.Area == "resolve");
         };
-        (await swarm[0].RunAsync(add)).Failed(5, "refused", "no URL");
+        (await swarm[0].RunAsync(add)).Failed(5, "refused", "invalid URL");
 
         hub.Misbehave = _ => Task.FromResult(false);
         await swarm[0].AskAsync(add);
@@ -43,7 +43,7 @@ public sealed class HostileReplyTests
         await swarm.HasCopiesAsync(swarm[0], "org/m", 1);
     }
 
-    /// <summary>Kestrel refuses to send such a header.</summary>
+    /// <summary>Uses a raw socket, because Kestrel rejects such a header.</summary>
     private static async Task RedirectToInvalidHostAsync(TcpListener listener)
     {
         var reply = Encoding.UTF8.GetBytes(

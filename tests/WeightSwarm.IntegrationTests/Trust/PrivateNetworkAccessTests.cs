@@ -37,10 +37,10 @@ public sealed class PrivateNetworkAccessTests
         Assert.Empty(adopted.GetProperty("models").EnumerateArray());
         Assert.Equal(
             "comes from a private network", adopted.GetProperty("skipped")[0].GetProperty("reason").GetString());
-        Assert.Contains("is no secret", await GetInvitePageAsync(swarm[0]), StringComparison.Ordinal);
+        Assert.Contains("is not a secret", await GetInvitePageAsync(swarm[0]), StringComparison.Ordinal);
     }
 
-    /// <summary>Connects without an invite, sends nothing, and returns all that arrives.</summary>
+    /// <summary>Connects without an invite, sends nothing, and returns the frames received.</summary>
     private static async Task<List<Frame>> ListenAsync(DaemonProcess node)
     {
         using var key = NodeKey.Generate();
@@ -72,7 +72,7 @@ public sealed class PrivateNetworkAccessTests
         return frames;
     }
 
-    /// <summary>As a script does it: with a cookie jar, and at the route's own path.</summary>
+    /// <summary>Fetches the invite page as a script would: with a cookie jar, directly from its route.</summary>
     private static async Task<string> GetInvitePageAsync(DaemonProcess node)
     {
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false, CookieContainer = new() });

@@ -71,7 +71,8 @@ public sealed class SecretTests(LoneDonor donor) : IClassFixture<LoneDonor>
         {
             File.SetUnixFileMode(_swarm.At("closed"), (UnixFileMode)folderMode);
             File.SetUnixFileMode(secret, (UnixFileMode)fileMode);
-            // The group opens the control socket, and the capability lets it start a program in root's home folder.
+            // The group grants access to the control socket; the capability allows running a program in root's home
+            // folder.
             var result = await RunResult.OfAsync("setpriv", [
                 "--reuid=65534", "--regid=65534", "--groups=0", "--inh-caps=+dac_read_search",
                 "--ambient-caps=+dac_read_search", ProgramUnderTest.Path, "--state", _swarm[0].State, "--json", "add",

@@ -5,7 +5,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.IntegrationTests.Trust;
 
-/// <summary>The endpoint and <c>export</c> give out verified bytes only, and an export cannot harm the node.</summary>
+/// <summary>The endpoint and <c>export</c> serve only verified bytes, and an export cannot harm the node.</summary>
 public sealed class ServedBytesTests
 {
     private const string Model = "org/m", Weights = "w.bin";

@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Trust;
 
-/// <summary>Exactly the files that were asked for are published, and "preserved" means all of them.</summary>
+/// <summary>Exactly the requested files are published, and "preserved" means that all of them are.</summary>
 public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
 {
     private const string First = "model-Q4.bin", Second = "q8/model-Q4.bin", Card = "README.md";
@@ -42,7 +42,7 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
         var adopted = (await AdoptAsync("part", "--yes")).GetProperty("models")[0];
         Assert.Equal((2, "unconfirmed"), Describe(adopted));
         var health = await CommandLineUnderTest.RunAsync(["--state", _swarm[0].State, "health", "org/part"]);
-        Assert.Contains("may lack files", health.Output, StringComparison.Ordinal);
+        Assert.Contains("may be missing files", health.Output, StringComparison.Ordinal);
         var commit = $"org/part@{repository.Commit}";
         Assert.Contains($"weightswarm add {commit}", health.Output, StringComparison.Ordinal);
 
@@ -103,7 +103,7 @@ public sealed class WholeCommitTests(LoneDonor donor) : IClassFixture<LoneDonor>
         return new HubRepository($"org/{name}", folder);
     }
 
-    /// <summary>A cache as older clients leave it, without the commit's file list.</summary>
+    /// <summary>Creates a cache like those of older clients, without the commit's file list.</summary>
     private void CreateCache(HubRepository repository, params string[] paths)
     {
         var snapshot = ToolStores.Hub(

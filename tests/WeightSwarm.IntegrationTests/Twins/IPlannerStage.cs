@@ -1,36 +1,37 @@
 namespace WeightSwarm.IntegrationTests.Twins;
 
-/// <summary>A stage on which copies are lost, given up and lied about, and counted where they lie.</summary>
+/// <summary>A testbed on which replicas can be lost, released or falsely reported, and counted on disk.</summary>
 internal interface IPlannerStage : ITwinStage
 {
-    /// <summary>Nodes that there are, by number from 0.</summary>
+    /// <summary>Number of nodes. Nodes are numbered from 0.</summary>
     int Nodes { get; }
 
-    /// <summary>Slices of the model.</summary>
+    /// <summary>Number of slices in the model.</summary>
     int Slices { get; }
 
-    /// <summary>The founder changes the model's number of copies.</summary>
+    /// <summary>Changes the model's replica target, as the founder.</summary>
     Task WantAsync(int copies);
 
-    /// <summary>The processes of these nodes end in one moment, and never come back.</summary>
+    /// <summary>Kills the given nodes simultaneously and permanently.</summary>
     Task KillAsync(IReadOnlyCollection<int> nodes);
 
-    /// <summary>A node's owner says drain.</summary>
+    /// <summary>Starts draining a node.</summary>
     Task DrainAsync(int node);
 
-    /// <summary>A node loses the bytes of all that it holds, says so to nobody, and has no way to know.</summary>
+    /// <summary>Destroys a node's data without the node noticing, so that it keeps reporting its holdings.</summary>
     Task LieAsync(int node);
 
     /// <summary>
-    /// What running nodes hold in one moment, by their own word and by the bytes on their disks; null when too much
-    /// changes for one moment to be seen, or it is too soon to look again.
+    /// Takes a snapshot of what the running nodes report and what is on their disks. Returns null if the state changed
+    /// during the snapshot, or if the previous one was too recent.
     /// </summary>
     Task<TwinCopies?> CopiesAsync();
 
-    /// <summary>Copies of others that a node counts for nothing, because they failed its audits.</summary>
+    /// <summary>Returns the other nodes' replicas that a node does not count because they failed its audits.</summary>
     Task<IReadOnlySet<(int Holder, int Slice)>> DistrustedAsync(int node);
 
-    /// <summary>Slices that were given up by running nodes and not deleted yet, and those of them that went without
-    /// receipts.</summary>
+    /// <summary>
+    /// Counts the slices in the running nodes' trash, and how many were released without proofs of possession.
+    /// </summary>
     Task<(int Slices, int Unproven)> TrashAsync();
 }

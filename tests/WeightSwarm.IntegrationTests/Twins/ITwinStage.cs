@@ -1,50 +1,52 @@
 namespace WeightSwarm.IntegrationTests.Twins;
 
 /// <summary>
-/// Where a play is given: real daemons on machines of their own, or their twins in the simulator. Both have pace drill,
-/// <see cref="TwinSetting"/>'s links, and one model that every node sees.
+/// The environment of a scenario: real daemons on separate machines, or simulated nodes. Both use the drill timing
+/// profile, the links of <see cref="TwinSetting"/>, and one model that every node sees.
 /// </summary>
 internal interface ITwinStage : IAsyncDisposable
 {
-    /// <summary>The stage's clock, ms.</summary>
+    /// <summary>Current time on the testbed, in ms.</summary>
     long NowMs { get; }
 
-    /// <summary>Starts a node and lets it join; node 0 founds the network, and all others know its address.</summary>
+    /// <summary>
+    /// Starts a node and joins it to the network. Node 0 creates the network and all others know its address.
+    /// </summary>
     Task JoinAsync(int node);
 
-    /// <summary>A node catalogues the model, or is one more that has its files; it holds all of it in place.</summary>
-    /// <param name="node">Which; node 0 is the first.</param>
-    /// <param name="copies">That the entry wants; 0: as many as the network.</param>
+    /// <summary>Adds the model on a node, which then holds all of it in place. Node 0 must add it first.</summary>
+    /// <param name="node">The node's number.</param>
+    /// <param name="copies">The entry's replica target; 0 for the network's default.</param>
     Task AddAsync(int node, int copies = 0);
 
-    /// <summary>From now on only nodes on equal sides reach each other.</summary>
+    /// <summary>Partitions the network: only nodes on the same side can reach each other.</summary>
     Task CutAsync(Func<int, int> sideOf);
 
-    /// <summary>A peer that nobody knows begins to send forged records to a node, as fast as
-    /// <see cref="TwinSetting.FloodBytesPerSecond"/>.</summary>
+    /// <summary>
+    /// Starts an unknown peer that floods a node with forged records at <see cref="TwinSetting.FloodBytesPerSecond"/>.
+    /// </summary>
     Task FloodAsync(int victim);
 
-    /// <summary>A node says something new of itself: it donates so much from now on.</summary>
+    /// <summary>Changes a node's donation, which makes it publish a new node record.</summary>
     Task DonateAsync(int node, long bytes);
 
-    /// <summary>What a node sees.</summary>
+    /// <summary>Returns a node's view of the network.</summary>
     Task<TwinSight> LookAsync(int node);
 
-    /// <summary>Gossip that a node has sent so far, bytes.</summary>
+    /// <summary>Returns the number of gossip bytes that a node has sent.</summary>
     Task<long> SentAsync(int node);
 
-    /// <summary>Time passes until the condition holds.</summary>
+    /// <summary>Lets time pass until the condition holds.</summary>
     Task UntilAsync(string what, Func<Task<bool>> condition);
 }
 
-/// <summary>What one node sees.</summary>
-/// <param name="Online">Other nodes that it takes for present, by number.</param>
-/// <param name="Copies">Copies of the slice that has the fewest, of nodes that it takes for present; -1 while it does
-/// not know the model.</param>
-/// <param name="Held">Slices that it holds.</param>
-/// <param name="Fetching">Slices that are on their way to it.</param>
-/// <param name="Banned">Peers that it refuses.</param>
-/// <param name="Donated">What each other node donates, by number, bytes.</param>
+/// <summary>One node's view of the network.</summary>
+/// <param name="Online">Numbers of the other nodes that it considers online.</param>
+/// <param name="Copies">Lowest replica count of any slice among online nodes; -1 if the model is unknown.</param>
+/// <param name="Held">Number of slices held.</param>
+/// <param name="Fetching">Number of slices being fetched.</param>
+/// <param name="Banned">Number of banned peers.</param>
+/// <param name="Donated">Each other node's donation in bytes, by node number.</param>
 internal sealed record TwinSight(
     IReadOnlySet<int> Online, int Copies, int Held, int Fetching, int Banned,
     IReadOnlyDictionary<int, long> Donated);

@@ -3,8 +3,7 @@ using WeightSwarm.Core.Replication.Holdings;
 namespace WeightSwarm.IntegrationTests.Twins;
 
 /// <summary>
-/// What the planner and the audits are for, on a stage. Figures are times in ms, and counts; what must hold at every
-/// moment is held against every look.
+/// Planner and audit scenarios. Figures are counts, or times in ms. Invariants are checked on every sample.
 /// </summary>
 internal static class PlannerPlays
 {
@@ -13,8 +12,8 @@ internal static class PlannerPlays
     public delegate Task Play(IPlannerStage stage, SortedDictionary<string, long> figures);
 
     /// <summary>
-    /// Two nodes of five are killed at once: the one that added the model, and the one with which the most slices are
-    /// left with a single holder. Nothing is lost, and everything gets its copies again.
+    /// Kills two of five nodes simultaneously: the one that added the model, and the one whose loss leaves the most
+    /// slices with a single holder. Nothing is lost, and all replicas are restored.
     /// </summary>
     public static async Task Kill(IPlannerStage stage, SortedDictionary<string, long> figures)
     {
@@ -25,12 +24,14 @@ internal static class PlannerPlays
             .MaxBy(dead => before.Holders.Count(h => h.Except(dead).Count == 1))!;
         var left = before.Holders.Select(h => h.Except(victims).Count).ToList();
         figures["slices with one holder left"] = left.Count(holders => holders == 1);
-        log.Begin(copies => WhyFalse(copies) ?? (copies.Fewest == 0 ? "a slice that had a holder left is lost" : null));
+        log.Begin(
+            copies => WhyFalse(copies) ?? (copies.Fewest == 0 ? "a slice that still had a holder was lost" : null));
         var from = stage.NowMs;
         await stage.KillAsync(victims);
         Assert.Equal(left, (await log.NowAsync()).Holders.Select(h => h.Count));
         var living = Enumerable.Range(0, stage.Nodes).Except(victims).ToList();
-        await log.UntilAsync("the dead to be missed", () => AllAsync(stage, living, s => s.Online.IsSubsetOf(living)));
+        await log.UntilAsync(
+            "the killed nodes to be seen as offline", () => AllAsync(stage, living, s => s.Online.IsSubsetOf(living)));
         figures["ms until all miss the dead"] = stage.NowMs - from;
         await log.UntilAsync("two copies again", copies => copies.Fewest >= 2);
         figures["ms until no slice hangs by one copy"] = stage.NowMs - from;
@@ -41,8 +42,8 @@ internal static class PlannerPlays
     }
 
     /// <summary>
-    /// Six nodes hold everything, and then the entry wants two copies. All five that donate may trim at once; four
-    /// copies stay, which is two more than wanted, and never are there fewer.
+    /// Six nodes hold everything, then the target drops to two replicas. All five donors may trim concurrently, but the
+    /// count never falls below four (the target plus a margin of two).
     /// </summary>
     public static async Task Trim(IPlannerStage stage, SortedDictionary<string, long> figures)
     {
@@ -52,11 +53,12 @@ internal static class PlannerPlays
         log.Begin(copies => WhyFalse(copies) ?? (copies.Fewest < floor ? $"fewer than {floor} copies" : null));
         await stage.WantAsync(wanted);
         var from = stage.NowMs;
-        await log.UntilAsync("the first to go", copies => copies.All < before);
+        await log.UntilAsync("the first replica to be released", copies => copies.All < before);
         figures["ms until the first copy goes"] = stage.NowMs - from;
-        await log.UntilAsync("the surplus to go", copies => copies.Most <= floor);
+        await log.UntilAsync("the surplus to be released", copies => copies.Most <= floor);
         figures["ms until the surplus is gone"] = stage.NowMs - from;
-        // Whoever was too late has backed off by then, and would try again; and what went is in the trash.
+        // Wait long enough for nodes that lost the race to back off and retry, and for released slices to reach the
+        // trash.
         var timings = TwinSetting.Policy.Timings;
         await log.ForAsync(2 * timings.ReleaseBackoffMs + timings.ReleaseWaitMs);
         var trash = await stage.TrashAsync();
@@ -67,8 +69,8 @@ internal static class PlannerPlays
     }
 
     /// <summary>
-    /// The two nodes drain at once that hold the same slices, with the one that added the model. They end with nothing,
-    /// and never are there fewer copies than are wanted.
+    /// Drains two nodes concurrently that share slices with each other and with the node that added the model. Both end
+    /// up empty, and the replica count never falls below the target.
     /// </summary>
     public static async Task Drain(IPlannerStage stage, SortedDictionary<string, long> figures)
     {
@@ -81,12 +83,12 @@ internal static class PlannerPlays
         foreach (var done in new[] { 1, 2 })
         {
             await log.UntilAsync(
-                $"{done} of those that drain to hold nothing",
+                $"{done} of the draining nodes to be empty",
                 copies => leaving.Count(node => copies.Of(node).Count == 0) >= done);
             figures[$"ms until {done} of 2 hold nothing"] = stage.NowMs - from;
         }
         await log.UntilAsync(
-            "what they held to be in the trash", async () => (await stage.TrashAsync()).Slices >= held);
+            "their slices to be in the trash", async () => (await stage.TrashAsync()).Slices >= held);
         var trash = await stage.TrashAsync();
         figures["slices given up, and not held at first"] = trash.Slices - held;
         figures["of these without receipts"] = trash.Unproven;
@@ -96,27 +98,29 @@ internal static class PlannerPlays
     }
 
     /// <summary>
-    /// The node that holds the most loses all of it and does not know. Audits find each of its copies out, it is made
-    /// anew elsewhere, and nobody else is suspected.
+    /// The fullest node silently loses all its data. Audits detect each lost replica, it is recreated elsewhere, and no
+    /// other node is suspected.
     /// </summary>
     public static async Task Liar(IPlannerStage stage, SortedDictionary<string, long> figures)
     {
         var log = await GatherAsync(stage, Copies);
         var liar = Fullest(await log.NowAsync(), stage).First();
         var lies = log.Last.Of(liar).Select(slice => (liar, slice)).ToHashSet();
-        log.Begin(copies => copies.Lies.IsSubsetOf(lies) ? null : "an honest node says what is not so");
+        log.Begin(
+            copies => copies.Lies.IsSubsetOf(lies) ? null : "an honest node reports a replica that it does not have");
         figures["false copies"] = lies.Count;
         var others = Enumerable.Range(0, stage.Nodes).Where(n => n != liar).ToList();
         await stage.LieAsync(liar);
         var from = stage.NowMs;
-        Assert.True((await log.NowAsync()).Lies.SetEquals(lies), $"the liar does not lie: {log.Last}");
-        await log.UntilAsync("a lie to be found out", async () =>
+        Assert.True((await log.NowAsync()).Lies.SetEquals(lies),
+            $"the liar does not report the expected false replicas: {log.Last}");
+        await log.UntilAsync("a false replica to be detected", async () =>
             (await DistrustedAsync(stage, others)).Any(d => d.Distrusted.Count > 0));
         figures["ms until a lie is found out"] = stage.NowMs - from;
-        await log.UntilAsync("each lie to be found out", async () =>
+        await log.UntilAsync("every false replica to be detected", async () =>
             lies.IsSubsetOf((await DistrustedAsync(stage, others)).SelectMany(d => d.Distrusted)));
         figures["ms until each lie is found out"] = stage.NowMs - from;
-        await log.UntilAsync("what was lost to be there again", copies => copies.Fewest >= Copies);
+        await log.UntilAsync("the lost replicas to be recreated", copies => copies.Fewest >= Copies);
         figures["ms until all copies are there again"] = stage.NowMs - from;
         await CalmAsync(stage, log, others);
         var distrusted = await DistrustedAsync(stage, others);
@@ -125,18 +129,22 @@ internal static class PlannerPlays
         figures["copies to spare"] = ToSpare(log.Last, Copies);
     }
 
-    private static string? WhyFalse(TwinCopies copies) => copies.Lies.IsEmpty ? null : "a node says what is not so";
+    private static string? WhyFalse(TwinCopies copies) =>
+        copies.Lies.IsEmpty ? null : "a node reports a replica that it does not have";
 
     private static int ToSpare(TwinCopies copies, int wanted) => copies.Holders.Sum(h => Math.Max(0, h.Count - wanted));
 
-    /// <summary>Everybody joins, the first adds the model, and it has its copies; nothing moves any more, and
-    /// copies are no longer audited for being new.</summary>
+    /// <summary>
+    /// Joins all nodes, adds the model on node 0, and waits until it is fully replicated, nothing is being fetched and
+    /// the initial audits of new replicas are over.
+    /// </summary>
     private static async Task<CopyLog> GatherAsync(IPlannerStage stage, int copies)
     {
         var log = new CopyLog(stage);
         var all = Enumerable.Range(0, stage.Nodes).ToList();
         foreach (var node in all) await stage.JoinAsync(node);
-        await stage.UntilAsync("all to see all", () => AllAsync(stage, all, s => s.Online.Count == all.Count - 1));
+        await stage.UntilAsync(
+            "all nodes to see each other", () => AllAsync(stage, all, s => s.Online.Count == all.Count - 1));
         await stage.AddAsync(0, copies == Copies ? 0 : copies);
         await log.UntilAsync("all copies", seen => seen.Fewest >= copies);
         await CalmAsync(stage, log, all);
@@ -145,9 +153,9 @@ internal static class PlannerPlays
     }
 
     private static Task CalmAsync(IPlannerStage stage, CopyLog log, IReadOnlyCollection<int> nodes) => log.UntilAsync(
-        "nothing to be fetched", () => AllAsync(stage, nodes, s => s.Fetching == 0));
+        "all fetches to finish", () => AllAsync(stage, nodes, s => s.Fetching == 0));
 
-    /// <summary>Nodes but the first, those that hold the most before the others.</summary>
+    /// <summary>Returns all nodes except node 0, those holding the most slices first.</summary>
     private static IEnumerable<int> Fullest(TwinCopies copies, IPlannerStage stage) =>
         Enumerable.Range(1, stage.Nodes - 1).OrderByDescending(node => copies.Of(node).Count);
 

@@ -6,10 +6,9 @@ using Xunit.Abstractions;
 namespace WeightSwarm.IntegrationTests.Twins;
 
 /// <summary>
-/// The planner and the audits, by real daemons and by their simulated twins. What must hold at every moment the plays
-/// hold against every look, on both stages. How far a real figure may be from those of the twins is said in timers of
-/// the pace: no machine's speed is in it, but a machine that is busy may miss a turn, and then waits for the next.
-/// Counts that follow from who was drawn for what are shown, and not compared.
+/// Compares the planner and audits of real daemons with the simulator. The scenarios check their invariants on both
+/// testbeds. Tolerances are expressed in protocol timers, not machine speed: a busy machine may miss a turn and wait
+/// for the next. Counts that depend on random draws are printed but not compared.
 /// </summary>
 public sealed class PlannerTwinTests(ITestOutputHelper output)
 {
@@ -18,11 +17,10 @@ public sealed class PlannerTwinTests(ITestOutputHelper output)
     private static Timings Timings => TwinSetting.Policy.Timings;
 
     /// <summary>
-    /// A node is missed after some probes; one that is late to its own work waits up to three times as long before it
-    /// accuses others, and one that is later than that accuses nobody. A deficit is confirmed and claimed, and who
-    /// claimed may fail: its claim is over then, and another's turn; twice. Two nodes that claim in one moment may both
-    /// fetch, so that there are copies to spare, up to the margin that no trim takes. And real nodes fetch from each
-    /// other, and over as many streams as there are pairs: at best no time goes into fetching.
+    /// A node is considered offline after several missed probes. An overloaded node waits up to three times as long,
+    /// and a severely overloaded one suspects nobody. A claimant may fail, so that its claim expires and another node
+    /// takes over; this is allowed twice. Two simultaneous claimants may both fetch, leaving surplus replicas up to the
+    /// trim margin. Real nodes fetch from each other over one stream per pair, so at best fetching takes no time.
     /// </summary>
     [WanFact]
     public Task Kill_TwoOfFive() => CompareAsync(PlannerPlays.Kill, nodes: 5, slices: 6, new()
@@ -37,8 +35,8 @@ public sealed class PlannerTwinTests(ITestOutputHelper output)
     });
 
     /// <summary>
-    /// A release that is withdrawn is tried again after a back-off and another wait; four times. Nothing goes before
-    /// the entry has settled and the wait is over; only the answers may come sooner.
+    /// A withdrawn release is retried after a backoff and another wait; this is allowed four times. Nothing is released
+    /// before the entry has settled and the wait is over; only the proofs may arrive sooner.
     /// </summary>
     [WanFact]
     public Task Trim_ByAllAtOnce() => CompareAsync(PlannerPlays.Trim, nodes: 6, slices: 4, new()
@@ -47,7 +45,9 @@ public sealed class PlannerTwinTests(ITestOutputHelper output)
         ["ms until the surplus is gone"] = new(Timings.ProofValidityMs, Again(4)),
     });
 
-    /// <summary>As with trims; and what the nodes are to hand over is fetched and claimed as after a death.</summary>
+    /// <summary>
+    /// Tolerances as for trimming. The slices to hand over are claimed and fetched as after a node failure.
+    /// </summary>
     [WanFact]
     public Task Drain_TwoOfSix() => CompareAsync(PlannerPlays.Drain, nodes: 6, slices: 6, new()
     {
@@ -57,9 +57,9 @@ public sealed class PlannerTwinTests(ITestOutputHelper output)
     });
 
     /// <summary>
-    /// Each copy is audited once in a period, by one of three. An audit that is lost on the way, or comes in the last
-    /// moment, is made up for in the next period; and what it finds is claimed as after a death. Where two nodes have
-    /// claimed in one moment, the liar holds less than all.
+    /// Each replica is audited once per period by one of three nodes. A lost or last-minute audit is repeated in the
+    /// next period, and a detected loss is claimed as after a node failure. If two nodes claimed simultaneously, the
+    /// liar may not hold every slice.
     /// </summary>
     [WanFact]
     public Task Liar_LosesAllThatItHolds() => CompareAsync(PlannerPlays.Liar, nodes: 6, slices: 4, new()
@@ -72,7 +72,7 @@ public sealed class PlannerTwinTests(ITestOutputHelper output)
         ["ms until all copies are there again"] = new(FetchMs(4), 2 * Timings.AuditMs + Timings.U1.ClaimTtlMs),
     });
 
-    /// <summary>What one node needs to send so many slices, one after the other.</summary>
+    /// <summary>Time for one node to send the given number of slices sequentially.</summary>
     private static long FetchMs(int slices) =>
         slices * TwinSetting.SliceBytes * 1000 / TwinLinks.Fair.StreamBytesPerSecond;
 
