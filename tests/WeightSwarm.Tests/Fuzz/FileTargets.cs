@@ -17,12 +17,14 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.Tests.Fuzz;
 
-/// <summary>The parsers of git objects, model cards, weight files and other programs' stores.</summary>
+/// <summary>
+/// Fuzz targets for the parsers of git objects, model cards, weight files and other tools' model stores.
+/// </summary>
 internal static class FileTargets
 {
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
 
-    /// <param name="folder">Takes the inputs of the parsers that read files.</param>
+    /// <param name="folder">Scratch folder for the parsers that read files.</param>
     public static IEnumerable<FuzzTarget> Create(string folder)
     {
         var vector = Vectors.Load("commits");

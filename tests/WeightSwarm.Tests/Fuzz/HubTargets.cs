@@ -12,7 +12,7 @@ using WeightSwarm.Simulation.Fuzz;
 
 namespace WeightSwarm.Tests.Fuzz;
 
-/// <summary>The parsers of URLs, and of what hubs, origins and HTTP clients send.</summary>
+/// <summary>Fuzz targets for the parsers of URLs and of data from hubs, origins and HTTP clients.</summary>
 internal static class HubTargets
 {
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";

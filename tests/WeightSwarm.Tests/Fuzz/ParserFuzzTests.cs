@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Fuzz;
 
-/// <summary>Mutated input for the parsers outside the wire protocol. <c>tests/fuzz</c> runs it for longer.</summary>
+/// <summary>Fuzzes the parsers outside the wire protocol. <c>tests/fuzz</c> runs the same targets for longer.</summary>
 public sealed class ParserFuzzTests(ITestOutputHelper output) : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -24,7 +24,7 @@ public sealed class ParserFuzzTests(ITestOutputHelper output) : IDisposable
 
         var result = FuzzRun.Of(target, inputs, (ulong)seed);
 
-        output.WriteLine($"{result.Accepted} accepted; at most {result.WorstBytes} bytes for one");
+        output.WriteLine($"{result.Accepted} accepted; at most {result.WorstBytes} bytes for one input");
         Assert.True(result.Crash is null, result.Crash);
         Assert.InRange(result.Accepted, 1, inputs - 1);
     }

@@ -78,7 +78,7 @@ public sealed class AuditVectorTests
         }
     }
 
-    // Slice 0 begins with a file of one byte, whose only leaf is its root.
+    // Slice 0 starts with a one-byte file, whose only leaf is its root.
     private static readonly LeafProof[] _held = [new(new TestModel().Contents[0], [])];
 
     private static ChallengeOutcome OutcomeOf(JsonElement vector) => vector.Int("state") switch

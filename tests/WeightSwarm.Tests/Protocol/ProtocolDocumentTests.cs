@@ -12,11 +12,12 @@ using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.Tests.Protocol;
 
-/// <summary>docs/internals/protocol.md and its parts speak of everything that is in the code, with the code's
-/// numbers.</summary>
+/// <summary>
+/// Checks that docs/internals/protocol*.md cover everything in the code and quote its limits correctly.
+/// </summary>
 public sealed class ProtocolDocumentTests
 {
-    // Wherever its lines break.
+    // Lines are joined so that line breaks do not matter.
     private static readonly string _text = string.Join(' ', RepositoryFiles.Below("docs", ".md")
         .Where(path => Path.GetFileName(path).StartsWith("protocol", StringComparison.Ordinal))
         .Order(StringComparer.Ordinal).SelectMany(RepositoryFiles.Lines));

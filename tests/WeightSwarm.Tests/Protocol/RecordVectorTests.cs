@@ -15,7 +15,7 @@ public sealed class RecordVectorTests
 
     private static Instant NowOf(string file) => new(5_000_000, (long)Vectors.Load(file).Number("now_ms"));
 
-    /// <summary>The signature is the vector's, since ECDSA draws another one each time.</summary>
+    /// <summary>Returns the vector's signature, because ECDSA signatures are randomised.</summary>
     private sealed class Quoting(JsonElement vector) : ISigner
     {
         public byte[] Signed { get; private set; } = [];
@@ -95,6 +95,8 @@ public sealed class RecordVectorTests
         return (set, NowOf("node-records"));
     }
 
-    /// <summary>A message with exactly these bytes: all fields of an empty message are unknown.</summary>
+    /// <summary>
+    /// Returns a message that serialises to the vector's body: an empty message type keeps all fields as unknown.
+    /// </summary>
     private static V1.Prune BodyOf(JsonElement vector) => V1.Prune.Parser.ParseFrom(vector.Bytes("body"));
 }

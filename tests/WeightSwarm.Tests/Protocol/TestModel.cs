@@ -7,7 +7,7 @@ using WeightSwarm.Tests.Core.Content.Models;
 
 namespace WeightSwarm.Tests.Protocol;
 
-/// <summary>The model of docs/vectors/models.json, made from the contents that its note describes.</summary>
+/// <summary>The model in docs/vectors/models.json, with file contents generated as its note describes.</summary>
 internal sealed class TestModel
 {
     public TestModel()

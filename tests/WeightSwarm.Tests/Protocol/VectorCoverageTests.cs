@@ -3,10 +3,10 @@ using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.Tests.Protocol;
 
-/// <summary>A vector that no test holds true is a promise that nobody keeps.</summary>
+/// <summary>Checks that every published test vector is covered by a test.</summary>
 public sealed class VectorCoverageTests
 {
-    /// <summary>Every part of every file, and the test that reads it.</summary>
+    /// <summary>Maps each section of each vector file to the test that reads it.</summary>
     private static readonly Dictionary<string, string> _readBy = new()
     {
         ["audits/answers"] = nameof(AuditVectorTests.Answers_AreSignedAndJudgedAsTheVectorsSay),
@@ -94,7 +94,7 @@ public sealed class VectorCoverageTests
 
     [Fact]
     public void Vectors_OfRefusals_CoverEveryVerdict() => Assert.Equal(
-        // What a node does not subscribe to is its own matter, and no fault of the record.
+        // NotSubscribed depends on the receiving node, not on the record.
         Enum.GetNames<Acceptance>().Except([nameof(Acceptance.NotSubscribed)]).Order(StringComparer.Ordinal),
         Vectors.Of("refusals", "offered").EnumerateArray().Select(vector => vector.Text("verdict")).Distinct()
             .Order(StringComparer.Ordinal));

@@ -5,10 +5,10 @@ using Google.Protobuf.Reflection;
 
 namespace WeightSwarm.Tests.Protocol;
 
-/// <summary>Messages from the fields that a vector names, as the .proto files know them.</summary>
+/// <summary>Builds protobuf messages from the fields listed in a vector.</summary>
 internal static class VectorMessages
 {
-    /// <summary>The message of that type in records.proto or gossip.proto.</summary>
+    /// <summary>Finds a message type by name in records.proto or gossip.proto.</summary>
     public static MessageDescriptor TypeOf(string name) =>
         V1.RecordsReflection.Descriptor.MessageTypes.Concat(V1.GossipReflection.Descriptor.MessageTypes)
             .Single(type => type.Name == name);

@@ -6,8 +6,8 @@ using WeightSwarm.Tests.Repository;
 namespace WeightSwarm.Tests.Protocol;
 
 /// <summary>
-/// The test vectors of docs/internals/protocol.md. They are frozen: another implementation is built against them. Bytes
-/// are hexadecimal, in several strings where they are long; numbers above 2^53 are strings.
+/// The test vectors for docs/internals/protocol.md. They are frozen, because another implementation is built against
+/// them. Bytes are hexadecimal, split into several strings if long; numbers above 2^53 are strings.
 /// </summary>
 internal static class Vectors
 {

@@ -9,7 +9,7 @@ using WeightSwarm.Simulation.Churn;
 
 namespace WeightSwarm.Tests.Simulation;
 
-/// <summary>What the rules come to in a network that lives; larger ones run by `tests/simulate churn`.</summary>
+/// <summary>Replication under churn. Use `tests/simulate churn` for larger networks.</summary>
 public sealed class ChurnTests
 {
     private static readonly ChurnSetting _small = new() { Nodes = 100, Slices = 1_000, Days = 60 };
@@ -22,7 +22,7 @@ public sealed class ChurnTests
         var byFreeSpace = Measure(_small, "by-free-space");
 
         Assert.Equal(0, ours["slices lost"]);
-        // The young network has no copies to spare yet: over a year it is 1.06.
+        // A new network has no surplus copies yet; over a year the ratio is 1.06.
         Assert.InRange(ours["traffic / destroyed, per mille"], 1, 1_450);
         Assert.InRange(ours["mean copies, hundredths"], 500, 580);
         Assert.InRange(ours["copies p99"], 5, 8);
@@ -51,7 +51,7 @@ public sealed class ChurnTests
         OwnPolicy? policy = null;
         var world = new ChurnWorld(setting, 7, w => policy = new OwnPolicy(w));
         var (deficits, struck) = (0, 0);
-        // An ordinary time, the hours after the blow, and those when who is off has been so for a day.
+        // Sample normal operation, the hours after the outage, and the hours after nodes have been offline for a day.
         var blow = setting.StoryMs / ChurnSetting.Hour;
         foreach (var ms in Moments(0, 100, 7).Concat(Moments(blow, 30, 1)).Concat(Moments(blow + 24, 30, 1)))
         {
@@ -61,13 +61,15 @@ public sealed class ChurnTests
         }
 
         Assert.True(deficits > 20, $"only {deficits} deficits were seen");
-        Assert.True(struck > 200, $"only {struck} copies were seen that a blow struck");
+        Assert.True(struck > 200, $"only {struck} copies were affected by a correlated failure");
     }
 
     private static IEnumerable<long> Moments(long hour, int count, int tenths) => Enumerable.Range(1, count)
         .Select(i => hour * ChurnSetting.Hour + i * tenths * 6 * ChurnSetting.Minute);
 
-    /// <summary>Every slice against Core's counter, and of open deficits the places of those in front.</summary>
+    /// <summary>
+    /// Compares every slice with Core's counter, and the ranks of the top candidates for each open deficit.
+    /// </summary>
     private static int Compare(ChurnWorld world, OwnPolicy policy)
     {
         var view = ViewOf(world);
@@ -112,7 +114,7 @@ public sealed class ChurnTests
     private static SortedDictionary<string, long> Measure(ChurnSetting setting, string policy) =>
         ChurnRun.Measure(setting, 1, policy, ChurnRun.Policies.Single(p => p.Name == policy).Make).Figures;
 
-    /// <summary>The world as any of its nodes would see it.</summary>
+    /// <summary>Builds the view that any node in the world would have.</summary>
     private static SwarmView ViewOf(ChurnWorld world) => new()
     {
         Version = 1,

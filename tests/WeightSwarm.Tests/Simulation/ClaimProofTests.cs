@@ -6,8 +6,8 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Tests.Simulation;
 
 /// <summary>
-/// Those who fetch slowly are asked to show what they have, by those who would fetch in their place: whoever can show
-/// it is left in peace, and whoever cannot be asked is waited for no longer than one who says nothing.
+/// Nodes that would take over a slow fetch challenge its claimant for proof of progress. A claimant that proves
+/// progress keeps its claim; an unreachable one times out like a silent one.
 /// </summary>
 public sealed class ClaimProofTests
 {
@@ -22,7 +22,9 @@ public sealed class ClaimProofTests
             UpBytesPerSecond = 100 * bytesPerSecond,
         };
 
-    /// <summary>So many nodes hold the one slice of a model, and one more copy of it is wanted.</summary>
+    /// <summary>
+    /// Starts a network in which the given number of nodes hold a one-slice model that needs one more copy.
+    /// </summary>
     private static Entry Begin(SimWorld world, int holders, long sliceBytes)
     {
         foreach (var node in world.Nodes) node.Disk.QuotaBytes = 1L << 40;
@@ -41,14 +43,14 @@ public sealed class ClaimProofTests
     [InlineData(3)]
     public void LastCopy_ThatTakesLongToFetch_IsFetchedByOne(int seed)
     {
-        // Forty minutes: eight times the patience with a claim on a last copy.
+        // The fetch takes 40 minutes: eight times the claim timeout for a last copy.
         using var world = World((ulong)seed, copies: 2, 56_000, 128 * MiB);
         var entry = Begin(world, holders: 1, 128 * MiB);
         world.RunUntil("a second copy", Hour, 10 * Second,
             () => world.Oracle.Holders(entry.ModelId, 0).Count == 2, world.CopiesInWords);
         Assert.Equal(1, world.Metrics.FetchesStarted);
         Assert.Equal([ChallengeOutcome.Proven], world.Progress.Outcomes.Keys);
-        // Three ask, each four times in the patience at most, and mostly twice.
+        // Three challengers, each sending at most four challenges per timeout, usually two.
         Assert.InRange(world.Progress.Outcomes[ChallengeOutcome.Proven], 20, 3 * 4 * 8);
     }
 
@@ -57,7 +59,7 @@ public sealed class ClaimProofTests
     [InlineData(2)]
     public void Slice_OnALineOfTwentyKilobytes_IsFetchedByOne(int seed)
     {
-        // A percent takes nine minutes, and a piece one.
+        // One percent takes nine minutes, and one piece takes one minute.
         using var world = World((ulong)seed, copies: 3, 20_000, 1024 * MiB);
         Begin(world, holders: 2, 1024 * MiB);
         world.RunFor(5 * Hour + Hour / 2);

@@ -3,7 +3,9 @@ using WeightSwarm.Simulation.Scenarios;
 
 namespace WeightSwarm.Tests.Simulation;
 
-/// <summary>The goals of liveness for a day; more: tests/simulate run detect-loss, detect-starved.</summary>
+/// <summary>
+/// Failure detection targets over one day. For longer runs: tests/simulate run detect-loss, detect-starved.
+/// </summary>
 public sealed class DetectionTests
 {
     [Theory]

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Simulation;
 
-/// <summary>The short form of <c>tests/simulate fuzz</c>, with another seed each time it is asked for one.</summary>
+/// <summary>A short run of <c>tests/simulate fuzz</c>. Set WEIGHTSWARM_SEED to use another seed.</summary>
 [Collection(MemoryMeasured.Name)]
 public sealed class FuzzTests(ITestOutputHelper output)
 {
@@ -22,14 +22,15 @@ public sealed class FuzzTests(ITestOutputHelper output)
             Enum.GetNames<RecordKind>().Except([nameof(RecordKind.None)]),
             kind => Assert.Contains(targets, target => target.Name == $"body-{kind}"));
         foreach (var target in targets)
-            Assert.All(target.Samples, sample => Assert.True(target.Read(sample), $"{target.Name} refuses a sample"));
+            Assert.All(target.Samples, sample => Assert.True(target.Read(sample), $"{target.Name} rejects a sample"));
         var before = GC.GetTotalMemory(forceFullCollection: true);
         foreach (var target in targets)
         {
             var result = FuzzRun.Of(target, InputsOfATarget, seed);
             Assert.True(result.Crash is null, result.Crash);
-            Assert.True(result.WorstBytes < MaxBytesOfAnInput, $"{target.Name}: {result.WorstBytes} bytes for one");
-            // Neither all nor none: else the mutations miss what they are for.
+            Assert.True(
+                result.WorstBytes < MaxBytesOfAnInput, $"{target.Name}: {result.WorstBytes} bytes for one input");
+            // If all or none are accepted, the mutations are not exercising the parser.
             Assert.InRange(result.Accepted, 1, InputsOfATarget - 1);
         }
         var growth = GC.GetTotalMemory(forceFullCollection: true) - before;

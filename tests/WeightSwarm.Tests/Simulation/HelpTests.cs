@@ -2,7 +2,7 @@ using WeightSwarm.Simulation.Reports;
 
 namespace WeightSwarm.Tests.Simulation;
 
-/// <summary>What <c>tests/simulate</c> says of itself.</summary>
+/// <summary>The help output of <c>tests/simulate</c>.</summary>
 public class HelpTests
 {
     [Theory]

@@ -3,14 +3,16 @@ using WeightSwarm.Simulation.Reports;
 
 namespace WeightSwarm.Tests.Simulation;
 
-/// <summary>The goals of gossip in simulated time, at sizes that take seconds; larger ones: tests/simulate
-/// overlay.</summary>
+/// <summary>
+/// Gossip targets in simulated time, at sizes that run in seconds. For larger ones: tests/simulate overlay.
+/// </summary>
 public sealed class OverlayTests
 {
     private const long Million = 1_000_000;
 
-    /// <summary>Over all seeds: one node of a thousand that has lost all neighbours at once hears it minutes
-    /// later.</summary>
+    /// <summary>
+    /// Reach is averaged over seeds: one node in 1,000 may lose all its neighbours and get the record minutes later.
+    /// </summary>
     [Theory]
     [InlineData(100, 5, 1_000)]
     [InlineData(1_000, 2, 2_000)]
@@ -44,12 +46,12 @@ public sealed class OverlayTests
         var figures = Figures();
         HealTrial.Run(1, 60, figures, null);
         Assert.InRange(figures["s to equal views"], 0, 300);
-        // The goal is 1200, and most seeds meet it; several peers pushed 3500 before they took turns.
+        // The target is 1200, which most seeds meet. Peers that push concurrently instead of in turn reach 3500.
         Assert.InRange(figures["pushed bytes per 1000 of the least"], 1_000, 1_500);
         Assert.Equal(0, figures["offences"]);
     }
 
-    /// <summary>Of a parted network a newcomer is sent the nodes, and hardly any of what they hold.</summary>
+    /// <summary>In a sharded network, a joining node receives all node records but few holdings.</summary>
     [Fact]
     public void Newcomer_InAShardedNetwork_IsSentTheNodesAndItsBuckets()
     {
@@ -98,7 +100,9 @@ public sealed class OverlayTests
         Assert.InRange(figures["leases: a day with 1000 missed, bytes"], 1, 3_000 + 40 * 1_000);
     }
 
-    /// <summary>Who lives sends more than who is silent, and nobody takes any of it for an offence.</summary>
+    /// <summary>
+    /// An active network sends more than an idle one, and none of its traffic counts as a protocol violation.
+    /// </summary>
     [Fact]
     public void Traffic_OfALife_IsMoreThanThatOfSilence()
     {
@@ -109,7 +113,7 @@ public sealed class OverlayTests
         Assert.Equal(0, figures["offences"]);
     }
 
-    /// <summary>The core whose memory is measured knows all that it was given.</summary>
+    /// <summary>The core used for the memory measurement must accept every record it is given.</summary>
     [Fact]
     public void State_OfANetwork_HasAllOfIt()
     {

@@ -2,7 +2,7 @@ using WeightSwarm.Simulation.Proofs;
 
 namespace WeightSwarm.Tests.Simulation;
 
-/// <summary>A bounded number of what tests/simulate proofs --trials 1000000 does.</summary>
+/// <summary>A short run of tests/simulate proofs --trials 1000000.</summary>
 public sealed class ProofTests
 {
     private const ulong Seed = 3;

@@ -20,7 +20,9 @@ public sealed class SimulatorTests
         Assert.NotEqual(first.LogHash, Runner.Run(Named("five-drill"), 12, null).LogHash);
     }
 
-    /// <summary>A core ticked only when it wants to be misses nothing, and frames survive their bytes.</summary>
+    /// <summary>
+    /// Ticking a core only when it requests a tick, and skipping frame serialisation, do not change the log.
+    /// </summary>
     [Theory]
     [InlineData("five-drill", 21)]
     [InlineData("restart", 22)]
@@ -48,7 +50,9 @@ public sealed class SimulatorTests
         }
     }
 
-    /// <summary>Whoever looks first, and however late its claims are seen: no slice is left behind.</summary>
+    /// <summary>
+    /// No slice is left short of copies, whichever node plans first and however late its claims arrive.
+    /// </summary>
     [Theory]
     [InlineData("small-disks")]
     [InlineData("small-disks-slow")]
@@ -61,7 +65,9 @@ public sealed class SimulatorTests
         }
     }
 
-    /// <summary>Days of trouble at pace real; more seeds and nodes: tests/simulate run NAME --seeds 1..100.</summary>
+    /// <summary>
+    /// Days of faults with production timings. For more seeds and nodes: tests/simulate run NAME --seeds 1..100.
+    /// </summary>
     [Theory]
     [InlineData("split-day", 12)]
     [InlineData("flap-4", 12)]
@@ -111,7 +117,7 @@ public sealed class SimulatorTests
         Assert.Contains("3 copies of every slice", said, StringComparison.Ordinal);
     }
 
-    /// <summary>Worlds that run side by side share nothing, and are told of in the order of their seeds.</summary>
+    /// <summary>Parallel worlds share no state and are reported in seed order.</summary>
     [Fact]
     public void CommandLine_WithJobs_TellsTheSame()
     {
@@ -131,7 +137,7 @@ public sealed class SimulatorTests
     [Fact]
     public void Run_ForSomeSeconds_EndsThenAndSaysTheSameUntilThen() => EndsThenAndSaysTheSame("five-drill", 11, 40);
 
-    /// <summary>Until it has its copies in all buckets, a get has come through, and daemons were restarted.</summary>
+    /// <summary>Runs until all buckets have their copies, a get has succeeded and daemons have restarted.</summary>
     [Fact]
     public void Run_OfAShardedNetwork_HasItsCopiesAndItsRecords()
     {
@@ -140,12 +146,12 @@ public sealed class SimulatorTests
         Assert.Contains("s until a get sees the holders", result.Figures.Keys);
     }
 
-    /// <summary>Long enough for a network to part.</summary>
+    /// <summary>Runs long enough for the network to become sharded.</summary>
     [Fact]
     public void Run_OfAShardedNetwork_WithEveryTickAndAllBytes_HasTheSameLog() =>
         Assert.Contains("ms to part", EndsThenAndSaysTheSame("buckets-cross", 24, 150).Figures.Keys);
 
-    /// <summary>Where comparisons are put off, the core must ask for the tick that takes them up.</summary>
+    /// <summary>When a reconciliation is deferred, the core must request the tick that resumes it.</summary>
     [Fact]
     public void Run_WhereComparisonsArePutOff_HasTheSameLogWithEveryTick() => EndsThenAndSaysTheSame("one-way", 1, 120);
 

@@ -9,7 +9,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Swarm;
 
-/// <summary>A node that starts with a wrong clock, at real pace.</summary>
+/// <summary>A node that starts with a wrong clock, with production timings.</summary>
 public sealed class ClockRecoveryTests
 {
     private readonly SimDisk _disk = new(0);
@@ -65,7 +65,7 @@ public sealed class ClockRecoveryTests
         Assert.Equal(DiagnosticKinds.ClockWrong, Assert.Single(SelfDiagnostics.CheckCore(node.Core)).Kind);
 
         node.SetClock(Now.UnixMs + Minute);
-        // A record of its own last run comes back, dated after the start of this one.
+        // A peer returns a record from the node's previous run, dated after the start of this run.
         node.Frame(node.Linked(2), CoreBench.Push(NodeRecord(Alice, (ulong)Now.UnixMs, Now.UnixMs)));
         Assert.Empty(SelfDiagnostics.CheckCore(node.Core));
     }

@@ -12,7 +12,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 namespace WeightSwarm.Tests.Core.Swarm;
 
 /// <summary>
-/// How a node keeps its own records. Pace drill: leases of 30 s, renewed every 10 s; clocks may be 5 s apart.
+/// Renewal of a node's own records. Drill timings: 30 s leases, renewed every 10 s, 5 s of clock skew allowed.
 /// </summary>
 public sealed class OwnLeasesTests
 {
@@ -71,7 +71,7 @@ public sealed class OwnLeasesTests
     {
         _bench.Handle(new CoreInput.Tick());
         var said = _bench.Now.MonotonicMs;
-        // What is said anew has another lease; the oldest decides.
+        // A republished record gets a new lease; the oldest lease determines when to renew.
         _bench.Ticks(4 * Second);
         Hold(1, 5);
         Assert.Empty(Said(_bench.Ticks(_renewMs - 4 * Second - 100), RecordKind.Renewal));
@@ -94,7 +94,7 @@ public sealed class OwnLeasesTests
         Assert.DoesNotContain(old.Id.Prefix, Renewals.GetListedIds(renewal).ToArray());
     }
 
-    /// <summary>What this run has lost without a word is taken back by a word of its own.</summary>
+    /// <summary>A holding that this run no longer has is retracted explicitly.</summary>
     [Fact]
     public void Holding_OfAnEarlierRunThatIsGone_IsTakenBackOnceAllIsTakenUp()
     {
@@ -111,14 +111,14 @@ public sealed class OwnLeasesTests
         Assert.True(RecordBodies.ReadHolding(gone).Verified.IsEmpty);
         Assert.InRange(gone.IssuedMs, recalled.IssuedMs + 1, next.Now.UnixMs);
         Assert.DoesNotContain(next.Core.Records, r => r.Id == recalled.Id);
-        // From then on it is renewed like any other word of this run.
+        // From then on, the retraction is renewed like any other record of this run.
         var renewal = Said(next.Ticks((int)_renewMs), RecordKind.Renewal).Last();
         AssertLists(renewal, next.Core.Records.Where(r => Renewals.MayRenew(r.Kind)));
         Assert.Equal(3, Renewals.GetListedIds(renewal).Length);
         Assert.False(Renewals.Lists(renewal, recalled));
     }
 
-    /// <summary>A volunteer's many models on slow disks take longer to take up than the quiet lasts.</summary>
+    /// <summary>Loading many models from slow disks can outlast the startup quiet period.</summary>
     [Fact]
     public void Holdings_WhileTheyAreTakenUp_StandHoweverLongThatTakes()
     {
@@ -137,7 +137,7 @@ public sealed class OwnLeasesTests
         Assert.Equal(3, Renewals.GetListedIds(Said(outputs, RecordKind.Renewal).Last()).Length);
     }
 
-    /// <summary>A machine whose clock is set soon after it has started gives nothing up for that.</summary>
+    /// <summary>Setting the clock soon after startup must not drop any holding.</summary>
     [Fact]
     public void Renewal_WhileEarlierHoldingsAreTakenUp_KeepsThem()
     {
@@ -154,7 +154,7 @@ public sealed class OwnLeasesTests
         Assert.DoesNotContain(outputs, o => o is CoreOutput.Forget { Record.Kind: RecordKind.Holding });
     }
 
-    /// <summary>The next run of the node, with its records and its numbers.</summary>
+    /// <summary>Creates the node's next run, with its stored records and sequence numbers.</summary>
     private CoreBench Restarted()
     {
         var next = new CoreBench(disk: _disk);
@@ -180,7 +180,7 @@ public sealed class OwnLeasesTests
             Assert.NotEmpty(Said(outputs, RecordKind.Node));
             Assert.Equal(2, Said(outputs, RecordKind.Holding).DistinctBy(r => r.Key).Count());
         }
-        // When it is silent again all comes back to order.
+        // Renewals resume once the clone is silent.
         _bench.Ticks(45 * Second);
         AssertLists(Current(RecordKind.Renewal), Standing());
         Assert.Equal(3, Standing().Count);
@@ -215,7 +215,7 @@ public sealed class OwnLeasesTests
         Assert.Equal(3, Standing().Count);
     }
 
-    /// <summary>Peers never had the words of the time to come: a frame may bring the last that they had.</summary>
+    /// <summary>Peers never accepted the future-dated records, so they may send back the older ones.</summary>
     [Fact]
     public void Words_OfATimeToCome_GiveWayToNewOnesBeforeAPeerBringsOlderOnesBack()
     {

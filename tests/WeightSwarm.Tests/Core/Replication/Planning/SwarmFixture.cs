@@ -10,8 +10,8 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
 /// <summary>
-/// Builds views the way a test says them aloud: so many copies wanted, node 1 holds slice 0, node 2 is absent for 12 s.
-/// Node numbers are the order of node ids. Times are drill pace; "now" is <see cref="NowMs"/>.
+/// Fluent builder for swarm views: target copies, nodes, holdings and claims. Node numbers sort like node ids. Uses the
+/// drill timing profile; the current time is <see cref="NowMs"/>.
 /// </summary>
 internal sealed class SwarmFixture
 {
@@ -84,14 +84,14 @@ internal sealed class SwarmFixture
         return this;
     }
 
-    /// <summary>A node that is there already says where it is.</summary>
+    /// <summary>Sets the location of an existing node.</summary>
     public SwarmFixture In(int number, uint asn, string country = "")
     {
         _nodes[Id(number)] = _nodes[Id(number)] with { Asn = asn, Country = country };
         return this;
     }
 
-    /// <summary>A node that is on probation for three minutes more.</summary>
+    /// <summary>Adds a node with three minutes of probation left.</summary>
     public SwarmFixture Young(int number, string subnet = "")
     {
         Node(number, subnet: subnet);
@@ -99,7 +99,7 @@ internal sealed class SwarmFixture
         return this;
     }
 
-    /// <summary>A node that is there already declines models.</summary>
+    /// <summary>Sets the decline rules of an existing node.</summary>
     public SwarmFixture Declining(int number, params DeclineRule[] rules)
     {
         _nodes[Id(number)] = _nodes[Id(number)] with { Declines = new DeclineRuleSet([.. rules]) };
@@ -120,7 +120,7 @@ internal sealed class SwarmFixture
         return this;
     }
 
-    /// <summary>Holds slices of the first model on a volume that has been away for so long.</summary>
+    /// <summary>Adds a holding of the first model on a volume that has been unavailable for the given time.</summary>
     public SwarmFixture HoldsAway(int node, long awayMs, params int[] slices)
     {
         _holders.Add((0, new Holder(Id(node), SliceSet.Create(slices), SliceSet.Empty, false)
