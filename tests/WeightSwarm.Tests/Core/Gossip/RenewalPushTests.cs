@@ -11,7 +11,9 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Gossip;
 
-/// <summary>What lives by a renewal goes nowhere without it. Pace drill: leases of 30 s, clocks 5 s apart.</summary>
+/// <summary>
+/// A record that depends on a renewal is always sent with it. Drill timings: 30 s leases, 5 s clock skew.
+/// </summary>
 public sealed class RenewalPushTests
 {
     private static readonly SimKey _author = new(7, 9);
@@ -60,7 +62,7 @@ public sealed class RenewalPushTests
     public void Push_OfWhatLivesByARenewal_IsNoNewsForNeighbours()
     {
         var (from, eager) = (_bench.Linked(2), _bench.Linked(3));
-        // Until the second comparison of a new link is over, all that comes is left to it.
+        // Until a new link's second reconciliation ends, incoming records are left to reconciliation.
         _bench.Ticks(2_400);
         foreach (var link in new[] { from, eager }) _bench.Frame(link, new V1.Frame { Ping = new V1.Ping() });
         List<CoreOutput> outputs = [.. _bench.Frame(from, Push(_renewal, _node)), .. _bench.Ticks(500)];
@@ -78,7 +80,7 @@ public sealed class RenewalPushTests
         Assert.Equal(
             [_renewal.Id, _node.Id, _holding.Id, _fresh.Id],
             Pushed(_bench.Frame(to, Want(_node, _holding, _fresh)), to));
-        // It is there already; who asks again does not have it.
+        // The renewal was just sent, so the first request is ignored. A second one means that the peer lacks it.
         Assert.Empty(Pushed(_bench.Frame(to, Want(_renewal)), to));
         Assert.Equal([_renewal.Id], Pushed(_bench.Frame(to, Want(_renewal)), to));
         Assert.Equal([_holding.Id], Pushed(_bench.Frame(to, Want(_holding)), to));
@@ -133,7 +135,7 @@ public sealed class RenewalPushTests
             new[] { _holding, _node, _fresh, _renewal }, r => Assert.Contains(r.Id, Ids(_bench.Core.Records)));
     }
 
-    /// <summary>As any record: it shows that its author lived when it was signed.</summary>
+    /// <summary>Like any record, a renewal shows that its author was alive when it was signed.</summary>
     [Fact]
     public void Renewal_OfANode_KeepsItsAddressesAndMembership()
     {

@@ -64,7 +64,9 @@ public sealed class SessionTests
         }
     }
 
-    /// <summary>The streams of one that runs with the same key elsewhere must not shut it out for ever.</summary>
+    /// <summary>
+    /// Streams from a node that runs elsewhere with the same key must not lock this peer out permanently.
+    /// </summary>
     [Fact]
     public void Greeted_ByBothWaysLongAfterEachOther_KeepsTheLaterStream()
     {
@@ -121,7 +123,7 @@ public sealed class SessionTests
     [Fact]
     public void Neighbour_ThatSaysNo_IsNotCountedOn()
     {
-        // It asks six; all say no; it must go on to ask others.
+        // The node asks six peers and all decline, so it must ask others.
         foreach (var peer in Enumerable.Range(2, 6))
             _bench.Frame(_bench.Greeted(peer), new V1.Frame { Neighbour = new V1.Neighbour() });
         var (session, _) = _bench.Open(20);
@@ -158,7 +160,7 @@ public sealed class SessionTests
         }
         long[] most = [100, 500, 1_000, 2_000, 4_000, 8_000, 8_000];
         Assert.All(waits.Zip(most), wait => Assert.InRange(wait.First, wait.Second / 2, wait.Second));
-        // Not all at the ends of their ranges.
+        // Jitter: some waits fall strictly inside their ranges.
         Assert.Contains(waits.Zip(most), wait => wait.First < wait.Second && wait.First > wait.Second / 2);
     }
 
@@ -167,7 +169,7 @@ public sealed class SessionTests
     {
         _bench.Handle(new CoreInput.AddressesDiscovered([AddressOf(2)]));
         Assert.Equal(2, DialsThatFail(120));
-        // Named again it is tried again.
+        // An address that is discovered again is retried.
         _bench.Handle(new CoreInput.AddressesDiscovered([AddressOf(2)]));
         Assert.Equal(2, DialsThatFail(120));
     }

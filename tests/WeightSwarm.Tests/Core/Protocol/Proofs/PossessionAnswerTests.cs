@@ -75,7 +75,7 @@ public sealed class PossessionAnswerTests
         }
     }
 
-    /// <summary>A holder that lost its data has its key still: it may sign whatever it likes.</summary>
+    /// <summary>A holder that lost its data still has its key, so it can sign anything.</summary>
     [Fact]
     public void Judge_WrongBytesWithAGoodSignature_IsFailedAndNamesTheLeaf()
     {
@@ -89,7 +89,7 @@ public sealed class PossessionAnswerTests
                 TestRecords.Bob, TestRecords.Network, challenge, V1.AnswerState.Held, proofs, 0);
             var verdict = Judge(answer, challenge);
             Assert.Equal(ChallengeOutcome.Failed, verdict.Outcome);
-            Assert.Contains("does not lead to the file's pieces root", verdict.Fault, StringComparison.Ordinal);
+            Assert.Contains("does not match the file's pieces root", verdict.Fault, StringComparison.Ordinal);
         }
     }
 

@@ -53,7 +53,7 @@ public sealed class PossessionProofTests
     [Fact]
     public void Proof_InnerNodeAsALeaf_IsRefused()
     {
-        // The two children of an inner node are 64 bytes whose hash leads to the root with fewer uncles.
+        // The two children of an inner node form a 64-byte block that hashes to the root with one uncle fewer.
         var place = new LeafPosition(6, 0);
         var honest = _model.Prove(place);
         var pair = new byte[2 * Hash256.Size];
@@ -67,7 +67,7 @@ public sealed class PossessionProofTests
     public void Fault_WrongNumberOfLeaves_IsNamed()
     {
         var place = _model.LeavesOf(0)[0];
-        Assert.Equal("0 leaves are shown, 1 were asked for", PossessionProof.FindFault(_model.ByManifest, [place], []));
+        Assert.Equal("the answer has 0 leaves, not 1", PossessionProof.FindFault(_model.ByManifest, [place], []));
         Assert.NotNull(PossessionProof.FindFault(
             _model.ByManifest, [place], [_model.Prove(place), _model.Prove(place)]));
         Assert.NotNull(PossessionProof.FindFault(_model.ByManifest, [], []));

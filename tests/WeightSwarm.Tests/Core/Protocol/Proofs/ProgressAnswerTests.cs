@@ -76,11 +76,11 @@ public sealed class ProgressAnswerTests
             Assert.True(outcome != ChallengeOutcome.Proven, $"mutant {i} of seed {seed}");
             if (outcome == ChallengeOutcome.Failed) failed++;
         }
-        // The uncles are not signed: all that a flaw on the way could pass for a lie.
+        // Only the uncles are unsigned, so only there can corruption in transit look like a false answer.
         Assert.InRange(failed, 0, 1_000);
     }
 
-    /// <summary>A claimant signs whatever it likes.</summary>
+    /// <summary>A claimant can sign anything.</summary>
     [Fact]
     public void Judge_SignedOtherBytes_AnotherLeaf_OrNone_IsFailed()
     {

@@ -53,7 +53,7 @@ public sealed class TimedAnswerTests
         Assert.Equal(TimedOutcome.Unknown, Judge(of));
     }
 
-    /// <summary>A plain disk, a slow one, and a line of 100 Mbit/s, for all sixteen spans.</summary>
+    /// <summary>The limit for all 16 spans falls between a read at 50 MB/s and a download at 100 Mbit/s.</summary>
     [Fact]
     public void InTimeMs_OfAWholeChallenge_IsMoreThanADiskTakesAndLessThanALine()
     {
@@ -61,7 +61,7 @@ public sealed class TimedAnswerTests
         Assert.Equal(64 << 20, bytes);
         Assert.Equal(2_342, TimedAnswer.GetTimeLimitMs(bytes));
         Assert.InRange(TimedAnswer.GetTimeLimitMs(bytes), bytes / 50_000, bytes / 12_500);
-        // The smallest slice that is asked for.
+        // The smallest slice that gets a timed challenge.
         const long least = (long)SpanDraw.MinLeaves << 14;
         Assert.InRange(TimedAnswer.GetTimeLimitMs(least), least / 50_000, least / 12_500);
     }

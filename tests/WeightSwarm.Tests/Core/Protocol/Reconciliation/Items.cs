@@ -4,12 +4,12 @@ using WeightSwarm.Core.Protocol.Reconciliation;
 
 namespace WeightSwarm.Tests.Core.Protocol.Reconciliation;
 
-/// <summary>Items for tests, from a seed.</summary>
+/// <summary>Generates index items from a seeded random source.</summary>
 internal static class Items
 {
     public const uint Today = 20_700;
 
-    /// <summary>So many different items, issued on the last <paramref name="days"/> days.</summary>
+    /// <summary>Creates distinct items issued within the last <paramref name="days"/> days.</summary>
     public static List<IndexItem> Random(SplitMix64 random, int count, int days = 3)
     {
         var items = new List<IndexItem>(count);

@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Core.Protocol.Reconciliation;
 
-/// <summary>Two nodes that reconcile with each other in memory, checking every limit on the way.</summary>
+/// <summary>Two nodes that reconcile in memory. Asserts the protocol limits on every message.</summary>
 internal sealed class ReconcilePair
 {
     private readonly Dictionary<Hash256, IndexItem> _known = [];
@@ -32,7 +32,7 @@ internal sealed class ReconcilePair
 
     public int LastWanted { get; private set; }
 
-    /// <summary>Runs one session, moving what is pushed and wanted, and returns how it ended.</summary>
+    /// <summary>Runs one session, transferring pushed and wanted items, and returns its outcome.</summary>
     public ReconcileOutcome Run()
     {
         (LastPushed, LastWanted) = (0, 0);
@@ -49,7 +49,7 @@ internal sealed class ReconcilePair
         }
     }
 
-    /// <summary>Runs sessions until one finds nothing left to compare; returns how many it took.</summary>
+    /// <summary>Runs sessions until one completes, and returns the number of sessions.</summary>
     public int RunUntilDone(int atMost)
     {
         for (int sessions = 1; sessions <= atMost; sessions++)
@@ -66,8 +66,8 @@ internal sealed class ReconcilePair
         sorted.Sort();
         Assert.Equal(sorted.Count, Initiator.Count);
         Assert.Equal(sorted.Count, Responder.Count);
-        Assert.True(sorted.SequenceEqual(ItemsOf(Initiator)), "the initiator has other items than expected");
-        Assert.True(sorted.SequenceEqual(ItemsOf(Responder)), "the responder has other items than expected");
+        Assert.True(sorted.SequenceEqual(ItemsOf(Initiator)), "the initiator's items differ from the expected ones");
+        Assert.True(sorted.SequenceEqual(ItemsOf(Responder)), "the responder's items differ from the expected ones");
     }
 
     public static byte[] Salt(ulong session) => FingerprintKey.DeriveSalt(new byte[32], session);
@@ -103,7 +103,7 @@ internal sealed class ReconcilePair
 
     private void Give(Side side, IndexItem item)
     {
-        Assert.True(side.Index.Add(item), $"{item} was moved although it was there");
+        Assert.True(side.Index.Add(item), $"{item} was sent to a side that already had it");
         _known[item.Id] = item;
     }
 

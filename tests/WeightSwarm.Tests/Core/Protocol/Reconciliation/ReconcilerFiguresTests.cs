@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Core.Protocol.Reconciliation;
 
-/// <summary>What reconciliation costs on the wire, frames included, beside a model of negentropy.</summary>
+/// <summary>Bytes on the wire for reconciliation, including framing, compared with a model of negentropy.</summary>
 public sealed class ReconcilerFiguresTests(ITestOutputHelper output)
 {
     [Theory]

@@ -32,8 +32,8 @@ public sealed class ReconcilerFuzzTests
             if (!HandleChecked(reconciler, message, ours, $"seed {Seed}, message {i}")) malformed++;
         }
         Assert.True(parsed > Messages / 2, $"only {parsed} of {Messages} mutated messages could be parsed");
-        Assert.True(malformed > parsed / 20, $"only {malformed} of {parsed} messages were refused: too tame");
-        Assert.True(malformed < parsed * 19 / 20, $"{malformed} of {parsed} messages were refused: none gets to work");
+        Assert.True(malformed > parsed / 20, $"mutations too mild: {malformed} of {parsed} messages rejected");
+        Assert.True(malformed < parsed * 19 / 20, $"mutations too harsh: {malformed} of {parsed} messages rejected");
     }
 
     [Fact]
@@ -47,11 +47,11 @@ public sealed class ReconcilerFuzzTests
         for (int i = 0; i < 150; i++)
         {
             Reconcile message = FullMessage(random, items);
-            Assert.True(HandleChecked(new Reconciler(index), message, index, $"seed {seed}, message {i}"), "refused");
+            Assert.True(HandleChecked(new Reconciler(index), message, index, $"seed {seed}, message {i}"), "rejected");
         }
     }
 
-    /// <summary>Up to 1,000 ranges that end at random items, each with a random legal body.</summary>
+    /// <summary>Creates up to 1,000 ranges that end at random items, each with a random valid body.</summary>
     private static Reconcile FullMessage(SplitMix64 random, List<IndexItem> items)
     {
         var message = new Reconcile { Salt = ByteString.CopyFrom(ReconcilePair.Salt(random.Next())) };
@@ -92,7 +92,7 @@ public sealed class ReconcilerFuzzTests
             reply.Answer = false;
             reply.Salt = ByteString.CopyFrom(ReconcilePair.Salt(1));
             ReconcileStep echoed = new Reconciler(_empty).Handle(reply);
-            Assert.True(echoed.Outcome != ReconcileOutcome.Malformed, $"{seen}: own reply refused: {echoed.Reason}");
+            Assert.True(echoed.Outcome != ReconcileOutcome.Malformed, $"{seen}: own reply rejected: {echoed.Reason}");
         }
         return step.Outcome != ReconcileOutcome.Malformed;
     }
@@ -103,7 +103,9 @@ public sealed class ReconcilerFuzzTests
         return 5;
     }
 
-    /// <summary>The messages of an honest session, and some of shapes that honest ones do not have.</summary>
+    /// <summary>
+    /// Returns the messages of an honest session, plus one with range shapes that honest peers never send.
+    /// </summary>
     private static List<byte[]> Seeds(RecordIndex theirs, RecordIndex ours)
     {
         var initiator = new Reconciler(theirs);

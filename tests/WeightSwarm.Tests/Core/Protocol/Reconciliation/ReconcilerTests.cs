@@ -65,7 +65,7 @@ public sealed class ReconcilerTests
             List<IndexItem> left = Items.Random(random, (int)random.NextBelow(1L << (int)random.NextBelow(11)), 5);
             List<IndexItem> right = Items.Random(random, (int)random.NextBelow(1L << (int)random.NextBelow(11)), 5);
             var pair = new ReconcilePair([.. common, .. left], [.. common, .. right]);
-            string seen = $"seed {seed}: {common.Count} in common, {left.Count} and {right.Count} alone";
+            string seen = $"seed {seed}: {common.Count} in common, {left.Count} and {right.Count} unique";
             try
             {
                 pair.RunUntilDone(atMost: 2);
@@ -130,7 +130,7 @@ public sealed class ReconcilerTests
         ReconcileStep step = new Reconciler(index).Handle(message);
         Assert.Equal(ReconcileLimits.MaxPushPerStep, step.ToPush.Count);
         V1.Range rest = Assert.Single(step.Reply!.Ranges, range => range.HasFingerprint);
-        Assert.True(rest.UntilId.IsEmpty && rest.UntilDays == 0, "the rest goes to the end");
+        Assert.True(rest.UntilId.IsEmpty && rest.UntilDays == 0, "the remaining range must be unbounded");
         Assert.Equal(9_000 - 4_096, index.Count - index.Rank(RangeBound.Before(AfterSkip(step.Reply))));
     }
 
@@ -155,13 +155,13 @@ public sealed class ReconcilerTests
         Assert.InRange(step.Reply!.Ranges.Count, 1, ReconcileLimits.MaxRanges);
         Assert.InRange(step.Reply.CalculateSize(), 1, ReconcileLimits.MaxMessageBytes);
         V1.Range last = step.Reply.Ranges[^1];
-        Assert.True(last.UntilId.IsEmpty && last.UntilDays == 0, "every range that differs is answered, to the end");
+        Assert.True(last.UntilId.IsEmpty && last.UntilDays == 0, "the reply must cover every differing range");
         Assert.DoesNotContain(step.Reply.Ranges, range => range.BodyCase == V1.Range.BodyOneofCase.Skip);
         Assert.InRange(step.Reply.Ranges.Count, Math.Min(100, ranges), ReconcileLimits.MaxRanges);
     }
 
     [Theory]
-    [InlineData("a salt of 15 bytes where 16 are due")]
+    [InlineData("a salt of 15 bytes, expected 16")]
     [InlineData("1001 ranges, at most 1000 are allowed")]
     [InlineData("range 0: no body")]
     [InlineData("range 0: a skip that is false")]
@@ -172,7 +172,7 @@ public sealed class ReconcilerTests
     [InlineData("range 1: an until_id of 33 bytes, at most 32 are allowed")]
     [InlineData("range 1: does not end after its start")]
     [InlineData("range 1: ends on day 4294967304, beyond 4294967295")]
-    [InlineData("range 1: follows the one without an end")]
+    [InlineData("range 1: follows the unbounded range")]
     public void Handle_MalformedMessage_SaysWhatIsWrongAndDoesNoWork(string reason)
     {
         RecordIndex index = Items.Index(Items.Random(new SplitMix64(18), 100));
@@ -238,7 +238,7 @@ public sealed class ReconcilerTests
         "an until_id of 33 bytes" => Request(ok, Until(0, new byte[33])),
         "does not end after its start" => Request(Until(3, [7]), Until(0, [6])),
         "ends on day 4294967304" => Request(ok, Until(uint.MaxValue, [])),
-        "follows the one without an end" => Request(new V1.Range { Skip = true }, ok),
+        "follows the unbounded range" => Request(new V1.Range { Skip = true }, ok),
         var unknown => throw new ArgumentException(unknown, nameof(reason)),
     };
 
@@ -265,7 +265,7 @@ public sealed class ReconcilerTests
         return new IndexItem(skip.UntilDays, new Hash256(id));
     }
 
-    /// <summary>Ranges with fingerprints that no set has.</summary>
+    /// <summary>Builds ranges whose fingerprints match no set.</summary>
     private sealed class RangeList
     {
         private IndexItem _at;

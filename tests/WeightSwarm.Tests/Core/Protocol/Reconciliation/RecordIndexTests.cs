@@ -106,7 +106,7 @@ public sealed class RecordIndexTests
         Assert.Equal(4, new HashSet<Fingerprint> { whole, otherSalt, without, replaced }.Count);
     }
 
-    /// <summary>However a tree came by its items, its sums are those of a tree that was made of them at once.</summary>
+    /// <summary>A tree's cached sums do not depend on its history of additions and removals.</summary>
     [Fact]
     public void Fingerprint_UnderATrustingKey_IsThatOfTheItemsOfTheRange()
     {
@@ -173,7 +173,7 @@ public sealed class RecordIndexTests
         Assert.Equal(model.Count, index.Count);
     }
 
-    /// <summary>The definition in gossip.proto, computed another way.</summary>
+    /// <summary>An independent implementation of the definition in gossip.proto.</summary>
     private static byte[] Expected(List<IndexItem> items, byte[] salt)
     {
         byte[] seed = SHA256.HashData([.. "weightswarm/reconcile/1\0"u8, .. salt]);

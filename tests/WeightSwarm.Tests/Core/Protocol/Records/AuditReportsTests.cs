@@ -39,7 +39,7 @@ public sealed class AuditReportsTests
         Assert.Equal(SwarmFixture.Now.UnixMs - part, AuditReports.GetPassedMs(report, Copy(2, 33), _timings));
         Assert.Equal(
             SwarmFixture.Now.UnixMs - _timings.AuditMs - part, AuditReports.GetPassedMs(report, Copy(3, 0), _timings));
-        // Too old to be told; a slice, a holder and a model that nobody passed.
+        // A pass too old to report, then a slice, a holder and a model with no passed audit.
         Assert.Equal(0, AuditReports.GetPassedMs(report, Copy(4, 0), _timings));
         Assert.Equal(0, AuditReports.GetPassedMs(report, Copy(2, 1), _timings));
         Assert.Equal(0, AuditReports.GetPassedMs(report, Copy(5, 0), _timings));

@@ -38,8 +38,10 @@ public sealed class BucketTests(ITestOutputHelper output)
     public void Of_ASubjectThatIsTooShort_IsNone() => Assert.Equal(
         Bucket.None, Bucket.Compute(TestRecords.Of(TestRecords.Bob, RecordKind.Holding, [1, 2], new V1.Holding()), 10));
 
-    /// <summary>Chi-square over 1,024 buckets: mean 1,023, standard deviation 45; five of these off is one in a
-    /// million.</summary>
+    /// <summary>
+    /// Chi-square over 1,024 buckets has mean 1,023 and standard deviation 45. The test allows five standard deviations
+    /// (about one chance in a million).
+    /// </summary>
     [Fact]
     public void DutyOf_ManyNodes_IsSpreadEvenly()
     {

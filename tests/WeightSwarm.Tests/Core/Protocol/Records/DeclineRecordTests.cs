@@ -3,7 +3,7 @@ using WeightSwarm.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Protocol.Records;
 
-/// <summary>What a node declines, in its record.</summary>
+/// <summary>Encoding of decline rules in a node record.</summary>
 public sealed class DeclineRecordTests
 {
     private static readonly DeclineRule _full = new()
@@ -36,7 +36,7 @@ public sealed class DeclineRecordTests
         Assert.False(DeclineBodies.AreWithinLimits([rule with { Name = new string('x', 97) }]));
         Assert.False(DeclineBodies.AreWithinLimits([rule with { Hazard = new string('x', 33) }]));
         Assert.False(DeclineBodies.AreWithinLimits([rule with { LargerThan = (1L << 60) + 1 }]));
-        // Each is short enough, and 23 of them are 8,280 bytes, more than a record has place for.
+        // Each rule is within its limits, but 23 of them take 8,280 bytes, too much for one record.
         var long360 = rule with { Name = "", LargerThan = 1L << 50, Reason = new string('€', 116) };
         Assert.True(DeclineBodies.AreWithinLimits([.. Enumerable.Repeat(long360, 22)]));
         Assert.False(DeclineBodies.AreWithinLimits([.. Enumerable.Repeat(long360, 23)]));

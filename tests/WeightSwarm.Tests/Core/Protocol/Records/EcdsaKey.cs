@@ -3,7 +3,7 @@ using WeightSwarm.Core.Common.Identity;
 
 namespace WeightSwarm.Tests.Core.Protocol.Records;
 
-/// <summary>A real key, for the tests that are about signatures.</summary>
+/// <summary>A real ECDSA key, for tests of signatures.</summary>
 internal sealed class EcdsaKey(ECCurve? curve = null) : ISigner, IDisposable
 {
     private readonly ECDsa _key = ECDsa.Create(curve ?? ECCurve.NamedCurves.nistP256);

@@ -24,7 +24,7 @@ public sealed class EnvelopeCodecTests
     [Fact]
     public void Id_OfAKnownEnvelope_IsTheHashOfTheSpecifiedBytes()
     {
-        // SHA-256 of the 144 bytes of the layout in records.proto, made by a few lines of Python.
+        // SHA-256 of the 144-byte layout specified in records.proto, computed independently in Python.
         var record = EnvelopeCodec.Read(Sample().ToByteArray(), Network)!;
         Assert.Equal("9305905451c74960307dd138fe0279787b453671eb3871b1a9d1228d28a0f9cb", record.Id.ToString());
     }
@@ -42,7 +42,7 @@ public sealed class EnvelopeCodecTests
         Assert.Equal(RecordKey.Create(record.Author, RecordKind.Holding, Sample().Subject.Span), record.Key);
     }
 
-    /// <summary>The parts lie where they lie: protobuf does not say in which order fields come.</summary>
+    /// <summary>Protobuf does not guarantee the order of fields.</summary>
     [Theory]
     [InlineData(0, 0)]
     [InlineData(32, 3)]
@@ -114,7 +114,7 @@ public sealed class EnvelopeCodecTests
     [Fact]
     public void Read_WithPaddingThatNobodySigned_Refuses()
     {
-        // Field 100, length-delimited, four bytes: the parser would skip it, and everybody would carry it.
+        // Field 100, length-delimited, four bytes. The parser would skip it, but every node would relay it.
         byte[] padded = [.. Sample().ToByteArray(), 0xA2, 0x06, 4, 1, 2, 3, 4];
         Assert.Null(EnvelopeCodec.Read(padded, Network));
     }

@@ -6,7 +6,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Protocol.Records;
 
-/// <summary>What a renewal keeps, what it does not, and for how long. Skew is ten minutes.</summary>
+/// <summary>Which records a renewal keeps alive, and for how long. The allowed clock skew is ten minutes.</summary>
 public sealed class RenewalTests
 {
     private const long Lease = 72 * Hour, Skew = 10 * Minute;
@@ -64,7 +64,7 @@ public sealed class RenewalTests
         Take(Renewal(Alice, Now.Plus(Day), _node), late);
         Assert.Equal(Acceptance.Accepted, _set.Offer(_node, late));
         Assert.Equal(Acceptance.Duplicate, _set.Offer(_node, late));
-        // Still what it was: the lease of the renewal.
+        // The record still expires with the renewal's lease.
         Assert.Empty(Gone(Now.Plus(Day + Lease + Skew - 1)));
         Assert.Equal(2, Gone(Now.Plus(Day + Lease + Skew)).Count());
         Assert.Equal(Acceptance.Expired, _set.Offer(_node, Now.Plus(Day + Lease + Skew)));
@@ -81,7 +81,7 @@ public sealed class RenewalTests
         if (which == "another record") Take(Renewal(Alice, Now.Plus(Lease), Holding(Alice, 1, Now)), late);
         if (which == "over")
         {
-            // Nobody has ticked since it ended.
+            // The renewal has lapsed, but no tick has removed it yet.
             Take(Renewal(Alice, Now, _node), Now);
             late = Now.Plus(Lease + Skew);
         }
@@ -200,7 +200,7 @@ public sealed class RenewalTests
         Assert.False(Renewals.Lists(renewal, NodeRecord(Bob, 1, Now.UnixMs)));
     }
 
-    /// <summary>Sets that were given the same, in whatever order, keep the same at any time.</summary>
+    /// <summary>Sets that receive the same records in any order hold the same records at every point in time.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -213,7 +213,7 @@ public sealed class RenewalTests
         RecordSet[] sets = [new(Network, Alice), new(Network, Alice), new(Network, Alice)];
         foreach (var set in sets)
         {
-            // What waits for its renewal is offered again when that has come.
+            // The second round offers again the records that arrived before their renewal.
             foreach (var round in new[] { 1, 2 })
                 foreach (var record in all.OrderBy(_ => random.Next()).ToList())
                     set.Offer(record, now);

@@ -11,7 +11,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 namespace WeightSwarm.Tests.Core.Protocol.Records;
 
 /// <summary>
-/// Somebody kept every record of ninety days and sends them all again: none is accepted, dead by time or by number.
+/// Replays every record of ninety days. Each is rejected because of its lease or its sequence number.
 /// </summary>
 public sealed class ReplayTests
 {
@@ -89,14 +89,14 @@ public sealed class ReplayTests
     {
         Say(key, RecordKind.Node, [], new V1.Node { FreeBytes = (ulong)step }, 72 * Hour);
         Say(key, RecordKind.Holding, _model.ToArray(), new V1.Holding { LastScrubDay = (uint)step }, 72 * Hour);
-        // Now and then, and with a lease of its own.
+        // Occasional records, with different leases.
         if ((step + author) % 3 == 0)
             Say(key, RecordKind.Claim, SliceOf(step % 5), new V1.Claim(), (1 + author) * Hour);
         if ((step + author) % 7 == 0)
             Say(key, RecordKind.Observation, Bob.Id.Hash.ToArray(), new V1.Observation { Down = true }, 24 * Hour);
     }
 
-    /// <summary>Says something new now and then, and in between renews: all but what it gave up a while ago.</summary>
+    /// <summary>Occasionally publishes new records. In between, renews all but a changing subset of them.</summary>
     private void RenewOf(SimKey key, int step, int author)
     {
         if ((step + author) % 31 == 0)

@@ -9,7 +9,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Protocol.Records;
 
-/// <summary>Records of known keys at a known time, signed by the simulator's cheap keys.</summary>
+/// <summary>Creates records with fixed keys and a fixed time, signed with the simulator's fast keys.</summary>
 internal static class TestRecords
 {
     public const long Minute = 60_000, Hour = 60 * Minute, Day = 24 * Hour;

@@ -37,11 +37,11 @@ public sealed class AuditFreshnessTests
         AuditReports.Write(_book.Copies, SwarmFixture.Now.UnixMs - agoMs, _timings), 1, SwarmFixture.Now.UnixMs - agoMs,
         20_000);
 
-    /// <summary>Twelve nodes, of which the first looks; it and the second hold all.</summary>
+    /// <summary>Node 1's view of twelve nodes. Nodes 1 and 2 hold every slice.</summary>
     private static SwarmView Twelve() =>
         new SwarmFixture().Wanting(3).Nodes(1, 12).With(_model).Holds(1, All).Holds(2, All).SeenBy(1);
 
-    /// <summary>Who is drawn for a copy in the epochs in which a fresh pass may have been made.</summary>
+    /// <summary>Returns the auditors assigned to a copy in the epochs that a fresh pass can come from.</summary>
     private static ImmutableArray<NodeId> Drawn(SwarmView view, CopyKey copy)
     {
         var schedule = new AuditSchedule(view, SwarmFixture.Now);
@@ -49,8 +49,7 @@ public sealed class AuditFreshnessTests
         return [.. Enumerable.Range(0, 3).SelectMany(b => schedule.GetAuditors(copy, epoch - b)).Distinct()];
     }
 
-    /// <summary>What speaks for a copy; whatever that is, it is verified by what was read or audited lately, and by
-    /// nothing else.</summary>
+    /// <summary>Returns the evidence for a copy, and asserts that only Own and Audited count as verified.</summary>
     private CopyEvidence Of(SwarmView view, CopyKey copy) =>
         Of(new AuditFreshness(view, _book, _ => null, SwarmFixture.Now), copy);
 
@@ -136,7 +135,7 @@ public sealed class AuditFreshnessTests
         Assert.Equal(CopyEvidence.Audited, Of(Twelve(), Copy(2, 0)));
     }
 
-    /// <summary>One node, alone: what it holds it has read itself.</summary>
+    /// <summary>A lone node has verified its own copies by reading them.</summary>
     [Fact]
     public void EvidenceOf_OwnCopies_IsOwnUnlessTheirVolumeIsAway()
     {
@@ -148,8 +147,10 @@ public sealed class AuditFreshnessTests
         Assert.Equal(0, Verified(away));
     }
 
-    /// <summary>Two nodes of one subnet, or the other on probation: whoever looks may audit, if it is of another
-    /// domain.</summary>
+    /// <summary>
+    /// The holder's subnet peer cannot audit it. A node in another domain can audit for its own view, even on
+    /// probation.
+    /// </summary>
     [Fact]
     public void EvidenceOf_WithNobodyWhoMayAudit_SaysSo()
     {
@@ -165,7 +166,7 @@ public sealed class AuditFreshnessTests
         var view = Twelve();
         for (var slice = 0; slice < Slices; slice++) Pass(Copy(2, slice), 0);
         Assert.Equal(2, Verified(view));
-        // Of one slice the other's copy is not counted: it failed, whatever anybody says.
+        // A failed audit excludes the other node's copy of that slice, regardless of any passes.
         Assert.Equal(1, Verified(view with { FailedAudits = view.FailedAudits.Add(Copy(2, 5), 1) }));
         _book.Forget(Copy(2, 39));
         Assert.Equal(1, Verified(view));
@@ -173,7 +174,7 @@ public sealed class AuditFreshnessTests
         Assert.Equal(1, Verified(view));
     }
 
-    /// <summary>Two copies on one computer burn together: one counts, and one can be verified.</summary>
+    /// <summary>Two copies at one site can be lost together, so only one counts as verified.</summary>
     [Fact]
     public void Fewest_OfCopiesInOneFailureDomain_CountsOne()
     {

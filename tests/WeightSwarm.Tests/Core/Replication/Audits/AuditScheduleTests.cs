@@ -104,7 +104,7 @@ public sealed class AuditScheduleTests
             Assert.Equal(due + _timings.AuditMs / 3, AuditSchedule.GetDueMs(copy, epoch, 1, _timings));
             Assert.Equal(due + 2 * _timings.AuditMs / 3, AuditSchedule.GetDueMs(copy, epoch, 2, _timings));
         }
-        // Spread over the day: epochs begin at six moments, and the first turns fill their thirds.
+        // Audits are spread over the day: epochs start at six offsets, and first audits span the first third.
         Assert.Equal(6, offsets.Count);
         Assert.Equal([0, 1, 2, 3, 4, 5, 6, 7], jitters);
     }
