@@ -11,7 +11,7 @@ using static WeightSwarm.Tests.Node.Lifecycle.Recovery.TestDisks;
 
 namespace WeightSwarm.Tests.Node.Lifecycle.Recovery;
 
-/// <summary>Writing metadata into a donation, importing it, and taking a donation over.</summary>
+/// <summary>Tests writing metadata into a donation, importing it, and taking over a donation.</summary>
 public sealed class DonationRecoveryTests : IDisposable
 {
     private const long Quota = 10_000_000;

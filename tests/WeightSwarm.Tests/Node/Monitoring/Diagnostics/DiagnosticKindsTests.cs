@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 
-/// <summary>The manual and the program know the same troubles.</summary>
+/// <summary>Checks that the manual lists the same problems as the program.</summary>
 public sealed class DiagnosticKindsTests
 {
     private const string Page = "docs/guides/troubleshooting.md";
@@ -33,7 +33,7 @@ public sealed class DiagnosticKindsTests
             expected.SequenceEqual(actual), $"the table of {Page} must be\n{string.Join('\n', expected)}");
     }
 
-    /// <summary>As the page explains them.</summary>
+    /// <summary>Returns the severity marker used in the manual.</summary>
     private static string Mark(Severity severity) => severity switch
     {
         Severity.Danger => "!",

@@ -47,7 +47,7 @@ public sealed class NetworkDiagnosticsTests
         Assert.Equal("nobody-online", Name(new SwarmFixture().Nodes(1, 1).Node(2, absentMs: 5_000).SeenBy(1)));
     }
 
-    /// <summary>Such a node takes nobody for absent.</summary>
+    /// <summary>A node without links does not mark any peer as absent.</summary>
     [Theory]
     [InlineData(2_000, null)]
     [InlineData(4_000, "nobody-online")]

@@ -35,7 +35,7 @@ public sealed class StateFolderCheckTests : IDisposable
     [Fact]
     public void Database_OfAnotherUser_IsTold_WithTheCommandThatGivesItBack()
     {
-        // Only root can give files away.
+        // Only root can change a file's owner.
         if (!Environment.IsPrivilegedProcess) return;
         var own = FileOwner.GetUserId(_state.Root);
         FileOwner.Change(_state.At("weightswarm.db"), own, 4321);

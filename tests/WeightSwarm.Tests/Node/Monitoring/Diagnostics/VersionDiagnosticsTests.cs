@@ -22,7 +22,7 @@ public sealed class VersionDiagnosticsTests
     [Theory]
     [InlineData("0.2.0", "0.2.0 0.1.0 0.2.0", false)]
     [InlineData("0.2.0", "0.10.0 0.1.0 0.2.0", true)]
-    [InlineData("0.2.0", "99.0.0 0.2.0 0.2.0 0.2.0", false)] // one alone may say what it likes
+    [InlineData("0.2.0", "99.0.0 0.2.0 0.2.0 0.2.0", false)] // a single node may be lying
     [InlineData("0.2.0", "0.3.0 0.3.0 0.2.0 0.2.0", true)]
     [InlineData("0.2.0", "newest  1", false)]
     [InlineData("0.2.0", "", false)]

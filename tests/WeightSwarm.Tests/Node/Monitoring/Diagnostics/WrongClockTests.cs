@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Diagnostics;
 
-/// <summary>The wall clock of this machine is days off: it says so, and forgets nobody for it.</summary>
+/// <summary>A node whose wall clock is off by days reports it and does not expire other nodes' records.</summary>
 public sealed class WrongClockTests
 {
     private const int Newcomer = 9;
@@ -26,7 +26,7 @@ public sealed class WrongClockTests
         SetClock(byMs);
         Hear(liars: 1);
         Tell();
-        // To a clock that is behind, what others say comes from the future.
+        // If the clock is behind, other nodes' records appear to come from the future.
         Assert.Equal(byMs > 0, _bench.Core.Nodes.ContainsKey(new SimKey(7, Newcomer).Id));
         Assert.Equal(-byMs, _bench.Core.PeersAheadMs);
         var diagnostic =
@@ -54,7 +54,7 @@ public sealed class WrongClockTests
 
     private void Meet(int peers)
     {
-        // The first is this node itself.
+        // Node 1 is the local node.
         for (var peer = 2; peer <= peers + 1; peer++) _peers.Add(_bench.Linked(peer));
         Hear(liars: 0);
     }
@@ -68,7 +68,7 @@ public sealed class WrongClockTests
 
     private long TrueMs => _bench.Now.UnixMs - _wrongByMs;
 
-    /// <summary>Peers say their time for a while.</summary>
+    /// <summary>Delivers three rounds of pings carrying the peers' clocks.</summary>
     private void Hear(int liars)
     {
         for (var n = 0; n < 3; n++)
@@ -82,7 +82,7 @@ public sealed class WrongClockTests
         }
     }
 
-    /// <summary>A peer brings the record of a node that nobody here knows.</summary>
+    /// <summary>Delivers the record of an unknown node through a peer.</summary>
     private void Tell() => _bench.Frame(_peers[0], CoreBench.Push(EnvelopeCodec.Write(
         new SimKey(7, Newcomer), TestRecords.Network, RecordKind.Node, [], new V1.Node(), 1, TrueMs, 30_000)));
 }

@@ -5,7 +5,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Notifications;
 
-/// <summary>Years of a receiver in a moment: a look each minute, and what it is told.</summary>
+/// <summary>Simulates a receiver in virtual time: checks once a minute and records its notifications.</summary>
 public sealed class NoticeRuleTests
 {
     private const long Minute = 60_000, Hour = 60 * Minute;
@@ -39,7 +39,7 @@ public sealed class NoticeRuleTests
     [Fact]
     public void NewOnesAllTheTime_RingLessAndLess()
     {
-        // Each minute of a night another disk.
+        // Another disk fails every minute for eight hours.
         var messages = Run(8 * Hour, minute => [.. Enumerable.Range(0, (int)minute).Select(disk => Away($"/{disk}"))]);
         Assert.InRange(messages.Count, 4, 7);
     }
@@ -61,7 +61,7 @@ public sealed class NoticeRuleTests
     {
         Assert.Single(Run(Hour, _ => [Away("/a")]));
         _seen = new AlertTracker();
-        // The first looks of a daemon that just started find less than there is.
+        // A daemon that has just started misses some problems in its first checks.
         Assert.Empty(Run(Hour, minute => minute < 5 ? [] : [Away("/a")]));
     }
 
@@ -119,7 +119,7 @@ public sealed class NoticeRuleTests
         Assert.Single(Run(Hour, _ => [Away("/a"), Away("/b")]));
     }
 
-    /// <summary>Looks each minute; answers the messages, + for what began and - for what is over.</summary>
+    /// <summary>Checks once a minute and returns the messages, with + for raised and - for resolved problems.</summary>
     private List<string> Run(long ms, Func<long, Diagnostic[]> present)
     {
         var messages = new List<string>();

@@ -6,7 +6,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Monitoring.Notifications;
 
-/// <summary>What people read on their phone, and programs get.</summary>
+/// <summary>Tests the text and JSON forms of notifications.</summary>
 public sealed class NoticeTests
 {
     private static readonly Diagnostic _away = new(
@@ -40,21 +40,21 @@ public sealed class NoticeTests
             [Alert.FromDiagnostics([risk])[1], .. Alert.FromDiagnostics([_away])],
             [new NotifiedProblem("disk-full", "/srv", "The donation /srv takes nothing new", 1, 1, 0)], 1);
         Assert.Equal("""
-            WeightSwarm on nas: model at risk, donation away; disk full: over
+            WeightSwarm on nas: model at risk, donation away; disk full: resolved
 
             2 models with one copy or none: org/a, org/b. New: org/b. Look: `weightswarm why org/a`.
 
             The donation /mnt/usb is away: there is no such folder. Mount it: `sudo mount -a`.
 
-            It is over: The donation /srv takes nothing new.
+            Resolved: The donation /srv takes nothing new.
 
-            1 other thing may need you: `weightswarm status`.
+            1 other problem may need your attention: `weightswarm status`.
             """, Notice.FromChanges(news, "nas").Text);
     }
 
     [Fact]
     public void LastOneOver_MeansAllIsWell() => Assert.StartsWith(
-        "WeightSwarm on nas: all is well again\n",
+        "WeightSwarm on nas: all problems resolved\n",
         Notice.FromChanges(new AlertChanges([], [new NotifiedProblem("disk-full", "/srv", "Full", 1, 1, 0)], 0), "nas")
             .Text,
         StringComparison.Ordinal);
@@ -65,7 +65,7 @@ public sealed class NoticeTests
         var storm = Enumerable.Range(0, 500).Select(disk => _away with { About = $"/{disk}" });
         var notice = Notice.FromChanges(new AlertChanges([.. Alert.FromDiagnostics(storm)], [], 0), "nas");
         Assert.InRange(notice.Text.Length, 100, 2000);
-        Assert.Contains("490 other things", notice.Text, StringComparison.Ordinal);
+        Assert.Contains("490 other problems", notice.Text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class NoticeTests
         var over = Enumerable.Range(0, 5)
             .Select(n => new NotifiedProblem("model-at-risk", $"org/{n}", "At risk", 1, 1, 0));
         Assert.EndsWith(
-            "\n\nIt is over for org/0, org/1, org/2 and 2 more: model at risk.",
+            "\n\nResolved for org/0, org/1, org/2 and 2 more: model at risk.",
             Notice.FromChanges(new AlertChanges([], [.. over], 0), "nas").Text, StringComparison.Ordinal);
     }
 

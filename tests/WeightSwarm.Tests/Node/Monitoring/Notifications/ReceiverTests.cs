@@ -59,7 +59,7 @@ public sealed class ReceiverTests : IDisposable
 
     [Fact]
     public void Shell_IsNoReceiver() =>
-        Assert.Contains("take the message for commands", CommandRunner.GetFault("/bin/sh"), StringComparison.Ordinal);
+        Assert.Contains("run the message as commands", CommandRunner.GetFault("/bin/sh"), StringComparison.Ordinal);
 
     [Fact]
     public async Task Program_GetsTheMessage_AsItIs()
@@ -70,7 +70,7 @@ public sealed class ReceiverTests : IDisposable
         File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         var notice = new Notice("$(touch /x) `id`", "a;b & \"c\" 'd'", new AlertChanges([], [], 0));
         var delivery = await CommandRunner.RunAsync(program, notice, CancellationToken.None);
-        Assert.Equal(new Delivery(true, "ended with 0: thanks"), delivery);
+        Assert.Equal(new Delivery(true, "exited with 0: thanks"), delivery);
         Assert.Equal($"{notice.Text}\n0\n{notice.Title}\n", File.ReadAllText(got));
     }
 }

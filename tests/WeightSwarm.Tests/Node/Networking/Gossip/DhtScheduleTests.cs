@@ -2,7 +2,6 @@ using WeightSwarm.Node.Networking.Gossip;
 
 namespace WeightSwarm.Tests.Node.Networking.Gossip;
 
-/// <summary>When a node goes to the DHT.</summary>
 public sealed class DhtScheduleTests
 {
     private const int Port = 6890;
@@ -52,7 +51,7 @@ public sealed class DhtScheduleTests
         Assert.True(_schedule.IsDue(_now, alone: false, Port + 1));
     }
 
-    /// <summary>How long it waits for its next round, which it makes.</summary>
+    /// <summary>Advances to the next round, completes it, and returns the wait in milliseconds.</summary>
     private long Round(bool alone, long nodes)
     {
         var start = _now;

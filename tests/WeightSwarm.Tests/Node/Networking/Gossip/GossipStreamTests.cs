@@ -13,10 +13,10 @@ public sealed class GossipStreamTests
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     private readonly Channel<Frame> _incoming = Channel.CreateUnbounded<Frame>();
-    private readonly List<(Violation Offence, string What)> _violations = [];
+    private readonly List<(Violation Violation, string What)> _violations = [];
     private readonly Queue<Action> _waiting = new();
 
-    /// <summary>An answer that took long finds its stream gone; that must not end the daemon.</summary>
+    /// <summary>A slow reply may find its stream closed, which must not crash the daemon.</summary>
     [Fact]
     public void Send_AfterTheEnd_DoesNothing()
     {
@@ -37,7 +37,7 @@ public sealed class GossipStreamTests
         var running = stream.RunAsync(Sink(), CancellationToken.None);
         stream.Send(new Frame { Ping = new Ping() });
         await running.WaitAsync(_timeout);
-        Assert.Equal(Violation.SlowReader, Assert.Single(_violations).Offence);
+        Assert.Equal(Violation.SlowReader, Assert.Single(_violations).Violation);
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class GossipStreamTests
         };
         for (var i = 0; i <= GossipStream.MaxQueuedBytes / (128 * 1024); i++) stream.Send(part);
         await running.WaitAsync(_timeout);
-        Assert.Equal(Violation.SlowReader, Assert.Single(_violations).Offence);
+        Assert.Equal(Violation.SlowReader, Assert.Single(_violations).Violation);
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class GossipStreamTests
         var frame = new Frame { Close = new Close { Reason = new string('x', 10_000) } };
         for (var i = 0; i < 100; i++) _incoming.Writer.TryWrite(frame);
         var running = stream.RunAsync(Sink(), stop.Token);
-        // All reads before the window is full end at once, so that the pump has run into it when this returns.
+        // Reads complete synchronously until the window is full, so the pump is already blocked here.
         Assert.Equal(14, _waiting.Count);
         Assert.Equal(85, _incoming.Reader.Count);
         _waiting.Dequeue()();

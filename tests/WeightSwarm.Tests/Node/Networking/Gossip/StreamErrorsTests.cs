@@ -14,19 +14,19 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Tests.Node.Networking.Gossip;
 
 /// <summary>
-/// A stream ends in many ways, most of them honest: only whole bytes that no peer may send are held against one. Over
-/// real HTTP/2, on the side that dials and on the side that accepts.
+/// Most ways in which a stream ends are harmless: only bytes that no peer may send count as a protocol violation.
+/// Tested over real HTTP/2, on both the dialling and the accepting side.
 /// </summary>
 public sealed class StreamErrorsTests
 {
     private const string Path = "/weightswarm.v1.Gossip/Session";
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>A frame of five bytes' header and a ping.</summary>
+    /// <summary>A five-byte header followed by a ping.</summary>
     private static readonly byte[] _whole = [0, 0, 0, 0, 2, 0x32, 0];
     private static readonly byte[] _cut = [0, 0, 0, 0, 200, 0x32, 0];
 
-    /// <summary>How the other side ends, and whether that is garbage.</summary>
+    /// <summary>Ways in which the server ends the stream, and whether each counts as malformed.</summary>
     public static TheoryData<string, bool> Ends => new()
     {
         { "well", false }, { "throws", false }, { "cut", false }, { "cut-abort", false }, { "abort", false },
@@ -50,7 +50,7 @@ public sealed class StreamErrorsTests
         AssertScored(garbage, await RunAsync(call.ResponseStream, call.RequestStream));
     }
 
-    /// <summary>How a client ends, and whether that is garbage.</summary>
+    /// <summary>Ways in which the client ends the stream, and whether each counts as malformed.</summary>
     public static TheoryData<string, bool> ClientEnds => new()
     {
         { "well", false }, { "cut", false }, { "cut-head", false }, { "cut-abort", false }, { "abort", false },
@@ -88,7 +88,7 @@ public sealed class StreamErrorsTests
     {
         "flag" => [7, 0, 0, 0, 0],
         "huge" => [0, 0xFF, 0, 0, 0],
-        // One byte more than allowed, of which none follows: it must be refused by its header.
+        // One byte over the limit, with no body: it must be rejected from the header alone.
         "over" => [0, 0, 4, 0, 1],
         "compressed" => [1, 0, 0, 0, 1, 0],
         "unparsable" => [0, 0, 0, 0, 2, 0x32, 0x7F],
@@ -106,7 +106,7 @@ public sealed class StreamErrorsTests
         if (end.StartsWith("status-", StringComparison.Ordinal)) http.Response.AppendTrailer("grpc-status", end[7..]);
         if (end == "echo")
         {
-            // The words of a peer that found a message of this node too large.
+            // The status sent by a peer that found one of this node's messages too large.
             http.Response.AppendTrailer("grpc-status", "8");
             http.Response.AppendTrailer(
                 "grpc-message", "Received message exceeds the maximum configured message size.");

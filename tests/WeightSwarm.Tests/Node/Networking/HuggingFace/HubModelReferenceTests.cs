@@ -4,7 +4,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Node.Networking.HuggingFace;
 
-/// <summary>Which hub is asked for what; nobody is asked here.</summary>
+/// <summary>Tests parsing of model references. No requests are made.</summary>
 public class HubModelReferenceTests
 {
     private const int OwnPort = 6892;

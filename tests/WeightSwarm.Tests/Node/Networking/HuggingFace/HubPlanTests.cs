@@ -5,7 +5,7 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Node.Networking.HuggingFace;
 
-/// <summary>What of a commit is fetched, and what it is called.</summary>
+/// <summary>Tests which files of a commit are fetched, and the revision they get.</summary>
 public class HubPlanTests
 {
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";

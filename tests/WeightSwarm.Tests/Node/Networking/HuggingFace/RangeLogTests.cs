@@ -3,7 +3,7 @@ using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Networking.HuggingFace;
 
-/// <summary>What a download remembers over a crash.</summary>
+/// <summary>Tests the download progress that survives a crash.</summary>
 public sealed class RangeLogTests : IDisposable
 {
     private readonly TempFolder _folder = new();

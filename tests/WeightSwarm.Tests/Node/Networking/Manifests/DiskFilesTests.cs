@@ -8,7 +8,7 @@ using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Networking.Manifests;
 
-/// <summary>Models whose files are cut where slices end.</summary>
+/// <summary>Tests models whose files are cut at slice boundaries.</summary>
 public sealed class DiskFilesTests : IDisposable
 {
     private readonly TempFolder _folder = new();

@@ -20,8 +20,8 @@ public sealed class RedirectRuleTests
     [InlineData("file:///etc/passwd", "the scheme file")]
     [InlineData("ftp://cdn.example/x", "the scheme ftp")]
     [InlineData("https://a:b@cdn.example/x", "user name or password")]
-    [InlineData("https://:99999/", "no URL")]
-    [InlineData("https://xn--\u00fc.invalid/x", "no URL")]
+    [InlineData("https://:99999/", "invalid URL")]
+    [InlineData("https://xn--\u00fc.invalid/x", "invalid URL")]
     public void Next_BadLocation_IsNotFollowed(string location, string fault)
     {
         Assert.Null(RedirectRule.GetTarget(_from, location, out var found));

@@ -30,7 +30,7 @@ public class LimitScheduleTests
     }
 
     [Theory]
-    // The night of 29 March 2026 has no 02:00 to 03:00; that of 25 October has it twice.
+    // In Berlin, 02:00 to 03:00 is skipped on 29 March 2026 and occurs twice on 25 October.
     [InlineData("02:30-05:00", "2026-03-28T23:00", "2026-03-29T01:00")]
     [InlineData("01:00-02:30", "2026-03-29T00:30", "2026-03-29T01:00")]
     [InlineData("02:15-02:45", "2026-03-28T12:00", "2026-03-30T00:15")]

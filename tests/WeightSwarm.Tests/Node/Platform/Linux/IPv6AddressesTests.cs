@@ -2,7 +2,7 @@ using WeightSwarm.Node.Platform.Linux;
 
 namespace WeightSwarm.Tests.Node.Platform.Linux;
 
-/// <summary>Which of its IPv6 addresses a machine gives to others.</summary>
+/// <summary>Tests which IPv6 addresses a machine advertises.</summary>
 public sealed class IPv6AddressesTests
 {
     [Fact]
@@ -11,9 +11,10 @@ public sealed class IPv6AddressesTests
         string[] lines =
         [
             "00000000000000000000000000000001 01 80 10 80       lo",
-            "2a010000000000000000000000000bad 02 40 00 40     eth0", // not checked for duplicates yet
-            "2a01000000000000000000000000dead 02 40 00 20     eth0", // the provider has given another prefix
-            "2a010000000000000000000000000002 02 40 00 01     eth0", // for a day
+            // tentative: duplicate address detection is pending
+            "2a010000000000000000000000000bad 02 40 00 40     eth0",
+            "2a01000000000000000000000000dead 02 40 00 20     eth0", // deprecated: the prefix has changed
+            "2a010000000000000000000000000002 02 40 00 01     eth0", // temporary
             "2a010000000000000000000000000003 02 40 00 00     eth0",
             "fd000000000000000000000000000004 02 40 00 80     eth0",
             "fe800000000000000000000000000005 02 40 20 80     eth0",

@@ -12,7 +12,7 @@ public sealed class OpenFlagsTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    /// <summary>Of arch/arm64/include/uapi/asm/fcntl.h and include/uapi/asm-generic/fcntl.h.</summary>
+    /// <summary>Values from arch/arm64/include/uapi/asm/fcntl.h and include/uapi/asm-generic/fcntl.h.</summary>
     [Theory]
     [InlineData(Architecture.X64, 0x4000, 0x10000, 0x20000)]
     [InlineData(Architecture.Arm64, 0x10000, 0x4000, 0x8000)]

@@ -3,7 +3,7 @@ using WeightSwarm.Tests.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.Platform.Linux;
 
-/// <summary>What the daemon says of folders that its service's sandbox keeps from it.</summary>
+/// <summary>Tests the explanations for folders that the service's sandbox hides from the daemon.</summary>
 public sealed class ServiceSandboxTests
 {
     private const string Mounts =
@@ -15,7 +15,8 @@ public sealed class ServiceSandboxTests
     public void Home_ThatIsHidden_IsNamed_WithTheCommandThatShowsIt()
     {
         var sandbox = new ServiceSandbox(Mounts, "/var/lib/weightswarm");
-        Assert.Contains("sees no home folders", sandbox.ExplainNotReadable("/home/ann"), StringComparison.Ordinal);
+        Assert.Contains("is in a home folder, which the service cannot see", sandbox.ExplainNotReadable("/home/ann"),
+            StringComparison.Ordinal);
         Assert.Contains("`sudo weightswarm service install --read '/home/ann/a b'`",
             sandbox.ExplainNotReadable("/home/ann/a b"), StringComparison.Ordinal);
         Assert.Contains("`sudo weightswarm service install --folder /home/ann/m`",

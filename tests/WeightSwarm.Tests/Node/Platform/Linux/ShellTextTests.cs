@@ -25,7 +25,7 @@ public sealed class ShellTextTests
 
     [Fact]
     public void SuggestedCommands_QuoteNamesAndPaths() => RepositoryFiles.AssertNone(
-        "pass a name or a path in a suggested command through ShellText.Word",
+        "pass a name or a path in a suggested command through ShellText.Quote",
         RepositoryFiles.Matches(
             RepositoryFiles.Below("src", ".cs"),
             new Regex(@"[`'""]weightswarm [a-z][^`'""]*\{[\w.]+\.(Model|Name|Revision|Title|Path|Folder)\}")));
