@@ -10,7 +10,7 @@ public sealed class MonitorAssignmentsTests
     private static readonly NodeId[] _nodes =
         [.. Enumerable.Range(0, 120).Select(i => NodeId.FromPublicKey(BitConverter.GetBytes(i)))];
 
-    /// <summary>Nodes come with an address or without, gain one later, and sometimes one goes.</summary>
+    /// <summary>Nodes join with or without an address, gain one later, and occasionally leave.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -42,7 +42,8 @@ public sealed class MonitorAssignmentsTests
             Assert.Equal(Monitors.Select(self, reachable), duties.GetMonitors(self));
             most = Math.Max(most, duties.Subjects.Count);
         }
-        // On average there are as many as each has monitors.
-        Assert.True(most >= Monitors.PerNode / 2, $"only {most} duties at once: nothing was tested");
+        // On average, a node monitors as many nodes as monitor it.
+        Assert.True(
+            most >= Monitors.PerNode / 2, $"at most {most} concurrent assignments: too few for a meaningful test");
     }
 }

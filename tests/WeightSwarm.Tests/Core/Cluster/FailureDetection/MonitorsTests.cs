@@ -41,7 +41,7 @@ public sealed class MonitorsTests
     {
         var duties = _members.SelectMany(m => Monitors.Select(m, _members)).GroupBy(m => m).Select(g => g.Count())
             .ToList();
-        Assert.True(duties.Count > 195, $"{duties.Count} of 200 have duties");
-        Assert.True(duties.Max() <= 24, $"one has {duties.Max()} duties, 8 are the mean");
+        Assert.True(duties.Count > 195, $"{duties.Count} of 200 nodes have assignments");
+        Assert.True(duties.Max() <= 24, $"one node has {duties.Max()} assignments; the mean is 8");
     }
 }

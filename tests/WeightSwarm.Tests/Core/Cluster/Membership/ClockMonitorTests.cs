@@ -32,7 +32,7 @@ public sealed class ClockMonitorTests
         _watch.Sample(_now, _timings);
         var after = new Instant(_now.MonotonicMs + 1000, _now.UnixMs + 1000 + byMs);
         _watch.Sample(after, _timings);
-        Assert.Equal("its clock was set just now", _watch.GetSuspectReason(after, _timings));
+        Assert.Equal("its clock was changed recently", _watch.GetSuspectReason(after, _timings));
         var later = after.Plus(2 * _timings.ReleaseWaitMs);
         _watch.Sample(later, _timings);
         Assert.Null(_watch.GetSuspectReason(later, _timings));
@@ -68,11 +68,11 @@ public sealed class ClockMonitorTests
             _watch.OnPeerClock(Peer((byte)peer), _now.UnixMs + ahead, _now);
         Assert.Equal(hour, _watch.GetPeersAheadMs(_now, _timings));
 
-        // The own clock is set: theirs were not.
+        // The local clock is changed while the peers' clocks are not.
         Assert.Equal(0, _watch.GetPeersAheadMs(_now with { UnixMs = _now.UnixMs + hour }, _timings));
         Assert.Equal(-hour, _watch.GetPeersAheadMs(_now with { UnixMs = _now.UnixMs + 2 * hour }, _timings));
 
-        // Of two the nearer one counts, and one that agrees outweighs one that does not.
+        // With two peers the smaller offset counts, so one that agrees outweighs one that does not.
         _watch.Forget(Peer(3));
         Assert.Equal(hour, _watch.GetPeersAheadMs(_now, _timings));
         _watch.Forget(Peer(1));

@@ -97,7 +97,7 @@ public sealed class LivenessStateTests
         Assert.Equal(5000, Absent);
     }
 
-    /// <summary>Each had but one living monitor beside the other, and waited for the other's vote.</summary>
+    /// <summary>Each dead node has only one live monitor, so waiting for the other's vote would never end.</summary>
     [Fact]
     public void AbsentSince_OfTwoThatDiedAndMonitorEachOther_NeedsNoVoteOfTheOther()
     {
@@ -106,7 +106,7 @@ public sealed class LivenessStateTests
         Assert.Null(Absent);
         _state.AddObservation(_ids[11], _watchers[6], down: true, 5000, 8000);
         Assert.Equal(5000, Absent);
-        // Whoever is doubted wrongly says so, and has a vote again.
+        // A wrongly suspected node refutes the suspicion and regains its vote.
         _state.MarkAlive(_watchers[6], 8001);
         Assert.Null(Absent);
     }

@@ -59,7 +59,7 @@ public sealed class LocalHealthTests
         Assert.Equal(0, _health.GetScore(_now.Plus(9 * _timings.ProbeMs), _timings));
     }
 
-    /// <summary>A node that is slow itself accuses nobody, and says why; once it is well again it does.</summary>
+    /// <summary>A lagging node reports why it is degraded, and reports no peer as down until it recovers.</summary>
     [Fact]
     public void Core_ThatLags_AccusesNobody_UntilItIsWellAgain()
     {
@@ -73,7 +73,7 @@ public sealed class LocalHealthTests
         Assert.Null(bench.Core.DegradedReason);
     }
 
-    /// <summary>More patience brings nobody back: the word stands until the node is heard.</summary>
+    /// <summary>A longer timeout does not retract a down vote; only hearing from the node does.</summary>
     [Fact]
     public void Core_ThatBecomesSick_DoesNotTakeItsWordBack()
     {
@@ -87,7 +87,7 @@ public sealed class LocalHealthTests
         Assert.Equal(1, Observations(bench, heard, seconds: 1, lagMs: 0, down: false));
     }
 
-    /// <summary>A core that monitors node 3 and has a link to node 2.</summary>
+    /// <summary>Creates a core that monitors node 3 and has a link to node 2.</summary>
     private static (CoreBench Bench, SessionId Heard) Monitor()
     {
         var bench = new CoreBench();
@@ -102,7 +102,7 @@ public sealed class LocalHealthTests
     private static int Accusations(CoreBench bench, SessionId heard, int seconds, long lagMs) =>
         Observations(bench, heard, seconds, lagMs, down: true);
 
-    /// <summary>Node 2 is heard all the time; node 3 says nothing.</summary>
+    /// <summary>Counts this node's observations while node 2 sends heartbeats and node 3 stays silent.</summary>
     private static int Observations(CoreBench bench, SessionId heard, int seconds, long lagMs, bool down)
     {
         List<CoreOutput> outputs = [];

@@ -64,7 +64,9 @@ public sealed class MemberAdmissionTests
         Assert.True(_census.IsAdmitted(SwarmFixture.Id(10)));
     }
 
-    /// <summary>Those known from earlier runs come before newcomers, in whatever order the records come.</summary>
+    /// <summary>
+    /// Nodes known from earlier runs take priority over newcomers, in whatever order their records arrive.
+    /// </summary>
     [Fact]
     public void Rule_AfterTheMembers_AdmitsThoseKnownLongest()
     {

@@ -9,7 +9,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Cluster.Membership;
 
-/// <summary>A node that is called silent denies it, and the denial overtakes those who called it so.</summary>
+/// <summary>A node reported as down refutes it, and the refutation can arrive before the down votes.</summary>
 public sealed class RefutationTests
 {
     private static readonly int[] _monitors = [3, 4, 5, 6];
@@ -53,7 +53,7 @@ public sealed class RefutationTests
         Assert.NotNull(_bench.Core.GetAbsentSinceMs(_subject));
     }
 
-    /// <summary>Or one whose clock is ahead would live for minutes after its death.</summary>
+    /// <summary>Otherwise a node whose clock is ahead would count as alive for minutes after it died.</summary>
     [Fact]
     public void Votes_ThatAreMuchOlderThanTheLastWordByTheirClocks_Count()
     {

@@ -12,7 +12,7 @@ using static WeightSwarm.Tests.Core.Protocol.Records.TestRecords;
 
 namespace WeightSwarm.Tests.Core.Cluster.Views;
 
-/// <summary>For how long a claim deserves patience, and whose claims count for nothing.</summary>
+/// <summary>Claim timeouts, and the penalty for nodes that break their claims.</summary>
 public sealed class ClaimHistoryTests
 {
     private const long Minute = 60_000, Hour = 60 * Minute;
@@ -71,7 +71,7 @@ public sealed class ClaimHistoryTests
         Assert.True(BreaksClaims(Alice));
         Assert.False(BreaksClaims(Bob));
 
-        // The fourth comes at last: nine of twelve are too few. Thirteen of sixteen are not.
+        // The fourth slice finally arrives: a ratio of 9 in 12 is still too low, but 13 in 16 is enough.
         Hold(Alice, 4);
         Assert.True(BreaksClaims(Alice));
         for (var slice = 4; slice < 8; slice++) Claim(Alice, slice, percent: 1);
@@ -116,7 +116,7 @@ public sealed class ClaimHistoryTests
         Claim(Alice, 10, percent: 0);
         Assert.False(BreaksClaims(Alice));
 
-        // One more is enough now.
+        // One more broken claim is now enough.
         Pass(_timings.U0.ClaimTtlMs);
         Hold(Bob, 11);
         Assert.True(BreaksClaims(Alice));
@@ -143,7 +143,7 @@ public sealed class ClaimHistoryTests
             .Select(id => KeyValuePair.Create(id, view.Nodes[id] with { BreaksClaims = true }));
         view = view with { Nodes = view.Nodes.SetItems(breakers) };
         var step = Assert.Single(planner.Plan(view, SwarmFixture.Own(), SwarmFixture.Now).Steps);
-        Assert.Contains("first in the order", step.Reason, StringComparison.Ordinal);
+        Assert.Contains("first in line", step.Reason, StringComparison.Ordinal);
         var taken = Assert.Single(planner.Plan(view, SwarmFixture.Own(), SwarmFixture.Now.Plus(step.DueInMs)).Steps);
         Assert.Equal(PlanAction.Take, taken.Action);
     }

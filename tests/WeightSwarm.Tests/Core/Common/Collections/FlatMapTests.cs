@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Core.Common.Collections;
 
 public sealed class FlatMapTests
 {
-    /// <summary>All keys under one hash: whatever is found is found by comparing.</summary>
+    /// <summary>A key with a constant hash code, so that lookups depend on equality alone.</summary>
     private readonly record struct Clashing(int Number)
     {
         public override int GetHashCode() => 7;
@@ -37,7 +37,7 @@ public sealed class FlatMapTests
     private static bool IsSeenOnce(HashSet<int> seen, int key, int value)
     {
         Assert.Equal(key, value);
-        Assert.True(seen.Add(key), $"key {key} comes twice");
+        Assert.True(seen.Add(key), $"key {key} was visited twice");
         return true;
     }
 

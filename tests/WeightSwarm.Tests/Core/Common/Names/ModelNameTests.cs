@@ -27,9 +27,9 @@ public sealed class ModelNameTests
     [InlineData("a/é", "U+00E9")]
     [InlineData("a--b/c", "'--'")]
     [InlineData("a/b..c", "'..'")]
-    [InlineData("../c", "begins or ends")]
-    [InlineData("-a/b", "begins or ends")]
-    [InlineData("a/b-", "begins or ends")]
+    [InlineData("../c", "starts or ends")]
+    [InlineData("-a/b", "starts or ends")]
+    [InlineData("a/b-", "starts or ends")]
     [InlineData("a/b.git", "'.git'")]
     public void Parse_BadName_SaysWhatIsWrong(string text, string because)
     {

@@ -9,7 +9,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Common.Policies;
 
-/// <summary>Who may say what about the catalogue, and what a new charter does to what was said before.</summary>
+/// <summary>Who may publish catalogue records, and how a new charter affects existing records.</summary>
 public sealed class CuratorRecordTests
 {
     private readonly RecordSet _set = new(Network, Alice);
@@ -37,7 +37,7 @@ public sealed class CuratorRecordTests
         Assert.Equal([hers.Id], _set.DropUnauthorised().Select(r => r.Id));
         Assert.NotNull(_set.Find(founders.Id));
         Assert.Equal(Acceptance.NotAuthorised, _set.Offer(hers, Now));
-        // Dated back to before she was revoked: her key is worth nothing any more.
+        // Backdating an entry to before the revocation does not help.
         var backdated = Of(Alice, RecordKind.Entry, Hash256.Compute("model"u8).ToArray(),
             RecordBodies.MapEntry(EntryValue("org/x")), Day, seq: 9, issuedMs: Now.UnixMs - Hour);
         Assert.Equal(Acceptance.NotAuthorised, _set.Offer(backdated, Now));
@@ -64,7 +64,7 @@ public sealed class CuratorRecordTests
         Assert.Equal(newest, _set.Records.Select(r => r.Id).Order());
         Assert.Equal(newest, other.Records.Select(r => r.Id).Order());
         Assert.Equal(Acceptance.Stale, _set.Offer(all[0], Now));
-        // Another's are others.
+        // The limit applies per proposer.
         Assert.Equal(Acceptance.Accepted, _set.Offer(ProposalOf(Bob, 1), Now));
     }
 

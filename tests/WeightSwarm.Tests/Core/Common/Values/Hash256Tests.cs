@@ -38,7 +38,7 @@ public sealed class Hash256Tests
     {
         var a = Hash256.Compute(BitConverter.GetBytes(first)).ToArray();
         var b = Hash256.Compute(BitConverter.GetBytes(second)).ToArray();
-        // A common start, so that later bytes decide too.
+        // Share a prefix, so that later bytes are compared too.
         a.AsSpan(0, common % 33).CopyTo(b);
         var (x, y) = (new Hash256(a), new Hash256(b));
         return Math.Sign(x.CompareTo(y)) == Math.Sign(a.AsSpan().SequenceCompareTo(b)) &&

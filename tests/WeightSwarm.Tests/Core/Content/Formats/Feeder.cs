@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Core.Content.Formats;
 /// <summary>Feeds parsers from memory.</summary>
 internal static class Feeder
 {
-    /// <summary>Feeds all that the parser asks for, in chunks of at most that many bytes.</summary>
+    /// <summary>Feeds the parser everything it asks for, in chunks of at most <paramref name="chunk"/> bytes.</summary>
     public static T Run<T>(T parser, ReadOnlySpan<byte> file, int chunk = int.MaxValue) where T : ChunkParser
     {
         while (!parser.IsDone)
@@ -21,7 +21,7 @@ internal static class Feeder
         return parser;
     }
 
-    /// <summary>The fault, whatever the size of the chunks, which must not matter.</summary>
+    /// <summary>Returns the parse error, and asserts that it does not depend on the chunk size.</summary>
     public static FormatError? FaultOf(Func<ChunkParser> create, byte[] file)
     {
         var whole = Run(create(), file).Error;

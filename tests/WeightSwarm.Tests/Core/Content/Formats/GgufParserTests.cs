@@ -37,7 +37,7 @@ public class GgufParserTests
         var fault = FaultOf(file);
         Assert.Equal(file.Length, fault!.Offset);
         Assert.Contains(
-            $"truncated: it ends here, and 'norm' reaches to {file.Length + 4}", fault.Message,
+            $"truncated: it ends here, but 'norm' extends to {file.Length + 4}", fault.Message,
             StringComparison.Ordinal);
     }
 
@@ -56,19 +56,20 @@ public class GgufParserTests
     public void Run_BrokenHeader_SaysWhatIsWrong()
     {
         Broken("does not start with 'GGUF'", [.. "GGML"u8, 3, 0, 0, 0]);
-        Broken("the version 0 is none", [.. "GGUF"u8, 0, 0, 0, 0]);
+        Broken("the version 0 is invalid", [.. "GGUF"u8, 0, 0, 0, 0]);
         Broken("it claims 1000001 tensors", New().Start(1_000_001, 0).Data(1, 0));
         Broken("it claims 100001 keys", New().Start(0, 100_001).Data(1, 0));
         Broken("a key has 65536 bytes", New().Start(0, 1).U64(65_536).Data(1, 0));
-        Broken("has the type 13, which is none", New().Start(0, 1).Text("k").U32(13).Data(1, 8));
-        Broken("the key 'k' stands there twice",
+        Broken("has the unknown type 13", New().Start(0, 1).Text("k").U32(13).Data(1, 8));
+        Broken("the key 'k' appears twice",
             New().Start(0, 2).Text("k").U32(4).U32(1).Text("k").U32(4).U32(1).Data(1, 0));
         Broken("a string has 1073741825 bytes", New().Start(0, 1).Text("k").U32(8).U64((1 << 30) + 1).Data(1, 0));
-        Broken("a string has 100 bytes, and the file 10 more", New().Start(0, 1).Text("k").U32(8).U64(100).Data(1, 10));
+        Broken("a string has 100 bytes, but only 10 remain in the file",
+            New().Start(0, 1).Text("k").U32(8).U64(100).Data(1, 10));
         Broken("an array has 16777217 elements",
             New().Start(0, 1).Text("k").U32(9).U32(0).U64((1 << 24) + 1).Data(1, 0));
         Broken("an array has 9 elements of 8 bytes", New().Start(0, 1).Text("k").U32(9).U32(12).U64(9).Data(1, 71));
-        Broken("deeper than 4 levels", Nested(5));
+        Broken("nested more than 4 levels deep", Nested(5));
         Broken("general.alignment is 3", New().Start(0, 1).Text("general.alignment").U32(4).U32(3).Data(1, 0));
     }
 
@@ -78,14 +79,14 @@ public class GgufParserTests
         Broken("'t' has 9 dimensions", Tensor(9, [], 0, 0, 0));
         Broken("a tensor's name has 1025 bytes", New().Start(1, 0).U64(1025).Data(1, 0));
         Broken("a dimension of 4294967297", Tensor(1, [(1UL << 32) + 1], 0, 0, 0));
-        Broken("too many elements in all", Tensor(3, [1UL << 32, 1UL << 32, 2], 0, 0, 0));
-        Broken("no multiple of 32", Tensor(1, [1], 0, 8, 96));
+        Broken("too many elements in total", Tensor(3, [1UL << 32, 1UL << 32, 2], 0, 0, 0));
+        Broken("not a multiple of 32", Tensor(1, [1], 0, 8, 96));
         Broken("it is truncated|the file is truncated", Tensor(1, [1], 0, 1 << 20, 64));
-        Broken("rows of 100 elements, and blocks of Q4_0 have 32", Tensor(1, [100], 2, 0, 96));
+        Broken("rows of 100 elements, but blocks of Q4_0 have 32", Tensor(1, [100], 2, 0, 96));
         Broken("elements, more than fit", Tensor(1, [1 << 20], 77, 0, 96));
         Broken("before the end of 'a'", New().Start(2, 0).Text("a").U32(1).U64(16).U32(0).U64(0)
             .Text("b").U32(1).U64(1).U32(0).U64(32).Data(32, 200));
-        Broken("another tensor is named 'a'", New().Start(2, 0).Text("a").U32(1).U64(1).U32(0).U64(0)
+        Broken("more than one tensor is named 'a'", New().Start(2, 0).Text("a").U32(1).U64(1).U32(0).U64(0)
             .Text("a").U32(1).U64(1).U32(0).U64(32).Data(32, 200));
     }
 
@@ -134,7 +135,7 @@ public class GgufParserTests
     {
         Broken("such a gap", New().Start(2, 0).Text("a").U32(1).U64(1).U32(0).U64(0)
             .Text("b").U32(1).U64(1).U32(0).U64(64).Data(32, 200));
-        Broken("the first tensor, starts at 32", Tensor(1, [1], 0, 32, 200));
+        Broken("the first tensor, starts at data offset 32", Tensor(1, [1], 0, 32, 200));
     }
 
     [Fact]

@@ -10,7 +10,9 @@ namespace WeightSwarm.Tests.Core.Content.Formats;
 [Collection(MemoryMeasured.Name)]
 public class LargestHeaderTests(ITestOutputHelper output)
 {
-    /// <summary>As many tensors as a header may have: 32 bytes for each are kept, and their names are not.</summary>
+    /// <summary>
+    /// With the maximum number of tensors in a header, the parser keeps 32 bytes for each and no names.
+    /// </summary>
     [Fact]
     public void Run_LargestHeader_KeepsLittleOfEachTensor()
     {
@@ -18,14 +20,14 @@ public class LargestHeaderTests(ITestOutputHelper output)
         var file = File(Tensors);
         Assert.InRange(file.Length, 90_000_000, SafetensorsParser.MaxHeaderBytes);
         var (kept, allocated) = Measure(file, Tensors);
-        // With the parser less without it, one moment after the other: what other tests left goes before both.
+        // Compare memory with and without the parser back to back, so that other tests' garbage affects neither.
         kept -= GC.GetTotalMemory(forceFullCollection: true);
         GC.KeepAlive(file);
-        output.WriteLine($"of {file.Length} bytes kept {kept}, allocated in all {allocated}");
+        output.WriteLine($"{file.Length} bytes parsed: {kept} retained, {allocated} allocated in total");
         Assert.InRange(kept, 1, 100 << 20);
     }
 
-    // Apart, so that the parser is garbage when it returns.
+    // A separate method, so that the parser can be collected after it returns.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static (long Memory, long Allocated) Measure(byte[] file, int tensors)
     {
@@ -40,7 +42,7 @@ public class LargestHeaderTests(ITestOutputHelper output)
         return (memory, allocated);
     }
 
-    // Apart, so that the text is garbage before memory is measured.
+    // A separate method, so that the text can be collected before memory is measured.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static byte[] File(int tensors)
     {

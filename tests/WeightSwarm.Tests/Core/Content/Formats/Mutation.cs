@@ -2,13 +2,13 @@ using System.Text;
 
 namespace WeightSwarm.Tests.Core.Content.Formats;
 
-/// <summary>Damages files the way disks, networks and enemies do.</summary>
+/// <summary>Corrupts files as a disk, a network or an attacker might.</summary>
 internal static class Mutation
 {
     private static readonly string[] _numbers =
         ["0", "1", "-1", "255", "2147483648", "4294967296", "9223372036854775807", "18446744073709551615", "1e9"];
 
-    /// <summary>One of the samples, changed in one to three places.</summary>
+    /// <summary>Returns a random sample with one to three mutations.</summary>
     public static byte[] Of(byte[][] samples, Random random)
     {
         var bytes = new List<byte>(samples[random.Next(samples.Length)]);
@@ -42,7 +42,7 @@ internal static class Mutation
         bytes.InsertRange(at, part);
     }
 
-    /// <summary>A run of one byte: lengths become enormous, or nothing.</summary>
+    /// <summary>Writes a run of one byte value, which makes length fields huge or zero.</summary>
     private static void Extreme(List<byte> bytes, int at, Random random)
     {
         var value = (byte)(random.Next(3) switch { 0 => 0xFF, 1 => 0, _ => 0x7F });

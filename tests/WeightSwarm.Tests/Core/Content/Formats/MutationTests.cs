@@ -5,8 +5,8 @@ using Xunit.Abstractions;
 namespace WeightSwarm.Tests.Core.Content.Formats;
 
 /// <summary>
-/// Damaged headers: every one is read or refused with a fault, none throws, none runs on, none takes much memory. With
-/// WEIGHTSWARM_LONG=1 a million in all; WEIGHTSWARM_SEED replays another seed.
+/// Fuzzes the header parsers: every input is parsed or rejected, with no exception, endless loop or large allocation.
+/// WEIGHTSWARM_LONG=1 runs a million inputs in total; WEIGHTSWARM_SEED sets the seed.
 /// </summary>
 public sealed class MutationTests(ITestOutputHelper output)
 {
@@ -105,21 +105,21 @@ public sealed class MutationTests(ITestOutputHelper output)
                     $"seed {seed}, round {round}, input {Convert.ToBase64String(file)}: {e.Message}", e);
             }
         }
-        output.WriteLine($"{accepted} accepted, {refused} refused");
+        output.WriteLine($"{accepted} accepted, {refused} rejected");
         if (whole is null) return;
         Assert.InRange(accepted, 1, _rounds / 2);
         Assert.InRange(refused, _rounds / 2, _rounds);
     }
 
-    /// <summary>A parser may ask for bytes only as often as there are some.</summary>
+    /// <summary>Feeds the file to a new parser, which must finish within one step per byte.</summary>
     private static ChunkParser Feed(Func<long, ChunkParser> create, byte[] file, Random random)
     {
-        // A size that does not match the file is a file that changes while it is read.
+        // A wrong size simulates a file that changes while it is being read.
         var parser = create(random.Next(8) == 0 ? random.NextInt64() : file.Length);
         var chunk = random.Next(1, 200);
         for (var steps = 0; !parser.IsDone; steps++)
         {
-            Assert.True(steps <= file.Length + 1, "the parser does not get on");
+            Assert.True(steps <= file.Length + 1, "the parser makes no progress");
             if (parser.Offset >= file.Length)
             {
                 parser.End();

@@ -28,7 +28,7 @@ public class OnnxParserTests
     public void Run_TruncatedFile_IsAFault()
     {
         var file = OnnxBytes.Model(("w.data", 0, 100));
-        // Between two of its outermost fields a shorter file is a sound one, too.
+        // Truncation between two top-level fields leaves a valid file.
         var sound = 0;
         for (var length = 1; length < file.Length; length++)
             if (Feeder.Run(new OnnxParser("m.onnx", length), file.AsSpan(0, length)).Error is null)
@@ -41,10 +41,10 @@ public class OnnxParserTests
         Feeder.FaultOf(() => new OnnxParser("m.onnx", 20), Encoding.ASCII.GetBytes("this is no protobuf!")));
 }
 
-/// <summary>ONNX files, as onnx.proto describes them.</summary>
+/// <summary>Builds ONNX files as specified in onnx.proto.</summary>
 internal static class OnnxBytes
 {
-    /// <summary>A graph with a tensor in each of these files.</summary>
+    /// <summary>Builds a graph with one external tensor at each of the given locations.</summary>
     public static byte[] Model(params (string Location, long Offset, long Length)[] tensors) =>
     [
         0x08, 0x08,

@@ -28,7 +28,7 @@ public class PartialDownloadTests
             var fault = Assert.Single(
                 PartialDownload.FindErrors([$"{folder}m.safetensors", $"{folder}{name}", "a.json"]));
             Assert.Equal($"{folder}m.safetensors", fault.File);
-            Assert.Contains($"'{folder}{name}' beside it", fault.ToString(), StringComparison.Ordinal);
+            Assert.Contains($"'{folder}{name}' next to it", fault.ToString(), StringComparison.Ordinal);
         }
     }
 

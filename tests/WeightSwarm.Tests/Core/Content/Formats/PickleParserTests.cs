@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Formats;
 
 namespace WeightSwarm.Tests.Core.Content.Formats;
 
-/// <summary>Pickles put together opcode by opcode (see Lib/pickletools.py); none is ever loaded.</summary>
+/// <summary>The pickles are assembled opcode by opcode (see Lib/pickletools.py) and never loaded.</summary>
 public class PickleParserTests
 {
     [Fact]
@@ -92,15 +92,15 @@ public class PickleParserTests
     [Fact]
     public void Run_WhatCannotBeFollowed_IsDangerous()
     {
-        Lost("texts that cannot be followed", 0x80, 4, "K", 1, "K", 2, 0x93, ".");
-        Lost("texts that cannot be followed", 0x80, 4, "h", 9, 0x8C, 1, "x", 0x93, ".");
-        Lost("texts that cannot be followed", 0x8C, 2, "os", "(", 0x8C, 6, "system", 0x93, ".");
-        Lost("texts that cannot be followed", "V\\u006fs\nVsystem\n", 0x93, ".");
-        Lost("registry of extensions", 0x80, 2, 0x82, 1, ".");
-        Lost("more from its stack than there is", 0x80, 2, "R.");
-        Lost("mark from its stack", 0x80, 2, "K", 1, "t.");
+        Lost("name cannot be determined", 0x80, 4, "K", 1, "K", 2, 0x93, ".");
+        Lost("name cannot be determined", 0x80, 4, "h", 9, 0x8C, 1, "x", 0x93, ".");
+        Lost("name cannot be determined", 0x8C, 2, "os", "(", 0x8C, 6, "system", 0x93, ".");
+        Lost("name cannot be determined", "V\\u006fs\nVsystem\n", 0x93, ".");
+        Lost("extension registry", 0x80, 2, 0x82, 1, ".");
+        Lost("pops more items than its stack holds", 0x80, 2, "R.");
+        Lost("pops a mark that is not on its stack", 0x80, 2, "K", 1, "t.");
         Lost("two ways of numbering", 0x80, 4, "K", 1, "q", 0, 0x94, ".");
-        Lost("index that is no number", "K", 1, "pxyz\n.");
+        Lost("non-numeric index", "K", 1, "pxyz\n.");
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public class PickleParserTests
     public void Run_NoOpcode_SaysWhere()
     {
         var fault = Scan(WeightBytes.Pickle(0x80, 2, "K", 1, 0xFF)).Error;
-        Assert.Equal((4, "a pickle has no opcode 0xFF"), (fault!.Offset, fault.Message));
+        Assert.Equal((4, "0xFF is not a pickle opcode"), (fault!.Offset, fault.Message));
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public class PickleParserTests
     [Fact]
     public void Run_ManyMarksAndFailingPops_TakesLinearTime()
     {
-        // A search for the last mark at every opcode would take hours here, and nobody would see the end of the test.
+        // Searching for the last mark at every opcode would make this test run for hours.
         byte[] file = [.. Enumerable.Repeat((byte)'N', 1 << 20), .. Enumerable.Repeat((byte)'t', 1 << 20), (byte)'.'];
         Assert.Contains("mark", Scan(file).Danger, StringComparison.Ordinal);
     }

@@ -23,7 +23,7 @@ public sealed class ScrubScheduleTests
         volume.Run(365 * Day);
         Assert.All(volume.Gaps, gap => Assert.True(gap is >= 25 * Day and <= 35 * Day, $"{what}: {gap / Day} days"));
         Assert.All(volume.FirstGaps, gap => Assert.True(gap <= 35 * Day, $"{what}: first after {gap / Day} days"));
-        Assert.True(volume.Gaps.Count >= slices * 9, $"{what}: {volume.Gaps.Count} readings");
+        Assert.True(volume.Gaps.Count >= slices * 9, $"{what}: {volume.Gaps.Count} reads");
         Assert.True(volume.BusyMs * 5 <= volume.ElapsedMs, $"{what}: busy {volume.BusyMs} of {volume.ElapsedMs} ms");
         Assert.True(volume.MaxDuty <= 0.2001, $"{what}: at worst {volume.MaxDuty:0.000} of the time");
     }
@@ -91,7 +91,7 @@ public sealed class ScrubScheduleTests
     private static ScrubItem Item(int slice, long verifiedMs, long? readMs) =>
         new(new LocalModelKey(Hash256.Compute("model"u8), "/d"), slice, 4 * Giga, verifiedMs, readMs);
 
-    /// <summary>A disk under virtual time, of which slice after slice is read as the schedule has it.</summary>
+    /// <summary>A simulated disk on virtual time, scrubbed slice by slice according to the schedule.</summary>
     private sealed class VirtualVolume
     {
         private readonly List<ScrubItem> _items;

@@ -10,7 +10,7 @@ using WeightSwarm.Tests.Core.Content.Torrents;
 namespace WeightSwarm.Tests.Node.Storage.Scrub;
 
 /// <summary>
-/// A model on disk: a of five pieces, b of one and a half, c of 100 bytes; slices of four pieces of 32 KiB.
+/// A model on disk with 32 KiB pieces, four per slice. File a has five pieces, b one and a half, c 100 bytes.
 /// </summary>
 internal static class ScrubbedModel
 {
@@ -19,7 +19,6 @@ internal static class ScrubbedModel
     public static readonly (string Path, byte[] Content)[] Files =
         [("a", Bytes(5 * Piece, 1)), ("b", Bytes(Piece * 3 / 2, 2)), ("d/c", Bytes(100, 3))];
 
-    /// <summary>Writes the files below a folder.</summary>
     public static void Write(string root)
     {
         foreach (var (path, content) in Files)
@@ -29,7 +28,7 @@ internal static class ScrubbedModel
         }
     }
 
-    /// <summary>The model, all of it held.</summary>
+    /// <summary>Describes the model as fully held in <paramref name="root"/>.</summary>
     public static HeldModel At(string root, Guid? donation = null)
     {
         var metainfo = MetainfoTests.Good(NaiveTorrent.Build("n", Piece, Files));
@@ -66,18 +65,17 @@ internal static class ScrubbedModel
     }
 }
 
-/// <summary>A reader whose disk fails where the test wants it to.</summary>
+/// <summary>A reader that injects disk faults.</summary>
 internal sealed class FaultyReader(IScrubReader inner) : IScrubReader
 {
     public const int InputOutput = 5; // EIO
 
-    /// <summary>Given the path and the offset: what the disk does instead of reading; null: it reads.</summary>
+    /// <summary>Maps a path and offset to the exception to throw, or to null for a normal read.</summary>
     public Func<string, long, Exception?> Fault { get; set; } = (_, _) => null;
 
-    /// <summary>Spoils the bytes of so many reads from now on.</summary>
+    /// <summary>Number of upcoming reads to corrupt.</summary>
     public int SpoiltReads { get; set; }
 
-    /// <summary>Every read so far.</summary>
     public List<(string Path, long Offset)> Reads { get; } = [];
 
     public (PathContent Content, long Bytes) Stat(string path, bool followLinks) => inner.Stat(path, followLinks);
