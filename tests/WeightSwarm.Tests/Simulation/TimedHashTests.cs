@@ -4,8 +4,10 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Tests.Simulation;
 
-/// <summary>Four nodes hold a model: an honest day of pace drill, one who fetches what it is asked for, and one whose
-/// disk has other bytes.</summary>
+/// <summary>
+/// Timed challenges among four holders, with drill timings: first all are honest, then one fetches the data on demand,
+/// then one has corrupt data.
+/// </summary>
 public sealed class TimedHashTests
 {
     private const long MiB = 1 << 20;
@@ -23,7 +25,7 @@ public sealed class TimedHashTests
         world.RunUntil("every node to hold it", 120_000, world.TickMs,
             () => world.Nodes.All(n => n.Disk.Intact.Count == 4 || n.Number == 0));
         world.RunFor(2 * Timings.Drill.TimedChallengeMs);
-        // Twelve pairs, four slices, two periods.
+        // 12 pairs, 4 slices, 2 periods.
         Assert.InRange(world.Audits.Timed.GetValueOrDefault(TimedOutcome.InTime), 80, 110);
         Assert.Equal([TimedOutcome.InTime], world.Audits.Timed.Keys);
 

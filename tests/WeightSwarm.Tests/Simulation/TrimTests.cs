@@ -3,7 +3,7 @@ using WeightSwarm.Simulation.Trims;
 
 namespace WeightSwarm.Tests.Simulation;
 
-/// <summary>The randomised proof of the release rule, and that the trial would see a rule that is wrong.</summary>
+/// <summary>Randomised trials of the release rule, including checks that the trial catches an incorrect rule.</summary>
 public sealed class TrimTests
 {
     private const ulong FirstSeed = 1;
@@ -18,7 +18,7 @@ public sealed class TrimTests
         var tally = TrimTally.Of(setting, 4_000, FirstSeed);
         Assert.True(tally.BelowFloor == 0,
             $"{tally.BelowFloor} of {tally.Trials} trials went below the floor, first with seed {tally.FirstBelow}");
-        Assert.True(tally.Released > 0, "nobody ever released anything: the trial shows nothing");
+        Assert.True(tally.Released > 0, "no replica was released, so the trial proves nothing");
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class TrimTests
     [Fact]
     public void Timings_Real_SatisfiesTheTheorem()
     {
-        // Anti-entropy with every neighbour bounds the delay; the accepted skew counts twice.
+        // Anti-entropy with every neighbour bounds the delay; the allowed clock skew counts twice.
         var timings = Timings.Real;
         Assert.True(timings.ReleaseWaitMs >= timings.ReconcileMs + 2 * timings.ClockSkewMs);
         foreach (var any in new[] { Timings.Real, Timings.Drill })

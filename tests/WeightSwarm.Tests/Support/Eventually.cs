@@ -3,23 +3,21 @@ using System.Runtime.CompilerServices;
 
 namespace WeightSwarm.Tests.Support;
 
-/// <summary>Waits for conditions. The only place in the tests where time passes by itself.</summary>
+/// <summary>Waits for conditions. This is the only place where tests wait in real time.</summary>
 public static class Eventually
 {
     private static readonly TimeSpan _shortest = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan _longest = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Returns when the condition holds; fails when it does not by the deadline.</summary>
-    /// <param name="condition">
-    /// Asked after 10 ms, and then less and less often, down to ten times a second: a question may cost a daemon more
-    /// than its own work does.
-    /// </param>
-    /// <param name="deadline">Generous: it only bounds how long a failure takes.</param>
-    /// <param name="describe">What is there instead, for the message.</param>
+    /// <summary>Polls until the condition holds, and fails the test if the deadline passes first.</summary>
+    /// <param name="condition">Polled after 10 ms, backing off to 100 ms, because a query can cost a daemon more than
+    /// its own work.</param>
+    /// <param name="deadline">Should be generous: it only limits how long a failing test takes.</param>
+    /// <param name="describe">Describes the actual state for the failure message.</param>
     public static Task True(Func<bool> condition, TimeSpan deadline, Func<string> describe) =>
         True(() => Task.FromResult(condition()), deadline, describe);
 
-    /// <summary>As the other overload, for a condition that must be awaited.</summary>
+    /// <summary>Polls until an asynchronous condition holds, and fails the test if the deadline passes first.</summary>
     public static async Task True(Func<Task<bool>> condition, TimeSpan deadline, Func<string> describe)
     {
         var started = Stopwatch.GetTimestamp();
@@ -27,14 +25,13 @@ public static class Eventually
         while (!await condition())
         {
             if (Stopwatch.GetElapsedTime(started) > deadline)
-                Assert.Fail($"waited {deadline.TotalSeconds:0.#} s in vain; now: {describe()}");
+                Assert.Fail($"timed out after {deadline.TotalSeconds:0.#} s; current state: {describe()}");
             await Task.Delay(interval);
             interval = interval * 1.25 < _longest ? interval * 1.25 : _longest;
         }
     }
 
-    /// <summary>Turns at a rate, for what must go on while a test waits for something else; from 0, until
-    /// cancelled.</summary>
+    /// <summary>Yields 0, 1, 2, … once per period until cancelled. Drives background work while a test waits.</summary>
     public static async IAsyncEnumerable<int> Every(
         TimeSpan period, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -42,14 +39,14 @@ public static class Eventually
         for (var turn = 0; await timer.WaitForNextTickAsync(cancellation); turn++) yield return turn;
     }
 
-    /// <summary>Awaits the task; fails when it does not end by the deadline.</summary>
+    /// <summary>Awaits the task, and fails the test if it does not complete by the deadline.</summary>
     public static async Task<T> Ends<T>(Task<T> task, TimeSpan deadline, Func<string> describe)
     {
         await True(() => task.IsCompleted, deadline, describe);
         return await task;
     }
 
-    /// <summary>Awaits the task; fails when it does not end by the deadline.</summary>
+    /// <summary>Awaits the task, and fails the test if it does not complete by the deadline.</summary>
     public static async Task Ends(Task task, TimeSpan deadline, Func<string> describe)
     {
         await True(() => task.IsCompleted, deadline, describe);

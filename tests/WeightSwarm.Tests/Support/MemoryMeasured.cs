@@ -1,6 +1,6 @@
 namespace WeightSwarm.Tests.Support;
 
-/// <summary>Tests that measure the memory of the whole process: nothing else runs beside them.</summary>
+/// <summary>Tests that measure process-wide memory and therefore must not run in parallel with others.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class MemoryMeasured
 {

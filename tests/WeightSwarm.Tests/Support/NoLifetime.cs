@@ -2,7 +2,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace WeightSwarm.Tests.Support;
 
-/// <summary>A host that neither starts nor stops.</summary>
+/// <summary>An application lifetime that never signals start or stop.</summary>
 internal sealed class NoLifetime : IHostApplicationLifetime
 {
     public CancellationToken ApplicationStarted => default;

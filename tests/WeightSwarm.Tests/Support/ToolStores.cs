@@ -4,18 +4,17 @@ using System.Text;
 
 namespace WeightSwarm.Tests.Support;
 
-/// <summary>Lays out models on a disk as the programs do that keep them.</summary>
+/// <summary>Writes models to disk in the layouts that other tools use.</summary>
 internal static class ToolStores
 {
     /// <summary>
-    /// A snapshot in the cache of the hub's clients: blobs, links to them, the ref of main, and the list of the
-    /// commit's files.
+    /// Writes a Hugging Face cache snapshot: blobs, symbolic links to them, the main ref and the commit's file list.
     /// </summary>
-    /// <param name="cache">The folder "hub".</param>
+    /// <param name="cache">The "hub" folder.</param>
     /// <param name="model">ORG/MODEL.</param>
     /// <param name="commit">40 hexadecimal digits.</param>
-    /// <param name="files">What was fetched of it.</param>
-    /// <param name="others">Paths of the commit's files that were not fetched.</param>
+    /// <param name="files">The downloaded files.</param>
+    /// <param name="others">Paths of the commit's files that were not downloaded.</param>
     /// <returns>The snapshot's folder.</returns>
     public static string Hub(
         string cache, string model, string commit, IEnumerable<(string Path, byte[] Content)> files,
@@ -41,10 +40,10 @@ internal static class ToolStores
         return snapshot;
     }
 
-    /// <summary>A model of Ollama.</summary>
-    /// <param name="folder">Its folder "models".</param>
+    /// <summary>Writes an Ollama model.</summary>
+    /// <param name="folder">Ollama's "models" folder.</param>
     /// <param name="name">HOST/NAMESPACE/MODEL/TAG.</param>
-    /// <param name="layers">Kind, such as "model" or "license", and content.</param>
+    /// <param name="layers">The kind (such as "model" or "license") and content of each layer.</param>
     public static void Ollama(string folder, string name, params (string Kind, byte[] Content)[] layers)
     {
         foreach (var (_, content) in layers) WriteBlob(OllamaBlob(folder, content), content);
@@ -55,11 +54,11 @@ internal static class ToolStores
             $$"""{"schemaVersion":2,"layers":[{{string.Join(',', listed)}}]}"""));
     }
 
-    /// <summary>Where Ollama keeps some content.</summary>
+    /// <summary>Returns the path of the Ollama blob for the given content.</summary>
     public static string OllamaBlob(string folder, byte[] content) =>
         Path.Combine(folder, "blobs", $"sha256-{Hash(content)}");
 
-    /// <summary>Writes a file, and makes its folders.</summary>
+    /// <summary>Writes a file, creating its parent folders.</summary>
     public static void Write(string path, byte[] content)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);

@@ -3,7 +3,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>Files that lie in parts on the disk are whole to every other client.</summary>
+/// <summary>Files stored on disk in parts appear as complete files to other clients.</summary>
 public sealed class CutFilesTests : IDisposable
 {
     private const int SlicePieces = 3;

@@ -2,7 +2,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>What becomes of a torrent that is added, whatever lies in its folder.</summary>
+/// <summary>Contract for adding a torrent, with various contents in its folder.</summary>
 /// <inheritdoc cref="EngineContract{TMaker}" path="/typeparam"/>
 public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
     where TMaker : IEngineMaker, new()
@@ -76,7 +76,7 @@ public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
         var events = engine.Events.ToList();
         var lastPiece = events.FindLastIndex(static what => what is PieceVerified);
         Assert.InRange(lastPiece, 0, events.FindIndex(static what => what is TorrentChecked) - 1);
-        await engine.WaitForAsync<TorrentFinished>("the end of a torrent that is all here");
+        await engine.WaitForAsync<TorrentFinished>("a complete torrent to finish");
         Assert.Equal(TorrentState.Seeding, (await engine.Engine.GetStatusAsync(Torrent.Key, default))!.State);
     }
 
@@ -99,7 +99,7 @@ public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
     public async Task Add_VerifiedPieces_AreNotReadAgainAndOthersAreMissing()
     {
         Torrent.WriteTo(Folder.Make("one"));
-        // Only a hash would show it: whoever vouches is believed.
+        // Only hashing would find this, and the engine trusts the caller's list of verified pieces.
         Torrent.Corrupt(Folder.Make("one"), 3);
         var engine = await StartAsync();
 
@@ -176,7 +176,7 @@ public abstract class EngineAddingContract<TMaker> : EngineContract<TMaker>
         await first.Engine.SetPiecePrioritiesAsync(Torrent.Key, Priorities(2, 3, 4), default);
         await first.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
         await first.WaitForPiecesAsync(Torrent.Key, 3);
-        // The process dies here, and not all that was written survives.
+        // Simulate a crash that loses some of the written data.
         await first.Engine.DisposeAsync();
         Torrent.Corrupt(Folder.Make("one"), 4);
         var second = await StartAsync();

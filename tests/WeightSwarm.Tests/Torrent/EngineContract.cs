@@ -2,17 +2,17 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>Makes the engines of one test, which reach each other on 127.0.0.1.</summary>
+/// <summary>Creates the engines for one test. They can reach each other on 127.0.0.1.</summary>
 public interface IEngineMaker
 {
     Task<ITorrentEngine> CreateAsync();
 }
 
 /// <summary>
-/// What the contracts have in common: engines of one kind, and a torrent for them. What every
-/// <see cref="ITorrentEngine"/> does is said in three contracts, and each kind of engine has one class for each.
+/// Base of the three contracts that every <see cref="ITorrentEngine"/> must satisfy. Provides engines and a test
+/// torrent. Each engine implementation has one subclass per contract.
 /// </summary>
-/// <typeparam name="TMaker">Makes engines of the kind.</typeparam>
+/// <typeparam name="TMaker">Creates the engines under test.</typeparam>
 public abstract class EngineContract<TMaker> : IAsyncLifetime
     where TMaker : IEngineMaker, new()
 {

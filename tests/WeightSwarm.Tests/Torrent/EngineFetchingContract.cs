@@ -4,7 +4,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>What comes from peers, and what does not.</summary>
+/// <summary>Contract for downloading from peers.</summary>
 /// <inheritdoc cref="EngineContract{TMaker}" path="/typeparam"/>
 public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
     where TMaker : IEngineMaker, new()
@@ -40,7 +40,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
         var key = await leecher.AddAndCheckAsync(Spec("leecher") with { PiecePriorities = Priorities(wanted) });
 
         await leecher.Engine.ConnectPeerAsync(key, seeder.Address, default);
-        await leecher.WaitForAsync("two pieces and the end", events => events.OfType<TorrentFinished>().Any()
+        await leecher.WaitForAsync("two pieces and TorrentFinished", events => events.OfType<TorrentFinished>().Any()
             && leecher.Verified(key).Count >= 2 ? leecher : null);
         await leecher.Engine.FlushAsync(key, default);
 
@@ -60,7 +60,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
 
         await leecher.Engine.SetPiecePrioritiesAsync(key, Priorities(0, 1, 9), default);
         await leecher.Engine.SetPieceDeadlineAsync(key, 9, TimeSpan.FromSeconds(1), default);
-        // Peers that had nothing to give each other may have parted.
+        // Peers with nothing to exchange may have disconnected.
         await leecher.Engine.ConnectPeerAsync(key, seeder.Address, default);
         await leecher.WaitForPiecesAsync(key, 3);
         await leecher.Engine.FlushAsync(key, default);
@@ -151,7 +151,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
         await leecher.Engine.SetLimitsAsync(0, 0, default);
         await leecher.WaitForAsync<TorrentFinished>("all pieces");
 
-        Assert.False(early, "The whole torrent came at once, so the limit did nothing.");
+        Assert.False(early, "The download finished immediately, so the limit had no effect.");
     }
 
     [Fact]
@@ -167,7 +167,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
         await seeder.Engine.SetPausedAsync(true, default);
         await Eventually.True(
             async () => (await leecher.Engine.GetStatusAsync(key, default))!.Peers == 0, TimeSpan.FromSeconds(30),
-            () => "the paused seeder keeps its peer");
+            () => "the paused seeder is still connected to its peer");
         Assert.Equal(TorrentState.Seeding, (await seeder.Engine.GetStatusAsync(key, default))!.State);
         await leecher.Engine.SetLimitsAsync(0, 0, default);
         Assert.DoesNotContain(leecher.Events, happened => happened is TorrentFinished);
@@ -179,7 +179,7 @@ public abstract class EngineFetchingContract<TMaker> : EngineContract<TMaker>
                 await leecher.Engine.ConnectPeerAsync(key, seeder.Address, default);
                 return leecher.Events.OfType<TorrentFinished>().Any();
             },
-            TimeSpan.FromSeconds(60), () => "the pause does not end");
+            TimeSpan.FromSeconds(60), () => "the download did not resume after the pause");
     }
 
     private void AssertOnlyTheseOnDisk(string folder, int[] wanted)

@@ -2,9 +2,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>
-/// What becomes of files that are here: checks, flushes, read-only folders, removals; and calls that are refused.
-/// </summary>
+/// <summary>Contract for stored files (checks, flushes, read-only folders, removal) and for rejected calls.</summary>
 /// <inheritdoc cref="EngineContract{TMaker}" path="/typeparam"/>
 public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     where TMaker : IEngineMaker, new()
@@ -38,7 +36,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
         await WaitForSecondCheckAsync(hurt);
 
         await hurt.Engine.ConnectPeerAsync(Torrent.Key, seeder.Address, default);
-        await hurt.WaitForAsync("piece 6 anew",
+        await hurt.WaitForAsync("second verification of piece 6",
             _ => hurt.Verified(Torrent.Key).Count(static piece => piece == 6) == 2 ? hurt : null);
         await hurt.Engine.FlushAsync(Torrent.Key, default);
 
@@ -116,7 +114,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
 
         var key = await engine.AddAndCheckAsync(Spec("place") with { ReadOnly = true });
         var there = (await engine.Engine.GetPiecesAsync(key, default))!.Count(static here => here);
-        // The leecher takes what is there, then has what is not: a peer that could fill the gaps.
+        // The leecher downloads the existing pieces and then the rest, so it is a peer that could fill the gaps.
         var leecher = await StartAsync();
         await leecher.AddAndCheckAsync(Spec("leecher"));
         await leecher.Engine.ConnectPeerAsync(key, engine.Address, default);
@@ -162,7 +160,7 @@ public abstract class EngineKeepingContract<TMaker> : EngineContract<TMaker>
     public async Task ReadOnly_FileVanishesOrShrinks_IsReportedAndNotMadeAgain(bool shrinks)
     {
         var seeder = await StartSeederAsync();
-        // Files are closed by a flush, so that the next read looks at the folder.
+        // A flush closes the files, so the next read has to reopen them.
         await seeder.Engine.FlushAsync(Torrent.Key, default);
         var file = Torrent.PathOf(Folder.Make("seeder"), "weights-2.safetensors");
         if (shrinks)

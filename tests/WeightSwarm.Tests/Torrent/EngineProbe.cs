@@ -4,7 +4,9 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>An engine under test and everything that it said, with waiting that tells what it saw.</summary>
+/// <summary>
+/// Wraps an engine under test and records its events. Waits list the recorded events when they time out.
+/// </summary>
 internal sealed class EngineProbe : IAsyncDisposable
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(40);

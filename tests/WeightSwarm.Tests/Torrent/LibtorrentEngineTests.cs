@@ -14,7 +14,7 @@ public sealed class LibtorrentFetchingTests : EngineFetchingContract<LibtorrentM
 
 public sealed class LibtorrentKeepingTests : EngineKeepingContract<LibtorrentMaker>;
 
-/// <summary>Makes the engines that daemons have.</summary>
+/// <summary>Creates the libtorrent engines that daemons use.</summary>
 public sealed class LibtorrentMaker : IEngineMaker
 {
     internal static TorrentEngineOptions Options { get; } = new()
@@ -26,7 +26,7 @@ public sealed class LibtorrentMaker : IEngineMaker
     public async Task<ITorrentEngine> CreateAsync() => await LibtorrentEngine.CreateAsync(Options);
 }
 
-/// <summary>What is libtorrent's own, beside the contracts.</summary>
+/// <summary>Behaviour specific to libtorrent, beyond the contracts.</summary>
 public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
 {
     private static TorrentEngineOptions Options => LibtorrentMaker.Options;
@@ -152,7 +152,7 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
     [Fact]
     public async Task Fetch_Everything_LeavesTheRuntimesSignalsAlone()
     {
-        // libtorrent's mapped files would replace the handler of SIGSEGV, and with it null references.
+        // libtorrent's memory-mapped I/O would replace the SIGSEGV handler that raises NullReferenceException.
         var seeder = await StartSeederAsync();
         var leecher = await StartAsync();
         await leecher.AddAndCheckAsync(Spec("leecher"));
@@ -189,7 +189,7 @@ public sealed class LibtorrentEngineTests : EngineContract<LibtorrentMaker>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static int LengthOf(string text) => text.Length;
 
-    // The metainfo with one string of its info dictionary left out or kept, and something put after it.
+    // Returns the metainfo with one string entry of its info dictionary removed or kept, and text inserted after it.
     private byte[] Edit(string name, bool keepsKey, string insert)
     {
         var at = Torrent.Metainfo.AsSpan().IndexOf(Encoding.ASCII.GetBytes(name));

@@ -8,7 +8,7 @@ public sealed class SimulatedFetchingTests : EngineFetchingContract<SimulatedMak
 
 public sealed class SimulatedKeepingTests : EngineKeepingContract<SimulatedMaker>;
 
-/// <summary>Makes engines that talk over memory.</summary>
+/// <summary>Creates engines that communicate in memory.</summary>
 public sealed class SimulatedMaker : IEngineMaker
 {
     private readonly SimulatedSwarm _swarm = new();

@@ -5,7 +5,9 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>What the simulated engine needs of a metainfo: its key, and its v1 files and piece hashes.</summary>
+/// <summary>
+/// The parts of a metainfo that the simulated engine needs: the key, the v1 files and the piece hashes.
+/// </summary>
 internal sealed class SimulatedMetainfo
 {
     private readonly byte[] _hashes;
@@ -41,7 +43,7 @@ internal sealed class SimulatedMetainfo
         }
     }
 
-    /// <summary>The parts of files of which a piece is made, in order.</summary>
+    /// <summary>Returns the file ranges that make up a piece, in order.</summary>
     public IEnumerable<(SimulatedFile File, long Offset, int Length)> PartsOf(int piece)
     {
         var start = (long)piece * PieceLength;
@@ -79,5 +81,5 @@ internal sealed class SimulatedMetainfo
     }
 }
 
-/// <summary>One file, and where it begins in the torrent.</summary>
+/// <summary>A file and its offset in the torrent.</summary>
 internal sealed record SimulatedFile(string Path, long Start, long Length, bool Pad);

@@ -3,8 +3,8 @@ using System.Net;
 namespace WeightSwarm.Tests.Torrent;
 
 /// <summary>
-/// What simulated engines share in the place of a network. Every call on one of them runs the whole swarm until nothing
-/// more can move, so a test sees the outcome at once and always the same.
+/// In-memory replacement for the network between simulated engines. Every engine call runs the swarm until no more
+/// pieces can be transferred, so results are immediate and deterministic.
 /// </summary>
 internal sealed class SimulatedSwarm
 {
@@ -47,13 +47,13 @@ internal sealed class SimulatedSwarm
             return _announced.TryGetValue(Convert.ToHexString(key.Span), out var addresses) ? [.. addresses] : [];
     }
 
-    /// <summary>The engines that exchange a torrent with this one.</summary>
+    /// <summary>Returns the engines connected to the given one for a torrent.</summary>
     public IEnumerable<SimulatedTorrentEngine> PeersOf(SimulatedTorrentEngine engine, string key) =>
         _engines.Where(other => other != engine && !engine.IsPaused && !other.IsPaused
             && (engine.Knows(key, other) || other.Knows(key, engine))
             && other.Torrent(key) is { Error.Length: 0 });
 
-    /// <summary>Moves pieces until no engine wants one that a peer of it has.</summary>
+    /// <summary>Transfers pieces until no engine wants a piece that one of its peers has.</summary>
     public void Run()
     {
         var budgets = _engines.ToDictionary(static engine => engine, static engine => engine.PiecesPerRun);

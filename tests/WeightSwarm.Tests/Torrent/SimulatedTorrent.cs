@@ -58,13 +58,13 @@ internal sealed class SimulatedTorrent
         EndCheck();
     }
 
-    /// <summary>Pieces to ask for, first the most urgent.</summary>
+    /// <summary>Returns the pieces to request, most urgent first.</summary>
     public IEnumerable<int> Missing() => ReadOnly || Error.Length > 0
         ? []
         : Enumerable.Range(0, Metainfo.Pieces).Where(piece => !Have[piece] && Priorities[piece] > 0)
             .OrderByDescending(Urgent.Contains).ThenByDescending(piece => Priorities[piece]);
 
-    /// <summary>The bytes of a piece; null, and the torrent stops, when a file cannot be read.</summary>
+    /// <summary>Reads a piece. If a file cannot be read, stops the torrent and returns null.</summary>
     public byte[]? Serve(int piece)
     {
         var bytes = Read(piece, out var broken, out var message);
@@ -119,7 +119,7 @@ internal sealed class SimulatedTorrent
         var key = Convert.FromHexString(Key);
         var resume = _spec.ResumeData.Span;
         if (resume.Length != key.Length + Metainfo.Pieces || !resume.StartsWith(key))
-            throw new TorrentEngineException($"The resume data belong to another torrent than {Key}.");
+            throw new TorrentEngineException($"The resume data does not belong to torrent {Key}.");
         return [.. resume[key.Length..].ToArray().Select(static here => here != 0)];
     }
 

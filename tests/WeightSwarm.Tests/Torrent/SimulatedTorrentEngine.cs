@@ -5,7 +5,7 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.Tests.Torrent;
 
 /// <summary>
-/// An engine without network or threads, for tests of what uses an engine. It fulfils the same contract.
+/// An engine without network or threads, for testing code that uses an engine. Satisfies the same contracts.
 /// </summary>
 internal sealed class SimulatedTorrentEngine : ITorrentEngine
 {
@@ -22,7 +22,7 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
 
     public int ListenPort { get; }
 
-    /// <summary>A limited engine takes one piece each time that the swarm runs.</summary>
+    /// <summary>A rate-limited engine receives one piece per run of the swarm.</summary>
     public int PiecesPerRun { get; private set; } = int.MaxValue;
     public bool Moved { get; set; }
     public bool IsPaused { get; private set; }
@@ -43,7 +43,8 @@ internal sealed class SimulatedTorrentEngine : ITorrentEngine
         if (!spec.PiecePriorities.IsEmpty)
             CheckPriorities(metainfo, spec.PiecePriorities);
         if (spec.VerifiedPieces.Count > 0 && spec.VerifiedPieces.Count != metainfo.Pieces)
-            throw new TorrentEngineException($"{spec.VerifiedPieces.Count} pieces vouched for of {metainfo.Pieces}.");
+            throw new TorrentEngineException(
+                $"{spec.VerifiedPieces.Count} verification flags for {metainfo.Pieces} pieces.");
         if (_torrents.ContainsKey(metainfo.Key))
             return metainfo.Key;
         var torrent = new SimulatedTorrent(metainfo, spec, what =>

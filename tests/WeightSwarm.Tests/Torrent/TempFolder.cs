@@ -1,6 +1,6 @@
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>A folder for one test, which deletes it at its end.</summary>
+/// <summary>A temporary folder for one test, which must delete it when done.</summary>
 internal sealed class TempFolder
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("weightswarm-torrent-");
@@ -11,7 +11,7 @@ internal sealed class TempFolder
 
     public void Delete() => _folder.Delete(recursive: true);
 
-    /// <summary>Every file and folder below a folder, with length and time of change.</summary>
+    /// <summary>Lists every file and folder under a folder, with length and modification time.</summary>
     public static string[] Snapshot(string folder) =>
         [.. new DirectoryInfo(folder).EnumerateFileSystemInfos("*", SearchOption.AllDirectories)
             .Select(info => $"{Path.GetRelativePath(folder, info.FullName)} "

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>Just enough of bencoding (BEP 3) for tests: trusted input, no limits.</summary>
+/// <summary>A minimal bencode (BEP 3) reader for tests: trusted input, no limits.</summary>
 internal sealed class TestBencode
 {
     private readonly byte[] _bytes;
@@ -11,7 +11,7 @@ internal sealed class TestBencode
 
     private TestBencode(byte[] bytes) => _bytes = bytes;
 
-    /// <summary>Where each value of the outermost dictionary lies in the bytes.</summary>
+    /// <summary>Parses the root dictionary, and also returns the raw bytes of each of its values.</summary>
     public static (Dictionary<string, object> Root, Dictionary<string, ReadOnlyMemory<byte>> Raw) Read(byte[] bytes)
     {
         if (bytes.Length == 0 || bytes[0] != 'd')

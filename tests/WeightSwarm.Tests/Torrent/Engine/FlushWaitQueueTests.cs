@@ -18,7 +18,7 @@ public sealed class FlushWaitQueueTests
     [Fact]
     public void Report_OfAnEarlierFlush_DoesNotEndALaterWaiter()
     {
-        // The torrent finished, so a report is due that says nothing of what is written after.
+        // The torrent finished, so a flush report is pending that does not cover later writes.
         _line.Expect();
         var waiter = _line.Enqueue();
 
@@ -31,7 +31,7 @@ public sealed class FlushWaitQueueTests
     [Fact]
     public void Expect_WhileWaiting_WaitsForOneMore()
     {
-        // Which of the two reports comes first is not known.
+        // The two reports can arrive in either order.
         var waiter = _line.Enqueue();
         _line.Expect();
 
@@ -47,7 +47,7 @@ public sealed class FlushWaitQueueTests
         _line.Expect();
         var waiter = _line.Enqueue();
 
-        // Only the waiter's own flush reports; the line asks for another, and that one ends the waiter.
+        // Only the waiter's own flush is reported. The queue requests another, which completes the waiter.
         Assert.True(_line.OnFlushed());
         Assert.False(_line.OnFlushed());
         Assert.True(waiter.IsCompletedSuccessfully);

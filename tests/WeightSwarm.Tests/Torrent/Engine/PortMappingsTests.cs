@@ -2,7 +2,7 @@ using WeightSwarm.Torrent.Engine;
 
 namespace WeightSwarm.Tests.Torrent.Engine;
 
-/// <summary>Which ports of routers lead to this machine.</summary>
+/// <summary>Tracking of the router ports that are forwarded to this machine.</summary>
 public sealed class PortMappingsTests
 {
     private const int Own = 0, Other = 2, OwnAgain = 3;
