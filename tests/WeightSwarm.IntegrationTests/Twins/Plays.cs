@@ -2,32 +2,36 @@ using System.Globalization;
 
 namespace WeightSwarm.IntegrationTests.Twins;
 
-/// <summary>What happens on a stage, and the figures of it: times in ms, and counts.</summary>
+/// <summary>Gossip scenarios. Figures are counts, or times in ms.</summary>
 internal static class Plays
 {
     private const int Nodes = 6;
 
     public delegate Task Play(ITwinStage stage, SortedDictionary<string, long> figures);
 
-    /// <summary>A node joins five that have gossiped for a while.</summary>
+    /// <summary>A node joins five that have been gossiping for a while.</summary>
     public static async Task Join(ITwinStage stage, SortedDictionary<string, long> figures)
     {
         await GatherAsync(stage, Nodes - 1);
         var from = stage.NowMs;
         await stage.JoinAsync(Nodes - 1);
-        await stage.UntilAsync("the newcomer to see all", async () =>
+        await stage.UntilAsync("the new node to see all others", async () =>
         {
             var sight = await stage.LookAsync(Nodes - 1);
             return sight.Online.Count == Nodes - 1 && sight.Copies >= TwinSetting.Copies;
         });
         figures["ms until the newcomer sees all"] = stage.NowMs - from;
         figures["bytes of gossip that it sent by then"] = await stage.SentAsync(Nodes - 1);
-        await AllAsync(stage, "all to see the newcomer", Enumerable.Range(0, Nodes), s => s.Online.Count == Nodes - 1);
+        await AllAsync(
+            stage, "all nodes to see the new node", Enumerable.Range(0, Nodes), s => s.Online.Count == Nodes - 1);
         figures["ms until all see the newcomer"] = stage.NowMs - from;
         figures["slices that it holds"] = (await stage.LookAsync(Nodes - 1)).Held;
     }
 
-    /// <summary>Two halves, each with a whole copy, until each has all copies that it should; then one again.</summary>
+    /// <summary>
+    /// Partitions the network into halves with a complete replica each, waits until both reach the replica target, then
+    /// heals the partition.
+    /// </summary>
     public static async Task Partition(ITwinStage stage, SortedDictionary<string, long> figures)
     {
         int[][] halves = [[0, 1, 2], [3, 4, 5]];
@@ -36,27 +40,27 @@ internal static class Plays
         var from = stage.NowMs;
         await stage.CutAsync(node => node < 3 ? 0 : 1);
         foreach (var half in halves)
-            await AllAsync(stage, "a half to miss the other", half, s => s.Online.IsSubsetOf(half));
+            await AllAsync(stage, "a half to see the other as offline", half, s => s.Online.IsSubsetOf(half));
         figures["ms until the halves miss each other"] = stage.NowMs - from;
         foreach (var half in halves)
-            await AllAsync(stage, "a half to have its copies", half, s => s.Copies >= TwinSetting.Copies);
+            await AllAsync(stage, "a half to reach the replica target", half, s => s.Copies >= TwinSetting.Copies);
         figures["ms until each half has its copies"] = stage.NowMs - from;
         figures["copies while cut"] = await HeldAsync(stage);
         from = stage.NowMs;
         await stage.CutAsync(_ => 0);
-        await AllAsync(stage, "all to see all", Enumerable.Range(0, Nodes),
+        await AllAsync(stage, "all nodes to see each other", Enumerable.Range(0, Nodes),
             s => s.Online.Count == Nodes - 1 && s.Copies >= TwinSetting.Copies);
         figures["ms until all see all again"] = stage.NowMs - from;
     }
 
-    /// <summary>A stranger floods a node, which bans it; what the others say to each other arrives.</summary>
+    /// <summary>An unknown peer floods a node, which bans it. Honest records still propagate.</summary>
     public static async Task Flood(ITwinStage stage, SortedDictionary<string, long> figures)
     {
         await GatherAsync(stage, Nodes);
         figures["ms until an honest record is everywhere, in peace"] = await SayAsync(stage, 2);
         var from = stage.NowMs;
         await stage.FloodAsync(1);
-        await AllAsync(stage, "the victim to ban the stranger", [1], s => s.Banned == 1);
+        await AllAsync(stage, "the victim to ban the attacker", [1], s => s.Banned == 1);
         figures["ms until the stranger is banned"] = stage.NowMs - from;
         figures["ms until an honest record is everywhere, in the flood"] = await SayAsync(stage, 8);
         var sights = await Task.WhenAll(Enumerable.Range(0, Nodes).Select(stage.LookAsync));
@@ -72,14 +76,14 @@ internal static class Plays
             s => s.Online.Count == nodes - 1 && s.Copies >= TwinSetting.Copies);
     }
 
-    /// <summary>How long it takes until all know what a node donates; the median of five.</summary>
+    /// <summary>Measures how long a donation change takes to reach all nodes (median of five).</summary>
     private static async Task<long> SayAsync(ITwinStage stage, int times)
     {
         List<long> took = [];
         for (var round = 0; round < 5; round++)
         {
             var (author, from) = (2 + round % 4, stage.NowMs);
-            // The first author comes twice; sizes are told by powers of two.
+            // The first author publishes twice. Sizes are published as powers of two.
             var bytes = TwinSetting.DonatedBytes * times << round / 4;
             await stage.DonateAsync(author, bytes);
             await AllAsync(stage, string.Create(CultureInfo.InvariantCulture, $"{bytes} to be known"),

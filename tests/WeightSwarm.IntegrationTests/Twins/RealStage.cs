@@ -12,7 +12,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.IntegrationTests.Twins;
 
-/// <summary>Real daemons, each on a machine of its own, and what lies on their disks.</summary>
+/// <summary>A testbed of real daemons, each on its own emulated machine.</summary>
 internal sealed class RealStage : IPlannerStage
 {
     private const string Model = "org/model", FileName = "weights.bin";
@@ -53,7 +53,7 @@ internal sealed class RealStage : IPlannerStage
                 for (var b = a + 1; b <= nodes; b++)
                     await stage._wan.LinkAsync(a, b, TwinSetting.LatencyMs(a, b), TwinSetting.LatencyMs(a, b) / 4);
             await stage._wan.LoseAsync(links.LostPerThousand);
-            // What starting a process costs is not what is compared.
+            // Start the processes now so that their startup time is not measured.
             await stage.StartAsync(nodes);
             return stage;
         }
@@ -122,7 +122,8 @@ internal sealed class RealStage : IPlannerStage
 
     public Task UntilAsync(string what, Func<Task<bool>> condition) => Eventually.True(
         condition, _timeout,
-        () => $"no {what}\n{string.Join('\n', _machines.Select(m => $"== {m.Key}\n{m.Value.Daemon.LogTail}"))}");
+        () => $"timed out waiting for " +
+        $"{what}\n{string.Join('\n', _machines.Select(m => $"== {m.Key}\n{m.Value.Daemon.LogTail}"))}");
 
     public async ValueTask DisposeAsync()
     {
@@ -148,7 +149,7 @@ internal sealed class RealStage : IPlannerStage
     private async Task StartAsync(int nodes)
     {
         var starting = Enumerable.Range(0, nodes).Select(StartOneAsync).ToList();
-        // All of them, also when one fails: what runs is ended by whoever has it.
+        // Wait for all even if one fails, so that every started daemon is registered for disposal.
         await Task.WhenAll(starting);
     }
 
@@ -177,7 +178,7 @@ internal sealed class RealStage : IPlannerStage
         return Invite.Parse(text, out var problem) ?? throw new InvalidOperationException(problem);
     }
 
-    // Often enough to see every state that lasts, and so that answering is not what the daemons are busy with.
+    // Often enough to see every lasting state, but not so often that the queries keep the daemons busy.
     private const long LookGapMs = 200;
     private const int MaxLooks = 20;
 
@@ -196,8 +197,8 @@ internal sealed class RealStage : IPlannerStage
     public async Task DrainAsync(int node) => await _machines[node].Daemon.AskAsync("drain");
 
     /// <summary>
-    /// Holes come where the bytes were. The scrub would find that out, some time within five minutes: so all is read
-    /// anew just before, and it is not due again for four.
+    /// Punches holes in the node's data. The scrub would notice within five minutes, so everything is verified just
+    /// before, which postpones it for four.
     /// </summary>
     public async Task LieAsync(int node)
     {
@@ -206,7 +207,7 @@ internal sealed class RealStage : IPlannerStage
         await Damage.PunchAsync(file, 0, Slices * TwinSetting.SliceBytes);
     }
 
-    /// <summary>Two rounds of questions with the same answers: between them all of it was so in one moment.</summary>
+    /// <summary>Queries until two consecutive rounds agree, which makes the result a consistent snapshot.</summary>
     public async Task<TwinCopies?> CopiesAsync()
     {
         if (NowMs - _lookedMs < LookGapMs) return null;
@@ -215,7 +216,7 @@ internal sealed class RealStage : IPlannerStage
         for (var look = 0; look < MaxLooks; look++)
         {
             var after = await SaidAsync();
-            // What is given up in the meantime stays on the disk as it is for a minute.
+            // A slice released in the meantime stays unchanged on disk for a minute.
             if (before is not null && after is not null && before.SequenceEqual(after))
                 return TwinCopies.Of(Slices, after, IsRight);
             before = after;
@@ -228,7 +229,7 @@ internal sealed class RealStage : IPlannerStage
         var numbers = _machines.ToDictionary(m => m.Value.Daemon.Id, m => m.Key);
         var why = await _machines[node].Control.WhyAsync(new WhyRequest { Model = Model });
         return why.Slices.SelectMany(slice => slice.Copies
-            .Where(copy => !copy.Counted && copy.Reason.StartsWith("failed a check", StringComparison.Ordinal))
+            .Where(copy => !copy.Counted && copy.Reason.StartsWith("failed an audit", StringComparison.Ordinal))
             .Select(copy => (numbers[copy.NodeId], (int)slice.Slice))).ToHashSet();
     }
 
@@ -242,7 +243,9 @@ internal sealed class RealStage : IPlannerStage
 
     private IEnumerable<int> Running => _machines.Where(m => m.Value.Daemon.IsRunning).Select(m => m.Key);
 
-    /// <summary>What each running node says of itself, in order; null while one does not know the model.</summary>
+    /// <summary>
+    /// Returns the slices that each running node reports, in order; null if a node does not know the model.
+    /// </summary>
     private async Task<List<(int Node, int Slice)>?> SaidAsync()
     {
         try
@@ -273,7 +276,7 @@ internal sealed class RealStage : IPlannerStage
             && found.AsSpan().SequenceEqual(_bytes.AsSpan(slice * found.Length, found.Length));
     }
 
-    /// <summary>Where a node has the model: in its owner's folder, or in what it donates.</summary>
+    /// <summary>Finds a node's copy of the model file, in its owner's folder or in its donation.</summary>
     private string? FileOf(int node)
     {
         var own = Path.Combine(FolderOf(node), FileName);

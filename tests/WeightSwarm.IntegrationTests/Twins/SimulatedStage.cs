@@ -7,7 +7,7 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.IntegrationTests.Twins;
 
-/// <summary>The simulated twins of real daemons, and what lies on their disks.</summary>
+/// <summary>A testbed of simulated nodes.</summary>
 internal sealed class SimulatedStage : IPlannerStage
 {
     private const long MaxMs = 5 * 60_000;
@@ -28,7 +28,8 @@ internal sealed class SimulatedStage : IPlannerStage
         {
             UpBytesPerSecond = links.StreamBytesPerSecond,
             DownBytesPerSecond = links.StreamBytesPerSecond,
-            // Real nodes fetch piece after piece, these all at once: small ones, so that their claims tell of progress.
+            // Real nodes fetch pieces one by one, simulated ones concurrently. Small pieces let their claims report
+            // progress.
             PieceBytes = 1 << 16,
         };
         _world.Net.LatencyOf = TwinSetting.LatencyMs;
@@ -36,7 +37,7 @@ internal sealed class SimulatedStage : IPlannerStage
         foreach (var node in _world.Nodes) node.Disk.QuotaBytes = TwinSetting.DonatedBytes;
     }
 
-    /// <summary>How often conditions are looked at, ms.</summary>
+    /// <summary>Interval between condition checks, in ms.</summary>
     public long StepMs { get; init; } = 10;
 
     public long NowMs => _world.NowMs;
@@ -91,7 +92,7 @@ internal sealed class SimulatedStage : IPlannerStage
             others.ToDictionary(o => o.Number, o => (long)seer.Core.Nodes[o.Id].DonatedBytes)));
     }
 
-    /// <summary>By the words of <c>peers</c>.</summary>
+    /// <summary>Uses the same definition of online as the <c>peers</c> command.</summary>
     private static bool IsPresent(SimNode seer, SimNode other) =>
         seer.Core.View?.Nodes.GetValueOrDefault(other.Id)?.GetAbsentMs(seer.Now) <= TwinSetting.Policy.Timings.OnlineMs;
 
@@ -100,7 +101,7 @@ internal sealed class SimulatedStage : IPlannerStage
     public async Task UntilAsync(string what, Func<Task<bool>> condition)
     {
         for (var began = _world.NowMs; !await condition(); _world.RunFor(StepMs))
-            Assert.True(_world.NowMs - began < MaxMs, $"the twins, in vain: {what}");
+            Assert.True(_world.NowMs - began < MaxMs, $"the simulation timed out waiting for {what}");
     }
 
     public ValueTask DisposeAsync()
@@ -128,7 +129,7 @@ internal sealed class SimulatedStage : IPlannerStage
         return Task.CompletedTask;
     }
 
-    /// <summary>What the daemon tells its core when its owner says drain.</summary>
+    /// <summary>Gives the core the same input as the daemon does for the drain command.</summary>
     public Task DrainAsync(int node)
     {
         var (drained, model) = (_world.Nodes[node], Added.ModelId);

@@ -2,17 +2,16 @@ using System.Collections.Immutable;
 
 namespace WeightSwarm.IntegrationTests.Twins;
 
-/// <summary>Who holds what in one moment.</summary>
-/// <param name="Holders">Of each slice the running nodes that say they hold it, and of which every byte on the disk is
-/// right.</param>
-/// <param name="Lies">What a running node says that it holds, and does not.</param>
+/// <summary>A snapshot of which nodes hold which slices.</summary>
+/// <param name="Holders">For each slice, the running nodes that report it and have it intact on disk.</param>
+/// <param name="Lies">Slices that a running node reports but does not have.</param>
 internal sealed record TwinCopies(
     ImmutableArray<ImmutableSortedSet<int>> Holders, ImmutableSortedSet<(int Node, int Slice)> Lies)
 {
-    /// <summary>Copies of the slice that has the fewest.</summary>
+    /// <summary>Lowest replica count of any slice.</summary>
     public int Fewest => Holders.Min(h => h.Count);
 
-    /// <summary>Copies of the slice that has the most.</summary>
+    /// <summary>Highest replica count of any slice.</summary>
     public int Most => Holders.Max(h => h.Count);
 
     public int All => Holders.Sum(h => h.Count);
@@ -21,7 +20,7 @@ internal sealed record TwinCopies(
     public IReadOnlyList<int> Of(int node) =>
         [.. Enumerable.Range(0, Holders.Length).Where(slice => Holders[slice].Contains(node))];
 
-    /// <summary>From what nodes say, and what lies on their disks.</summary>
+    /// <summary>Builds a snapshot by checking the nodes' reports against their disks.</summary>
     public static TwinCopies Of(int slices, IEnumerable<(int Node, int Slice)> said, Func<int, int, bool> isThere)
     {
         var holders = Enumerable.Range(0, slices).Select(_ => ImmutableSortedSet.CreateBuilder<int>()).ToList();
@@ -36,5 +35,5 @@ internal sealed record TwinCopies(
 
     public override string ToString() =>
         $"{string.Join(' ', Holders.Select((h, slice) => $"{slice}:[{string.Join(',', h)}]"))}" +
-        (Lies.IsEmpty ? "" : $"; not there: {string.Join(' ', Lies)}");
+        (Lies.IsEmpty ? "" : $"; missing: {string.Join(' ', Lies)}");
 }

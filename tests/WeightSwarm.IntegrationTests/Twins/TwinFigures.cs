@@ -3,28 +3,28 @@ using System.Globalization;
 namespace WeightSwarm.IntegrationTests.Twins;
 
 /// <summary>
-/// The figures of a play by its simulated twins, one set for each seed, beside those of real daemons. What the twins
-/// draw differently they span an interval with; the real figure must lie in it, or as far from it as the play allows.
+/// Compares a scenario's figures from real daemons with those from the simulator. Each real figure must be within the
+/// range that the simulated runs span, widened by its tolerance.
 /// </summary>
-/// <param name="twins">One for each seed.</param>
-/// <param name="real">Of real daemons.</param>
-/// <param name="rooms">How far beyond those of the twins a figure may lie; nothing is said of what may not.</param>
+/// <param name="twins">Simulated figures, one set per seed.</param>
+/// <param name="real">Figures from real daemons.</param>
+/// <param name="rooms">Tolerance for each figure; zero for figures that are not listed.</param>
 internal sealed class TwinFigures(
     IReadOnlyList<SortedDictionary<string, long>> twins, SortedDictionary<string, long> real,
     IReadOnlyDictionary<string, TwinRoom> rooms)
 {
-    /// <summary>A line for each figure, those of the twins as the least, the median and the most.</summary>
+    /// <summary>Formats one line per figure, with the simulated minimum, median and maximum.</summary>
     public IEnumerable<string> Lines() => real.Select(figure =>
     {
         var (least, median, most) = Of(figure.Key);
         return string.Create(CultureInfo.InvariantCulture,
-            $"{figure.Key,-40} twins {least,6} {median,6} {most,6}, real {figure.Value,6}");
+            $"{figure.Key,-40} simulated {least,6} {median,6} {most,6}, real {figure.Value,6}");
     });
 
-    /// <summary>What is too far from the twins, in words.</summary>
+    /// <summary>Describes each figure that is out of tolerance.</summary>
     public IEnumerable<string> Faults() => real.Where(IsTooFar).Select(figure => string.Create(
         CultureInfo.InvariantCulture,
-        $"{figure.Key}: {figure.Value}, twins {Of(figure.Key)}, room {rooms.GetValueOrDefault(figure.Key)}"));
+        $"{figure.Key}: {figure.Value}, simulated {Of(figure.Key)}, tolerance {rooms.GetValueOrDefault(figure.Key)}"));
 
     private bool IsTooFar(KeyValuePair<string, long> figure)
     {
@@ -39,9 +39,9 @@ internal sealed class TwinFigures(
     }
 }
 
-/// <summary>How far below the least of the twins, and above the most, a real figure may lie.</summary>
+/// <summary>How far a real figure may be below the simulated minimum and above the simulated maximum.</summary>
 internal readonly record struct TwinRoom(long Below, long Above)
 {
-    /// <summary>It is shown, and not compared.</summary>
+    /// <summary>The figure is printed but not compared.</summary>
     public static TwinRoom Any { get; } = new(int.MaxValue, int.MaxValue);
 }

@@ -3,13 +3,13 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.IntegrationTests.Twins;
 
-/// <summary>What both stages have alike.</summary>
+/// <summary>Settings shared by the real and simulated testbeds.</summary>
 internal static class TwinSetting
 {
     public const int Copies = 3, Slices = 4, FloodBytesPerSecond = 1_000_000;
     public const long SliceBytes = 1 << 20, DonatedBytes = 64 << 20;
 
-    /// <summary>One way, ms; by up to a quarter of it a packet is later.</summary>
+    /// <summary>One-way latency in ms. Jitter adds up to a quarter of it.</summary>
     public static int LatencyMs(int a, int b)
     {
         var (low, high) = a < b ? (a, b) : (b, a);
@@ -19,17 +19,16 @@ internal static class TwinSetting
     public static Policy Policy { get; } = new(Copies, Timings.Drill, DomainRule.Node, SliceBytes);
 }
 
-/// <summary>How good the links of a stage are.</summary>
-/// <param name="LostPerThousand">Packets that are lost.</param>
-/// <param name="StreamBytesPerSecond">
-/// What one TCP stream gets over these links: 1.22 segments of 1,448 bytes a round trip, over the root of the loss
-/// (Mathis and others, 1997). What the simulator gives each end of a transfer.
-/// </param>
+/// <summary>Link quality on a testbed.</summary>
+/// <param name="LostPerThousand">Packet loss, per thousand.</param>
+/// <param name="StreamBytesPerSecond">Throughput of one TCP stream: 1.22 segments of 1,448 bytes per round trip,
+/// divided by the square root of the loss rate (Mathis et al., 1997). The simulator gives this rate to each end of a
+/// transfer.</param>
 internal sealed record TwinLinks(int LostPerThousand, long StreamBytesPerSecond)
 {
-    /// <summary>For gossip that must do with little.</summary>
+    /// <summary>For testing gossip under poor conditions.</summary>
     public static TwinLinks Bad { get; } = new(10, 220_000);
 
-    /// <summary>For plays of copies, which would only wait for their bytes.</summary>
+    /// <summary>For replication scenarios, which would only be slowed down by bad links.</summary>
     public static TwinLinks Fair { get; } = new(1, 700_000);
 }

@@ -4,8 +4,8 @@ using Xunit.Abstractions;
 namespace WeightSwarm.IntegrationTests.Twins;
 
 /// <summary>
-/// The same play given by real daemons and by their simulated twins. What comes out must be the same; how long each
-/// step took is printed side by side.
+/// Runs the same scenario on real daemons and in the simulator. The outcomes must match; durations are printed side by
+/// side.
 /// </summary>
 public sealed class TwinTests(ITestOutputHelper output)
 {
@@ -28,7 +28,7 @@ public sealed class TwinTests(ITestOutputHelper output)
         await using (var stage = await RealStage.MakeAsync(Nodes)) await play(stage, real);
         foreach (var (name, figure) in real)
             output.WriteLine(string.Create(
-                CultureInfo.InvariantCulture, $"{name,-52} twins {twins[name],8}, real {figure,8}"));
+                CultureInfo.InvariantCulture, $"{name,-52} simulated {twins[name],8}, real {figure,8}"));
         Assert.Equal(twins.Keys, real.Keys);
         Assert.All(real.Where(f => !IsMeasure(f.Key)), f => Assert.Equal((f.Key, twins[f.Key]), (f.Key, f.Value)));
     }

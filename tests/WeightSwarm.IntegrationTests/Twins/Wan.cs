@@ -6,9 +6,9 @@ using WeightSwarm.IntegrationTests.Torrent;
 namespace WeightSwarm.IntegrationTests.Twins;
 
 /// <summary>
-/// Machines, each a network namespace, with a wide area network between them that delays, loses and cuts off packets.
-/// We are the last machine of it ourselves. What is left by a run that is killed harms no other: names and addresses
-/// go by the process, and the devices end with the program that carries the packets.
+/// Emulated machines (network namespaces) connected by a WAN that delays, drops and partitions packets. The test
+/// process is the last machine. Leftovers of a killed run are harmless: names and addresses derive from the process id,
+/// and the devices disappear with the relay process.
 /// </summary>
 internal sealed class Wan : IAsyncDisposable
 {
@@ -16,7 +16,7 @@ internal sealed class Wan : IAsyncDisposable
 
     private static int _made;
 
-    // Up to 8 of one process have names and addresses of their own.
+    // Up to 8 instances per process get distinct names and addresses.
     private readonly int _number = Environment.ProcessId * 8 + Interlocked.Increment(ref _made) % 8;
     private readonly int _machines;
     private readonly OtherProgram _carrier;
@@ -30,7 +30,7 @@ internal sealed class Wan : IAsyncDisposable
         _carrier = OtherProgram.Start("/usr/bin/python3", [script, .. devices]);
     }
 
-    /// <summary>Makes so many machines besides ours, 13 at most.</summary>
+    /// <summary>Creates the given number of machines (at most 13) in addition to the test's own.</summary>
     public static async Task<Wan> MakeAsync(int machines)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(machines, MaxMachines);
@@ -47,23 +47,23 @@ internal sealed class Wan : IAsyncDisposable
         }
     }
 
-    /// <summary>A machine's address; ours is that of the last.</summary>
+    /// <summary>Returns a machine's address. The last machine is the test process.</summary>
     public IPAddress AddressOf(int machine) => Address(machine + 1);
 
-    /// <summary>What to put before a command for it to run on a machine.</summary>
+    /// <summary>Returns the command prefix that runs a program on a machine.</summary>
     public string[] Through(int machine) => ["ip", "netns", "exec", Name(machine)];
 
-    /// <summary>Packets between two machines take so long each way, and up to so much longer.</summary>
+    /// <summary>Sets the one-way latency and maximum jitter between two machines.</summary>
     public Task LinkAsync(int a, int b, int ms, int jitterMs) => TellAsync($"link {a} {b} {ms} {jitterMs}");
 
-    /// <summary>So many packets of a thousand are lost.</summary>
+    /// <summary>Sets the packet loss, per thousand.</summary>
     public Task LoseAsync(int perThousand) => TellAsync($"loss {perThousand}");
 
-    /// <summary>Machines on equal sides reach each other; we reach side 0.</summary>
+    /// <summary>Partitions the network. The test process is on side 0.</summary>
     public Task CutAsync(Func<int, int> sideOf) => TellAsync(
         $"sides {string.Join(' ', Enumerable.Range(0, _machines).Select(sideOf).Append(0))}");
 
-    /// <summary>Bytes of TCP from and to a port that each machine has sent, headers included.</summary>
+    /// <summary>Returns the TCP bytes that each machine has sent from or to a port, including headers.</summary>
     public async Task<long[]> SentAsync(int port) =>
         [.. (await TellAsync($"sent {port}")).Split(' ')[2..].Select(n => long.Parse(n, CultureInfo.InvariantCulture))];
 
@@ -86,7 +86,7 @@ internal sealed class Wan : IAsyncDisposable
     {
         await _carrier.LineAsync("ready");
         for (var machine = 0; machine < _machines; machine++) await PlugInAsync(machine);
-        // Where there is no device any more, nothing takes another way out.
+        // Once the device is gone, packets must not leave by another route.
         await IpAsync("route", "add", "blackhole", Network, "metric", "1000");
         await IpAsync("addr", "add", AddressOf(_machines).ToString(), "dev", Device(_machines));
         await IpAsync("link", "set", Device(_machines), "up");
@@ -111,7 +111,7 @@ internal sealed class Wan : IAsyncDisposable
 
     private string Name(int machine) => Text($"wsm-{_number:x}-{machine}");
 
-    /// <summary>One of sixteen addresses; 198.18.0.0/15 is set apart for tests (RFC 2544).</summary>
+    /// <summary>Returns one of sixteen addresses in 198.18.0.0/15, which is reserved for tests (RFC 2544).</summary>
     private IPAddress Address(int host)
     {
         var number = (_number % 0x2000 * 16) + host;

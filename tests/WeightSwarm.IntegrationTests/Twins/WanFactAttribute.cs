@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Twins;
 
-/// <summary>A fact that needs machines of its own, and a network between them that this process makes.</summary>
+/// <summary>A fact that needs network namespaces and an emulated WAN between them.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class WanFactAttribute : NamespaceFactAttribute
 {
@@ -11,6 +11,6 @@ internal sealed class WanFactAttribute : NamespaceFactAttribute
     public WanFactAttribute()
     {
         if (!File.Exists(Tun))
-            Skip ??= $"there is no {Tun}, through which packets are delayed and lost: load the kernel's module tun";
+            Skip ??= $"{Tun} is missing, so packet delay and loss cannot be emulated: load the tun kernel module";
     }
 }

@@ -2,7 +2,7 @@ using Microsoft.Playwright;
 
 namespace WeightSwarm.IntegrationTests.Web;
 
-/// <summary>Debian's Chromium without a screen. It asks nobody but this machine.</summary>
+/// <summary>Debian's Chromium, headless and restricted to loopback.</summary>
 internal sealed class Browser : IAsyncDisposable
 {
     private const string Program = "/usr/bin/chromium";
@@ -14,8 +14,8 @@ internal sealed class Browser : IAsyncDisposable
 
     public static async Task<Browser> StartAsync()
     {
-        Assert.True(File.Exists(Program), $"{Program} is not there: run deploy/packages --tests");
-        // Its own five seconds are too few on a busy machine.
+        Assert.True(File.Exists(Program), $"{Program} is missing: run deploy/packages --tests");
+        // The default of five seconds is too short on a busy machine.
         Assertions.SetDefaultExpectTimeout(60_000);
         var driver = await Playwright.CreateAsync();
         return new Browser(driver, await driver.Chromium.LaunchAsync(new BrowserTypeLaunchOptions
@@ -24,16 +24,14 @@ internal sealed class Browser : IAsyncDisposable
             Args =
             [
                 "--no-first-run", "--disable-background-networking", "--disable-component-update",
-                // Whatever it wants of others goes to a port at which nobody answers.
+                // Requests to other hosts go to a closed port.
                 "--proxy-server=127.0.0.1:9", "--proxy-bypass-list=127.0.0.1",
                 "--host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1",
             ],
         }));
     }
 
-    /// <summary>A tab of its own, without the cookies of others.</summary>
-    /// <param name="address">What paths are relative to.</param>
-    /// <param name="look">How its user sees.</param>
+    /// <summary>Opens a tab with its own cookies; paths are relative to the given address.</summary>
     public async Task<Tab> OpenAsync(Uri address, Look look) => await Tab.OpenAsync(_browser, address, look);
 
     /// <inheritdoc/>
@@ -44,9 +42,7 @@ internal sealed class Browser : IAsyncDisposable
     }
 }
 
-/// <summary>How somebody sees a page.</summary>
-/// <param name="Width">Of the window, in pixels.</param>
-/// <param name="IsDark">The system is set to dark.</param>
+/// <summary>Window width in pixels and colour scheme of a browser.</summary>
 internal sealed record Look(int Width, bool IsDark)
 {
     public static Look Phone { get; } = new(360, IsDark: true);

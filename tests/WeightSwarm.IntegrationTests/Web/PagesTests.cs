@@ -3,14 +3,13 @@ using WeightSwarm.Tests.Repository;
 
 namespace WeightSwarm.IntegrationTests.Web;
 
-/// <summary>The pages of a node, as people use them.</summary>
+/// <summary>Tests the dashboard in a real browser.</summary>
 public sealed class PagesTests(TroubledNetwork network) : IClassFixture<TroubledNetwork>
 {
     private const string Owners = "";
 
     /// <summary>
-    /// Every view: a path, in which the name of a model stands for its info-hash; or empty for the overview of who was
-    /// let in.
+    /// All views: a path in which a model's name stands for its info-hash, or empty for the owner's overview.
     /// </summary>
     public static TheoryData<string> Views => new()
     {
@@ -23,7 +22,7 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
         foreach (var look in new[] { Look.Phone, Look.Desk })
         {
             await using var tab = await OpenAsync(view, look);
-            // What is folded is part of the page.
+            // Expand collapsed sections so that they are checked too.
             await tab.Page.EvaluateAsync(
                 "() => document.querySelectorAll('details').forEach(fold => fold.open = true)");
             await tab.AssertWholeAsync();
@@ -32,7 +31,7 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
             if (look == Look.Phone) continue;
 
             var walked = await tab.WalkAsync();
-            Assert.Equal("Skip to the content", walked[0]);
+            Assert.Equal("Skip to content", walked[0]);
             Assert.DoesNotContain(walked, name => name.StartsWith("UNSEEN", StringComparison.Ordinal));
             var reachable = tab.Page.Locator("a[href], button, input:not([type=hidden]), summary");
             Assert.Equal(await reachable.CountAsync(), walked.Count);
@@ -46,9 +45,9 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = TroubledNetwork.Last }).ClickAsync();
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Level = 1 }))
             .ToHaveTextAsync(TroubledNetwork.Last);
-        await Assertions.Expect(tab.Page.GetByText("There is one copy left.")).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.GetByText("Only one copy is left.")).ToBeVisibleAsync();
         await Assertions.Expect(tab.Page.Locator(".history"))
-            .ToContainTextAsync("1 all the time.");
+            .ToContainTextAsync("Steady at 1.");
         await tab.Page.Locator(".restore .copy").ClickAsync();
         Assert.Equal($"weightswarm restore {TroubledNetwork.Last} FOLDER", await tab.CopiedAsync());
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "All models" }).ClickAsync();
@@ -63,32 +62,32 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
         var page = tab.Page;
         var buttons = await page.Locator("button:not(.copy)").AllTextContentsAsync();
         Assert.Equal(
-            ["Change", "Invite somebody", "Make an invite", "Pause for an hour", "Take all of it back",
-                "Try a restore now"],
+            ["Change", "Create an invite", "Invite someone", "Pause for an hour", "Run a test restore",
+                "Take it all back"],
             buttons.Distinct().Order(StringComparer.Ordinal));
 
         await PressAsync("Pause for an hour");
         await Assertions.Expect(page.Locator(".now")).ToContainTextAsync("Paused");
-        await PressAsync("Go on now");
+        await PressAsync("Resume now");
         await Assertions.Expect(Button("Pause for an hour")).ToBeVisibleAsync();
 
-        await PressAsync("Invite somebody");
+        await PressAsync("Invite someone");
         Assert.StartsWith("wsw1", await page.GetByLabel("The invite").InputValueAsync(), StringComparison.Ordinal);
         await tab.AssertWholeAsync();
         await page.GetByText("Back to the overview").ClickAsync();
 
         var spare = page.Locator(".disk").Filter(new() { HasText = network.Spare });
         await spare.GetByText("Change", new() { Exact = true }).First.ClickAsync();
-        await spare.GetByLabel("Give in all").FillAsync("6 MB");
+        await spare.GetByLabel("Total size").FillAsync("6 MB");
         await spare.GetByRole(AriaRole.Button, new() { Name = "Change", Exact = true }).ClickAsync();
-        await Assertions.Expect(spare).ToContainTextAsync("6.0 MB given");
+        await Assertions.Expect(spare).ToContainTextAsync("6.0 MB donated");
         await spare.GetByText("Take back", new() { Exact = true }).ClickAsync();
-        await spare.GetByRole(AriaRole.Button, new() { Name = "Take all of it back" }).ClickAsync();
-        await Assertions.Expect(spare.GetByRole(AriaRole.Button, new() { Name = "Take all of it back" }))
+        await spare.GetByRole(AriaRole.Button, new() { Name = "Take it all back" }).ClickAsync();
+        await Assertions.Expect(spare.GetByRole(AriaRole.Button, new() { Name = "Take it all back" }))
             .ToHaveCountAsync(0);
 
-        await PressAsync("Try a restore now");
-        await Assertions.Expect(page.GetByText("came back whole")).ToBeVisibleAsync();
+        await PressAsync("Run a test restore");
+        await Assertions.Expect(page.GetByText("was restored successfully")).ToBeVisibleAsync();
 
         ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).First;
 
@@ -124,7 +123,7 @@ public sealed class PagesTests(TroubledNetwork network) : IClassFixture<Troubled
         Assert.Equal("yes", await tab.Page.EvaluateAsync<string>("() => document.body.dataset.stays"));
     }
 
-    /// <summary>The manual shows them. With WEIGHTSWARM_PICTURES set, they are made anew.</summary>
+    /// <summary>Checks the manual's screenshots. Set WEIGHTSWARM_PICTURES to regenerate them.</summary>
     [Theory, InlineData("overview", "/"), InlineData("model", $"/models/{TroubledNetwork.Thin}")]
     public async Task Picture_InTheManual_IsThere(string picture, string view)
     {

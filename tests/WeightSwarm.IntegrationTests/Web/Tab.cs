@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace WeightSwarm.IntegrationTests.Web;
 
-/// <summary>A tab of the browser, which takes down everything that the browser complains of.</summary>
+/// <summary>A browser tab that records console errors, script errors, dialogs and requests to other hosts.</summary>
 internal sealed class Tab : IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> _complaints = new();
@@ -13,7 +13,7 @@ internal sealed class Tab : IAsyncDisposable
     private Tab(IBrowserContext context, IPage page)
     {
         (_context, Page) = (context, page);
-        // A breach of the content security policy is told on the console, too.
+        // Content security policy violations are also reported on the console.
         page.Console += (_, message) =>
         {
             if (message.Type is "error" or "warning") _complaints.Enqueue($"console: {message.Text}");
@@ -46,16 +46,17 @@ internal sealed class Tab : IAsyncDisposable
         return new Tab(context, await context.NewPageAsync());
     }
 
-    /// <summary>Goes to a path, which must answer.</summary>
+    /// <summary>Navigates to a path and asserts a successful response.</summary>
     public async Task GoAsync(string path)
     {
         var response = await Page.GotoAsync(path);
-        // Read only then: a page that leads on by itself may have taken its text with it.
+        // Read the body only on failure: it may be gone if the page has redirected itself.
         if (!response!.Ok) Assert.Fail($"{path}: {response.Status} {await response.TextAsync()}");
     }
 
-    /// <summary>Fails when the browser complained, when the page is wider than the window, or when somebody who needs
-    /// help to see, hear or move could not use it.</summary>
+    /// <summary>
+    /// Asserts that there were no browser errors, no horizontal overflow and no accessibility violations.
+    /// </summary>
     public async Task AssertWholeAsync()
     {
         var wide = await Page.EvaluateAsync<string[]>(
@@ -68,19 +69,19 @@ internal sealed class Tab : IAsyncDisposable
         var found = await Page.RunAxe();
         string[] faults =
         [
-            .. _complaints, .. wide.Select(element => $"beyond the edge: {element}"),
+            .. _complaints, .. wide.Select(element => $"overflows the window: {element}"),
             .. found.Violations.SelectMany(fault => fault.Nodes.Select(node => $"{fault.Help}: {node.Html}")),
         ];
         var size = Page.ViewportSize!;
         Assert.True(faults.Length == 0, $"{Page.Url} at {size.Width} pixels:\n{string.Join('\n', faults)}");
     }
 
-    /// <summary>What was copied last.</summary>
+    /// <summary>Returns the clipboard's text.</summary>
     public Task<string> CopiedAsync() => Page.EvaluateAsync<string>("() => navigator.clipboard.readText()");
 
-    /// <summary>Makes a picture of the page, or of its upper part where it is long.</summary>
-    /// <param name="file">Where to.</param>
-    /// <param name="polish">Texts of the test, and what readers are to see in their place.</param>
+    /// <summary>Saves a screenshot of the page, or of its top if the page is long.</summary>
+    /// <param name="file">The image file to write.</param>
+    /// <param name="polish">Text replacements that hide test data from readers.</param>
     public async Task SaveAsync(string file, Dictionary<string, string> polish)
     {
         await Page.EvaluateAsync(
@@ -96,7 +97,9 @@ internal sealed class Tab : IAsyncDisposable
         await Page.ScreenshotAsync(new PageScreenshotOptions { Path = file });
     }
 
-    /// <summary>What the tab key leads to, in order; each must be seen to have the focus.</summary>
+    /// <summary>
+    /// Returns the elements' names in tab order. Those without a visible focus outline are prefixed with UNSEEN.
+    /// </summary>
     public async Task<IReadOnlyList<string>> WalkAsync()
     {
         var seen = new List<string>();
@@ -108,7 +111,7 @@ internal sealed class Tab : IAsyncDisposable
                 """
                 () => {
                   const at = document.activeElement;
-                  // No attribute: the page takes away what the server does not send.
+                  // Use a property: live updates remove attributes that the server did not send.
                   if (at === document.body || at.walked) return "";
                   at.walked = true;
                   const name = (at.textContent || at.ariaLabel || at.name).trim().replace(/\s+/g, " ");
@@ -117,7 +120,7 @@ internal sealed class Tab : IAsyncDisposable
                 """);
             if (at.Length == 0) return seen;
             seen.Add(at);
-            Assert.True(seen.Count < 1000, $"the tab key never comes back: {string.Join(", ", seen.TakeLast(20))}");
+            Assert.True(seen.Count < 1000, $"the tab order does not end: {string.Join(", ", seen.TakeLast(20))}");
         }
     }
 

@@ -7,8 +7,8 @@ using WeightSwarm.Tests.Support;
 namespace WeightSwarm.IntegrationTests.Web;
 
 /// <summary>
-/// A browser, and one network for all tests of the pages, in which much is wrong: a model of which one copy is left, a
-/// dead node, a full disk, a volume that is away, and names that would be markup if nobody looked.
+/// A browser and a network shared by the dashboard tests. The network has many problems: a model with one copy left, a
+/// dead node, a full disk, a missing volume, and names that contain HTML.
 /// </summary>
 public sealed class TroubledNetwork : IAsyncLifetime, IDisposable
 {
@@ -19,7 +19,7 @@ public sealed class TroubledNetwork : IAsyncLifetime, IDisposable
     private readonly TmpfsVolume _disk = new(16 * ModelFolder.MiB);
     private Browser? _browser;
 
-    /// <summary>The node whose pages are looked at.</summary>
+    /// <summary>The node whose dashboard is tested.</summary>
     internal DaemonProcess Node => _swarm[0];
 
     /// <summary>Info-hashes by name.</summary>
@@ -28,7 +28,7 @@ public sealed class TroubledNetwork : IAsyncLifetime, IDisposable
     /// <summary>A folder that only one test donates.</summary>
     internal string Spare => _swarm.At("spare");
 
-    /// <summary>What pictures show in place of what only tests have.</summary>
+    /// <summary>Text replacements for screenshots.</summary>
     internal Dictionary<string, string> Polish => new()
     {
         [$": {Hostile}"] = "",
@@ -66,7 +66,7 @@ public sealed class TroubledNetwork : IAsyncLifetime, IDisposable
         var room = (int)new DriveInfo(_disk.Folder).AvailableFreeSpace;
         ModelFolder.Write(_disk.Folder, "owners.bin", room - 100_000, seed: 4);
         await _swarm[3].KillAsync();
-        // The last comes once the dead node is not waited for any more.
+        // The last problem appears once the dead node is considered lost.
         string[] diagnostics = ["donation-away", "disk-full", "model-at-risk", "no-spare-node"];
         await _swarm.UntilAsync(
             async () =>
@@ -76,14 +76,12 @@ public sealed class TroubledNetwork : IAsyncLifetime, IDisposable
                     .Select(diagnostic => diagnostic.GetProperty("name").GetString());
                 return !diagnostics.Except(found).Any() && status.GetProperty("nodes_online").GetInt32() == 2;
             },
-            $"the troubles {string.Join(", ", diagnostics)}", Last);
+            $"the problems {string.Join(", ", diagnostics)}", Last);
         Remember(Thin, (350, 1), (341, 3), (200, 4), (120, 3), (112, 4), (31, 2), (19, 4));
         _browser = await browser;
     }
 
-    /// <summary>Opens a page of the node.</summary>
-    /// <param name="path">Its path; empty: the link that lets its owner in.</param>
-    /// <param name="look">How its user sees.</param>
+    /// <summary>Opens a dashboard page. An empty path opens the owner's login link.</summary>
     internal async Task<Tab> OpenAsync(string path, Look look)
     {
         var isDoor = path.Length == 0;
@@ -92,7 +90,7 @@ public sealed class TroubledNetwork : IAsyncLifetime, IDisposable
         var tab = await _browser!.OpenAsync(new Uri($"http://127.0.0.1:{Node.HttpPort}"), look);
         await tab.GoAsync(path);
         if (!isDoor) return tab;
-        // It leads to the overview by itself, and so soon that a wait for that event may begin after it.
+        // The login link redirects to the overview, possibly before a wait for that event could start, so poll.
         await Eventually.True(
             () => new Uri(tab.Page.Url).Query.Length == 0, TimeSpan.FromSeconds(30), () => tab.Page.Url);
         await Eventually.True(
@@ -120,8 +118,7 @@ public sealed class TroubledNetwork : IAsyncLifetime, IDisposable
     }
 
     /// <summary>
-    /// Gives a model a year that nobody waits for: so many days ago it came to have so many copies. The daemon writes a
-    /// row a month, too.
+    /// Inserts a year of copy count history for a model, with one row per month as the daemon writes it.
     /// </summary>
     private void Remember(string model, params (int DaysAgo, int Copies)[] past)
     {

@@ -7,8 +7,8 @@ using WeightSwarm.Node.Import.Add.Scanning;
 namespace WeightSwarm.IntegrationTests.Weights;
 
 /// <summary>
-/// The same files under the same name have the same info-hashes here and in libtorrent (python3-libtorrent), and
-/// libtorrent sees the same paths in our torrents.
+/// Checks that python3-libtorrent computes the same info-hashes for the same files and name, and reads the same paths
+/// from our torrents.
 /// </summary>
 public sealed class LibtorrentAgreementTests : IDisposable
 {
@@ -58,8 +58,7 @@ public sealed class LibtorrentAgreementTests : IDisposable
         Enumerable.Range(1, 40).Select(depth =>
             ($"{string.Join('/', Enumerable.Range(0, depth).Select(i => $"d{i}"))}/f{depth}", depth * 4099)));
 
-    /// <summary>Whoever adds the files, and in whatever order they came to the disk: one torrent, byte for
-    /// byte.</summary>
+    /// <summary>The torrent is byte-identical regardless of the files' location and creation order.</summary>
     [Fact]
     public async Task Hash_SameFilesInAnotherOrderAndPlace_GiveTheSameTorrent()
     {

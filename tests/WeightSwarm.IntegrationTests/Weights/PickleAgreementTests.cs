@@ -6,7 +6,7 @@ using WeightSwarm.Node.Import.Add.Scanning;
 
 namespace WeightSwarm.IntegrationTests.Weights;
 
-/// <summary>What a pickle would import: Python's own unpickler and the scan, which obeys nothing, agree.</summary>
+/// <summary>Checks that the static pickle scan finds the same imports as Python's unpickler.</summary>
 public sealed class PickleAgreementTests : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("weightswarm-test-").FullName;

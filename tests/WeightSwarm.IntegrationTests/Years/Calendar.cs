@@ -10,7 +10,7 @@ internal sealed class Calendar : IDisposable
 
     public Calendar(int days = 0) => Shift(days);
 
-    /// <summary>Starts a daemon on this calendar.</summary>
+    /// <summary>Start options for a daemon that uses this clock.</summary>
     public DaemonStart Start => new()
     {
         Through =

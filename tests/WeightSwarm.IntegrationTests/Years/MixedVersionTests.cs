@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Years;
 
-/// <summary>Daemons of d34b1fd in one network with current ones.</summary>
+/// <summary>Runs daemons built from d34b1fd in the same network as current ones.</summary>
 [Trait("takes", "long")]
 public sealed class MixedVersionTests
 {

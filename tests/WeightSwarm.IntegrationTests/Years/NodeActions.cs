@@ -3,7 +3,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Years;
 
-/// <summary>Steps that the tests of this folder share.</summary>
+/// <summary>Steps shared by the tests in this folder.</summary>
 internal static class NodeActions
 {
     public static Task StopAsync(this DaemonProcess node) => node.TerminateAsync(TimeSpan.FromSeconds(60));
@@ -29,7 +29,7 @@ internal static class NodeActions
             .EnumerateArray().Any(model => model.GetProperty("name").GetString() == name && IsComplete(model)),
         $"{node.Id} to hold {name}", name);
 
-    /// <summary>Waits until a node, which may not have the charter yet, counts some copies of a model.</summary>
+    /// <summary>Waits until a node, which may not have the charter yet, counts the given number of copies.</summary>
     public static async Task CountsAsync(this Swarm swarm, DaemonProcess node, string name, int copies)
     {
         await swarm.UntilAsync(

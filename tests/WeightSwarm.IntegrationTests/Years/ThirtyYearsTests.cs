@@ -32,7 +32,7 @@ public sealed class ThirtyYearsTests
         await calendar.RestartOnAsync(14 * Year, swarm[3], swarm[4]);
         await swarm.CountsAsync(swarm[3], Model, 2);
 
-        // Year 20: a member founds a successor, and the other follows without downloading anything.
+        // Year 20: one member creates a successor network, and the other joins without downloading anything.
         await calendar.RestartOnAsync(20 * Year, swarm[3], swarm[4]);
         await swarm.CountsAsync(swarm[3], Model, 2);
         await swarm[3].AskAsync("network", "create", "successor", "--from-current", "--yes");
@@ -51,7 +51,7 @@ public sealed class ThirtyYearsTests
         var startedAt = (await swarm[5].AskAsync("status")).GetProperty("started_at").GetDateTimeOffset();
         Assert.True(startedAt > TimeProvider.System.GetUtcNow().AddYears(30), $"the newcomer started on {startedAt}");
 
-        // Only two disks are left, and each has lost another shard.
+        // Only two disks are left, each missing a different shard.
         foreach (var node in swarm.Nodes.Where(node => node.IsRunning).ToList())
         {
             await node.KillAsync();

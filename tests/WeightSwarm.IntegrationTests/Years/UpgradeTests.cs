@@ -4,7 +4,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Years;
 
-/// <summary>State that d34b1fd wrote, opened before and after its leases ended.</summary>
+/// <summary>Opens state written by d34b1fd, before and after its leases expire.</summary>
 public sealed class UpgradeTests
 {
     private static readonly DateTimeOffset _writtenAt = new(2026, 12, 25, 14, 0, 0, TimeSpan.Zero);
