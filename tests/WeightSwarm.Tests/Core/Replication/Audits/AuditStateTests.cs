@@ -12,8 +12,8 @@ using WeightSwarm.Tests.Core.Protocol.Records;
 namespace WeightSwarm.Tests.Core.Replication.Audits;
 
 /// <summary>
-/// Audits in a whole core, pace drill; the test plays the holder, peer 2, and the driver. Only two nodes are there, so
-/// that this one is the first auditor of every copy of the other.
+/// Tests audits in a complete core with drill timings. The test acts as the holder (peer 2) and the driver. With only
+/// two nodes, this node is the first auditor of every copy on the peer.
 /// </summary>
 public sealed class AuditStateTests
 {
@@ -64,7 +64,9 @@ public sealed class AuditStateTests
         if (_claimed.Length > 0) Claim(_claimed);
     }
 
-    /// <summary>Time passes, the peer answering every ping, renewing its lease, and every challenge thus.</summary>
+    /// <summary>
+    /// Advances time while the peer answers pings, renews its lease and answers challenges as specified.
+    /// </summary>
     private List<CoreOutput> Pass(long ms, Func<CoreOutput.RequestAudit, ChallengeOutcome?>? answer = null)
     {
         List<CoreOutput> all = [];
@@ -141,7 +143,7 @@ public sealed class AuditStateTests
     {
         Claim(0);
         var tries = Asked(Pass(32 * _timings.AuditMs, _ => ChallengeOutcome.Failed));
-        // At once, then after 1, 2, 4, 8 and 16 periods, and a little.
+        // Immediately, then after slightly more than 1, 2, 4, 8 and 16 periods.
         Assert.InRange(tries.Count, 5, 6);
         Assert.All(tries.Skip(1), a => Assert.Equal(1, a.Leaves));
     }

@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Core.Replication.Planning;
 
 namespace WeightSwarm.Tests.Core.Replication.Audits;
 
-/// <summary>One test for each rule of the verdicts.</summary>
+/// <summary>One test for each rule that determines an audit verdict.</summary>
 public sealed class AuditTrackerTests
 {
     private const long Start = 1_800_000_000_000;
@@ -80,7 +80,7 @@ public sealed class AuditTrackerTests
         Assert.Equal(
             AuditVerdict.Inconclusive, Enter(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs, claimed: false)));
         Assert.True(_book.Get(_copy).HasCredit);
-        // What it claims anew and denies again begins anew.
+        // If the holder advertises the copy again, the next denial counts as the first.
         Assert.Equal(AuditVerdict.Denied, Enter(ChallengeOutcome.NotHeld, At(_timings.AuditConfirmMs + 1)));
     }
 

@@ -7,8 +7,8 @@ using WeightSwarm.Tests.Core.Content.Models;
 namespace WeightSwarm.Tests.Core.Replication.Audits;
 
 /// <summary>
-/// A small model whose files have every awkward size: empty, shorter than a leaf, exactly a leaf, one piece, a piece
-/// and a byte, many pieces with a short end. Slices of three pieces span several of them.
+/// A small model with every awkward file size: empty, shorter than a leaf, exactly one leaf, one piece, one piece plus
+/// a byte, and many pieces with a short last one. Slices of three pieces span several files.
 /// </summary>
 internal sealed class AuditedModel
 {
@@ -57,10 +57,9 @@ internal sealed class AuditedModel
     public SliceLeafMap ByTorrent { get; }
     public SliceLeafMap ByManifest { get; }
 
-    /// <summary>The bytes of a file, by its index.</summary>
     public ReadOnlySpan<byte> ContentOf(int file) => _contents[file];
 
-    /// <summary>All leaves of a slice, found by walking over its pieces.</summary>
+    /// <summary>Returns all leaves of a slice, computed by iterating over its pieces.</summary>
     public List<LeafPosition> LeavesOf(int slice)
     {
         var (first, count) = Entry.GetPieceRange(slice);
@@ -75,7 +74,7 @@ internal sealed class AuditedModel
         return leaves;
     }
 
-    /// <summary>The proof that an honest holder gives.</summary>
+    /// <summary>Returns the proof that an honest holder would give.</summary>
     public LeafProof Prove(LeafPosition place)
     {
         var file = Metainfo.Files[place.File];

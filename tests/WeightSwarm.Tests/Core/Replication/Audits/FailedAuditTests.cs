@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Core.Replication.Planning;
 
 namespace WeightSwarm.Tests.Core.Replication.Audits;
 
-/// <summary>What a failed audit does to the count of the auditor, and to nobody else's.</summary>
+/// <summary>A failed audit changes only the auditor's own replica count.</summary>
 public sealed class FailedAuditTests
 {
     private static readonly SwarmFixture _swarm = new SwarmFixture().Wanting(3).Nodes(1, 6)
@@ -32,7 +32,7 @@ public sealed class FailedAuditTests
         var view = _swarm.SeenBy(1).Failing((2, 1));
         var copies = SliceCounter.Explain(view.Models[0], 1, view, SwarmFixture.Now).Copies;
         var verdict = copies.Single(c => c.Node == SwarmFixture.Id(2));
-        Assert.Equal((false, "not counted: failed a check 90 s ago"), (verdict.Counted, verdict.Reason));
+        Assert.Equal((false, "not counted: failed an audit 90 s ago"), (verdict.Counted, verdict.Reason));
     }
 
     [Fact]

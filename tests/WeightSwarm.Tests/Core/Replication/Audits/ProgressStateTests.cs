@@ -13,8 +13,10 @@ using static WeightSwarm.Tests.Core.Protocol.Records.TestRecords;
 
 namespace WeightSwarm.Tests.Core.Replication.Audits;
 
-/// <summary>Alice claims slices, and this node asks her to show what she says of them. Pace real; the patience is that
-/// with a last copy, five minutes.</summary>
+/// <summary>
+/// Alice claims slices, and this node challenges her to prove her reported progress. Uses real timings and the claim
+/// timeout for a last copy (five minutes).
+/// </summary>
 public sealed class ProgressStateTests
 {
     private const long Minute = 60_000;
@@ -51,7 +53,7 @@ public sealed class ProgressStateTests
         var ask = Assert.Single(Asks());
         Assert.Equal((Copy(0), SliceProgressMap.FromBitmap([0b111])), (ask.Claim, ask.Parts));
         Assert.Equal(_timings.AuditTimeoutMs + 348, ask.TimeoutMs);
-        // While an answer is awaited nothing else is asked of her.
+        // No further challenge is sent while one is open.
         Claim(0, 9, 0b1111);
         Assert.Empty(Asks());
         End(ask, ChallengeOutcome.Proven);
@@ -100,9 +102,9 @@ public sealed class ProgressStateTests
             Pass(1_000);
         }
         Assert.Equal((beganMs, false), (Seen(0).ProgressAtMs, Seen(0).IsDisproved));
-        // At once, and after 1, 3, 7, 15 and 31 minutes.
+        // Immediately, then after 1, 3, 7, 15 and 31 minutes.
         Assert.Equal(6, asked);
-        // The first proof makes it good.
+        // The first successful proof makes the progress count.
         Pass(4 * Minute);
         End(Assert.Single(Asks()), ChallengeOutcome.Proven);
         Assert.True(Seen(0).ProgressAtMs > beganMs + 3_000_000);
@@ -117,7 +119,7 @@ public sealed class ProgressStateTests
         var beganMs = Seen(0).ProgressAtMs;
         for (var percent = 1; percent < 30; percent++)
         {
-            // As a version says it that knows no parts.
+            // Progress as reported by a version that sends no part map.
             Claim(0, percent);
             Pass(Minute);
             Assert.Empty(Asks());
@@ -233,7 +235,7 @@ public sealed class ProgressStateTests
             foreach (var ask in Asks()) End(ask, ChallengeOutcome.Offline);
             Pass(Minute);
         }
-        // Of the fourth nobody asked; its word is what it was.
+        // The fourth claim was never checked, so it is not suspect.
         Hold(Bob, 4);
         Assert.True(View().Nodes[Alice.Id].BreaksClaims);
         Assert.False(Seen(3).IsSuspect);

@@ -28,7 +28,7 @@ public sealed class TimedChallengeStateTests
 
     private static Instant At(long ms) => SwarmFixture.Now.Plus(ms);
 
-    /// <summary>Time passes in steps; every challenge ends thus.</summary>
+    /// <summary>Advances time in steps, ending every challenge with the given outcome.</summary>
     private List<CopyKey> Pass(SwarmView view, long ms, TimedOutcome outcome = TimedOutcome.InTime)
     {
         List<CopyKey> asked = [];
@@ -94,7 +94,7 @@ public sealed class TimedChallengeStateTests
         Assert.Equal(new TimedChallengeResults(0, 1, 0, 0, true), _state.Tracker.Get(Copy(2, 0)));
         Pass(view, _timings.TimedChallengeMs);
         Assert.Equal(new TimedChallengeResults(1, 1, 0, 0, false), _state.Tracker.Get(Copy(2, 0)));
-        // Nobody holds it any more.
+        // Results are dropped once the peers no longer hold the copies.
         Pass(new SwarmFixture().Wanting(3).Nodes(1, 3).With(_model).Holds(1, 0).SeenBy(1), _timings.PlanMs * 2);
         Assert.Empty(_state.Tracker.Copies);
     }

@@ -10,8 +10,10 @@ using WeightSwarm.Tests.Core.Protocol.Records;
 
 namespace WeightSwarm.Tests.Core.Replication.Audits;
 
-/// <summary>Timed challenges in a whole core, pace drill; the test plays the other holder, peer 2, and the
-/// driver.</summary>
+/// <summary>
+/// Tests timed challenges in a complete core with drill timings. The test acts as the other holder (peer 2) and the
+/// driver.
+/// </summary>
 public sealed class TimedCoreTests
 {
     private const int Peer = 2;
@@ -47,7 +49,9 @@ public sealed class TimedCoreTests
             new SimKey(7, Peer), TestRecords.Network, kind, subject, body,
             _seq = Math.Max(_seq + 1, (ulong)_bench.Now.UnixMs), _bench.Now.UnixMs, 30_000)));
 
-    /// <summary>Time passes; the peer lives and holds slice 0, and every challenge ends thus.</summary>
+    /// <summary>
+    /// Advances time while the peer stays online and holds slice 0. Challenges end with the given outcomes.
+    /// </summary>
     private List<CoreOutput> Pass(long ms, TimedOutcome timed, ChallengeOutcome audit)
     {
         List<CoreOutput> all = [];

@@ -54,7 +54,7 @@ public sealed class ReleaseRuleTests
     {
         var (release, act) = _rule.Advance(Wanted(), Facts(2), _start);
         Assert.Equal((ReleaseAction.None, ReleasePhase.Waiting), (act, release.Phase));
-        Assert.Equal("waits for copies elsewhere: 2 of 3 seen", release.StatusText);
+        Assert.Equal("waiting for copies elsewhere: 2 of 3 seen", release.StatusText);
     }
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class ReleaseRuleTests
 
     [Fact]
     public void Waiting_BeforeItsTurn_Waits() => Assert.Equal(
-        "waits for its turn",
+        "waiting for its turn",
         _rule.Advance(Wanted(dueMs: _start.MonotonicMs + 1), Facts(3), _start).Release.StatusText);
 
     [Fact]
@@ -140,7 +140,7 @@ public sealed class ReleaseRuleTests
     [Fact]
     public void Announced_MachineSlept_Withdraws()
     {
-        // The monotonic clock stands still while a machine sleeps; the wall clock does not.
+        // The monotonic clock stops while a machine sleeps; the wall clock does not.
         var woken = new Instant(_start.MonotonicMs + 60_000, _start.UnixMs + 12 * 3_600_000);
         Assert.Equal(ReleaseAction.Withdraw, _rule.Advance(Announced(Facts(3)), Facts(3), woken).Action);
         var setBack = new Instant(_start.MonotonicMs + 60_000, _start.UnixMs - 3_600_000);
@@ -230,7 +230,7 @@ public sealed class ReleaseRuleTests
     {
         var facts = Facts(3);
         var release = Proven(Collecting(facts), 2, 3, 4);
-        // This node is the smallest, so the other's ticket is the larger one.
+        // This node has the smallest id, so the other node's ticket is larger.
         Assert.Equal(ReleaseAction.Complete, Decide(release, Facts(3, Ticket(4, 0))).Action);
         Assert.Equal(ReleaseAction.Withdraw, Decide(release, Facts(3, Ticket(0, 0), Ticket(4, -1))).Action);
     }

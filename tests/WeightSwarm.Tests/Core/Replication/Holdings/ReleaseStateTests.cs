@@ -14,8 +14,8 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 namespace WeightSwarm.Tests.Core.Replication.Holdings;
 
 /// <summary>
-/// The release path in a whole core, and what a core does before it knows all that it has; the test plays the other
-/// holders. Two copies are wanted, pace drill.
+/// Tests releases in a complete core, and its behaviour before the startup load has finished. The test acts as the
+/// other holders. Uses drill timings and a target of two copies.
 /// </summary>
 public sealed class ReleaseStateTests
 {
@@ -27,7 +27,7 @@ public sealed class ReleaseStateTests
 
     private Hash256 Model => _entry.ModelId;
 
-    /// <summary>This node holds all four slices, and so do the given peers.</summary>
+    /// <summary>Starts with all four slices on this node and on the given peers.</summary>
     private void Begin(params int[] peers)
     {
         _bench.Handle(new CoreInput.SlicesHeld(Model, SliceSet.All(4), InPlace: false));
@@ -35,7 +35,7 @@ public sealed class ReleaseStateTests
         Meet(peers);
     }
 
-    /// <summary>The given peers hold all four slices.</summary>
+    /// <summary>Connects the given peers, each holding all four slices.</summary>
     private void Meet(params int[] peers)
     {
         _bench.Handle(new CoreInput.Publish(TestRecords.Entry(TestRecords.Founder, "org/model")));
@@ -67,7 +67,7 @@ public sealed class ReleaseStateTests
             new SimKey(7, peer), TestRecords.Network, kind, subject, body, (ulong)_bench.Now.UnixMs, _bench.Now.UnixMs,
             30_000)));
 
-    /// <summary>Time passes, with the peers answering every ping.</summary>
+    /// <summary>Advances time while the peers answer every ping.</summary>
     private List<CoreOutput> Pass(long ms)
     {
         List<CoreOutput> all = [];
@@ -97,8 +97,9 @@ public sealed class ReleaseStateTests
         [.. outputs.OfType<CoreOutput.Persist>().Select(p => p.Record)
             .Where(r => r.Kind == kind && r.Author == TestRecords.Alice.Id)];
 
-    /// <summary>What an owner's slow disk has not told yet would be fetched a second time, and the copy there be
-    /// forgotten.</summary>
+    /// <summary>
+    /// Otherwise a slice on a slow disk would be fetched again before it is reported, and the existing copy forgotten.
+    /// </summary>
     [Fact]
     public void Fetch_BeforeAllOfEarlierRunsIsTakenUp_Waits()
     {
@@ -170,7 +171,7 @@ public sealed class ReleaseStateTests
         Assert.Empty(Kept(outputs, RecordKind.ReleaseIntent));
         var holding = RecordBodies.ReadHolding(Kept(outputs, RecordKind.Holding)[^1]);
         Assert.Equal(SliceSet.All(4), SliceSet.FromBitmap(holding.Releasing.Span, 4));
-        Assert.All(_bench.Core.Releases, r => Assert.Equal("waits for copies elsewhere: 1 of 2 seen", r.StatusText));
+        Assert.All(_bench.Core.Releases, r => Assert.Equal("waiting for copies elsewhere: 1 of 2 seen", r.StatusText));
     }
 
     [Fact]
@@ -241,7 +242,7 @@ public sealed class ReleaseStateTests
         var intents = Kept(outputs, RecordKind.ReleaseIntent).Where(r => !RecordBodies.ReadReleaseIntent(r).Cancelled);
         Assert.Equal([0, 1, 2, 3], intents.Select(RecordBodies.GetSlice).Distinct().Order());
         Assert.Empty(outputs.OfType<CoreOutput.MoveToTrash>());
-        // The others do not prove: it keeps everything.
+        // The other holders give no proofs, so the node keeps everything.
         Assert.Equal(4, _bench.Core.Held[Model].Count);
     }
 

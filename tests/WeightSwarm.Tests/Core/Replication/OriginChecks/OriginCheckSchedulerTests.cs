@@ -18,7 +18,7 @@ public sealed class OriginCheckSchedulerTests
         Assert.Equal([0, 1, 2], looks.Select(holder => holder.Key));
         var gaps = looks.SelectMany(times => times.Zip(times.Skip(1), (first, next) => next - first)).ToList();
         Assert.All(gaps, gap => Assert.InRange(gap, 6 * Day, 8 * Day + Hour));
-        Assert.True(gaps.Distinct().Count() >= 10, $"the gaps are alike: {string.Join(' ', gaps)}");
+        Assert.True(gaps.Distinct().Count() >= 10, $"the intervals have too little jitter: {string.Join(' ', gaps)}");
     }
 
     [Fact]

@@ -11,7 +11,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Replication.OriginChecks;
 
-/// <summary>Holders of one model who hear each other at once, at the real pace in virtual time.</summary>
+/// <summary>Simulates the holders of one model with instant gossip, real timings and virtual time.</summary>
 internal sealed class WatchedModel
 {
     private static readonly Entry _entry =
@@ -29,22 +29,25 @@ internal sealed class WatchedModel
         _duties = [.. Holders.Select(_ => new OriginCheckScheduler())];
         Offer(TestRecords.Charter(TestRecords.Founder, new Policy(copies, Timings.Real, DomainRule.Node, 1 << 30)));
         Offer(TestRecords.Of(TestRecords.Founder, RecordKind.Entry, Id, RecordBodies.MapEntry(_entry), 400 * Day));
-        // Past the set, so that they need no renewals.
+        // Holdings bypass the record set so that they need no renewals.
         var holding = new V1.Holding { Verified = ByteString.CopyFrom(SliceSet.All(4).ToBitmap()) };
         foreach (var key in Holders) _views.OnAccepted(TestRecords.Of(key, RecordKind.Holding, Id, holding), Now);
     }
 
     public static byte[] Id => _entry.ModelId.ToArray();
 
-    /// <summary>In the order of the draw.</summary>
+    /// <summary>The holders, ordered by hash score.</summary>
     public IReadOnlyList<SimKey> Holders { get; }
 
     public Instant Now { get; private set; } = TestRecords.Now;
 
-    /// <summary>What a holder sees, by its place in the draw; null: it is off, or knows nothing of origins.</summary>
+    /// <summary>
+    /// The origin state that a holder observes, by its index. Null if the holder is offline or does not support origin
+    /// checks.
+    /// </summary>
     public Func<int, OriginState?> Sees { get; set; } = _ => OriginState.There;
 
-    /// <summary>Who looked when, Unix milliseconds.</summary>
+    /// <summary>The checks made so far, with their times in Unix milliseconds.</summary>
     public List<(int Holder, long AtMs)> Looks { get; } = [];
 
     public SwarmView View => _views.Build(_ => null, [])!;
@@ -61,7 +64,7 @@ internal sealed class WatchedModel
     public void Report(SimKey author, byte[] subject, IMessage body) => Offer(
         TestRecords.Of(author, RecordKind.OriginReport, subject, body, Timings.Real.LeaseTtlMs, ++_seq, Now.UnixMs));
 
-    /// <summary>Lets time pass; answers all that was believed meanwhile, in order.</summary>
+    /// <summary>Advances time and returns the sequence of verdicts.</summary>
     public List<OriginState?> Pass(long ms)
     {
         List<OriginState?> believed = [Believed];

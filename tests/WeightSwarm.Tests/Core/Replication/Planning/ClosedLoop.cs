@@ -9,7 +9,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
-/// <summary>What a <see cref="ClosedLoop"/> is made of; times in milliseconds.</summary>
+/// <summary>Options for a <see cref="ClosedLoop"/>.</summary>
 internal sealed record LoopSetting
 {
     public required ulong Seed { get; init; }
@@ -19,26 +19,29 @@ internal sealed record LoopSetting
     public int Copies { get; init; } = 3;
     public Timings Timings { get; init; } = Timings.Drill;
     public long Room { get; init; } = 10_000_000_000;
-    /// <summary>Room of node 0, which holds everything at the start.</summary>
+    /// <summary>Free space of the nodes that hold everything at the start.</summary>
     public long FirstRoom { get; init; } = 10_000_000_000;
     public int FirstHolders { get; init; } = 1;
     public long LongestDelayMs { get; init; } = 600;
     public long TransferMs { get; init; } = 2_000;
     public long PlanMs { get; init; } = 200;
     public long SkewMs { get; init; }
-    /// <summary>Of a hundred other nodes, how many a view lacks as candidates: it believes them full.</summary>
+    /// <summary>Percentage of other nodes that each node wrongly believes to be full.</summary>
     public int MissingPercent { get; init; }
-    /// <summary>Of a hundred nodes, how many are dead and still believed present.</summary>
+    /// <summary>Percentage of nodes that are dead but still believed to be online.</summary>
     public int DeadPercent { get; init; }
-    /// <summary>Nodes in different parts hear nothing of each other, though they believe each other present.</summary>
+    /// <summary>
+    /// Number of network partitions. Nodes in different partitions exchange no messages, but believe each other to be
+    /// online.
+    /// </summary>
     public int Parts { get; init; } = 1;
-    /// <summary>The autonomous system and the country that each node says it is in; empty: none says.</summary>
+    /// <summary>The autonomous system and country that each node declares, or empty if none does.</summary>
     public ImmutableArray<(uint Asn, string Country)> Places { get; init; } = [];
 }
 
 /// <summary>
-/// Some planners in one closed loop under virtual time: each sees claims and holdings of the others after a random
-/// delay, plans, claims, fetches for a fixed time, and cancels when told. It counts what was claimed and completed.
+/// Runs several planners in a closed loop in virtual time. Each sees the others' claims and holdings after a random
+/// delay, plans, claims, fetches for a fixed time and cancels as planned. Counts claims and completions.
 /// </summary>
 internal sealed class ClosedLoop
 {
@@ -63,29 +66,25 @@ internal sealed class ClosedLoop
     public int ClaimsMade { get; private set; }
     public int Cancelled { get; private set; }
     public int Completed { get; private set; }
-    /// <summary>When each claim was made, since the start.</summary>
+    /// <summary>Time of each claim, relative to the start.</summary>
     public List<long> ClaimTimes { get; } = [];
 
-    /// <summary>Copies of each slice that exist.</summary>
+    /// <summary>Actual number of copies of each slice.</summary>
     public IReadOnlyList<int> CopiesBySlice =>
         [.. Enumerable.Range(0, _setting.Slices).Select(s => _members.Count(m => m.Held.Contains(s)))];
 
-    /// <summary>The most copies that any slice has in one autonomous system or country.</summary>
+    /// <summary>Returns the maximum number of copies of any slice in the matching locations.</summary>
     public int MaxIn(Func<(uint Asn, string Country), bool> place) => Enumerable.Range(0, _setting.Slices)
         .Max(s => _members.Count(m => place(_setting.Places[m.Number]) && m.Held.Contains(s)));
 
-    /// <summary>Slices that a node has.</summary>
     public int HeldBy(int node) => _members[node].Held.Count;
 
-    /// <summary>Open claims of all nodes.</summary>
     public int OpenClaims => _members.Sum(m => m.Fetching.Count);
 
     public long ElapsedMs => _now - StartMs;
 
-    /// <summary>The view of the first node.</summary>
     public SwarmView ViewOfAll() => ViewOf(_members[0]);
 
-    /// <summary>Lets the time go by.</summary>
     public void Run(long ms)
     {
         for (var end = _now + ms; _now < end; _now += 50)
@@ -161,7 +160,10 @@ internal sealed class ClosedLoop
         }
     }
 
-    /// <summary>The author knows at once; everybody else of its part after a delay of its own, in order.</summary>
+    /// <summary>
+    /// Applies an update at its author immediately, and at the other nodes of its partition in order, after a random
+    /// delay.
+    /// </summary>
     private void Tell(Member author, Action<Member> news)
     {
         news(author);
