@@ -3,7 +3,9 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Who may add to the catalogue: the founder, those whom it names, and others by way of them.</summary>
+/// <summary>
+/// Who may add to the catalogue: the founder, the curators it appoints, and other nodes through proposals.
+/// </summary>
 public sealed class CurationTests
 {
     private const string Model = "org/model";
@@ -20,7 +22,7 @@ public sealed class CurationTests
         var proposed = await swarm.AddAsync(2, folder, Model);
         Assert.True(proposed.GetProperty("proposed").GetBoolean());
         Assert.Equal(3, (await swarm[2].RunAsync("health", Model)).ExitCode);
-        // It survives a restart of the proposer, files served and all.
+        // The proposal and its seeded files survive a restart of the proposer.
         await swarm[2].KillAsync();
         await swarm[2].StartAgainAsync();
         await swarm.SeesAsync(swarm[1], 2);
@@ -29,7 +31,7 @@ public sealed class CurationTests
         await AcceptAsync(swarm, 1);
         await swarm.UntilAsync(
             async () => !(await swarm.DiagnosticsAsync(1)).Contains("proposals-wait"),
-            "nothing to wait for the curator");
+            "the proposals-wait problem to clear");
         await swarm.DonateAsync(0, "100MB");
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
         await swarm[2].KillAsync();
@@ -72,7 +74,7 @@ public sealed class CurationTests
         (await swarm[0].RunAsync("network", "curator", "add", "zzzzzzzzzz")).Failed(3, "no-such-node", "zzzzzzzzzz");
         (await swarm[0].RunAsync("network", "curator", "remove", swarm[0].Id)).Failed(3, "no-such-node", "curator");
 
-        // A term of a second: its key is removed, what it added stays, and it adds no more.
+        // After a one-second term the key is removed. The curator's models stay, but it cannot add more.
         await swarm[0].AskAsync("network", "curator", "add", swarm[1].Id, "--for", "1s");
         await KnowsAsync(swarm, 1, "curators", c => c.Count == 1);
         Assert.Equal(1, (await swarm[0].AskAsync("ls")).GetProperty("models").GetArrayLength());
@@ -80,7 +82,7 @@ public sealed class CurationTests
         Assert.True((await swarm.AddAsync(1, third, "org/third")).GetProperty("proposed").GetBoolean());
     }
 
-    /// <summary>The key is stolen: what was added before stays preserved, what the thief did is gone.</summary>
+    /// <summary>A key is stolen: models added earlier stay in the catalogue, and the thief's are dropped.</summary>
     [Fact]
     public async Task Revocation_KeepsWhatWasAddedBefore_DropsTheRest_AndDeletesNothing()
     {
@@ -109,7 +111,7 @@ public sealed class CurationTests
                 return names.SequenceEqual([Model]);
             }, "the catalogue without the junk", Model);
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
-        // The bytes are where they were, in the thief's hands and in the volunteer's.
+        // The volunteer still stores the files of both models.
         Assert.Equal(2, Directory.EnumerateFiles(swarm.DonationOf(2), "*.bin", SearchOption.AllDirectories).Count());
         var again = ModelFolder.Make(swarm.At("again"), seed: 3, shards: 1, ModelFolder.MiB);
         Assert.True((await swarm.AddAsync(1, again, "org/again")).GetProperty("proposed").GetBoolean());
@@ -137,7 +139,7 @@ public sealed class CurationTests
 
     private static int Number(JsonElement element, string name) => element.GetProperty(name).GetInt32();
 
-    /// <summary>The proposer may still be on its way back: its files are asked for again.</summary>
+    /// <summary>Retries, because the proposer may still be restarting.</summary>
     private static Task AcceptAsync(Swarm swarm, int node) => swarm.UntilAsync(
         async () =>
         {

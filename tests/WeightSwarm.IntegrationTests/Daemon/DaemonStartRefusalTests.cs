@@ -5,7 +5,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Why a daemon does not start, in words that say what to do.</summary>
+/// <summary>Daemon startup errors and the remedies they suggest.</summary>
 public sealed class DaemonStartRefusalTests : IDisposable
 {
     private readonly WorkFolder _folder = new();
@@ -37,7 +37,7 @@ public sealed class DaemonStartRefusalTests : IDisposable
         await using var daemon = await DaemonProcess.StartAsync(_folder.At("state"));
         var second = await DaemonProcess.RunToEndAsync(_folder.At("state"));
         second.Failed(1, "setup", _folder.At("state"), daemon.Pid.ToString(CultureInfo.InvariantCulture));
-        // The first one is none the worse.
+        // The first daemon is unaffected.
         Assert.Equal(daemon.Id, (await daemon.AskAsync("status")).GetProperty("node_id").GetString());
     }
 

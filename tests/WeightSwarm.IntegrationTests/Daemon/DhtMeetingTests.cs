@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Nodes that know no living address of each other meet in a DHT of their own.</summary>
+/// <summary>Nodes with no working address for each other find each other through a private DHT.</summary>
 public sealed class DhtMeetingTests
 {
     private const string Model = "org/model";
@@ -16,7 +16,7 @@ public sealed class DhtMeetingTests
         using var work = new WorkFolder();
         await using var internet = await PrivateInternet.MakeAsync(machines: 3);
         await internet.AssertClosedAsync();
-        // The first belongs to no network: it is a node of the DHT and nothing else.
+        // The first node belongs to no network and only serves as the DHT bootstrap node.
         await using var entrance = await DaemonProcess.StartAsync(work.At("n0"), internet.Daemon(0));
         await using var founder = await DaemonProcess.StartAsync(work.At("n1"), internet.Daemon(1));
         await using var joiner = await DaemonProcess.StartAsync(work.At("n2"), internet.Daemon(2));
@@ -24,7 +24,7 @@ public sealed class DhtMeetingTests
         var model = ModelFolder.Make(work.At("model"), seed: 1, shards: 1, ModelFolder.MiB);
         await founder.AskAsync("add", model, "--name", Model, "--licence", "MIT");
 
-        // Else it may be the founder who finds the joiner.
+        // Without this wait, the founder might find the joiner instead.
         await Eventually.True(
             async () => await ReachAsync(founder, "dht_found") > 0, TimeSpan.FromSeconds(60),
             () => $"the founder does not find itself in the DHT\n{founder.LogTail}");
@@ -35,11 +35,11 @@ public sealed class DhtMeetingTests
 
         await Eventually.True(
             async () => (await joiner.RunAsync("show", Model)).ExitCode == 0, TimeSpan.FromSeconds(60),
-            () => $"no model\n{joiner.LogTail}\n{founder.LogTail}");
-        // The model may be here before the round that found its way has been counted.
+            () => $"the model did not arrive\n{joiner.LogTail}\n{founder.LogTail}");
+        // The model may arrive before the DHT round that found the peer has been counted.
         await Eventually.True(
             async () => await ReachAsync(joiner, "dht_nodes") > 0, TimeSpan.FromSeconds(60),
-            () => $"no node of the DHT\n{joiner.LogTail}");
+            () => $"no DHT node found\n{joiner.LogTail}");
         Assert.InRange(await ReachAsync(joiner, "dht_nodes"), 1, 2);
         Assert.InRange(await ReachAsync(joiner, "dht_found"), 1, 2);
         Assert.Contains(PrivateInternet.V4(1), (await joiner.AskAsync("peers")).ToString(), StringComparison.Ordinal);
@@ -59,17 +59,17 @@ public sealed class DhtMeetingTests
 
         await node.TerminateAsync(within: TimeSpan.FromSeconds(30));
         await entrance.KillAsync();
-        // Else the other, which remembers this one, would come and ask.
+        // Change address, or the other node, which remembers this one, would contact it first.
         await internet.MoveAsync(2);
         await node.StartAgainAsync();
 
         await KnowsANodeAsync(node);
     }
 
-    /// <summary>Entrances are asked, and not counted.</summary>
+    /// <summary>Bootstrap nodes are queried but not counted.</summary>
     private static Task KnowsANodeAsync(DaemonProcess node) => Eventually.True(
         async () => await ReachAsync(node, "dht_nodes") > 0,
-        TimeSpan.FromSeconds(90), () => $"no node of the DHT\n{node.LogTail}");
+        TimeSpan.FromSeconds(90), () => $"no DHT node found\n{node.LogTail}");
 
     private static async Task<int> ReachAsync(DaemonProcess node, string field) =>
         (await node.AskAsync("status")).GetProperty("reach").GetProperty(field).GetInt32();

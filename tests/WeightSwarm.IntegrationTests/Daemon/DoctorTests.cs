@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Causes made real, named by <c>doctor</c>, and forgotten when they are over.</summary>
+/// <summary>Causes real problems and checks that <c>doctor</c> reports them until they are resolved.</summary>
 public sealed class DoctorTests
 {
     [Fact]
@@ -15,12 +15,12 @@ public sealed class DoctorTests
         using var volume = new TmpfsVolume(64 * ModelFolder.MiB);
         await swarm[1].AskAsync("donate", "50MB", volume.At("donation"));
         await swarm.DonateAsync(0, "50MB");
-        await SeesAsync(swarm, swarm[1], "all is well", code: 0);
+        await SeesAsync(swarm, swarm[1], "no problems", code: 0);
 
         ModelFolder.Write(volume.Folder, "photos", 63 * ModelFolder.MiB, seed: 1);
         await SeesAsync(swarm, swarm[1], "disk-full");
         File.Delete(volume.At("photos"));
-        await SeesAsync(swarm, swarm[1], "all is well", code: 0);
+        await SeesAsync(swarm, swarm[1], "no problems", code: 0);
 
         volume.RemountReadOnly();
         await SeesAsync(swarm, swarm[1], "disk-read-only");
@@ -31,10 +31,10 @@ public sealed class DoctorTests
         async Task<bool> IsCutOffAsync() => (await swarm[1].RunAsync("health")).Json.TryGetProperty("cut_off", out _);
         await swarm.UntilAsync(async () => !await IsCutOffAsync(), "health to be up to date");
         await swarm[0].KillAsync();
-        await swarm.UntilAsync(IsCutOffAsync, "health to say that it reaches nobody");
+        await swarm.UntilAsync(IsCutOffAsync, "health to report that no peer is reachable");
         await swarm.UntilAsync(
             async () => (await swarm[1].AskAsync("peers")).GetProperty("peers").EnumerateArray()
-                .Any(peer => peer.GetProperty("liveness").GetString() != "online"), "the only other node to be missed");
+                .Any(peer => peer.GetProperty("liveness").GetString() != "online"), "the only peer to go offline");
         await SeesAsync(swarm, swarm[1], "no-spare-node");
         await swarm[1].KillAsync();
         await SeesAsync(swarm, swarm[1], "daemon-down");
@@ -50,7 +50,7 @@ public sealed class DoctorTests
         await UntilNamedAsync(swarm, late, isNamed: true);
         await swarm.UntilAsync(
             async () => (await late.AskAsync("status")).GetProperty("nodes_online").GetInt32() == 3,
-            $"the others to be known\n{late.Log}");
+            $"the peers to be online\n{late.Log}");
 
         Assert.Contains("3 days ahead", (await late.RunAsync("doctor")).Output, StringComparison.Ordinal);
 
@@ -81,7 +81,7 @@ public sealed class DoctorTests
                 await node.AskAsync("verify");
                 return !(await node.RunAsync("doctor")).Output.Contains("disk-slow", StringComparison.Ordinal);
             },
-            TimeSpan.FromSeconds(90), () => "it is still slow");
+            TimeSpan.FromSeconds(90), () => "disk-slow is still reported");
     }
 
     private static Task UntilNamedAsync(Swarm swarm, InProcessDaemon node, bool isNamed) => swarm.UntilAsync(
@@ -104,7 +104,7 @@ public sealed class DoctorTests
 
         public TimeSpan Ahead { get; set; }
 
-        /// <summary>Something takes so long, and nobody has to wait for it.</summary>
+        /// <summary>Advances the timestamp, to simulate a slow operation without waiting.</summary>
         public void Take(TimeSpan span) =>
             Interlocked.Add(ref _taken, (long)(span.TotalSeconds * TimestampFrequency));
 

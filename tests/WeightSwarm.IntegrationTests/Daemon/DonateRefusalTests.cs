@@ -2,7 +2,6 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Donations that cannot be.</summary>
 public sealed class DonateRefusalTests
 {
     [Fact]

@@ -12,14 +12,14 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>The doors of a daemon: local web, control socket, gossip port.</summary>
+/// <summary>Access control on a daemon's local HTTP server, control socket and gossip port.</summary>
 public sealed class DoorTests(DoorTests.Fixture fixture) : IClassFixture<DoorTests.Fixture>
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(30);
 
     private readonly DaemonProcess _daemon = fixture.Daemon;
 
-    /// <summary>One founder.</summary>
+    /// <summary>A daemon that has created a network.</summary>
     public sealed class Fixture : IAsyncLifetime, IDisposable
     {
         private readonly WorkFolder _folder = new();
@@ -64,7 +64,7 @@ public sealed class DoorTests(DoorTests.Fixture fixture) : IClassFixture<DoorTes
         using var response = await client.PostAsync($"{own}/do/{action}", new FormUrlEncodedContent([]));
 
         Assert.False(response.IsSuccessStatusCode);
-        Assert.Contains("not let in", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("not signed in", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.DoesNotContain(
             (await _daemon.AskAsync("status")).GetProperty("paused").EnumerateArray(),
             pause => pause.GetProperty("reason").GetString() == "owner");
@@ -106,7 +106,7 @@ public sealed class DoorTests(DoorTests.Fixture fixture) : IClassFixture<DoorTes
         }
         catch (RpcException)
         {
-            // However it ends: the last word is what counts.
+            // Only the last frame matters, not how the stream ends.
         }
         Assert.Equal(Frame.KindOneofCase.Close, last.KindCase);
         Assert.Contains("another network", last.Close.Reason, StringComparison.Ordinal);
@@ -134,7 +134,7 @@ public sealed class DoorTests(DoorTests.Fixture fixture) : IClassFixture<DoorTes
                 {
                     ClientCertificates = certificate is null ? [] : [certificate],
                     LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate!,
-                    // Self-signed by rule: the key is what counts.
+                    // Node certificates are always self-signed; the key identifies the node.
                     RemoteCertificateValidationCallback = (_, presented, _, _) =>
                         presented is X509Certificate2 one && IdOf(one) == _daemon.Id,
                 },

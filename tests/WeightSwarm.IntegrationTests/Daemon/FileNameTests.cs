@@ -3,12 +3,12 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Names of files that people really use, and those at the limits, from one folder to another.</summary>
+/// <summary>Common and extreme file names survive being added, replicated and restored.</summary>
 public class FileNameTests
 {
     private const string Model = "org/names";
 
-    // BitTorrent engines cut longer names.
+    // BitTorrent engines truncate longer names.
     private const int LongestName = 240;
 
     private static readonly string _longest = new string('x', LongestName - 4) + ".bin";
@@ -32,11 +32,11 @@ public class FileNameTests
             ModelFolder.Write(folder, paths[n], BytesOf(paths[n], n), seed: n);
 
         await swarm.DonateAsync(1, "20MB");
-        // Hidden files are left out unless they are asked for.
+        // Hidden files are excluded unless explicitly included.
         var added = await swarm.AddAsync(0, folder, Model, "--include", ".hidden");
         Assert.Equal(paths.Length, added.GetProperty("model").GetProperty("files").GetInt32());
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
-        // The folder that was added in place is not asked any more.
+        // Restore from the donated copy, not from the folder added in place.
         await swarm[0].KillAsync();
         await swarm[2].AskAsync("restore", Model, swarm.At("restored"));
 

@@ -4,8 +4,7 @@ using WeightSwarm.IntegrationTests.Donations;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A volume that fills up below a donation: no crash, a warning, and nothing that is held is given
-/// up.</summary>
+/// <summary>A donation's volume fills up: the daemon warns, keeps running and loses no data.</summary>
 public sealed class FullVolumeTests
 {
     private const string Old = "org/old", New = "org/new";
@@ -21,7 +20,7 @@ public sealed class FullVolumeTests
         await swarm.HasCopiesAsync(swarm[0], Old, 2);
         var held = await Swarm.SlicesHeldAsync(swarm[1]);
 
-        // Out of inodes is out of space too, and nothing that looks at free bytes sees it coming.
+        // Running out of inodes also gives ENOSPC, but cannot be predicted from the free bytes.
         var entries = Directory.EnumerateFileSystemEntries(volume.Folder, "*", SearchOption.AllDirectories).Count();
         Remount(volume, inodes: entries + 6);
         var second = swarm.At("second");
@@ -30,7 +29,7 @@ public sealed class FullVolumeTests
         await swarm.UntilAsync(() => WarnsAsync(swarm[1]), "a warning", New);
         Assert.True(await Swarm.SlicesHeldAsync(swarm[1]) >= held, swarm[1].LogTail);
 
-        // What it holds is still given: the other holder is gone now.
+        // With the other holder stopped, the full node must still serve its slices.
         await swarm[0].SignalAsync("STOP");
         await swarm[2].AskAsync("restore", Old, swarm.At("restored"));
         ModelFolder.AssertSame(first, swarm.At("restored"));
@@ -56,7 +55,7 @@ public sealed class FullVolumeTests
         ModelFolder.Write(volume.Folder, "owners.bin", (int)drive.AvailableFreeSpace - 200_000, seed: 4);
         await swarm.DonateAsync(2, "50MB");
         await swarm.UntilAsync(
-            () => Task.FromResult(drive.AvailableFreeSpace >= reserve), "the owner to have room again", Old);
+            () => Task.FromResult(drive.AvailableFreeSpace >= reserve), "the reserve to be free again", Old);
         await swarm.HasCopiesAsync(swarm[0], Old, 2);
         Assert.InRange(await Swarm.SlicesHeldAsync(swarm[1]), 1, held - 1);
     }

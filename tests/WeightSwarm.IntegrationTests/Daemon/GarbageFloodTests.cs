@@ -10,8 +10,8 @@ using Xunit.Abstractions;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>
-/// Peers of every hostile kind against one daemon, while two others go on gossiping through it. How much processor time
-/// that costs is printed, and measured by <c>tests/bench flood</c>; here it must be survived.
+/// Hostile peers of every kind flood one daemon while two honest nodes keep gossiping through it. The CPU time is only
+/// printed here; <c>tests/bench flood</c> measures it.
 /// </summary>
 [Collection(Alone.Name)]
 public sealed class GarbageFloodTests(ITestOutputHelper output)
@@ -35,13 +35,13 @@ public sealed class GarbageFloodTests(ITestOutputHelper output)
         await swarm.UntilAsync(
             async () => Bans(await victim.AskAsync("peers")).IsSupersetOf(known), "every hostile peer to be banned");
         output.WriteLine($"banned after {Seconds(started)} s");
-        // Under the flood, and through the victim: the other two are its neighbours.
+        // Records must pass through the victim during the flood: the other two nodes are its neighbours.
         for (var round = 0; round < 3; round++)
             await HonestRecordArrives(swarm, 1 + round % 2, 32 << round);
         output.WriteLine(
             $"{peers.Sum(p => p.BytesSent) >> 20} MiB sent in {Seconds(started)} s over " +
-            $"{peers.Sum(p => p.Connections)} connections; " +
-            $"the victim took {CpuSeconds(victim) - cpu:F1} s of processor");
+            $"{peers.Sum(p => p.Connections)} connections; the victim used {CpuSeconds(victim) - cpu:F1} s of CPU " +
+            $"time");
         var growth = Resident(victim) - memory;
         output.WriteLine($"resident memory grew by {growth >> 20} MiB");
         await stop.CancelAsync();
@@ -53,7 +53,6 @@ public sealed class GarbageFloodTests(ITestOutputHelper output)
         foreach (var peer in peers) peer.Dispose();
     }
 
-    /// <summary>A restart is no amnesty: who was banned gets no second try.</summary>
     [Fact]
     public async Task Ban_OutlivesAKilledDaemon()
     {
@@ -83,7 +82,9 @@ public sealed class GarbageFloodTests(ITestOutputHelper output)
             new HostilePeer(address, network, kind, seed++, BytesPerSecond, Eventually.Every)))];
     }
 
-    /// <summary>A donation of a new size is a new record of its node; it is awaited at every other node.</summary>
+    /// <summary>
+    /// Changes a node's donation size, which publishes a new record, and waits until all other nodes have it.
+    /// </summary>
     private static async Task HonestRecordArrives(Swarm swarm, int author, int mebibytes)
     {
         await swarm.DonateAsync(author, $"{mebibytes}MiB");

@@ -3,8 +3,8 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 namespace WeightSwarm.IntegrationTests.Daemon;
 
 /// <summary>
-/// A donated copy is damaged behind the daemon's back: found, withdrawn first, the bytes put aside, and only what is
-/// bad fetched again; whoever restores meanwhile gets the right bytes.
+/// A donated copy is damaged on disk. The daemon detects it, withdraws the slice, quarantines the bad bytes and
+/// downloads only the bad pieces again. Restores return correct data throughout.
 /// </summary>
 public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassFixture<OwnerDonorAndReaderOfLargeSlices>
 {
@@ -12,13 +12,15 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
     private const string Shard = "model-00002-of-00003.bin";
     private const int ShardMiB = 6, Slices = 3;
 
-    // What a few thousand bytes of protocol and a block that was asked for twice come to.
+    // Allows for a few kilobytes of protocol overhead and a block requested twice.
     private const int Slack = 200_000;
 
-    // The period of pace drill, its sixth, and some.
+    // The scrub period of --pace drill, plus a sixth, plus a margin.
     private static readonly TimeSpan _scrubTimeout = TimeSpan.FromMinutes(7);
 
-    /// <summary>The five share a donation. Two of them spoil it as a disk would, and three would drain it.</summary>
+    /// <summary>
+    /// All five cases share a donation. Two of them look like disk corruption; a third such case would drain it.
+    /// </summary>
     [Theory]
     [InlineData("flip", "wrong", 1, 1)]
     [InlineData("hole", "hole", 2, 0)]
@@ -29,7 +31,7 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
     {
         var (swarm, model) = (shared.Swarm, $"org/{how}");
         string At(string name) => swarm.At(how, name);
-        // What the tests before have left, which is whole.
+        // Earlier cases leave intact slices and quarantined files behind.
         var (others, keptOfOthers) = (await Swarm.SlicesHeldAsync(swarm[1]), KeptIn(swarm.DonationOf(1)));
         var folder = await AddAsync(swarm, At("model"), model, seed: how[0]);
         Assert.Equal(others + Slices, await Swarm.SlicesHeldAsync(swarm[1]));
@@ -47,16 +49,16 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
         AssertOrder(swarm[1], model);
         Assert.True(
             kept == KeptIn(swarm.DonationOf(1)) - keptOfOthers,
-            $"{KeptIn(swarm.DonationOf(1))} kept, {keptOfOthers} before:\n{swarm[1].Log}");
+            $"{KeptIn(swarm.DonationOf(1))} quarantined, {keptOfOthers} before:\n{swarm[1].Log}");
         Assert.Equal(ModelFolder.HashOf(Path.Combine(folder, Shard)), ModelFolder.HashOf(file));
         var beyond = await swarm[1].ReceivedAsync() - received - bad * ModelFolder.MiB;
         Assert.True(beyond is >= 0 and <= Slack, $"{beyond} bytes beyond the bad pieces were fetched:\n{swarm[1].Log}");
         Assert.Equal("present", (await DonationAsync(swarm[1])).GetProperty("state").GetString());
 
-        // The other source dies only when the third node has heard of every slice that the mended one holds.
+        // Kill the other source only after the third node knows that the repaired node holds every slice.
         await swarm.UntilAsync(
             async () => (await HeldSlices.OfAsync(swarm[2], model, swarm[1])).Count == Slices,
-            "the third node to hear what is held again", model);
+            "the third node to learn of the repaired slices", model);
         await swarm[0].KillAsync();
         await swarm[2].AskAsync("restore", model, At("after"));
         ModelFolder.AssertSame(folder, At("after"));
@@ -66,7 +68,6 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
         foreach (var node in swarm.Nodes) await swarm.SeesAsync(node, 2);
     }
 
-    /// <summary>Bits that flip while nobody looks: the daemon finds them by itself.</summary>
     [Fact]
     [Trait("takes", "long")]
     public async Task FlippedBit_IsFoundAndRepaired_WithoutBeingAsked()
@@ -77,12 +78,12 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
         Damage.Flip(file, 12345);
         await swarm.UntilAsync(
             () => Task.FromResult(swarm[1].Log.Contains("held again", StringComparison.Ordinal)),
-            "the scrub to come by", Model, _scrubTimeout);
+            "the scrub to repair the slice", Model, _scrubTimeout);
         Assert.Equal(ModelFolder.HashOf(Path.Combine(folder, Shard)), ModelFolder.HashOf(file));
         AssertOrder(swarm[1]);
     }
 
-    /// <summary>Killed between the withdrawal and the mending: still only the bad piece is fetched.</summary>
+    /// <summary>The daemon is killed between withdrawal and repair, and still downloads only the bad piece.</summary>
     [Fact]
     public async Task KilledWhileInDoubt_RepairsAfterTheRestart()
     {
@@ -102,7 +103,7 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
         Assert.Equal(ModelFolder.HashOf(Path.Combine(folder, Shard)), ModelFolder.HashOf(file));
     }
 
-    /// <summary>A disk that spoils three pieces in a day is not trusted with more.</summary>
+    /// <summary>A disk that corrupts three pieces within a day gets no more data.</summary>
     [Fact]
     public async Task ThreeBadPieces_DrainTheDonation_AndTheOwnerIsTold()
     {
@@ -122,7 +123,7 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
         Assert.Equal("present", (await DonationAsync(swarm[1])).GetProperty("state").GetString());
     }
 
-    /// <summary>An owner's file that the disk spoils is withdrawn, and not touched.</summary>
+    /// <summary>A corrupt file that was added in place is withdrawn but never modified.</summary>
     [Fact]
     public async Task FlippedBitInPlace_IsWithdrawnAndTold_AndNothingIsWritten()
     {
@@ -131,10 +132,11 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
         ModelFolder.Make(swarm.At("original"), seed: 1, shards: 3, ShardMiB * ModelFolder.MiB);
         Damage.Flip(Path.Combine(folder, Shard), 4 * ModelFolder.MiB);
         var left = ModelFolder.Fingerprint(folder);
-        // The watch may have seen the file's time change; now it is as it was, and so are the slices.
+        // The monitor may have seen the modification time change. It has been reset, so the slices come back.
         RunResult? verified = null;
         await swarm.UntilAsync(
-            async () => (verified = await swarm[0].RunAsync("verify", Model)).ExitCode == 6, "the bit to be seen");
+            async () => (verified = await swarm[0].RunAsync("verify", Model)).ExitCode == 6,
+            "the flipped bit to be found");
         var bad = verified!.Json.GetProperty("models")[0].GetProperty("bad")[0];
         Assert.False(bad.GetProperty("mending").GetBoolean());
         Assert.Equal(Slices - 1, await Swarm.SlicesHeldAsync(swarm[0]));
@@ -144,7 +146,7 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
         ModelFolder.AssertSame(swarm.At("original"), swarm.At("restored"));
         Assert.Equal(left, ModelFolder.Fingerprint(folder));
 
-        // The owner puts the right bytes back, and says so.
+        // The owner restores the correct bytes and adds the folder again.
         File.Copy(Path.Combine(swarm.At("original"), Shard), Path.Combine(folder, Shard), overwrite: true);
         await swarm.AddAsync(0, folder, Model);
         Assert.Equal(Slices, await Swarm.SlicesHeldAsync(swarm[0]));
@@ -160,14 +162,14 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
     private static async Task<string> AddAsync(Swarm swarm, string folder, string model, int seed)
     {
         ModelFolder.Make(folder, seed, shards: 3, ShardMiB * ModelFolder.MiB);
-        // A time in whole seconds: DateTime has no nanoseconds, and could not put others back.
+        // Use whole seconds: DateTime lacks nanosecond precision, so other times could not be restored exactly.
         File.SetLastWriteTimeUtc(Path.Combine(folder, Shard), DateTime.UnixEpoch.AddDays(20_000));
         await swarm.AddAsync(0, folder, model);
         await swarm.HasCopiesAsync(swarm[0], model, 2);
         return folder;
     }
 
-    /// <summary>A node's copy of a file: those of other models may have the same name.</summary>
+    /// <summary>Finds a node's copy of a file by hash, since files of other models may have the same name.</summary>
     private static string FileOf(Swarm swarm, int node, string original)
     {
         var hash = ModelFolder.HashOf(original);
@@ -186,14 +188,14 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
             case "truncate": Damage.Cut(file, 3 * ModelFolder.MiB); break;
             case "delete": File.Delete(file); break;
             default:
-                // In one step: a daemon that looks in between finds no file, and has no bytes to keep.
+                // Replace atomically, or the daemon might find no file and have nothing to quarantine.
                 var other = ModelFolder.Write(elsewhere, Shard, ShardMiB * ModelFolder.MiB, seed: 77);
                 File.Move(other, file, overwrite: true);
                 break;
         }
     }
 
-    /// <summary>By `verify`; or by the daemon itself, if it came by before.</summary>
+    /// <summary>Asserts that the damage was found, either by <c>verify</c> or earlier by the daemon itself.</summary>
     private static void AssertFound(RunResult verified, DaemonProcess node, string fault, int bad, string model)
     {
         Assert.True(
@@ -203,7 +205,7 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
         Assert.InRange(found.Count, 0, bad);
         foreach (var piece in found)
         {
-            // What is cut off is made longer with zeros when the engine opens the file again.
+            // The engine pads a truncated file with zeros when it reopens it.
             var seen = piece.GetProperty("fault").GetString();
             Assert.True(seen == fault || fault is "cut" or "missing" && seen == "hole", verified.ToString());
             Assert.Equal(Shard, piece.GetProperty("path").GetString());
@@ -212,13 +214,12 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
     }
 
     /// <summary>
-    /// Withdrawn, then fetched, then held: for each slice that was touched, in this order. A slice that was doubted
-    /// with its file, and is right, is not fetched.
+    /// Asserts that each affected slice was withdrawn, fetched and held again, in that order. An intact slice that was
+    /// only suspect because of its file is not fetched.
     /// </summary>
     private static void AssertOrder(DaemonProcess node, string model = Model)
     {
-        // An audit may be the first to find that the slice cannot be read; it says so, and changes nothing.
-        var lines = LinesOf(node, model).Where(line => !line.Contains("cannot be proved", StringComparison.Ordinal))
+        var lines = LinesOf(node, model)
             .GroupBy(line => line[line.IndexOf($"{model}: slice ", StringComparison.Ordinal)..].Split(' ')[2])
             .ToList();
         Assert.NotEmpty(lines);
@@ -232,7 +233,7 @@ public sealed class HealTests(OwnerDonorAndReaderOfLargeSlices shared) : IClassF
         Assert.Contains(lines.SelectMany(l => l), line => line.Contains("fetched again", StringComparison.Ordinal));
     }
 
-    /// <summary>What a node has logged of a model's slices.</summary>
+    /// <summary>Returns the node's log lines about the state of a model's slices.</summary>
     private static IEnumerable<string> LinesOf(DaemonProcess node, string model) =>
         node.Log.Split('\n').Where(line => line.Contains($"{model}: slice ", StringComparison.Ordinal));
 

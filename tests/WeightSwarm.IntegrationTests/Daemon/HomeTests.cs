@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Two nodes behind one router, both with the usual ports.</summary>
+/// <summary>Two nodes behind one router, both using the default ports.</summary>
 public sealed class HomeTests
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
@@ -29,7 +29,7 @@ public sealed class HomeTests
             await node.AskAsync("network", "join", invite);
             await Eventually.True(
                 async () => (await outside.RunAsync("network", "curator", "add", node.Id)).ExitCode == 0, _timeout,
-                () => $"the founder does not know it\n{node.LogTail}");
+                () => $"the founder does not know the node\n{node.LogTail}");
             var model = ModelFolder.Make(work.At($"model{node.Id}"), seed, shards: 1, ModelFolder.MiB);
             await node.CuratesAsync();
             await node.AskAsync("add", model, "--name", $"org/{node.Id}", "--licence", "MIT");
@@ -44,8 +44,10 @@ public sealed class HomeTests
         await ReachAllAsync(outside, nodes, work, "after", before);
     }
 
-    /// <summary>Fetches the model of each node from outside, once all have other ports than before.</summary>
-    /// <returns>Their ports.</returns>
+    /// <summary>
+    /// Waits until each node has external ports that differ from the old ones, restores its model from outside, and
+    /// returns the ports.
+    /// </summary>
     private static async Task<IReadOnlyList<int>> ReachAllAsync(
         DaemonProcess outside, DaemonProcess[] nodes, WorkFolder work, string name, IReadOnlyList<int> old)
     {
@@ -56,22 +58,22 @@ public sealed class HomeTests
             await Eventually.True(
                 async () => (told = await PortsAsync(node)) is { Gossip: > 0, Torrent: > 0 } &&
                     !old.Contains(told.Gossip) && !old.Contains(told.Torrent),
-                _timeout, () => $"it tells {told}\n{node.LogTail}");
+                _timeout, () => $"the node advertises {told}\n{node.LogTail}");
             ports.AddRange([told.Gossip, told.Torrent]);
             await Eventually.True(
                 async () => (await outside.AskAsync("peers")).ToString().Contains(node.Id, StringComparison.Ordinal),
-                _timeout, () => $"it is not known outside\n{outside.LogTail}");
+                _timeout, () => $"the outside node does not know the node\n{outside.LogTail}");
             var model = $"org/{node.Id}";
             await Eventually.True(
                 async () => (await outside.RunAsync("show", model)).ExitCode == 0, _timeout,
-                () => $"{model} is not known outside\n{outside.LogTail}");
+                () => $"the outside node does not know {model}\n{outside.LogTail}");
             await outside.AskAsync("restore", model, work.At($"{name}{node.Id}"));
             ModelFolder.AssertSame(work.At($"model{node.Id}"), work.At($"{name}{node.Id}"));
         }
         return ports;
     }
 
-    /// <summary>What the others are told, once the router has said it.</summary>
+    /// <summary>Returns the ports mapped by the router once the node advertises them, and zeros until then.</summary>
     private static async Task<(int Gossip, int Torrent)> PortsAsync(DaemonProcess node)
     {
         var status = await node.AskAsync("status");

@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>A model in the cache of a hub's clients: added without an option, and mended in place.</summary>
+/// <summary>A model in the Hugging Face cache can be added without options and repaired in place.</summary>
 public sealed class HubCacheTests
 {
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";

@@ -6,14 +6,14 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>Nodes that nobody said where to listen use IPv4 and IPv6.</summary>
+/// <summary>Without --listen, nodes use both IPv4 and IPv6.</summary>
 public sealed class IPv6Tests
 {
     private const string Model = "org/model";
 
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>As behind two routers of providers that give many homes one IPv4 address.</summary>
+    /// <summary>Models two homes behind carrier-grade NAT.</summary>
     [NamespaceFact]
     public async Task Nodes_ThatNobodyCanDialOverIPv4_ReachEachOtherOverIPv6()
     {
@@ -39,7 +39,7 @@ public sealed class IPv6Tests
         await Eventually.True(
             async () => await GossipPortAsync(holder, PrivateInternet.V4(1)) == 0 &&
                 await GossipPortAsync(holder, PrivateInternet.V6(1)) == 6890,
-            _timeout, () => $"it does not say that it can be dialled over IPv6 alone\n{holder.LogTail}");
+            _timeout, () => $"the node does not advertise itself as dialable over IPv6 only\n{holder.LogTail}");
         await founder.AskAsync("network", "curator", "add", holder.Id);
         await holder.CuratesAsync();
         await holder.AskAsync("add", model, "--name", Model, "--licence", "MIT");
@@ -57,7 +57,7 @@ public sealed class IPv6Tests
         using var work = new WorkFolder();
         await using var internet = await PrivateInternet.MakeAsync(machines: 4);
         await internet.TakeIPv6Async(3);
-        // What is said with --listen, and what takes connections then.
+        // The value of --listen, and the address families that then accept connections.
         foreach (var (machine, listen, first, v4, v6) in new[]
         {
             (0, "", "0.0.0.0", true, true), (1, "::", "::", true, true), (2, "0.0.0.0", "0.0.0.0", true, false),
@@ -75,7 +75,7 @@ public sealed class IPv6Tests
         }
     }
 
-    /// <summary>As when the network comes up after the daemon, or the provider gives a home another prefix.</summary>
+    /// <summary>Happens when the network comes up after the daemon, or the ISP assigns a new prefix.</summary>
     [NamespaceFact]
     public async Task Address_ThatComesLater_IsListenedOn_AndTold()
     {

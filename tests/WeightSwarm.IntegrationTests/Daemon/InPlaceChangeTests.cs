@@ -2,14 +2,14 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>An owner's files, served where they lie, while the owner does as owners do.</summary>
+/// <summary>The owner modifies files that are served in place.</summary>
 public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixture<OwnerDonorAndReader>
 {
     private const string Model = "org/model";
     private const string Second = "model-00002-of-00003.bin";
     private const int ShardMiB = 3, Slices = 3 * ShardMiB + 2;
 
-    /// <summary>Far less than the minute after which stamps are looked at anyway.</summary>
+    /// <summary>Well below the one-minute interval at which file stamps are polled anyway.</summary>
     private static readonly TimeSpan _soon = TimeSpan.FromSeconds(30);
 
     [Theory]
@@ -24,10 +24,10 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
         string At(string name) => swarm.At(how, name);
         var (folder, original) = (Make(At("model"), seed), Make(At("original"), seed));
         var file = Path.Combine(folder, Second);
-        // A time in whole seconds: DateTime has no nanoseconds, and could not put others back.
+        // Use whole seconds: DateTime lacks nanosecond precision, so other times could not be restored exactly.
         var stamp = DateTime.UnixEpoch.AddDays(20_000);
         File.SetLastWriteTimeUtc(file, stamp);
-        // What the tests before have left, which is whole.
+        // Earlier cases leave intact slices behind.
         var others = await Swarm.SlicesHeldAsync(swarm[0]);
         Assert.Equal(others, await Swarm.SlicesHeldAsync(swarm[1]));
         await swarm.AddAsync(0, folder, model);
@@ -42,7 +42,7 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
         Assert.Contains(Second, await WarningsAsync(swarm), StringComparison.Ordinal);
         Assert.Contains("folder-changed", await swarm.DiagnosticsAsync(0));
 
-        // The other copy carries on, and nobody is given what the owner made of the file.
+        // The other copy is still served, and the modified file is not.
         Assert.Equal(others + Slices, await Swarm.SlicesHeldAsync(swarm[1]));
         await swarm[2].AskAsync("restore", model, At("restored"));
         ModelFolder.AssertSame(original, At("restored"));
@@ -50,11 +50,11 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
 
         File.Create(Path.Combine(folder, "notes", "empty")).Dispose();
         PutBack(how, file, aside, stamp, original);
-        // The empty file is a new one; that alone costs no slice.
+        // The empty file is new, but that alone does not withdraw a slice.
         if (how is "append" or "truncate") await swarm.AddAsync(0, folder, model);
         await HoldsAsync(swarm, others + Slices, model);
         await swarm.UntilAsync(
-            async () => !(await swarm.DiagnosticsAsync(0)).Contains("folder-changed"), "the warning to end", model);
+            async () => !(await swarm.DiagnosticsAsync(0)).Contains("folder-changed"), "the warning to clear", model);
         ModelFolder.AssertSame(original, folder);
     }
 
@@ -96,7 +96,10 @@ public sealed class InPlaceChangeTests(OwnerDonorAndReader shared) : IClassFixtu
         }
     }
 
-    /// <summary>As it was, if that can be; else the bytes, and the owner has to say so with `add`.</summary>
+    /// <summary>
+    /// Restores the file exactly if possible. Otherwise restores only its bytes, and the owner must run <c>add</c>
+    /// again.
+    /// </summary>
     private static void PutBack(string how, string file, string aside, DateTime stamp, string original)
     {
         if (how == "touch") File.SetLastWriteTimeUtc(file, stamp);

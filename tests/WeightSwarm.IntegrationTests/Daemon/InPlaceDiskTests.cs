@@ -4,13 +4,15 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>An owner's files on disks that are pulled out and plugged in, or that nobody watches.</summary>
+/// <summary>
+/// Files served in place from disks that are unplugged and plugged in again, or that cannot be watched.
+/// </summary>
 public sealed class InPlaceDiskTests
 {
     private const string Model = "org/model", Second = "model-00002-of-00003.bin";
     private const int ShardMiB = 2, Slices = 3 * ShardMiB + 2;
 
-    /// <summary>More than the minute after which all is looked at.</summary>
+    /// <summary>Longer than the one-minute polling interval.</summary>
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(90);
 
     [Fact]
@@ -22,7 +24,7 @@ public sealed class InPlaceDiskTests
         await swarm.AddAsync(0, folder, Model);
         await HoldsAsync(swarm, Slices);
 
-        // While the daemon runs, and while it does not.
+        // Replug the disk, first while the daemon runs and then while it is stopped.
         await disk.PullOutAsync();
         await HoldsAsync(swarm, 0);
         await disk.PlugInAsync();
@@ -32,9 +34,9 @@ public sealed class InPlaceDiskTests
         await disk.PlugInAsync();
         await swarm[0].StartAgainAsync();
         await HoldsAsync(swarm, Slices);
-        await swarm[0].LogsAsync("are the same: served on");
+        await swarm[0].LogsAsync("but are unchanged; still serving them");
 
-        // Of the same size and time, and with other bytes.
+        // Replace a file with different bytes of the same size and modification time.
         await swarm[0].KillAsync();
         var file = Path.Combine(folder, Second);
         var stamp = File.GetLastWriteTimeUtc(file);
@@ -47,7 +49,7 @@ public sealed class InPlaceDiskTests
         await HoldsAsync(swarm, Slices - ShardMiB);
     }
 
-    /// <summary>The limit holds for the daemon alone, which is root in a user namespace of its own.</summary>
+    /// <summary>The inotify limit applies only to the daemon, which runs as root in its own user namespace.</summary>
     [NamespaceFact]
     public async Task Folders_ThatTheSystemDoesNotWatch_AreLookedAt_AndThatIsSaidOnce()
     {
@@ -70,7 +72,7 @@ public sealed class InPlaceDiskTests
             await Eventually.True(
                 async () => await Swarm.SlicesHeldAsync(node) == held, _timeout, () => $"{held} slices: {node.Log}");
         }
-        Assert.Equal(2, node.Log.Split("cannot be watched").Length);
+        Assert.Equal(2, node.Log.Split("Cannot watch ").Length);
     }
 
     private static Task HoldsAsync(Swarm swarm, int slices) => swarm.UntilAsync(

@@ -2,7 +2,9 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon;
 
-/// <summary>An owner's files are served where they lie, never written, and not vouched for once they change.</summary>
+/// <summary>
+/// Files added in place are served from where they are, never written, and withdrawn once they change.
+/// </summary>
 public sealed class InPlaceTests
 {
     private const string Model = "org/model";
@@ -25,7 +27,7 @@ public sealed class InPlaceTests
         await HoldsAsync(swarm, Files - 2);
         await WarnsAsync(swarm, FileOf(0), FileOf(1));
 
-        // While it is stopped: another one shrinks.
+        // While the daemon is stopped, another file is truncated.
         await swarm[0].TerminateAsync(TimeSpan.FromSeconds(30));
         using (var file = File.OpenWrite(Path.Combine(folder, FileOf(2)))) file.SetLength(1000);
         var changed = ModelFolder.Fingerprint(folder);
@@ -34,9 +36,10 @@ public sealed class InPlaceTests
         await WarnsAsync(swarm, FileOf(2));
         await swarm.SeesAsync(swarm[2], 2);
         await swarm
-            .UntilAsync(async () => await HoldersSlicesAsync(swarm, 0) == Files - 3, "the others to know it", Model);
+            .UntilAsync(
+                async () => await HoldersSlicesAsync(swarm, 0) == Files - 3, "the peers to see the withdrawal", Model);
 
-        // The copies elsewhere carry on, together with what is left here.
+        // The other copy and the intact files here are still served.
         await swarm[2].AskAsync("restore", Model, swarm.At("restored"));
         Assert.Equal(original, ModelFolder.Fingerprint(swarm.At("restored")));
         Assert.Equal(changed, ModelFolder.Fingerprint(folder));
@@ -52,7 +55,8 @@ public sealed class InPlaceTests
         var slices = added.GetProperty("model").GetProperty("slices").GetInt32();
         Directory.Move(folder, swarm.At("away"));
         await HoldsAsync(swarm, 0);
-        await swarm.UntilAsync(async () => await HoldersSlicesAsync(swarm, 0) == 0, "the others to know it", Model);
+        await swarm.UntilAsync(
+            async () => await HoldersSlicesAsync(swarm, 0) == 0, "the peers to see the withdrawal", Model);
         var health = await Swarm.HealthAsync(swarm[1], Model);
         Assert.Equal(0, health.GetProperty("copies").GetProperty("counted").GetInt32());
 
@@ -79,7 +83,7 @@ public sealed class InPlaceTests
         },
         $"a warning about {string.Join(" or ", files)}");
 
-    /// <summary>How many slices the node holds, as the last node sees it.</summary>
+    /// <summary>Returns the number of slices a node holds, as seen by the last node.</summary>
     private static async Task<int> HoldersSlicesAsync(Swarm swarm, int node)
     {
         var show = await swarm[swarm.Nodes.Count - 1].AskAsync("show", Model);

@@ -4,13 +4,15 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 
-/// <summary>Speaks with the key of the network's founder.</summary>
+/// <summary>Publishes records signed with the founder's key.</summary>
 internal static class Curator
 {
     private const long EntryTtlMs = 86_400_000;
 
-    /// <summary>Takes a model out of the catalogue, or (active) puts it in again; the record goes out through a daemon
-    /// that knows its entry.</summary>
+    /// <summary>
+    /// Withdraws a model from the catalogue or, if active, restores it. The record is published through a daemon that
+    /// has the model's entry.
+    /// </summary>
     public static async Task SayAsync(DaemonProcess founder, InProcessDaemon through, string model, bool active)
     {
         var inbox = await through.InboxAsync();
@@ -18,7 +20,7 @@ internal static class Curator
             core => (core!.Records.Where(r => r.Kind == RecordKind.Entry).Select(RecordBodies.MapEntry)
                 .Single(e => e.Model == model), core.Network), CancellationToken.None);
         using var key = NodeKey.Load(Directory.EnumerateFiles(founder.State, "founder-*.key").Single());
-        // Numbered by the clock, which is above the numbers that the founder's node has used.
+        // The current time is higher than any sequence number the founder's node has used.
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         var record = EnvelopeCodec.Write(
             key, network, RecordKind.Entry, entry.ModelId.ToArray(),

@@ -2,7 +2,7 @@ using WeightSwarm.IntegrationTests.Daemon.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 
-/// <summary>A donation is given back in which models lie that the catalogue has dropped.</summary>
+/// <summary>Taking back a donation that contains models dropped from the catalogue.</summary>
 public sealed class DroppedModelTests
 {
     private const string Dropped = "org/dropped", Kept = "org/kept";
@@ -40,13 +40,13 @@ public sealed class DroppedModelTests
                 && w.GetString()!.Contains(Path.Combine(donation, "models")));
             Assert.Equal(ModelFolder.HashOf(swarm.At("model", "a.bin")), ModelFolder.HashOf(FileIn(donation)));
 
-            // Taken up again where it lies, if it is catalogued anew.
+            // If the model is catalogued again, the existing files are reused.
             await Curator.SayAsync(swarm[0], node, Dropped, active: true);
             await node.AskAsync("donate", "100MB", donation);
             await swarm.HasCopiesAsync(swarm[0], Dropped, 2);
             await swarm.UntilAsync(
                 async () => (await node.AskAsync("status")).GetProperty("warnings").GetArrayLength() == 0,
-                "the warning to go with its reason");
+                "the warning to clear");
         }
         finally
         {
@@ -54,7 +54,7 @@ public sealed class DroppedModelTests
         }
     }
 
-    /// <summary>What the catalogue names is handed over first; only then what it does not name is let go.</summary>
+    /// <summary>Catalogued models are handed over first; uncatalogued ones are released only after that.</summary>
     [Fact]
     public async Task DonateNothing_WithAnotherModel_HandsThatOneOverFirst()
     {

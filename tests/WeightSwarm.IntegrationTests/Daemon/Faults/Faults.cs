@@ -2,7 +2,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 
-/// <summary>What an engine meets when it writes.</summary>
+/// <summary>The error injected into the engine's writes.</summary>
 internal enum WriteFault
 {
     None,
@@ -12,7 +12,7 @@ internal enum WriteFault
     NoSpace,
 }
 
-/// <summary>What is wrong with the disk of one daemon now. Switched by a test, asked from any thread.</summary>
+/// <summary>The disk faults injected into one daemon. Set by a test and read from any thread.</summary>
 internal sealed class Faults
 {
     private volatile WriteFault _write;
@@ -22,49 +22,49 @@ internal sealed class Faults
     private volatile Action? _reading;
     private int _writesRefused, _flushesRefused;
 
-    /// <summary>Every write of a piece that was fetched ends so.</summary>
+    /// <summary>The result of every write of a downloaded piece.</summary>
     public WriteFault Write
     {
         get => _write;
         set => _write = value;
     }
 
-    /// <summary>Every flush ends so; null: well.</summary>
+    /// <summary>Creates the exception that every flush throws; null for none.</summary>
     public Func<Exception>? Flush
     {
         get => _flush;
         set => _flush = value;
     }
 
-    /// <summary>Reads of files of that name end with EIO; empty: none.</summary>
+    /// <summary>Name of the files whose reads fail with EIO; empty for none.</summary>
     public string Unreadable
     {
         get => _unreadable;
         set => _unreadable = value;
     }
 
-    /// <summary>Called at every read; null: nobody is.</summary>
+    /// <summary>Optional callback for every read.</summary>
     public Action? Reading
     {
         get => _reading;
         set => _reading = value;
     }
 
-    /// <summary>The engine has only begun to look at this torrent, and knows of none of its pieces; empty:
-    /// none.</summary>
+    /// <summary>
+    /// Key of a torrent that appears to be at the start of a check, with no pieces known; empty for none.
+    /// </summary>
     public string Checking
     {
         get => _checking;
         set => _checking = value;
     }
 
-    /// <summary>Tells the daemon of an event that the engine did not have; set by the engine that is read.</summary>
+    /// <summary>Injects an engine event into the daemon. Set by the engine whose events are being read.</summary>
     public Action<TorrentEvent>? Tell { get; set; }
 
-    /// <summary>How often a torrent was stopped by a write.</summary>
+    /// <summary>Number of times a failed write stopped a torrent.</summary>
     public int WritesRefused => Volatile.Read(ref _writesRefused);
 
-    /// <summary>How many flushes failed.</summary>
     public int FlushesRefused => Volatile.Read(ref _flushesRefused);
 
     public void CountWrite() => Interlocked.Increment(ref _writesRefused);

@@ -5,8 +5,8 @@ using WeightSwarm.Torrent;
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 
 /// <summary>
-/// A daemon whose disk fails, among daemons that are well: nothing is advertised that is not there, the owner is told,
-/// and the network goes on.
+/// One daemon with a failing disk among healthy ones: it advertises only what it has and warns its owner, and the
+/// network keeps working.
 /// </summary>
 public sealed class FaultyDiskTests
 {
@@ -24,14 +24,14 @@ public sealed class FaultyDiskTests
 
         faulty.Faults.Unreadable = Shard;
         Assert.Equal(6, (await faulty.RunAsync("verify", Model)).ExitCode);
-        AssertInOrder(faulty.Log, "is withdrawn", "is drained");
+        AssertInOrder(faulty.Log, "is withdrawn", "Draining the donation");
         Assert.Equal("draining", await StateAsync(faulty));
-        await swarm.UntilAsync(() => WarnsAsync(faulty, "cannot be read"), "the owner to be told", Model);
+        await swarm.UntilAsync(() => WarnsAsync(faulty, "cannot be read"), "the warning", Model);
         Assert.True(await HeldAsync(faulty) < Slices, faulty.Log);
         await swarm[1].AskAsync("restore", Model, swarm.At("restored"));
         ModelFolder.AssertSame(folder, swarm.At("restored"));
 
-        // Another one takes over what is lost, and what is handed over.
+        // Another node takes over both the lost slices and those handed over.
         await swarm.DonateAsync(1, "100MB");
         await swarm.UntilAsync(
             async () => await Swarm.SlicesHeldAsync(swarm[1]) == Slices && await HeldAsync(faulty) == 0,
@@ -40,8 +40,8 @@ public sealed class FaultyDiskTests
     }
 
     /// <summary>
-    /// The end of a check comes late, when the torrent was taken out and put in again and is being checked anew: it
-    /// says nothing of the pieces that are known by then.
+    /// A check's completion event arrives after the torrent was removed and added again, during a new check. The pieces
+    /// known at that moment are therefore incomplete.
     /// </summary>
     [Fact]
     public async Task EndOfAnEarlierCheck_ThatComesLate_WithdrawsNothing()
@@ -54,7 +54,7 @@ public sealed class FaultyDiskTests
 
         faulty.Faults.Checking = listed.GetProperty("info_hash_v2").GetString()!;
         faulty.Faults.Tell!(new TorrentChecked(faulty.Faults.Checking));
-        // Custody works in order: when this is proposed and served, what came before is done with.
+        // The replica loop works in order, so the event has been handled once this model is proposed and served.
         var other = ModelFolder.Make(swarm.At("other"), seed: 9, shards: 1, 1000);
         await faulty.AskAsync("add", other, "--name", Other, "--licence", "MIT");
 
@@ -70,12 +70,12 @@ public sealed class FaultyDiskTests
         faulty.Faults.Write = WriteFault.Disk;
         await AddAsync(swarm, Model, seed: 1);
         await swarm.UntilAsync(async () => await StateAsync(faulty) == "draining", "the donation to be drained", Model);
-        await swarm.UntilAsync(() => WarnsAsync(faulty, "Input/output error"), "the owner to be told", Model);
+        await swarm.UntilAsync(() => WarnsAsync(faulty, "Input/output error"), "the warning", Model);
         await swarm.UntilAsync(() => HasAsync(swarm, Model, counted: 1, fetching: 0), "its claims to end", Model);
         Assert.Equal(0, await HeldAsync(faulty));
         var refused = faulty.Faults.WritesRefused;
 
-        // Its owner has looked: the disk is sound.
+        // The owner has checked the disk and found it healthy.
         faulty.Faults.Write = WriteFault.None;
         await faulty.AskAsync("donate", "100MB", swarm.At("donation"));
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
@@ -92,10 +92,11 @@ public sealed class FaultyDiskTests
 
         faulty.Faults.Write = WriteFault.NoSpace;
         await AddAsync(swarm, Other, seed: 2);
-        await swarm.UntilAsync(() => WarnsAsync(faulty, "no space left"), "the owner to be told", Other);
-        // It tries again, later each time; what it waits for, it says.
+        await swarm.UntilAsync(() => WarnsAsync(faulty, "no space left"), "the warning", Other);
+        // The node retries with backoff and reports what it is waiting for.
         await swarm.UntilAsync(
-            async () => (await DonationAsync(faulty)).GetProperty("reason").GetString()!.Contains("refused a write")
+            async () => (await DonationAsync(faulty)).GetProperty("reason")
+                .GetString()!.Contains("a write to its volume failed")
                 && await HasAsync(swarm, Other, counted: 1, fetching: 0), "its claims to end", Other);
         Assert.Equal("present", await StateAsync(faulty));
         Assert.Equal(Slices, await HeldAsync(faulty));
@@ -114,14 +115,14 @@ public sealed class FaultyDiskTests
         faulty.Faults.Flush = () => new TorrentEngineException("the disk cache cannot be written");
         await AddAsync(swarm, Model, seed: 1);
         await swarm.UntilAsync(
-            () => WarnsAsync(faulty, "cannot be brought to disk"), "the owner to be told", Model);
+            () => WarnsAsync(faulty, "cannot be written to disk"), "the warning", Model);
         await swarm.UntilAsync(() => HasAsync(swarm, Model, counted: 1, fetching: 0), "its claims to end", Model);
         Assert.Equal(0, await HeldAsync(faulty));
 
         faulty.Faults.Flush = null;
         await swarm.HasCopiesAsync(swarm[0], Model, 2);
-        Assert.False(await WarnsAsync(faulty, "cannot be brought to disk"), faulty.Log);
-        AssertInOrder(faulty.Log, "cannot be brought to disk", "are here from an earlier run");
+        Assert.False(await WarnsAsync(faulty, "cannot be written to disk"), faulty.Log);
+        AssertInOrder(faulty.Log, "cannot be flushed to disk", "from an earlier run");
     }
 
     [Fact]
@@ -134,10 +135,10 @@ public sealed class FaultyDiskTests
         await swarm.UntilAsync(async () => await StateAsync(faulty) == "draining", "the donation to be drained", Model);
         await swarm.UntilAsync(() => HasAsync(swarm, Model, counted: 1, fetching: 0), "its claims to end", Model);
         Assert.Equal(0, await HeldAsync(faulty));
-        await swarm.UntilAsync(() => WarnsAsync(faulty, "its disk is broken"), "the owner to be told", Model);
+        await swarm.UntilAsync(() => WarnsAsync(faulty, "its disk is broken"), "the warning", Model);
     }
 
-    /// <summary>A bug in what runs beside the loop does not die silently there.</summary>
+    /// <summary>An unexpected exception in background work is not swallowed.</summary>
     [Fact]
     public async Task Flush_EndsWithABug_TheDaemonStopsAndSaysWhy()
     {
@@ -146,7 +147,7 @@ public sealed class FaultyDiskTests
         faulty.Faults.Flush = () => new InvalidOperationException("nobody has thought of this");
         await AddAsync(swarm, Model, seed: 1);
         Assert.Equal(1, await faulty.EndAsync());
-        Assert.Contains("Critical: CustodyLoop failed", faulty.Log, StringComparison.Ordinal);
+        Assert.Contains("Critical: ReplicaLoop failed", faulty.Log, StringComparison.Ordinal);
         Assert.Contains("nobody has thought of this", faulty.Log, StringComparison.Ordinal);
     }
 
@@ -190,6 +191,6 @@ public sealed class FaultyDiskTests
     private static void AssertInOrder(string log, string first, string second)
     {
         var (a, b) = (log.IndexOf(first, StringComparison.Ordinal), log.IndexOf(second, StringComparison.Ordinal));
-        Assert.True(a >= 0 && a < b, $"'{first}' is to come before '{second}' in\n{log}");
+        Assert.True(a >= 0 && a < b, $"expected '{first}' before '{second}' in\n{log}");
     }
 }

@@ -8,7 +8,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 
-/// <summary>Makes engines whose disk has faults.</summary>
+/// <summary>Creates engines with injected disk faults.</summary>
 internal sealed class FaultyEngines(Faults faults) : IEngineFactory
 {
     public ITorrentEngine Create(TorrentEngineOptions options) =>
@@ -16,8 +16,8 @@ internal sealed class FaultyEngines(Faults faults) : IEngineFactory
 }
 
 /// <summary>
-/// The daemon's own engine, but for what its disk refuses: as the contract has it, a refused write is told once, and
-/// stops the torrent until it is added anew.
+/// Wraps the real engine and injects disk faults. As the engine contract requires, a failed write is reported once and
+/// stops the torrent until it is added again.
 /// </summary>
 internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorrentEngine
 {
@@ -41,7 +41,7 @@ internal sealed class FaultyEngine(ITorrentEngine engine, Faults faults) : ITorr
                 continue;
             }
             if (IsStopped(piece)) continue;
-            // What comes late, of a torrent that was removed meanwhile, is not a write any more.
+            // A late event from a torrent that has since been removed does not count as a write.
             if (faults.Write == WriteFault.None || !_torrents.TryGetValue(piece.Key, out var torrent)
                 || torrent.Addition != piece.AdditionId)
             {

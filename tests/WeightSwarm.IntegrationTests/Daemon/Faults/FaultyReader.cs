@@ -2,7 +2,7 @@ using WeightSwarm.Node.Storage.Scrub;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 
-/// <summary>Reads like the daemon, but for the files that the disk does not give.</summary>
+/// <summary>Wraps the real disk reader and fails reads of the file marked unreadable.</summary>
 internal sealed class FaultyReader(Faults faults) : IScrubReader
 {
     private const int InputOutput = 5; // EIO

@@ -17,7 +17,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Faults;
 
-/// <summary>A whole daemon inside the test, whose disk can be made to fail, and the CLI that talks to it.</summary>
+/// <summary>A complete daemon that runs in the test process, with injectable disk faults and CLI access.</summary>
 internal sealed class InProcessDaemon : IAsyncDisposable
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
@@ -45,15 +45,13 @@ internal sealed class InProcessDaemon : IAsyncDisposable
     /// <summary>The state folder.</summary>
     public string State { get; }
 
-    /// <summary>What is wrong with its disk.</summary>
     public Faults Faults { get; } = new();
 
-    /// <summary>Everything that it logged.</summary>
     public string Log => string.Join('\n', _log.Lines);
 
-    /// <summary>Starts a daemon and returns when it answers.</summary>
-    /// <param name="state">Its state folder.</param>
-    /// <param name="time">Its clock; null: that of the machine.</param>
+    /// <summary>
+    /// Starts a daemon on a state folder and waits until it responds. Uses the system clock by default.
+    /// </summary>
     public static async Task<InProcessDaemon> StartAsync(string state, TimeProvider? time = null)
     {
         var daemon = new InProcessDaemon(state, time ?? TimeProvider.System);
@@ -61,29 +59,29 @@ internal sealed class InProcessDaemon : IAsyncDisposable
             async () => daemon._running.IsCompleted
                 || File.Exists(StateFolder.GetControlSocketPath(state))
                 && (await daemon.RunAsync("status")).ExitCode == 0,
-            _timeout, () => $"the daemon on {state} does not answer\n{daemon.Log}");
+            _timeout, () => $"the daemon on {state} is not responding\n{daemon.Log}");
         if (daemon._running.IsCompleted) await daemon._running;
         return daemon;
     }
 
-    /// <summary>Runs a verb against it, with --json.</summary>
+    /// <summary>Runs a command with --json.</summary>
     public Task<RunResult> RunAsync(params string[] verb) =>
         CommandLineUnderTest.RunAsync(["--state", State, "--json", .. verb]);
 
-    /// <summary>Runs a verb that must succeed; answers its JSON.</summary>
+    /// <summary>Runs a command that must succeed and returns its JSON.</summary>
     public async Task<JsonElement> AskAsync(params string[] verb) => (await RunAsync(verb)).Succeeded().Json;
 
-    /// <summary>The queue in front of its core.</summary>
+    /// <summary>Returns the input queue of the daemon's core.</summary>
     public Task<SwarmInbox> InboxAsync() => _inbox.Task;
 
-    /// <summary>Returns when it has ended by itself, with its exit code.</summary>
-    public Task<int> EndAsync() => Eventually.Ends(_running, _timeout, () => $"it still runs\n{Log}");
+    /// <summary>Waits for the daemon to exit by itself and returns its exit code.</summary>
+    public Task<int> EndAsync() => Eventually.Ends(_running, _timeout, () => $"the daemon is still running\n{Log}");
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await Eventually.Ends(_running, _timeout, () => $"it does not stop\n{Log}");
+        await Eventually.Ends(_running, _timeout, () => $"the daemon did not stop\n{Log}");
         _stop.Dispose();
     }
 
@@ -101,7 +99,7 @@ internal sealed class InProcessDaemon : IAsyncDisposable
         services.AddSingleton<Func<IScrubReader>>(() => new FaultyReader(Faults));
     }
 
-    /// <summary>The signals of this process are the test runner's.</summary>
+    /// <summary>Leaves process signals to the test runner.</summary>
     private sealed class NoSignals : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

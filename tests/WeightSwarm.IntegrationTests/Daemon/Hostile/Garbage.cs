@@ -5,51 +5,51 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Hostile;
 
-/// <summary>What a hostile peer sends.</summary>
+/// <summary>The kinds of traffic a hostile peer sends.</summary>
 internal enum Garbage
 {
-    /// <summary>Bytes where a TLS handshake belongs.</summary>
+    /// <summary>Random bytes instead of a TLS handshake.</summary>
     NoHandshake,
-    /// <summary>A handshake, then bytes where HTTP/2 belongs.</summary>
+    /// <summary>A TLS handshake, then random bytes instead of HTTP/2.</summary>
     NoHttp,
-    /// <summary>Bytes where a gRPC message belongs.</summary>
+    /// <summary>Random bytes instead of a gRPC message.</summary>
     NoMessages,
-    /// <summary>Well-cut messages of bytes that are no frame.</summary>
+    /// <summary>Correctly delimited messages that are not valid frames.</summary>
     NoFrames,
-    /// <summary>A message that says it has a gibibyte.</summary>
+    /// <summary>A message with a declared length of 1 GiB.</summary>
     HugeLength,
-    /// <summary>A message that says it is compressed.</summary>
+    /// <summary>A message flagged as compressed.</summary>
     Compressed,
-    /// <summary>A hello, then records that nobody signed.</summary>
+    /// <summary>A hello, then records with invalid signatures.</summary>
     ForgedRecords,
     /// <summary>A hello, then records from the future.</summary>
     FutureRecords,
-    /// <summary>A hello, then one honest frame over and over.</summary>
+    /// <summary>A hello, then an endless stream of valid pings.</summary>
     Pings,
-    /// <summary>A hello, then content that nobody asked for.</summary>
+    /// <summary>A hello, then unrequested content.</summary>
     UnaskedContent,
     /// <summary>A hello, then ids of records that do not exist.</summary>
     FalsePromises,
 }
 
-/// <summary>Makes what a hostile peer sends; the same for the same seed.</summary>
+/// <summary>Generates a hostile peer's traffic from a seed.</summary>
 internal sealed class GarbageMaker(Garbage kind, NetworkId network, int seed)
 {
     private readonly Random _random = new(seed);
 
-    /// <summary>Whether the bytes follow a handshake.</summary>
+    /// <summary>Whether the bytes follow a TLS handshake.</summary>
     public bool IsTls => kind >= Garbage.NoHttp;
 
     /// <summary>Whether the bytes go into a gRPC stream.</summary>
     public bool IsGrpc => kind >= Garbage.NoMessages;
 
-    /// <summary>What opens a stream.</summary>
+    /// <summary>Returns the first bytes of a stream.</summary>
     public byte[] Opening() => kind >= Garbage.ForgedRecords ? Message(new Frame
     {
         Hello = new Hello { NetworkId = ByteString.CopyFrom(network.Hash.ToArray()), Protocol = 1 },
     }.ToByteArray()) : [];
 
-    /// <summary>More bytes for a stream that is open.</summary>
+    /// <summary>Returns the next bytes of an open stream.</summary>
     public byte[] Next() => kind switch
     {
         Garbage.NoFrames => Message(Noise(16 * 1024)),

@@ -10,8 +10,8 @@ using WeightSwarm.Node.State.Store;
 namespace WeightSwarm.IntegrationTests.Daemon.Hostile;
 
 /// <summary>
-/// A peer with a key of its own that sends garbage as fast as it is let, up to a rate, and dials again as soon as it is
-/// closed. On loopback, or in networks that are set apart for tests (RFC 2544), only.
+/// A peer with its own key that sends garbage at up to a given rate and redials as soon as it is disconnected. It only
+/// connects to loopback or the RFC 2544 test range.
 /// </summary>
 internal sealed class HostilePeer : IDisposable
 {
@@ -27,12 +27,6 @@ internal sealed class HostilePeer : IDisposable
     private readonly X509Certificate2 _certificate;
     private long _bytesSent, _connections;
 
-    /// <param name="victim">Whom it attacks.</param>
-    /// <param name="network">Which network it pretends to belong to.</param>
-    /// <param name="kind">What it sends.</param>
-    /// <param name="seed">Of what it sends.</param>
-    /// <param name="bytesPerSecond">At most.</param>
-    /// <param name="every">Keeps its rate.</param>
     public HostilePeer(
         IPEndPoint victim, NetworkId network, Garbage kind, int seed, int bytesPerSecond,
         Func<TimeSpan, CancellationToken, IAsyncEnumerable<int>> every)
@@ -48,16 +42,16 @@ internal sealed class HostilePeer : IDisposable
 
     public NodeId Id => _key.Id;
 
-    /// <summary>Whether the victim learns who it is, and so can ban it.</summary>
+    /// <summary>Whether the victim learns this peer's id and can therefore ban it.</summary>
     public bool ShowsItself => _garbage.IsGrpc;
 
-    /// <summary>Handed to the system, bytes.</summary>
+    /// <summary>Bytes passed to the operating system.</summary>
     public long BytesSent => Interlocked.Read(ref _bytesSent);
 
-    /// <summary>Times it got as far as sending.</summary>
+    /// <summary>Number of connections that got as far as sending.</summary>
     public long Connections => Interlocked.Read(ref _connections);
 
-    /// <summary>Attacks until it is cancelled.</summary>
+    /// <summary>Sends garbage until cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         try
@@ -66,7 +60,7 @@ internal sealed class HostilePeer : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // The attack is over.
+            // Cancellation is the normal way to stop.
         }
     }
 
@@ -86,7 +80,7 @@ internal sealed class HostilePeer : IDisposable
         catch (Exception e) when (
             e is IOException or HttpRequestException or SocketException or AuthenticationException)
         {
-            // Thrown out, as it deserves.
+            // Being disconnected is expected.
         }
     }
 
@@ -118,7 +112,7 @@ internal sealed class HostilePeer : IDisposable
         request.Headers.TE.ParseAdd("trailers");
         request.Content.Headers.ContentType = new("application/grpc");
         using var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stop);
-        // Its answers are read and thrown away, or it would stop itself.
+        // Discard the responses, or flow control would stall the stream.
         await response.Content.CopyToAsync(Stream.Null, stop);
     }
 
