@@ -4,18 +4,18 @@ using WeightSwarm.Node.Platform.Runtime;
 
 namespace WeightSwarm.Tests.Cli;
 
-/// <summary>How a run of the command line ended.</summary>
+/// <summary>Exit code and output of a CLI run.</summary>
 internal sealed record CliResult(int Code, string Out, string Error);
 
-/// <summary>One run of the command line in this process.</summary>
+/// <summary>Runs the CLI in this process.</summary>
 internal sealed class CliRun
 {
     public bool IsTerminal { get; init; }
 
-    /// <summary>Columns of the terminal.</summary>
+    /// <summary>Terminal width in columns.</summary>
     public int Width { get; init; } = 80;
 
-    /// <summary>What is typed; null: input is no terminal.</summary>
+    /// <summary>Text typed at prompts, or null if standard input is not a terminal.</summary>
     public string? Answers { get; init; }
 
     public Dictionary<string, string> Variables { get; init; } = [];

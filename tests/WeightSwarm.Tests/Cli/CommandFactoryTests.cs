@@ -2,7 +2,7 @@ using WeightSwarm.Cli;
 
 namespace WeightSwarm.Tests.Cli;
 
-/// <summary>A command line with one verb alone is read as the one with all of them reads it.</summary>
+/// <summary>Building only the named command parses arguments the same way as building all commands.</summary>
 public sealed class CommandFactoryTests
 {
     private readonly CommandLine _commandLine;

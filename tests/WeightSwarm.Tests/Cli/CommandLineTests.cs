@@ -35,11 +35,11 @@ public class CommandLineTests
     [InlineData("see 'weightswarm network create --help'", "network", "create", "n", "--domains", "street")]
     [InlineData("see 'weightswarm add --help'", "add")]
     [InlineData("see 'weightswarm restore --help'", "restore", "org/model")]
-    [InlineData("MODEL and DIR are both needed", "restore")]
-    [InlineData("--into goes with --drill", "restore", "org/model", "/tmp/x", "--into", "/tmp/y")]
-    [InlineData("a drill leaves nothing in DIR", "restore", "--drill", "org/model", "/tmp/x")]
-    [InlineData("a drill tries a whole model", "restore", "--drill", "--verify")]
-    [InlineData("give --up RATE, --down RATE, or both", "limits", "set", "--when", "sat")]
+    [InlineData("MODEL and DIR are both required", "restore")]
+    [InlineData("--into requires --drill", "restore", "org/model", "/tmp/x", "--into", "/tmp/y")]
+    [InlineData("--drill takes no DIR", "restore", "--drill", "org/model", "/tmp/x")]
+    [InlineData("--drill tests a complete model", "restore", "--drill", "--verify")]
+    [InlineData("specify --up RATE, --down RATE, or both", "limits", "set", "--when", "sat")]
     [InlineData("'soon' is not a duration", "drain", "--deadline", "soon")]
     [InlineData("'7' is not a duration", "donate", "0", "--deadline", "7")]
     [InlineData("'fast' is not a rate", "limits", "set", "--up", "fast")]
@@ -96,7 +96,7 @@ public class CommandLineTests
         var result = await CliRun.Of("--state", folder, "ls");
         Directory.Delete(folder);
         Assert.Equal(4, result.Code);
-        Assert.Contains($"'{folder}/control.sock' (there is no such socket)", result.Error, StringComparison.Ordinal);
+        Assert.Contains($"'{folder}/control.sock' (no such socket)", result.Error, StringComparison.Ordinal);
         Assert.Contains($"start it with 'weightswarm --state {folder} daemon'", result.Error, StringComparison.Ordinal);
     }
 
@@ -110,7 +110,7 @@ public class CommandLineTests
             var result = await CliRun.Of("--state", folder, "--json", "status");
             Assert.Equal(4, result.Code);
             Assert.Contains("\"code\": \"daemon-unreachable\"", result.Error, StringComparison.Ordinal);
-            Assert.Contains("nobody listens there", result.Error, StringComparison.Ordinal);
+            Assert.Contains("connection refused", result.Error, StringComparison.Ordinal);
         }
         Directory.Delete(folder, recursive: true);
     }
@@ -184,11 +184,11 @@ public class CommandLineTests
         using var interrupt = new CancellationTokenSource();
         var run = daemon.RunAsync(new CliRun(), ["restore", "org/model", "/tmp/x"], interrupt.Token);
         await Eventually.True(
-            () => daemon.Control.Requests.Count == 1, _deadline, () => "the daemon was not asked for anything");
+            () => daemon.Control.Requests.Count == 1, _deadline, () => "the daemon received no request");
         await interrupt.CancelAsync();
-        var result = await Eventually.Ends(run, _deadline, () => "the command still runs");
+        var result = await Eventually.Ends(run, _deadline, () => "the command is still running");
         Assert.Equal(
-            (130, "weightswarm: interrupted: the same command goes on where it stopped\n"),
+            (130, "weightswarm: interrupted: run the same command again to resume\n"),
             (result.Code, result.Error));
         await Eventually.Ends(cancelled.Task, _deadline, () => "the daemon's call was not cancelled");
     }
@@ -241,7 +241,7 @@ public class CommandLineTests
         foreach (var bad in new[] { "10.0.0.1", ":1", "host:0", "host:65536", "a,b:1", "fd00::1:1", "a b:1", "[x]:1" })
         {
             var result = await run.RunAsync(["--state", "/tmp/s", "daemon", "--dht-node", bad]);
-            Assert.True(result.Code == 2, $"{bad} was taken");
+            Assert.True(result.Code == 2, $"{bad} was accepted");
             Assert.Contains(bad, result.Error, StringComparison.Ordinal);
         }
     }

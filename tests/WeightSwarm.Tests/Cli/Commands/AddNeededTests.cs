@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary><c>add</c> of a model that does not run without others, which nobody keeps.</summary>
+/// <summary><c>add</c> of a model that depends on models the network does not have.</summary>
 public class AddNeededTests
 {
     private const string Adapter = "org/adapter", Base = "org/base", Code = "org/code", Folder = "/dev";
@@ -17,9 +17,9 @@ public class AddNeededTests
         var (result, requests) = await RunAsync(answers, "add", Adapter);
         Assert.Equal([Adapter, Base, Code, .. added], requests);
         if (added.Length == 0) return;
-        Assert.Contains("To run, it also needs org/base, which nobody keeps: 16.1 GB, MIT", result.Error,
+        Assert.Contains("It also needs org/base, which the network does not have: 16.1 GB, MIT", result.Error,
             StringComparison.Ordinal);
-        Assert.Contains("Publish those, too? [y/N]", result.Error, StringComparison.Ordinal);
+        Assert.Contains("Publish those too? [y/N]", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public class AddNeededTests
         var (result, requests) = await RunAsync("y\n", "add", "org/gated-adapter");
         Assert.Equal(0, result.Code);
         Assert.Contains(
-            "org/gated-adapter needs org/gated (base model) to run, which cannot be added: accept its terms",
+            "org/gated-adapter needs org/gated (base model), which cannot be added: accept its terms",
             result.Error.Replace("\n  ", " ", StringComparison.Ordinal), StringComparison.Ordinal);
         Assert.Equal(["org/gated-adapter", "org/gated", "org/gated-adapter"], requests);
     }
@@ -60,12 +60,15 @@ public class AddNeededTests
         };
         var result = await FakeDaemon.Run(new AddEvent { Result = added }, "add", "org/model");
         Assert.EndsWith(
-            "\nTo run, it also needs meta-llama/Llama-3.1-8B (base model): nobody keeps it. Add it: "
-                + "'weightswarm add meta-llama/Llama-3.1-8B'\n", result.Out, StringComparison.Ordinal);
+            "\nIt also needs meta-llama/Llama-3.1-8B (base model): not in the network. Add it: 'weightswarm add " +
+            "meta-llama/Llama-3.1-8B'\n", result.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("org/kept", result.Out, StringComparison.Ordinal);
     }
 
-    /// <summary>What the daemon was asked to look at, in order, and then to add, which it does at once.</summary>
+    /// <summary>
+    /// Runs the CLI and returns the previewed paths in order, then the added paths, sorted because adds run
+    /// concurrently.
+    /// </summary>
     private static async Task<(CliResult Result, List<string> Requests)> RunAsync(string? answers, params string[] args)
     {
         var previews = 0;
@@ -78,7 +81,7 @@ public class AddNeededTests
         daemon.Answer(new AddEvent { Result = new AddResult { Model = Samples.Model() } });
         var result = await daemon.RunAsync(new CliRun { IsTerminal = answers is not null, Answers = answers }, args);
         var requests = daemon.Control.Requests.Cast<AddRequest>().ToList();
-        // Files are chosen of what was named, and of nothing else.
+        // --files applies only to the named model, not to its dependencies.
         Assert.All(requests.Where(request => request.Path is Base or Code), r => Assert.Empty(r.FromHub.Files));
         var paths = requests.ConvertAll(request => request.Path);
         return (result, [.. paths[..previews], .. paths[previews..].Order(StringComparer.Ordinal)]);

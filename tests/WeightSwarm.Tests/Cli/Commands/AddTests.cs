@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>When <c>add</c> looks first, and when it asks.</summary>
+/// <summary>When <c>add</c> shows a preview and asks for confirmation.</summary>
 public class AddTests
 {
     private static readonly AddEvent _added = new() { Result = new AddResult { Model = Samples.Model() } };
@@ -56,8 +56,8 @@ public class AddTests
 
     [Theory]
     [InlineData("--from FILE", "add")]
-    [InlineData("/dev/null' lists no model", "add", "--from", "/dev/null")]
-    [InlineData("cannot be read", "add", "--from", "/no/such/list")]
+    [InlineData("/dev/null' lists no models", "add", "--from", "/dev/null")]
+    [InlineData("cannot read the list", "add", "--from", "/no/such/list")]
     public async Task Add_OfNothing_SaysWhatItWants(string words, params string[] arguments)
     {
         var (result, requests) = await RunAsync(null, [Preview], arguments);

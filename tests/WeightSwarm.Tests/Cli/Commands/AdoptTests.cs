@@ -6,14 +6,16 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>What <c>adopt</c> lists, asks and shares.</summary>
+/// <summary>The listing, prompts and sharing of <c>adopt</c>.</summary>
 public sealed class AdoptTests : IDisposable
 {
     private const string Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
 
     private readonly TempFolder _folder = new();
 
-    /// <summary>One that nobody has, one with too few copies, one that is safe, and one that lacks a shard.</summary>
+    /// <summary>
+    /// Creates four models: one unknown to the network, one with too few copies, one safe, and one missing a shard.
+    /// </summary>
     public AdoptTests()
     {
         string[] names = ["org/safe", "org/few", "a-long-organisation/with-a-model-of-a-very-long-name-70B"];
@@ -42,7 +44,7 @@ public sealed class AdoptTests : IDisposable
         var run = new CliRun { Variables = { ["HF_HUB_CACHE"] = _folder.Path("empty") } };
         var result = await run.RunAsync(["adopt", "--scan"]);
         Assert.Equal(0, result.Code);
-        Assert.Contains("No models found; looked in", result.Out, StringComparison.Ordinal);
+        Assert.Contains("No models found; searched", result.Out, StringComparison.Ordinal);
         var text = result.Out.Replace("\n  ", "", StringComparison.Ordinal);
         Assert.Contains(_folder.Path("empty"), text, StringComparison.Ordinal);
     }

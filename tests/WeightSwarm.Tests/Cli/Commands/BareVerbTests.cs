@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>Verbs without a further word show what there is.</summary>
+/// <summary>Commands run without arguments show the current state.</summary>
 public sealed class BareVerbTests
 {
     [Fact]
@@ -26,7 +26,7 @@ public sealed class BareVerbTests
     {
         var result = await CliRun.Of("donate", "--deadline", "7d");
         Assert.Equal(2, result.Code);
-        Assert.Contains("--deadline goes with SIZE", result.Error, StringComparison.Ordinal);
+        Assert.Contains("--deadline requires SIZE", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]

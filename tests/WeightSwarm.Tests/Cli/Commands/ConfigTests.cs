@@ -4,7 +4,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary><c>config</c> with and without a daemon, and the sample file that it prints.</summary>
+/// <summary><c>config</c> with and without a daemon, and the sample file it prints.</summary>
 public sealed class ConfigTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("weightswarm-config-").FullName;
@@ -17,7 +17,7 @@ public sealed class ConfigTests : IDisposable
     public void Sample_IsAFileWithoutErrors_AsItIsAndWithEverySettingTakenUp(bool isTakenUp)
     {
         var text = SampleConfig.Generate();
-        // A remark has a space behind its sign, a setting has none.
+        // Comments have a space after the '#'; commented-out settings do not.
         if (isTakenUp)
             text = string.Join('\n', text.Split('\n').Select(line => line is ['#', not ' ', ..] ? line[1..] : line));
         var settings = Read(text);
@@ -32,7 +32,7 @@ public sealed class ConfigTests : IDisposable
         var result = await CliRun.Of("--state", _folder, "config", "check", path);
         Assert.Equal(2, result.Code);
         Assert.StartsWith($"{path}:2: limits.upload: '3' is not a rate", result.Out, StringComparison.Ordinal);
-        Assert.Contains($"{path}:3: a text needs quotes", result.Out, StringComparison.Ordinal);
+        Assert.Contains($"{path}:3: text must be quoted", result.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class ConfigTests : IDisposable
         var path = Write("[limits]\nupload = '3 MB/s'\n");
         var result = await CliRun.Of("--state", _folder, "config", "show", "--config", path);
         Assert.Equal(0, result.Code);
-        Assert.Contains("what one would start with", result.Out, StringComparison.Ordinal);
+        Assert.Contains("the settings it would start with", result.Out, StringComparison.Ordinal);
         Assert.Matches($@"limits\.upload +3 MB/s +{path}:2", result.Out);
         Assert.Matches(@"network\.gossip-port +6890 +default", result.Out);
     }
@@ -76,7 +76,7 @@ public sealed class ConfigTests : IDisposable
             },
         };
         var result = await FakeDaemon.Run(reply, "config");
-        Assert.Contains("weightswarm limits set; without it 5 MB/s (/f:2)", result.Out, StringComparison.Ordinal);
+        Assert.Contains("weightswarm limits set; overrides 5 MB/s (/f:2)", result.Out, StringComparison.Ordinal);
         Assert.Contains("default; after a restart 80 (/f:4)", result.Out, StringComparison.Ordinal);
     }
 
@@ -84,10 +84,10 @@ public sealed class ConfigTests : IDisposable
     public async Task Daemon_WithSeveralErrors_TellsAllAndDoesNotStart()
     {
         var path = Write("[limits]\nupload = 3\n[network]\nhttp-port = -1\n");
-        var run = new CliRun { Daemon = (_, _) => throw new InvalidOperationException("it was started") };
+        var run = new CliRun { Daemon = (_, _) => throw new InvalidOperationException("the daemon was started") };
         var result = await run.RunAsync(["--state", _folder, "daemon", "--config", path, "--listen", "here"]);
         Assert.Equal(2, result.Code);
-        Assert.StartsWith("weightswarm: 3 settings are wrong\n", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith("weightswarm: 3 settings are invalid\n", result.Error, StringComparison.Ordinal);
         Assert.Equal(4, result.Error.TrimEnd().Split('\n').Length);
     }
 

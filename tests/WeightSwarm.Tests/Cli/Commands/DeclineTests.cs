@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>decline, declined and accept.</summary>
+/// <summary>The <c>decline</c>, <c>declined</c> and <c>accept</c> commands.</summary>
 public class DeclineTests
 {
     private static DeclinedReply Reply(uint number = 0) => new()
@@ -53,12 +53,12 @@ public class DeclineTests
     {
         var result = await FakeDaemon.Run(Reply(2), "decline", "--licence", "CC-BY-NC-*");
         Assert.Equal("""
-            Rule 2: this node takes nothing of this kind: licence CC-BY-NC-* and larger than 10.0 GB (no room).
-            It covers 2 catalogued models: org/model@r1, org/other@r2
+            Rule 2: this node declines models that match: licence CC-BY-NC-* and larger than 10.0 GB (no room).
+            It matches 2 catalogued models: org/model@r1, org/other@r2
 
-            This node holds some of that already, which stays, counts and is served:
+            This node already stores matching data, which is kept, still counts and is still shared:
               org/model@r1: 2 parts, 2 GB
-            To hand a donated folder over, when others have proved their copies: weightswarm donate 0 PATH
+            To empty a donated folder once other nodes' copies are audited: weightswarm donate 0 PATH
 
             """, result.Out);
     }
@@ -66,7 +66,7 @@ public class DeclineTests
     [Fact]
     public async Task Declined_ListsTheRulesWithTheirNumbers()
     {
-        Assert.Equal("Nothing is declined.\n", (await FakeDaemon.Run(new DeclinedReply(), "declined")).Out);
+        Assert.Equal("No decline rules.\n", (await FakeDaemon.Run(new DeclinedReply(), "declined")).Out);
         Assert.Equal("""
             RULE   DECLINES                                     MODELS   HELD   REASON
                2   licence CC-BY-NC-* and larger than 10.0 GB        2      1   no room
@@ -124,15 +124,15 @@ public class DeclineTests
         await using var daemon = await FakeDaemon.StartAsync();
         daemon.Answer(Reply(7));
         var result = await daemon.RunAsync("accept", "7");
-        Assert.StartsWith("Rule 7 is taken back; 2 rules left.\n", result.Out, StringComparison.Ordinal);
+        Assert.StartsWith("Removed rule 7; 2 rules left.\n", result.Out, StringComparison.Ordinal);
         Assert.Equal(new AcceptRequest { Number = 7 }, Assert.Single(daemon.Control.Requests));
     }
 
     [Theory]
-    [InlineData("give --licence, --larger-than, --name or --hazard", "decline", "--reason", "x")]
+    [InlineData("specify --licence, --larger-than, --name or --hazard", "decline", "--reason", "x")]
     [InlineData("'much' is not a size", "decline", "--larger-than", "much")]
-    [InlineData("'x' is not the number of a rule", "accept", "x")]
-    [InlineData("'0' is not the number of a rule", "accept", "0")]
+    [InlineData("'x' is not a rule number", "accept", "x")]
+    [InlineData("'0' is not a rule number", "accept", "0")]
     public async Task Words_ThatAreWrong_AreNamed_AndEndWithTwo(string message, params string[] args)
     {
         var result = await CliRun.Of(args);

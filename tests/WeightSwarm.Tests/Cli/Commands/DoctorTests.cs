@@ -7,7 +7,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>What people and programs are told of what is wrong, with a daemon and without.</summary>
+/// <summary>Text and JSON output of <c>doctor</c>, with and without a daemon.</summary>
 public sealed class DoctorTests
 {
     private static readonly TroubleInfo _away = new()
@@ -34,7 +34,7 @@ public sealed class DoctorTests
     {
         var result = await FakeDaemon.Run(new StatusReply { Troubles = { _note } }, "doctor");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.StartsWith("All well.\n\nGood to know:\n\n-  No other node gets in.\n", result.Out);
+        Assert.StartsWith("No problems.\n\nNotes:\n\n-  No other node gets in.\n", result.Out);
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class DoctorTests
         daemon.Answer(new StatusReply { Troubles = { _away, _away } });
         var result = await daemon.RunAsync("doctor");
         Assert.Equal(11, result.Code);
-        Assert.StartsWith("2 things need you.\n\n1. The donation /mnt/disk2 is away", result.Out);
+        Assert.StartsWith("2 problems need attention.\n\n1. The donation /mnt/disk2 is away", result.Out);
         Assert.Contains($"weightswarm --state {daemon.StateFolder} donate 0", result.Out, StringComparison.Ordinal);
     }
 
@@ -78,10 +78,10 @@ public sealed class DoctorTests
         using var state = new TempState();
         var result = await CliRun.Of("--state", state.Path, "doctor");
         Assert.Equal((11, ""), (result.Code, result.Error));
-        Assert.StartsWith("1 thing needs you: no daemon runs. Next:", result.Out);
-        Assert.Contains("\n\nNo daemon runs on", result.Out, StringComparison.Ordinal);
+        Assert.StartsWith("1 problem needs attention: the daemon is not running. Next:", result.Out);
+        Assert.Contains("\n\nNo daemon is running for", result.Out, StringComparison.Ordinal);
         Assert.Contains($"weightswarm --state {state.Path} daemon`", result.Out, StringComparison.Ordinal);
-        Assert.Contains("\nNot looked at: the network", result.Out, StringComparison.Ordinal);
+        Assert.Contains("\nNot checked: the network", result.Out, StringComparison.Ordinal);
 
         File.WriteAllText(state.Path + "/node.key", "secret");
         File.SetUnixFileMode(state.Path + "/node.key", UnixFileMode.UserRead | UnixFileMode.OtherRead);
@@ -99,9 +99,9 @@ public sealed class DoctorTests
     }
 
     [Theory]
-    [InlineData("failed", "The service has failed; its last word: weightswarm: port 6890 is taken")]
+    [InlineData("failed", "The service has failed; last log line: weightswarm: port 6890 is taken")]
     [InlineData("inactive", "The service is stopped")]
-    [InlineData("active", "The service is active, and does not answer")]
+    [InlineData("active", "The service is active but is not responding")]
     public async Task Service_ThatIsDown_IsTold_WithItsLastWord(string active, string text)
     {
         using var machine = new FakeMachine();

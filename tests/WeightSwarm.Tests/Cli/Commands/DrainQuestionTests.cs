@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>Somebody who types <c>drain</c> to see what it does loses nothing.</summary>
+/// <summary>Running <c>drain</c> just to see what it does must not lose data.</summary>
 public sealed class DrainQuestionTests
 {
     private static readonly DrainReply _still = new() { SlicesLeft = 3, BytesLeft = 3_000_000, SlicesInPlace = 1 };
@@ -17,8 +17,8 @@ public sealed class DrainQuestionTests
         Assert.Equal(code, result.Code);
         Assert.Equal(asked, actions);
         Assert.Contains("3 MB", result.Error, StringComparison.Ordinal);
-        Assert.Contains("Your own files stay", result.Error, StringComparison.Ordinal);
-        Assert.Contains("weightswarm drain cancel\nBegin? [y/N] ", result.Error, StringComparison.Ordinal);
+        Assert.Contains("Your own files are kept", result.Error, StringComparison.Ordinal);
+        Assert.Contains("weightswarm drain cancel\nStart draining? [y/N] ", result.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -42,7 +42,7 @@ public sealed class DrainQuestionTests
 
     [Fact]
     public async Task Cancel_SaysWhatCameBack() => Assert.StartsWith(
-        "Not draining.\n2 parts came back from the trash",
+        "Not draining.\nRecovered 2 parts from the trash",
         (await FakeDaemon.Run(new DrainReply { SlicesBack = 2 }, "drain", "cancel")).Out, StringComparison.Ordinal);
 
     private static async Task<(CliResult Result, IEnumerable<DrainAction> Actions)> RunAsync(

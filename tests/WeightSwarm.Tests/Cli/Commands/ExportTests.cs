@@ -9,7 +9,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>What <c>export</c> makes in the folders of other programs is what <c>adopt</c> reads there.</summary>
+/// <summary><c>export</c> writes other programs' folders in the layout that <c>adopt</c> reads.</summary>
 public sealed class ExportTests : IDisposable
 {
     private const string Name = "org/Tiny-GGUF", Commit = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";
@@ -67,7 +67,7 @@ public sealed class ExportTests : IDisposable
         var before = Entries();
         var again = await ExportAsync(to);
         Assert.Equal((0, ""), (again.Code, again.Error));
-        Assert.Contains("all there before", again.Out, StringComparison.Ordinal);
+        Assert.Contains("all already present", again.Out, StringComparison.Ordinal);
         Assert.Equal(before, Entries());
         Assert.Equal(LinksAfterExport(), FileMetadata.Read(_folder.Path(Weights))!.Links);
     }
@@ -93,7 +93,7 @@ public sealed class ExportTests : IDisposable
         _folder.Write(Store + "/org/Tiny-GGUF/Tiny-Q4_K_M.gguf", [1]);
         var result = await ExportAsync("lmstudio");
         Assert.Equal(5, result.Code);
-        Assert.Contains("Tiny-Q4_K_M.gguf' is there", result.Error, StringComparison.Ordinal);
+        Assert.Contains("Tiny-Q4_K_M.gguf' already exists", result.Error, StringComparison.Ordinal);
         Assert.Equal([1], File.ReadAllBytes(_folder.Path(Store + "/org/Tiny-GGUF/Tiny-Q4_K_M.gguf")));
     }
 
@@ -164,7 +164,7 @@ public sealed class ExportTests : IDisposable
         Assert.False(Directory.Exists(_folder.Path(".lmstudio")));
     }
 
-    /// <summary>/proc is another file system, from which nothing can be linked.</summary>
+    /// <summary>/proc is a different file system, so its files cannot be linked.</summary>
     [Fact]
     public async Task OnAnotherFileSystem_ACopyIsOffered_AndChecked()
     {
@@ -195,7 +195,7 @@ public sealed class ExportTests : IDisposable
         Assert.All(result.Out.Split('\n'), line => Assert.InRange(TextWrapper.GetWidth(line), 0, 40));
     }
 
-    /// <summary>A file system with reflinks needs no hard link.</summary>
+    /// <summary>Returns the expected link count: 1 if the file system supports reflinks, otherwise 2.</summary>
     private int LinksAfterExport()
     {
         using var source = File.OpenHandle(_folder.Write("probe", [1]));

@@ -2,7 +2,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>What <c>health</c> says of a model that is safe, and needs another one that nobody keeps.</summary>
+/// <summary>
+/// Output of <c>health</c>. The default reply is a safe model with a dependency that the network does not have.
+/// </summary>
 public class HealthTests
 {
     private static readonly HealthReply _reply = new()
@@ -71,8 +73,8 @@ public class HealthTests
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.StartsWith("The model is safe.\n", result.Out);
         Assert.Contains(
-            "org/model: cannot run without org/base (base model, tokenizer): nobody keeps it. Add it: "
-            + "'weightswarm add org/base'\n", result.Out, StringComparison.Ordinal);
+            "org/model: cannot run without org/base (base model, tokenizer): not in the network. Add it: " +
+            "'weightswarm add org/base'\n", result.Out, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -111,7 +113,7 @@ public class HealthTests
         var reply = new HealthReply { Models = { Samples.Health("org/model", "safe", 3) }, CutOff = true };
         var result = await FakeDaemon.Run(reply, "health");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.StartsWith("This node reaches no other, and cannot tell what is safe now", result.Out);
+        Assert.StartsWith("This node cannot reach any peers, so the following may be out of date", result.Out);
         Assert.Contains("\nThe model was safe.\n", result.Out, StringComparison.Ordinal);
     }
 
@@ -122,12 +124,12 @@ public class HealthTests
         var health = Samples.Health("org/model", "critical", 1);
         health.NextCopy = new NextCopyInfo { Bytes = 16_000_000_000, BytesDone = 4_000_000_000, ExpectedMs = now };
         Assert.Contains(
-            "org/model: 1 of 3 copies, the next is on its way, 4 GB of 16 GB, and there at about ",
+            "org/model: 1 of 3 copies, the next one is in progress, 4 GB of 16 GB, expected around ",
             (await FakeDaemon.Run(new HealthReply { Models = { health } }, "health")).Out,
             StringComparison.Ordinal);
         health.NextCopy = new NextCopyInfo { BeginsMs = now, WaitsFor = "the other nodes have just started" };
         Assert.Matches(
-            "org/model: 1 of 3 copies, the next one begins by [0-9:]+, as the other nodes have just started",
+            "org/model: 1 of 3 copies, the next one starts by [0-9:]+, because the other nodes have just started",
             (await FakeDaemon.Run(new HealthReply { Models = { health } }, "health")).Out);
     }
 

@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>The whole of what each verb prints with --json: other programs read it.</summary>
+/// <summary>The complete --json output of each command, which other programs depend on.</summary>
 public class JsonTests
 {
     [Fact]

@@ -5,13 +5,13 @@ namespace WeightSwarm.Tests.Cli.Commands;
 public class LabelsTests
 {
     private const string Counted =
-        "Copies on nodes with the same operator, at one site or in one home network count as one.\n"
-        + "At most half of the copies are to be with one internet provider, two thirds in one country.";
+        "Copies on nodes with the same operator, site or subnet count as one.\nThe network aims for at most half of " +
+        "the copies with one internet provider, and two thirds in one country.";
 
     [Theory]
     [InlineData("subnet", Counted)]
-    [InlineData("node", "In this network every node counts by itself; labels are only told.")]
-    [InlineData("", "Labels are told once this node is in a network.")]
+    [InlineData("node", "In this network every node counts as independent; labels are informational only.")]
+    [InlineData("", "Labels are published once this node joins a network.")]
     public async Task Labels_AsText_SayWhoSharesThemAndWhatTheyAreWorth(string domains, string worth)
     {
         var reply = new LabelsReply
@@ -24,8 +24,8 @@ public class LabelsTests
             Country = "DE",
         };
         var run = await FakeDaemon.Run(reply, "labels");
-        Assert.Equal($"Operator:    acme (as 1 other node)\nSite:        -\nASN:         AS3320 (as 2 other nodes)\n"
-            + $"Country:     DE\n{worth}\n", run.Out);
+        Assert.Equal($"Operator:    acme (shared with 1 other node)\nSite:        -\nASN:         AS3320 (shared " +
+            $"with 2 other nodes)\nCountry:     DE\n{worth}\n", run.Out);
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public class LabelsTests
         var run = await FakeDaemon.Run(new LabelsReply(), "labels", "set");
         Assert.Equal(2, run.Code);
         Assert.Contains(
-            "give one or more of --operator NAME, --site NAME, --asn NUMBER and --country CODE", run.Error,
+            "specify at least one of --operator NAME, --site NAME, --asn NUMBER and --country CODE", run.Error,
             StringComparison.Ordinal);
     }
 
@@ -79,6 +79,6 @@ public class LabelsTests
     {
         var run = await FakeDaemon.Run(new LabelsReply(), "labels", "set", "--asn", asn);
         Assert.Equal(2, run.Code);
-        Assert.Contains($"'{asn}' is not the number of an autonomous system", run.Error, StringComparison.Ordinal);
+        Assert.Contains($"'{asn}' is not an autonomous system number", run.Error, StringComparison.Ordinal);
     }
 }

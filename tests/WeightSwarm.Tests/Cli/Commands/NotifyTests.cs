@@ -54,7 +54,7 @@ public sealed class NotifyTests
     public async Task Notify_WithoutAny_SaysHowToBeTold()
     {
         var run = await FakeDaemon.Run(new ReceiversReply(), "notify");
-        Assert.Equal("Nobody is told when something needs you.\n", run.Out);
+        Assert.Equal("No notification recipients are configured.\n", run.Out);
         Assert.Contains("weightswarm notify add you@example.org", run.Error, StringComparison.Ordinal);
     }
 

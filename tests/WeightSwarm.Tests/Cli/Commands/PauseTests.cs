@@ -19,8 +19,8 @@ public class PauseTests
             new PauseReply { Reasons = { _owner }, ModelsOnlyHere = 2 }, "pause", "90min");
         Assert.Equal("""
             Paused until 18:30: `weightswarm resume` goes on at once.
-            Nothing is sent, fetched or checked meanwhile. What this node holds stays held, and counts.
-            Nobody else who is online has all of 2 models that this node holds: whoever wants those has to wait.
+            Uploads, downloads and checks are suspended. Stored copies are kept and still count.
+            This node has the only complete online copy of 2 models; others cannot download them until it resumes.
 
             """, run.Out);
     }

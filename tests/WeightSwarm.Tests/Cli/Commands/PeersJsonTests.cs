@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>As <see cref="JsonTests"/>: peers.</summary>
+/// <summary>The complete --json output of <c>peers</c>.</summary>
 public class PeersJsonTests
 {
     [Fact]

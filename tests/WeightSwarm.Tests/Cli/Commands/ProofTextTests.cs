@@ -2,12 +2,12 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>A proof is read by people who know neither git nor hashes.</summary>
+/// <summary>Commit proofs are explained for readers who know neither git nor hashes.</summary>
 public sealed class ProofTextTests
 {
-    private const string Others = "those with a SHA-256 are compared by every 'restore', and by 'restore --verify'";
-    private const string Elsewhere = "one that you have from elsewhere, such as a paper, a model card that names it, "
-        + "or an archived page of the model's history";
+    private const string Others = "files with a SHA-256 are compared by every 'restore' and by 'restore --verify'";
+    private const string Elsewhere = "an independent source, such as a paper, a model card that cites it, or an " +
+        "archived page of the model's history";
 
     private static readonly string _commit = new('a', 40);
 
@@ -17,17 +17,17 @@ public sealed class ProofTextTests
         var reply = new ShowReply { Model = Samples.Model(), Proof = Proof(compared: 2) };
         Assert.Equal(
             $"""
-            The files of org/model are those of this commit. Checked offline, now.
+            The files of org/model match this commit (verified offline just now).
 
             Commit:      {_commit}
             Title:       Upload
             Committed:   6 May 2024, by Hub <hub@example.org>
-            Written:     at no known time, by nobody who is named
+            Authored:    date unknown, by an unnamed author
             Signature:   none
-            Binds:       5 files, 3 GB: 2 by SHA-256, 3 by git's own hash
-            Compared:    now, the bytes of 2 files, 90 B; not here whole: 1; {Others}
+            Covers:      5 files, 3 GB: 2 by SHA-256, 3 by git's own hash
+            Compared:    the contents of 2 files, 90 B; 1 not fully stored on this node; {Others}
 
-            Only the commit's id says whose model it is: compare it with {Elsewhere}.
+            Only the commit id shows whose model this is: compare it with {Elsewhere}.
 
             """,
             (await FakeDaemon.Run(reply, "show", "org/model", "--proof")).Out);
@@ -39,7 +39,7 @@ public sealed class ProofTextTests
         var result = new RestoreResult { Model = Samples.Model(), Folder = "/r", Proof = Proof(compared: 5) };
         var restored = await FakeDaemon.Run(new RestoreEvent { Result = result }, "restore", "org/model", "/r");
         Assert.EndsWith(
-            $"\nThey are files of the commit {_commit}: checked offline.\n", restored.Out, StringComparison.Ordinal);
+            $"\nThey match commit {_commit} (verified offline).\n", restored.Out, StringComparison.Ordinal);
 
         result.Proof = new ProofInfo { Problem = "its proof is refused: 'a' is another file in the commit" };
         restored = await FakeDaemon.Run(new RestoreEvent { Result = result }, "restore", "org/model", "/r");

@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>The question of <c>unshare --now</c>, and the text about unlisted models.</summary>
+/// <summary>The confirmation prompt of <c>unshare --now</c>, and the output for unlisted models.</summary>
 public sealed class RemovalTests
 {
     [Theory]
@@ -26,7 +26,7 @@ public sealed class RemovalTests
         var result = await daemon.RunAsync(
             new CliRun { IsTerminal = answer is not null, Answers = answer }, ["unshare", "m", "--now", .. more]);
         Assert.Equal(deletes ? 0 : 1, result.Code);
-        Assert.Contains("last copy online of 2 parts", result.Error, StringComparison.Ordinal);
+        Assert.Contains("last online copy of 2 parts", result.Error, StringComparison.Ordinal);
         var orders = daemon.Control.Requests.Cast<UnshareRequest>().Where(request => !request.Preview);
         Assert.Equal(deletes ? [new UnshareRequest { Model = id, Now = true }] : [], orders);
     }
@@ -39,7 +39,7 @@ public sealed class RemovalTests
     public async Task Health_WithOnlyUnlistedModels_DoesNotClaimThatNoneIsHere()
     {
         var text = (await FakeDaemon.Run(new HealthReply { ModelsUnlisted = 2 }, "health")).Out;
-        Assert.DoesNotContain("No model is here", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("No models yet", text, StringComparison.Ordinal);
         Assert.Contains("2 models on this node", text, StringComparison.Ordinal);
     }
 }

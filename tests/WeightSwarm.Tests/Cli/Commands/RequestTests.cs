@@ -3,7 +3,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>What the verbs ask the daemon for.</summary>
+/// <summary>The request that each command sends to the daemon.</summary>
 public class RequestTests
 {
     private static readonly AddEvent _added = new() { Result = new AddResult { Model = Samples.Model() } };

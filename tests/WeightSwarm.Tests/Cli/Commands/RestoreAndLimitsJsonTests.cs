@@ -3,7 +3,10 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>As <see cref="JsonTests"/>: restore --verify and --drill, limits, and what of them others show.</summary>
+/// <summary>
+/// Output of <c>restore --verify</c>, <c>restore --drill</c> and <c>limits</c>, and the related parts of <c>health</c>
+/// and <c>status</c>.
+/// </summary>
 public class RestoreAndLimitsJsonTests
 {
     private static readonly LimitsInForce _inForce = new()
@@ -124,7 +127,7 @@ public class RestoreAndLimitsJsonTests
             "\"last_drill\": {\n        \"at\": \"2024-05-06T07:08:09.010Z\",\n        \"seconds\": 12.345,", json.Out,
             StringComparison.Ordinal);
         var text = await FakeDaemon.Run(reply, "health");
-        Assert.Matches(@"\na/a: last trial restore \d+ days ago: ok in 12\.3 s\n", text.Out);
+        Assert.Matches(@"\na/a: last test restore \d+ days ago: ok in 12\.3 s\n", text.Out);
     }
 
     [Fact]

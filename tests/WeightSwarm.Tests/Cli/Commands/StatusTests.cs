@@ -5,7 +5,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>What somebody reads who gave disk space, and looks once a week.</summary>
+/// <summary>Output of <c>status</c>, written for a donor who checks it about once a week.</summary>
 public sealed class StatusTests
 {
     public static TheoryData<string> Kinds => [.. _kinds.Select(kind => kind.Name)];
@@ -19,11 +19,11 @@ public sealed class StatusTests
         var result = await FakeDaemon.Run(Well(), "status");
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.Equal("""
-            All well.
+            No problems.
 
             You keep 12 models alive, 340 GB. Yours is one of the last two copies of 2 of them.
 
-            Your disk:   500 GB given, 1.2 GB used, 499 GB free
+            Your disk:   500 GB donated, 1.2 GB used, 499 GB free
             Now:         sending 1.2 MB/s
             Network:     try, 14 other nodes, 12 online
 
@@ -31,7 +31,7 @@ public sealed class StatusTests
     }
 
     [Theory]
-    [InlineData(0, 0, 0, "You keep no model yet.")]
+    [InlineData(0, 0, 0, "This node stores no models yet.")]
     [InlineData(1, 1, 1, "You keep 1 model alive, 340 GB. Yours is the last copy.")]
     [InlineData(1, 0, 1, "Yours is one of the last two copies.")]
     [InlineData(9, 2, 2, "Yours is the last copy of 2 of them.")]
@@ -44,7 +44,7 @@ public sealed class StatusTests
         Assert.Contains(words, await ReadAsync(reply), StringComparison.Ordinal);
     }
 
-    /// <summary>Of each kind of trouble, when it is alone: the first line names it, and what is to be done.</summary>
+    /// <summary>When there is only one problem, the first line gives its summary and remedy.</summary>
     [Theory]
     [MemberData(nameof(Kinds))]
     public async Task Diagnostic_ThatIsAlone_IsNamedInTheFirstLine_WithItsRemedy(string name)
@@ -57,11 +57,11 @@ public sealed class StatusTests
         var lines = await ReadAsync(reply);
         if (kind.Severity == Severity.Note)
         {
-            Assert.StartsWith("All well.\n", lines, StringComparison.Ordinal);
+            Assert.StartsWith("No problems.\n", lines, StringComparison.Ordinal);
             return;
         }
         var next = diagnostic.Command.Length > 0 ? $"`{diagnostic.Command}`" : kind.Remedy;
-        Assert.StartsWith($"1 thing needs you: {kind.Brief}. Next: {next}", lines);
+        Assert.StartsWith($"1 problem needs attention: {kind.Brief}. Next: {next}", lines);
     }
 
     [Fact]
@@ -72,15 +72,15 @@ public sealed class StatusTests
         reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.ModelAtRisk, "", "One copy", remedy)));
         reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.NoSpareNode, "", "Alone", remedy)));
         var one = await ReadAsync(reply);
-        Assert.StartsWith("1 thing needs you: a model is down to its last copy", one);
+        Assert.StartsWith("1 problem needs attention: a model is down to its last copy", one);
         Assert.Contains($"\n\nOne copy. Alone.\n{remedy}.\n\nYou keep", one, StringComparison.Ordinal);
         reply.Troubles.Add(
             DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.DonationUnavailable, "/d", "/d is away", "Mount it")));
         var two = await ReadAsync(reply);
         Assert.StartsWith(
-            "2 things need you.\n\n1. A model is down to its last copy\n   One copy. Alone.\n", two);
+            "2 problems need attention.\n\n1. A model is down to its last copy\n   One copy. Alone.\n", two);
         Assert.Contains(
-            "\n2. A donated disk is away\n   /d is away.\n   Mount it.\n", two, StringComparison.Ordinal);
+            "\n2. A donated disk is unavailable\n   /d is away.\n   Mount it.\n", two, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -90,8 +90,8 @@ public sealed class StatusTests
         reply.Fetches.Add(new FetchInfo { Name = "a/b", Bytes = 16_000_000_000, BytesDone = 12_000_000_000 });
         reply.Fetches.Add(new FetchInfo { Name = "c/d", WaitsFor = "the hub asks for a token" });
         var text = await ReadAsync(reply);
-        Assert.Contains("On its way:  a/b, 12 GB of 16 GB\n", text, StringComparison.Ordinal);
-        Assert.Contains("On its way:  c/d, waits: the hub asks for a token\n", text, StringComparison.Ordinal);
+        Assert.Contains("Fetching:    a/b, 12 GB of 16 GB\n", text, StringComparison.Ordinal);
+        Assert.Contains("Fetching:    c/d, waiting: the hub asks for a token\n", text, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -101,9 +101,10 @@ public sealed class StatusTests
         reply.Paused.Add(new PauseReasonInfo { Name = "owner", Text = "until 18:30", Remedy = "`weightswarm resume`" });
         reply.Troubles.Add(DiagnosticMapper.Map(new Diagnostic(DiagnosticKinds.PortsClosed, "", "Closed", "")));
         var text = await ReadAsync(reply);
-        Assert.StartsWith("All well.\n", text);
+        Assert.StartsWith("No problems.\n", text);
         Assert.Contains("Now:         paused until 18:30: `weightswarm resume`\n", text, StringComparison.Ordinal);
-        Assert.Contains("no other node gets in: `weightswarm doctor` says more\n", text, StringComparison.Ordinal);
+        Assert.Contains("other nodes cannot connect to this one: run `weightswarm doctor` for details\n", text,
+            StringComparison.Ordinal);
     }
 
     [Theory]
@@ -120,11 +121,10 @@ public sealed class StatusTests
         daemon.Answer(reply);
         var terminal = new CliRun { IsTerminal = true, Width = width, Variables = { ["NO_COLOR"] = "1" } };
         var text = (await daemon.RunAsync(terminal, ["status"])).Out;
-        Assert.StartsWith("1 thing needs you: a donated disk", text);
+        Assert.StartsWith("1 problem needs attention: a donated", text);
         Assert.All(text.Split('\n'), line => Assert.InRange(line.Length, 0, width));
     }
 
-    /// <summary>Nothing that was true of the node is lost.</summary>
     [Theory]
     [InlineData("--wide")]
     [InlineData("-v")]
@@ -134,9 +134,9 @@ public sealed class StatusTests
         reply.Reach = new ReachInfo { DhtNodes = 300 };
         reply.Audits = new AuditInfo { CopiesPassed = 7 };
         var text = (await FakeDaemon.Run(reply, "status", option)).Out;
-        Assert.StartsWith("All well.\n", text);
+        Assert.StartsWith("No problems.\n", text);
         Assert.All(
-            [Samples.NodeA, "300 nodes", "7 passed lately", "/srv/weights", "version 0.1.0"],
+            [Samples.NodeA, "300 nodes", "7 passed, 0 failed", "/srv/weights", "version 0.1.0"],
             fact => Assert.Contains(fact, text, StringComparison.Ordinal));
     }
 
@@ -155,7 +155,10 @@ public sealed class StatusTests
         Traffic = new TrafficInfo { Up = 1_200_000, Down = 500 },
     };
 
-    /// <summary>What it prints; the tests' daemon has to be named in commands, and others not.</summary>
+    /// <summary>
+    /// Returns the output of <c>status</c> without the --state option that suggested commands carry for the fake
+    /// daemon.
+    /// </summary>
     private static async Task<string> ReadAsync(StatusReply reply)
     {
         await using var daemon = await FakeDaemon.StartAsync();

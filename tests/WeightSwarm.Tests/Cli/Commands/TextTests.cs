@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>What people see.</summary>
+/// <summary>Human-readable output of the commands.</summary>
 public class TextTests
 {
     [Fact]
@@ -29,7 +29,7 @@ public class TextTests
         Assert.Contains("active, incomplete\n", ls.Out, StringComparison.Ordinal);
         Assert.Contains(line, ls.Out, StringComparison.Ordinal);
         var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
-        Assert.StartsWith("The model is safe. It lacks files.\n", result.Out);
+        Assert.StartsWith("The model is safe. It is missing files.\n", result.Out);
         Assert.Contains("   safe, incomplete   ", result.Out, StringComparison.Ordinal);
         Assert.Contains(line, result.Out, StringComparison.Ordinal);
     }
@@ -55,9 +55,9 @@ public class TextTests
         var result = await FakeDaemon.Run(reply, "drain", "show");
         Assert.Equal((0, ""), (result.Code, result.Error));
         Assert.Equal("""
-            Draining: 12 parts, 1.1 GB, left to hand over.
-            Deadline in 1 day: then it goes without waiting for copies elsewhere.
-            3 parts of your own files are shared in place as before.
+            Draining: 12 parts (1.1 GB) left to hand over.
+            Deadline in 1 day: remaining data is then deleted without waiting for copies elsewhere.
+            Still sharing 3 parts of your own files in place.
 
             FOLDER          GIVEN     USED   PARTS    TRASH   STAYS FREE   DISK FREE   STATE
             /srv/weights   500 GB   1.2 GB      12   134 MB         5 GB      700 GB   present
@@ -78,7 +78,7 @@ public class TextTests
         health.WantedByNobody = "of 2 other nodes 2 decline it (2 by licence MIT)";
         var result = await FakeDaemon.Run(new HealthReply { Models = { health } }, "health");
         Assert.Contains(
-            "\na/a: 2 of 3 copies, and nobody takes another: of 2 other nodes 2 decline it (2", result.Out,
+            "\na/a: 2 of 3 copies, and no other node can take one: of 2 other nodes 2 decline it (2", result.Out,
             StringComparison.Ordinal);
     }
 
@@ -87,7 +87,7 @@ public class TextTests
     {
         Assert.StartsWith("Not draining.\n", (await FakeDaemon.Run(new DrainReply(), "drain", "cancel")).Out,
             StringComparison.Ordinal);
-        Assert.StartsWith("Drained: this node keeps nothing for others any more.\n",
+        Assert.StartsWith("Drained: this node no longer stores any data for the network.\n",
             (await FakeDaemon.Run(new DrainReply { Draining = true }, "drain", "show")).Out, StringComparison.Ordinal);
     }
 
@@ -145,7 +145,7 @@ public class TextTests
             """, result.Out);
         var wide = await FakeDaemon.Run(reply, "health", "--wide");
         Assert.Contains("NOT YET CHECKED", wide.Out, StringComparison.Ordinal);
-        Assert.Contains("A copy counts while its holder says", wide.Out, StringComparison.Ordinal);
+        Assert.Contains("A copy counts while its holder reports it", wide.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -160,16 +160,16 @@ public class TextTests
         Assert.Equal("""
             org/model@r1: 5 copies wanted of each of its 3 parts
 
-            parts 0-1: 2 copies, 1 checked, 0 online
+            parts 0-1: 2 copies, 1 audited, 0 online
               aaaaaaaaaaaa   counts: present; checked lately
               bbbbbbbbbbbb   counts: present
               next: nothing
 
-            part 2: 1 copy, 0 checked, 0 online
+            part 2: 1 copy, 0 audited, 0 online
               aaaaaaaaaaaa   does not count: same subnet
               next: nothing
 
-            part 4: 1 copy, 0 checked, 0 online
+            part 4: 1 copy, 0 audited, 0 online
               aaaaaaaaaaaa   does not count: same subnet
               next: nothing
 
@@ -200,8 +200,8 @@ public class TextTests
     }
 
     [Theory]
-    [InlineData(4000, 1500, "4000 torrents, each every 25 minutes\n")]
-    [InlineData(60_000, 6000, "each every 1 hour: too seldom for all to be found in the DHT at all times\n")]
+    [InlineData(4000, 1500, "4000 torrents, once every 25 minutes\n")]
+    [InlineData(60_000, 6000, "once every 1 hour: not often enough to keep all of them listed in the DHT\n")]
     public async Task Status_ShowsHowLongARoundOfAnnouncingTakes(uint torrents, uint seconds, string text)
     {
         var reach = new ReachInfo { DhtNodes = 300, Announced = torrents, AnnounceS = seconds };
@@ -272,14 +272,15 @@ public class TextTests
 
     [Theory]
     [InlineData(false, "Joined org/model@r1\n")]
-    [InlineData(true, "Already served, and unchanged: org/model@r1\n")]
+    [InlineData(true, "Already shared and unchanged: org/model@r1\n")]
     public async Task Add_OfACataloguedModel_SaysThatItJoined_AndHowManyHold(bool held, string headline)
     {
         var added = new AddResult { Model = Samples.Model(), Existing = true, Held = held, Holders = 3 };
         var result = await FakeDaemon.Run(new AddEvent { Result = added }, "add", "/m", "--name", "a/b");
         Assert.Equal(0, result.Code);
         Assert.StartsWith(headline, result.Out, StringComparison.Ordinal);
-        Assert.Contains("3 nodes online with all of it, this one included", result.Out, StringComparison.Ordinal);
+        Assert.Contains(
+            "3 nodes online with a complete copy, including this one", result.Out, StringComparison.Ordinal);
     }
 
     [Fact]

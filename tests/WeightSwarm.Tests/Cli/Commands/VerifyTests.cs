@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>verify, and what show and status tell of the last reading.</summary>
+/// <summary>The <c>verify</c> command, and the last read time in <c>show</c> and <c>status</c>.</summary>
 public class VerifyTests
 {
     [Fact]
@@ -52,7 +52,7 @@ public class VerifyTests
     {
         var result = await FakeDaemon.Run(Found(), "verify", "org/model");
         Assert.Equal((0, ""), (result.Code, result.Error));
-        Assert.Equal("org/model@r1: 2 parts, 2 GB read, all of it right\n", result.Out);
+        Assert.Equal("org/model@r1: 2 parts, 2 GB read, no errors\n", result.Out);
     }
 
     [Fact]
@@ -63,13 +63,13 @@ public class VerifyTests
         Assert.Equal("""
             org/model@r1: 2 parts, 2 GB read, 1 bad piece in /srv/weights/models/m/n
               wrong       part 1: /srv/weights/models/m/n/a b has other bytes (piece 1500, at byte 5)
-              others are not given this part; what is bad is fetched again, and then it is offered anew
+              damaged parts are not shared until they have been downloaded again
 
             """, result.Out);
         var bad = Bad();
         bad.Mending = false;
         Assert.Contains(
-            "is not mended: see `weightswarm status`", (await FakeDaemon.Run(Found(bad), "verify")).Out,
+            "are not repaired: see `weightswarm status`", (await FakeDaemon.Run(Found(bad), "verify")).Out,
             StringComparison.Ordinal);
     }
 
@@ -81,8 +81,8 @@ public class VerifyTests
         var result = await FakeDaemon.Run(found, "verify");
         Assert.Equal((6, ""), (result.Code, result.Error));
         Assert.Equal("""
-            org/model@r1: 1 part in doubt from before, being read and mended
-            org/model@r1: 2 parts, 2 GB read, all of it right
+            org/model@r1: 1 part already suspect, being re-verified and repaired
+            org/model@r1: 2 parts, 2 GB read, no errors
 
             """, result.Out);
     }
@@ -92,7 +92,7 @@ public class VerifyTests
     {
         var result = await FakeDaemon.Run(new VerifyEvent { Result = new VerifyResult() }, "verify");
         Assert.Equal(0, result.Code);
-        Assert.Equal("Nothing is kept here yet, so there is nothing to read.\n", result.Out);
+        Assert.Equal("Nothing to verify: this node stores no data yet.\n", result.Out);
     }
 
     [Theory]
@@ -114,7 +114,7 @@ public class VerifyTests
         newer.ReadMs = (ulong)(DateTimeOffset.UtcNow - TimeSpan.FromDays(3.5)).ToUnixTimeMilliseconds();
         var reply = new StatusReply { NodeId = Samples.NodeA, Ports = new Ports(), Reads = { newer, Samples.Read() } };
         Assert.Matches(
-            @"\nLast read:   org/model@r1: \d+ days ago; 1 part in doubt, being read and mended\n" +
+            @"\nLast read:   org/model@r1: \d+ days ago; 1 part suspect, being re-verified and repaired\n" +
             @"Last read:   org/newer@r1: 3 days ago\n", (await FakeDaemon.Run(reply, "status", "--wide")).Out);
     }
 

@@ -16,7 +16,7 @@ public sealed class WatchModeTests
         await using var daemon = await FakeDaemon.StartAsync();
         var result = await daemon.RunAsync(new CliRun { IsTerminal = isTerminal }, args);
         Assert.Equal((2, ""), (result.Code, result.Out));
-        Assert.Contains("--watch draws on a terminal", result.Error, StringComparison.Ordinal);
+        Assert.Contains("--watch needs a terminal", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -27,12 +27,12 @@ public sealed class WatchModeTests
         using var interrupt = new CancellationTokenSource();
         var terminal = new CliRun { IsTerminal = true, Variables = { ["NO_COLOR"] = "1" } };
         var run = daemon.RunAsync(terminal, ["health", "--watch"], interrupt.Token);
-        await Eventually.True(() => daemon.Control.Requests.Count >= 1, _deadline, () => "it did not look");
+        await Eventually.True(() => daemon.Control.Requests.Count >= 1, _deadline, () => "the command sent no request");
         daemon.Answer(new HealthReply { Models = { Samples.Health("a/second", "lost", 0) } });
-        // By the third look the second one was drawn.
-        await Eventually.True(() => daemon.Control.Requests.Count >= 3, _deadline, () => "it did not look again");
+        // The third request shows that the second reply has been drawn.
+        await Eventually.True(() => daemon.Control.Requests.Count >= 3, _deadline, () => "the command did not refresh");
         await interrupt.CancelAsync();
-        var result = await Eventually.Ends(run, _deadline, () => "the command still runs");
+        var result = await Eventually.Ends(run, _deadline, () => "the command is still running");
         Assert.Equal((10, ""), (result.Code, result.Error));
         Assert.Contains("a/first", result.Out, StringComparison.Ordinal);
         var left = result.Out.Split("\e[?1049l")[^1];

@@ -2,7 +2,7 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.Tests.Cli.Commands;
 
-/// <summary>plan --what-if.</summary>
+/// <summary>The <c>plan --what-if</c> command.</summary>
 public class WhatIfTests
 {
     private static WhatIfReply Reply(uint draws) => new()
@@ -42,9 +42,9 @@ public class WhatIfTests
         NAME        REVISION   NOW   MEDIAN   REPAIRED   RISK   WORST   REPAIRED   WANTED   RISK
         org/model   r1           3        2          3   thin       0          0        3   lost
 
-        median: 1 thin, 0 endangered, 0 critical, 0 lost; 2 GB to copy, for which there is room
-        worst:  0 thin, 0 endangered, 0 critical, 1 lost; nothing to copy; 6 GB wanted that nobody can take or give
-        100 draws with seed 1; each model's median and worst are of its own draws
+        median: 1 thin, 0 endangered, 0 critical, 0 lost; 2 GB to copy, with enough free space for it
+        worst:  0 thin, 0 endangered, 0 critical, 1 lost; nothing to copy; 6 GB needed that no node can store or supply
+        100 random draws with seed 1; median and worst are computed separately for each model
 
         """, (await FakeDaemon.Run(Reply(100), "plan", "--what-if", "lose 30%")).Out);
 
@@ -55,7 +55,7 @@ public class WhatIfTests
         NAME        REVISION   NOW   THEN   REPAIRED   WANTED   RISK   TO COPY   NOT PLACED
         org/model   r1           3      2          3        3   thin      2 GB            -
 
-        1 thin, 0 endangered, 0 critical, 0 lost; 2 GB to copy, for which there is room
+        1 thin, 0 endangered, 0 critical, 0 lost; 2 GB to copy, with enough free space for it
 
         """, (await FakeDaemon.Run(Reply(1), "plan", "--what-if", "leave abcdefgh")).Out);
 
@@ -103,7 +103,7 @@ public class WhatIfTests
         var result = await CliRun.Of("plan", "--what-if", "lose half");
         Assert.Equal(2, result.Code);
         Assert.Contains(
-            "'lose half' cannot be answered: ask \"lose 30%\", \"copies=4\" or \"leave NODE\"", result.Error,
+            "'lose half' is not a supported question: use \"lose 30%\", \"copies=4\" or \"leave NODE\"", result.Error,
             StringComparison.Ordinal);
     }
 }
