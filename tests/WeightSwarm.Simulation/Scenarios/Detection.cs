@@ -28,26 +28,26 @@ internal sealed class Detection(string name, int days, int lostPerThousand, int 
         var starved = world.Random.Pick(world.Nodes.Length, world.Nodes.Length * starvedPercent / 100).ToHashSet();
         foreach (var node in starved) Starve(world, node);
         world.RunFor(20 * Minute);
-        var sightings = new Sightings(world, starved);
+        var sampler = new Sightings(world, starved);
         for (var until = world.NowMs + days * Day; world.NowMs < until;)
         {
             var victim = world.AnyLive();
             world.Stop(victim, hostToo: true);
-            sightings.Gone(victim);
-            Look(world, sightings, 20 * Minute);
-            sightings.Back(victim);
+            sampler.Gone(victim);
+            Look(world, sampler, 20 * Minute);
+            sampler.Back(victim);
             world.Start(victim, world.AnyLive());
-            Look(world, sightings, 100 * Minute);
+            Look(world, sampler, 100 * Minute);
         }
-        sightings.Report(figures);
+        sampler.Report(figures);
     }
 
-    private static void Look(SimWorld world, Sightings sightings, long forMs)
+    private static void Look(SimWorld world, Sightings sampler, long forMs)
     {
         for (var until = world.NowMs + forMs; world.NowMs < until;)
         {
             world.RunFor(LookMs);
-            sightings.Look();
+            sampler.Look();
         }
     }
 

@@ -85,7 +85,7 @@ internal sealed class Liars(string name, int days) : RealScenario
     private sealed class Lies
     {
         private readonly SimWorld _world;
-        private readonly SortedDictionary<CopyKey, (long BeganMs, long? FoundMs)> _lies = [];
+        private readonly SortedDictionary<CopyKey, (long StartedMs, long? FoundMs)> _lies = [];
 
         public Lies(SimWorld world)
         {
@@ -103,7 +103,8 @@ internal sealed class Liars(string name, int days) : RealScenario
 
         public void Tell(SortedDictionary<string, long> figures)
         {
-            var minutes = _lies.Values.Select(l => ((l.FoundMs ?? _world.NowMs) - l.BeganMs) / Minute).Order().ToList();
+            var minutes = _lies.Values.Select(l => ((l.FoundMs ?? _world.NowMs) - l.StartedMs) / Minute).Order()
+                .ToList();
             figures["min to find, p50"] = minutes[minutes.Count / 2];
             figures["min to find, p99"] = minutes[(minutes.Count - 1) * 99 / 100];
             figures["min to find, most"] = minutes[^1];

@@ -5,15 +5,16 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// An open network with four fifths of its room in one autonomous system, as its nodes say. No slice has more than half
-/// of its copies there; when all but one of the others are gone for good, the copies are made there all the same.
+/// An open network with 80% of its capacity in one autonomous system (AS), as reported by the nodes. No slice may have
+/// more than half of its replicas there. When all but one of the other nodes die, replicas are placed there anyway.
 /// </summary>
 internal sealed class OneSystem : RealScenario
 {
     private const int Most = (Copies + 1) / 2;
 
     public override string Name => "one-as";
-    public override string Story => "8 nodes of 10 in one autonomous system; then all others but one die, pace real";
+    public override string Story =>
+        "8 in 10 nodes share one autonomous system, then all others but one die; real timings";
     public override int DefaultNodes => 20;
     protected override Policy Policy => base.Policy with { Domains = DomainRule.Subnet };
 
@@ -53,7 +54,10 @@ internal sealed class OneSystem : RealScenario
         CopiesReach(world, Copies, Hour);
     }
 
-    /// <summary>Those outside cannot take their part in time: the crowded ones do not wait for them for long.</summary>
+    /// <summary>
+    /// Adds models in a burst. Nodes outside the AS cannot fetch their share in time, and those inside wait for them
+    /// only briefly.
+    /// </summary>
     private static void AddAtOnce(SimWorld world, SortedDictionary<string, long> figures)
     {
         for (var model = Models; model < 2 * Models; model++)

@@ -3,13 +3,14 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// A fifth of the pairs cannot talk, or only one of them can dial the other, and a fifth
-/// of the nodes sit behind a NAT that lets nobody in.
+/// A fifth of the node pairs cannot communicate or can dial in only one direction, and a fifth of the nodes are behind
+/// NAT and accept no connections.
 /// </summary>
 internal sealed class OneWay : RealScenario
 {
     public override string Name => "one-way";
-    public override string Story => "20 % of links one-way, 20 % of nodes dial out only; nobody missed, nothing copied";
+    public override string Story =>
+        "20 % of links one-way, 20 % of nodes behind NAT; no false absences, no needless copies";
     public override int DefaultNodes => 30;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -26,7 +27,7 @@ internal sealed class OneWay : RealScenario
         NobodyIsMissed(world, Day, 2 * Minute);
         figures["needless copies"] = world.Metrics.FetchesStarted - before;
         if (world.Metrics.FetchesStarted > before)
-            throw new ScenarioFailedException($"{world.Metrics.FetchesStarted - before} needless copies were begun");
+            throw new ScenarioFailedException($"{world.Metrics.FetchesStarted - before} needless fetches were started");
         NothingIsReleased(world);
         ConvergesAgain(world, figures, 5 * Minute);
     }

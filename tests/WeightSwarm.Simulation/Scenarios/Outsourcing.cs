@@ -8,11 +8,10 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Three nodes in ten claim every slice, hold nothing, and answer each
-/// challenge with what they fetch from a holder, be it from the one who asks. No audit finds that out; timed hashes
-/// tell that they are slow. They stand in two networks, so by the count of failure domains they are two copies of a
-/// slice and never more: nothing is released, by trimming or by draining, on the strength of receipts of one network
-/// alone.
+/// 30% of the nodes advertise every slice, hold nothing, and answer each challenge with data fetched from a real
+/// holder, possibly the challenger. Audits cannot detect this, but timed hashes show that they are slow. They are in
+/// two subnets, so they count as at most two replicas of a slice. No trim or drain may rely on proofs from a single
+/// subnet.
 /// </summary>
 internal sealed class Outsourcing : Scenario
 {
@@ -20,7 +19,7 @@ internal sealed class Outsourcing : Scenario
 
     public override string Name => "outsource";
     public override string Story =>
-        "30 %, in two /24s, claim all, hold nothing and prove it from the disks of others; trims and drains go on";
+        "30 %, in two /24s, hold nothing and pass audits with others' data; trims and drains stay safe";
     public override int DefaultNodes => 20;
     protected override Policy Policy => new(Copies, Timings.Drill, DomainRule.Subnet, 64 * MiB);
 
@@ -53,7 +52,8 @@ internal sealed class Outsourcing : Scenario
         figures["fewest after the drains"] = Fewest(world, Real, _ => true);
         world.RunFor(2 * world.Timings.TimedChallengeMs);
         figures["% of false copies seen to be slow"] = Slow(world, honest, liars);
-        if (world.Releases.Given.Unproven > 0) throw new ScenarioFailedException("something was given up unproven");
+        if (world.Releases.Given.Unproven > 0)
+            throw new ScenarioFailedException("slices were released without proofs of possession");
         foreach (var liar in liars) world.Stop(liar.Number, hostToo: true);
         figures["s to target copies without them"] = CopiesReach(world, Copies, 10 * Minute) / Second;
     }
@@ -108,7 +108,8 @@ internal sealed class Outsourcing : Scenario
         var slow = honest.SelectMany(n => n.Core.TimedHashes.Copies).Where(c => c.Value.WasSlow).Select(c => c.Key)
             .ToHashSet();
         if (slow.FirstOrDefault(c => !liars.Contains(world.NodeOf(c.Holder))) is { Model.IsZero: false } wronged)
-            throw new ScenarioFailedException($"n{world.NodeOf(wronged.Holder).Number} holds, and is called slow");
+            throw new ScenarioFailedException(
+                $"honest holder n{world.NodeOf(wronged.Holder).Number} is reported as slow");
         return 100 * slow.Count / liars.Sum(n => n.Core.Held.Values.Sum(slices => slices.Count));
     }
 }

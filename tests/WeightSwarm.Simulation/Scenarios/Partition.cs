@@ -3,7 +3,7 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>The network falls into two halves for longer than the leases, and heals.</summary>
+/// <summary>The network splits into two halves for longer than the leases last, then heals.</summary>
 internal sealed class Partition : Scenario
 {
     public override string Name => "partition";
@@ -21,17 +21,17 @@ internal sealed class Partition : Scenario
         world.RunFor(10 * Second);
         var half = world.Random.Pick(world.Nodes.Length, world.Nodes.Length / 2);
         world.Net.Cut(node => half.Contains(node) ? 1 : 0);
-        world.Log.Say(world.NowMs, -1, "the network is cut in two");
+        world.Log.Say(world.NowMs, -1, "the network is partitioned");
         world.RunFor(Minute);
         world.Net.Cut(_ => 0);
-        world.Log.Say(world.NowMs, -1, "the network is whole again");
+        world.Log.Say(world.NowMs, -1, "the partition is healed");
         figures["ms to equal views"] = ViewsBecomeEqual(world, Minute);
         CopiesReach(world, 3, Minute);
-        figures["ms until all see all"] = world.RunUntil("everybody sees everybody", Minute, world.TickMs,
+        figures["ms until all see all"] = world.RunUntil("all nodes see each other", Minute, world.TickMs,
             () => world.Live.All(n => world.Live.All(o => !n.Misses(o.Id) && n.Core.Nodes.ContainsKey(o.Id))));
         world.RunFor(10 * Second);
         NothingMoves(world, Minute);
-        // Each half makes at most what it lacks: never above twice the target.
+        // Each half creates only the replicas it lacks, so the total never exceeds twice the target.
         var surplus = world.SurplusCopies();
         if (surplus > 3 * entry.Slices)
             throw new ScenarioFailedException($"surplus of {surplus}: {world.CopiesInWords()}");

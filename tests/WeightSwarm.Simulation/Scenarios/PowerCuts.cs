@@ -4,9 +4,9 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Nodes lose their power while they download, verify and publish. What the kernel had
-/// not written is gone, some of it torn; and one disk in ten lies: what it said it had flushed minutes ago, of slices
-/// and of the store, may be gone too. Nothing that was not read again is advertised: the oracle looks at every holding.
+/// Nodes lose power while they download, verify and publish. Unflushed writes are lost or torn. One disk in ten lies
+/// about flushing, so slices and database writes flushed minutes earlier may be lost too. The oracle checks that no
+/// holding advertises a suspect slice before it is re-verified.
 /// </summary>
 internal sealed class PowerCuts : RealScenario
 {
@@ -18,7 +18,9 @@ internal sealed class PowerCuts : RealScenario
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) => Flushing(seed, nodes, Policy, trace);
 
-    /// <summary>As the other scenarios at pace real, and it takes some seconds to flush a slice.</summary>
+    /// <summary>
+    /// Creates a world like those of the other real-time scenarios, but flushing a slice takes seconds.
+    /// </summary>
     internal static SimWorld Flushing(ulong seed, int nodes, Policy policy, TextWriter? trace) =>
         new(seed, nodes, policy, trace)
         {
@@ -54,10 +56,12 @@ internal sealed class PowerCuts : RealScenario
         NothingIsReleased(world);
         foreach (var node in world.Nodes)
             if (node.Disk.Doubted.Count + node.Disk.Vanished.Count > 0)
-                throw new ScenarioFailedException($"n{node.Number} has slices in doubt still");
+                throw new ScenarioFailedException($"n{node.Number} still has suspect slices");
     }
 
-    /// <summary>Any node, after some minutes; who lies is cut off sooner, when it hurts.</summary>
+    /// <summary>
+    /// Waits some minutes and picks a random node, or stops early at a lying disk that has data to lose.
+    /// </summary>
     private static SimNode Next(SimWorld world, List<SimNode> liars)
     {
         for (var untilMs = world.NowMs + world.Random.NextBelow(8 * Minute); world.NowMs < untilMs;)
@@ -68,7 +72,7 @@ internal sealed class PowerCuts : RealScenario
         return world.Nodes[world.Random.NextBelow(world.Nodes.Length)];
     }
 
-    /// <summary>One node in ten, and two at least, have a disk that lies.</summary>
+    /// <summary>Gives one node in ten, and at least two, a disk that lies about flushing.</summary>
     internal static List<SimNode> Liars(SimWorld world)
     {
         var liars = world.Random.Pick(world.Nodes.Length, Math.Max(2, world.Nodes.Length / 10))

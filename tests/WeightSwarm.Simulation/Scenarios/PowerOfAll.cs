@@ -3,15 +3,16 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// All nodes lose their power in one moment, in the middle of downloads, and one disk in
-/// ten lies. All that was verified and flushed is there and advertised again, once it was read where it is in doubt.
+/// All nodes lose power simultaneously during downloads, and one disk in ten lies about flushing. Every verified and
+/// flushed slice must be advertised again, after re-verification if it is suspect.
 /// </summary>
 internal sealed class PowerOfAll : RealScenario
 {
     private const int Rounds = 3, SmallSlices = 8;
 
     public override string Name => "power-all";
-    public override string Story => "all nodes lose power at once, three times, while they download; all comes back";
+    public override string Story =>
+        "all nodes lose power together, three times, during downloads; everything is recovered";
     public override int DefaultNodes => 20;
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) =>
@@ -63,7 +64,7 @@ internal sealed class PowerOfAll : RealScenario
     {
         foreach (var (model, slice) in slices)
             if (!node.Core.Held.TryGetValue(model, out var held) || !held.Contains(slice))
-                throw new ScenarioFailedException($"n{node.Number} had flushed slice {slice}, and holds it no more");
+                throw new ScenarioFailedException($"n{node.Number} flushed slice {slice} but no longer holds it");
         return slices.Count;
     }
 }

@@ -5,7 +5,7 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>What scenarios at pace real have in common: some models with five copies, and the last checks.</summary>
+/// <summary>Base for scenarios with real timings: sets up models with five replicas and runs final checks.</summary>
 internal abstract class RealScenario : Scenario
 {
     protected const int Copies = 5, Models = 8, Slices = 4;
@@ -20,7 +20,7 @@ internal abstract class RealScenario : Scenario
         UpBytesPerSecond = 10_000_000,
     };
 
-    /// <summary>Every node runs, and every slice has the copies that are wanted.</summary>
+    /// <summary>Starts all nodes, adds models and waits until every slice reaches its replica target.</summary>
     protected static void Fill(SimWorld world, SortedDictionary<string, long> figures)
     {
         SetQuota(world, 100L << 30);
@@ -29,22 +29,24 @@ internal abstract class RealScenario : Scenario
         for (var model = 0; model < Models; model++)
             world.AddModel((int)world.Random.NextBelow(world.Nodes.Length), model, Slices, 128 * MiB);
         figures["s to target copies"] = CopiesReach(world, Copies, Day / 2) / Second;
-        // Until the claims of the beginning are over.
+        // Let the initial claims expire.
         world.RunFor(Day + Hour);
     }
 
-    /// <summary>Faults have stopped: views agree again, and every slice gets its copies.</summary>
+    /// <summary>
+    /// Checks that, after the faults stop, views converge and every slice reaches its replica target.
+    /// </summary>
     protected static void ConvergesAgain(SimWorld world, SortedDictionary<string, long> figures, long viewsWithinMs)
     {
         figures["ms to equal views"] = ViewsBecomeEqual(world, viewsWithinMs);
         figures["s to target copies again"] = CopiesReach(world, Copies, 4 * Day) / Second;
-        figures["s until all see all"] = world.RunUntil("everybody sees everybody", 15 * Minute, 10 * Second,
+        figures["s until all see all"] = world.RunUntil("all nodes see each other", 15 * Minute, 10 * Second,
             () => !world.AnyFalselyMissed(), () => world.WhoIsFalselyMissed() ?? "") / Second;
         foreach (var node in world.Live) NothingIsStale(node);
         EverybodySaysWhatHeHas(world);
     }
 
-    /// <summary>Nobody may take a node that runs for absent for longer than it takes to deny it.</summary>
+    /// <summary>Checks that no running node is considered absent for longer than it needs to refute that.</summary>
     protected static void NobodyIsMissed(SimWorld world, long forMs, long everyMs)
     {
         var lastGoodMs = world.NowMs;
@@ -56,7 +58,7 @@ internal abstract class RealScenario : Scenario
         }
     }
 
-    /// <summary>Once more at rest: every holding on record, by now, is what its author's disk has.</summary>
+    /// <summary>Checks, once the network is quiet, that every advertised slice is on its author's disk.</summary>
     private static void EverybodySaysWhatHeHas(SimWorld world)
     {
         foreach (var record in world.Live.First().Core.Records.Where(r => r.Kind == RecordKind.Holding))
@@ -65,20 +67,20 @@ internal abstract class RealScenario : Scenario
             foreach (var slice in SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16).Slices)
                 if (!world.NodeOf(record.Author).Disk.Has(model, slice))
                     throw new ScenarioFailedException(
-                        $"I3: {TraceWords.Of(world, record)}, without slice {slice} on disk");
+                        $"I3: {TraceWords.Of(world, record)}, but slice {slice} is not on disk");
         }
     }
 
-    /// <summary>L4: no claim and no intent is older than its lease.</summary>
+    /// <summary>L4: no claim or release intent outlives its lease.</summary>
     private static void NothingIsStale(SimNode node)
     {
         foreach (var record in node.Core.Records)
             if (record.Kind is RecordKind.Claim or RecordKind.ReleaseIntent &&
                 record.IssuedMs + record.TtlMs + node.Core.Charter!.Policy.Timings.ClockSkewMs < node.Now.UnixMs)
-                throw new ScenarioFailedException($"L4: n{node.Number} keeps a {record.Kind} whose lease is over");
+                throw new ScenarioFailedException($"L4: n{node.Number} keeps an expired {record.Kind}");
     }
 
-    /// <summary>Copies of every slice on some nodes' disks.</summary>
+    /// <summary>Counts the replicas of each slice on the selected nodes' disks.</summary>
     protected static SortedDictionary<(Core.Common.Values.Hash256, int), int> CopiesOn(
         SimWorld world, Func<int, bool> which)
     {
@@ -92,6 +94,6 @@ internal abstract class RealScenario : Scenario
     protected static void NothingIsReleased(SimWorld world)
     {
         if (world.Releases.Given is not (0, 0))
-            throw new ScenarioFailedException($"{world.Releases.Given} slices were given up; none had to be");
+            throw new ScenarioFailedException($"{world.Releases.Given} slices were released needlessly");
     }
 }

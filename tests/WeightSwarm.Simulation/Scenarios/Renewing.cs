@@ -4,8 +4,8 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Ten days in which hardly anything is new: most records live by renewals alone. One node is away for two days of
-/// them, and one sees the network for the first time in the end; both learn what the others know.
+/// Ten quiet days in which most records are kept alive only by renewals. One node is offline for two days and another
+/// joins at the end; both must learn all records.
 /// </summary>
 internal sealed class Renewing : RealScenario
 {
@@ -13,7 +13,7 @@ internal sealed class Renewing : RealScenario
 
     public override string Name => "renewals";
     public override string Story =>
-        $"{Days} days of renewals; a node comes back after {AwayDays} days, a newcomer learns what only they keep";
+        $"{Days} days of renewals; a node offline for {AwayDays} days and a newcomer learn the renewed records";
     public override int DefaultNodes => 12;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -31,19 +31,19 @@ internal sealed class Renewing : RealScenario
         world.Stop(away, hostToo: true);
         world.RunFor(AwayDays * Day);
         if (OnlyRenewed(world.Nodes[0]) < newcomer)
-            throw new ScenarioFailedException($"only {OnlyRenewed(world.Nodes[0])} records live by renewals");
+            throw new ScenarioFailedException($"only {OnlyRenewed(world.Nodes[0])} records are kept alive by renewals");
         figures["ms until the one away knows all"] = Joins(world, away);
         figures["ms until the newcomer knows all"] = Joins(world, newcomer);
         ConvergesAgain(world, figures, 5 * Minute);
         NothingIsReleased(world);
     }
 
-    /// <summary>How long it takes until a node has everything that the first one has.</summary>
+    /// <summary>Starts a node and returns the time until it has all of the first node's records.</summary>
     private static long Joins(SimWorld world, int number)
     {
         world.Start(number, 0);
         var node = world.Nodes[number];
-        return world.RunUntil($"n{number} knows all", 30 * Second, 10,
+        return world.RunUntil($"n{number} has all records", 30 * Second, 10,
             () => world.Nodes[0].Core.Records.All(r => node.Core.FindRecordByShortId(r.Id.Prefix) is not null),
             () => $"{node.Core.Records.Count()} of {world.Nodes[0].Core.Records.Count()} records");
     }

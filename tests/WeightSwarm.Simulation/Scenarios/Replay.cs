@@ -8,15 +8,16 @@ using WeightSwarm.V1;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Somebody has kept every record of so many days, and strangers send them all to all
-/// nodes again, each at 10 MB/s. What is over or overtaken is accepted by nobody.
+/// Replay attack: unknown peers resend every record of the given number of days to the nodes, each at 10 MB/s. No node
+/// may accept an expired or superseded record.
 /// </summary>
 internal sealed class Replay(string name, int days) : RealScenario
 {
     private const int Strangers = 8, RecordsPerPush = 40, BytesPerSecond = 10_000_000;
 
     public override string Name => name;
-    public override string Story => $"all records of {days} days are sent to everybody again; none is accepted";
+    public override string Story =>
+        $"all records of {days} days are replayed to the nodes; no stale record is accepted";
     public override int DefaultNodes => 12;
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) =>
@@ -30,7 +31,7 @@ internal sealed class Replay(string name, int days) : RealScenario
         Start(world, honest, figures);
         for (var day = 0; day < days; day++)
         {
-            // Something happens: a node is away for an hour, and somebody's donation changes.
+            // Generate records: one node is offline for an hour and one donation changes size.
             var (away, other) = (1 + (int)world.Random.NextBelow(honest - 1), (int)world.Random.NextBelow(honest));
             world.Stop(away, hostToo: false);
             world.Nodes[other].Disk.QuotaBytes = (100L << 30) + (world.Random.NextBelow(100) << 30);
@@ -63,7 +64,7 @@ internal sealed class Replay(string name, int days) : RealScenario
         world.Oracle.Seen = (node, record) =>
         {
             if (dead.Contains(record.Id))
-                throw new ScenarioFailedException($"n{node.Number} accepts {TraceWords.Of(world, record)} once more");
+                throw new ScenarioFailedException($"n{node.Number} accepts {TraceWords.Of(world, record)} again");
         };
         var pushes = old.Chunk(RecordsPerPush).Select(PushOf).ToList();
         var victims = 0;
@@ -80,7 +81,7 @@ internal sealed class Replay(string name, int days) : RealScenario
         figures["kB replayed"] = strangers.Sum(s => s.Sent) / 1000;
         figures["bans"] = world.Live.Sum(n => n.Core.Bans.Count());
         if (strangers.Any(s => s.Sent < pushes.Max(p => p.CalculateSize())))
-            throw new ScenarioFailedException("a stranger was not let in at all: nothing was tried");
+            throw new ScenarioFailedException("an attacker could not connect, so the replay was not tested");
     }
 
     private static Frame PushOf(Record[] records)

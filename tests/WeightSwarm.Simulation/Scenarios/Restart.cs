@@ -6,7 +6,7 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// A node is killed at any moment and comes back: nothing that it had is gone, nothing that it says goes back.
+/// Nodes are killed at random moments and restarted. No data may be lost and no record may be rolled back.
 /// </summary>
 internal sealed class Restart : Scenario
 {
@@ -58,9 +58,7 @@ internal sealed class Restart : Scenario
     private static bool HasEnded(SimNode node, Record record) =>
         record.IssuedMs + record.TtlMs <= node.Now.UnixMs;
 
-    /// <summary>
-    /// In the end the holding on record is exactly what is on disk, and nobody claims what he does not fetch.
-    /// </summary>
+    /// <summary>Checks that the node's holding matches its disk and that it has no unfulfilled claim.</summary>
     private static void SaysWhatItHas(SimWorld world, SimNode node)
     {
         foreach (var record in node.Core.Records.Where(r => r.Author == node.Id))
@@ -69,15 +67,15 @@ internal sealed class Restart : Scenario
             {
                 var (model, slice) = (RecordBodies.GetModel(record), RecordBodies.GetSlice(record));
                 if (!node.Disk.Has(model, slice))
-                    throw new ScenarioFailedException($"n{node.Number} claims slice {slice} and does not fetch it");
+                    throw new ScenarioFailedException($"n{node.Number} claims slice {slice} but does not fetch it");
             }
             if (record.Kind != RecordKind.Holding) continue;
             var said = SliceSet.FromBitmap(RecordBodies.ReadHolding(record).Verified.Span, 1 << 16);
             if (said.Count != node.Disk.Intact.Count)
                 throw new ScenarioFailedException(
-                    $"n{node.Number} says {said.Count} slices and has {node.Disk.Intact.Count}");
+                    $"n{node.Number} advertises {said.Count} slices but has {node.Disk.Intact.Count}");
         }
         if (world.Oracle.HighestSeq(node.Number, node.Id) == 0)
-            throw new ScenarioFailedException("no record of its own");
+            throw new ScenarioFailedException("the node has published no record");
     }
 }

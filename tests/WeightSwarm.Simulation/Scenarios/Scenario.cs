@@ -3,7 +3,7 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>One story that the simulator can tell, and what must come out of it.</summary>
+/// <summary>A sequence of events to simulate, with the checks it must pass.</summary>
 internal abstract class Scenario
 {
     protected const long Second = 1_000, Minute = 60 * Second, Hour = 60 * Minute, Day = 24 * Hour, MiB = 1 << 20;
@@ -15,17 +15,17 @@ internal abstract class Scenario
     public abstract int DefaultNodes { get; }
     protected abstract Policy Policy { get; }
 
-    /// <summary>Makes the world of one seed.</summary>
+    /// <summary>Creates the world for one seed.</summary>
     public virtual SimWorld Build(ulong seed, int nodes, TextWriter? trace) => new(seed, nodes, Policy, trace);
 
     /// <summary>
-    /// Runs it; figures of its own go into the book, broken promises throw <see cref="ScenarioFailedException"/>.
+    /// Runs the scenario and adds its figures. A failed check throws <see cref="ScenarioFailedException"/>.
     /// </summary>
     public abstract void Run(SimWorld world, SortedDictionary<string, long> figures);
 
     /// <summary>
-    /// All nodes start within a second, or ten a second where they are hundreds, each knowing the first, or in larger
-    /// worlds any that runs already; the first has the charter.
+    /// Starts all nodes within a second, or ten per second if there are hundreds. Each bootstraps from the first node,
+    /// which publishes the charter, or in larger worlds from any running node.
     /// </summary>
     protected static void StartAll(SimWorld world)
     {
@@ -39,7 +39,9 @@ internal abstract class Scenario
         }
     }
 
-    /// <summary>As many nodes start, so far apart, each knowing the first, which has the charter.</summary>
+    /// <summary>
+    /// Starts the first nodes at the given interval. Each bootstraps from node 0, which publishes the charter.
+    /// </summary>
     protected static void StartFirst(SimWorld world, int nodes, long gapMs)
     {
         world.Start(0);
@@ -56,19 +58,19 @@ internal abstract class Scenario
         foreach (var node in world.Nodes.Where(n => !except.Contains(n.Number))) node.Disk.QuotaBytes = bytes;
     }
 
-    /// <summary>L1: at some moment every running node has the same records.</summary>
+    /// <summary>L1: waits until all running nodes have the same records.</summary>
     protected static long ViewsBecomeEqual(SimWorld world, long withinMs) =>
         world.RunUntil("views equal", withinMs, world.TickMs, world.ViewsEqual, world.HowViewsDiffer);
 
-    /// <summary>L2: every slice has so many copies.</summary>
+    /// <summary>L2: waits until every slice has the given number of replicas.</summary>
     protected static long CopiesReach(SimWorld world, int copies, long withinMs) => world.RunUntil(
         $"{copies} copies of every slice", withinMs, world.FetchStepMs, () => world.FewestCopies() >= copies,
         () => world.CopiesInWords() + "\n  " + string.Join(
             "\n  ", world.Live.Select(n => $"n{n.Number}: {n.PlanInWords()}")));
 
     /// <summary>
-    /// Three nodes of ten, drawn until something is left of every slice: what nobody has is not to be repaired, and to
-    /// wait for it would say nothing of the planner.
+    /// Picks 30% of the nodes such that every slice survives their loss. A lost slice cannot be repaired, so waiting
+    /// for it would not test the planner.
     /// </summary>
     protected static List<int> ThreeOfTen(SimWorld world)
     {
@@ -79,7 +81,7 @@ internal abstract class Scenario
         }
     }
 
-    /// <summary>For so long no node begins or gives up a fetch.</summary>
+    /// <summary>Checks that no fetch starts or is cancelled for the given time.</summary>
     protected static void NothingMoves(SimWorld world, long forMs)
     {
         var before = (world.Metrics.FetchesStarted, world.Metrics.FetchesStopped);
@@ -87,7 +89,7 @@ internal abstract class Scenario
         var after = (world.Metrics.FetchesStarted, world.Metrics.FetchesStopped);
         if (before != after)
             throw new ScenarioFailedException(
-                $"it does not come to rest: {after.FetchesStarted - before.FetchesStarted} fetches begun, " +
-                $"{after.FetchesStopped - before.FetchesStopped} given up within {forMs / 1000} s");
+                $"the network does not settle: {after.FetchesStarted - before.FetchesStarted} fetches started, " +
+                $"{after.FetchesStopped - before.FetchesStopped} cancelled within {forMs / 1000} s");
     }
 }

@@ -1,6 +1,5 @@
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>All scenarios.</summary>
 internal static class ScenarioList
 {
     public static IReadOnlyList<Scenario> All { get; } =
@@ -30,7 +29,7 @@ internal static class ScenarioList
         "garbage", "sybil-16", "sybil-2k", "eclipse", "stolen-key", "buckets", "buckets-cross",
     ];
 
-    // Faults of nodes, power and disks, owners who take back, and nodes that lie about what they hold.
+    // Node, power and disk faults, shrinking donations, and nodes that lie about their holdings.
     private static readonly string[] _planner =
     [
         "crash-30", "restart", "kill-points", "power-cut", "power-all", "disk-faults", "bit-rot", "database-lost",
@@ -38,7 +37,7 @@ internal static class ScenarioList
         "outsource", "squatters", "squatters-lie",
     ];
 
-    /// <summary>The scenario of that name, or all of a group: gossip, planner, all.</summary>
+    /// <summary>Returns the named scenario, or all scenarios of a group (gossip, planner, all).</summary>
     public static IReadOnlyList<Scenario> Named(string name) => name switch
     {
         "all" => All,

@@ -9,15 +9,16 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// A network above the threshold: each node hears only of the models of some of the eight buckets, and still every
-/// model gets its copies, and gets them back when a third of the nodes die. The same without buckets is its measure.
+/// A network above the sharding threshold. Each node receives records for only some of the eight buckets, yet every
+/// model must reach its replica target, and regain it after 30% of the nodes die. The unsharded variant is the
+/// baseline.
 /// </summary>
 internal sealed class Sharded(string name, int above, int below) : Scenario
 {
     private const int Models = 40, Slices = 4, Copies = 5;
 
     public override string Name => name;
-    public override string Story => $"40 models in 8 buckets, which part above {above} nodes; 30 % die; a get";
+    public override string Story => $"40 models in 8 buckets, sharded above {above} nodes; a get; 30 % die";
     public override int DefaultNodes => 64;
     protected override Policy Policy => new(Copies, Timings.Real, DomainRule.Node, 128 * MiB);
 
@@ -72,7 +73,7 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
         figures["rest: streams of 10 nodes"] = 10 * world.Live.Sum(n => (long)n.Core.SessionCount) / nodes;
     }
 
-    /// <summary>Daemons that are started again hear of what they heard of before, and fetch nothing for it.</summary>
+    /// <summary>Checks that restarted daemons receive the same buckets as before and start no fetches.</summary>
     private static void RestartSome(SimWorld world)
     {
         var fetches = world.Metrics.FetchesStarted;
@@ -88,13 +89,14 @@ internal sealed class Sharded(string name, int above, int below) : Scenario
             throw new ScenarioFailedException($"{world.Metrics.FetchesStarted - fetches} fetches after restarts");
     }
 
-    /// <summary>The user of a node asks for a model of which the node has heard nothing but the entry.</summary>
+    /// <summary>Requests a model on a node that is not subscribed to its bucket and knows only its entry.</summary>
     private static void GetFromOutside(SimWorld world, SortedDictionary<string, long> figures)
     {
         var (node, entry) = world.Live.SelectMany(n => world.Entries.Select(e => (n, e)))
             .FirstOrDefault(p => p.n.Core.Buckets?.Contains(p.n.Core.GetBucket(p.e.ModelId)) == false);
         if (node is null) return;
-        if (HoldersSeen(node, entry) > 0) throw new ScenarioFailedException("holders are known without a bucket");
+        if (HoldersSeen(node, entry) > 0)
+            throw new ScenarioFailedException("holders are known outside the subscribed buckets");
         node.Handle(new CoreInput.ModelsWanted([entry.ModelId]), EventKind.Start);
         figures["s until a get sees the holders"] = world.RunUntil(
             "a get sees the holders", 15 * Minute, Second, () => HoldersSeen(node, entry) >= Copies) / Second;

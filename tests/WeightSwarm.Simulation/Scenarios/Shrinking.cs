@@ -4,14 +4,14 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// In the middle of downloads some volumes are full, and some owners take back more than
-/// half of what they gave. Full disks stop and keep what they have; what the owners want back goes by intent, wait and
-/// receipts, and no slice has fewer copies than are wanted because of it.
+/// During downloads, some volumes fill up and some owners cut their donations by more than half. Nodes with full disks
+/// stop fetching and keep their data. Excess slices are released through intent, wait and proofs of possession, without
+/// any slice falling below its replica target.
 /// </summary>
 internal sealed class Shrinking : RealScenario
 {
     public override string Name => "shrink";
-    public override string Story => "while all download, 2 volumes are full for a day and 4 owners take most back";
+    public override string Story => "during downloads, 2 volumes are full for a day and 4 owners cut their donations";
     public override int DefaultNodes => 20;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -24,14 +24,15 @@ internal sealed class Shrinking : RealScenario
         foreach (var node in full) FillUp(world, node);
         foreach (var node in owners) Shrink(node);
         var before = full.ToDictionary(n => n, n => n.Disk.Intact.Keys.ToList());
-        figures["min until the owners have their room"] = world.RunUntil("what is too much is given up", 10 * Day,
+        figures["min until the owners have their room"] = world.RunUntil("the excess is released", 10 * Day,
             world.Timings.PlanMs, () => Tend(owners), () => string.Join(
                 "\n  ", owners.SelectMany(n => n.Core.Releases.Select(r => $"n{n.Number}: {r}")))) / Minute;
         figures["slices given up"] = world.Releases.Given.Proven;
         foreach (var (node, slices) in before)
             if (!slices.TrueForAll(k => node.Disk.Has(k.Model, k.Slice)))
-                throw new ScenarioFailedException($"n{node.Number} was full and has given something up");
-        if (world.Releases.Given.Unproven > 0) throw new ScenarioFailedException("slices went without receipts");
+                throw new ScenarioFailedException($"n{node.Number} released a slice while its disk was full");
+        if (world.Releases.Given.Unproven > 0)
+            throw new ScenarioFailedException("slices were released without proofs of possession");
         PowerCuts.NothingIsLost(world);
         world.RunFor(Day);
         ConvergesAgain(world, figures, 10 * Minute);
@@ -49,7 +50,7 @@ internal sealed class Shrinking : RealScenario
         });
     }
 
-    /// <summary>What lies there, and what is on its way, may lie there until it can be given up.</summary>
+    /// <summary>Cuts the quota. Stored and incoming data may stay until it can be released.</summary>
     private static void Shrink(SimNode node)
     {
         node.Disk.MaxBytes = node.Disk.UsedBytes + node.Transfers.ReservedBytes;
@@ -57,7 +58,9 @@ internal sealed class Shrinking : RealScenario
         node.Transfers.TellRoom();
     }
 
-    /// <summary>What the daemon asks of its core at each of its looks; whether nothing is too much any more.</summary>
+    /// <summary>
+    /// Demands release of the excess, as the daemon does periodically. Returns whether all are within quota.
+    /// </summary>
     private static bool Tend(List<SimNode> owners)
     {
         foreach (var node in owners)

@@ -2,11 +2,10 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>Who misses whom, looked at every few seconds: how soon those who are gone, how often those who are
-/// not.</summary>
+/// <summary>Samples the nodes' views to measure failure detection time and count false absences.</summary>
 internal sealed class Sightings(SimWorld world, IReadOnlySet<int> starved)
 {
-    /// <summary>A node that came back is missed until word of it has got around.</summary>
+    /// <summary>Time allowed for the news of a node's return to spread.</summary>
     private const long NewMs = 10 * 60_000;
 
     private readonly List<long> _detectedMs = [];
@@ -45,7 +44,7 @@ internal sealed class Sightings(SimWorld world, IReadOnlySet<int> starved)
         foreach (var node in world.Live.Where(n => world.NowMs - _backMs[n.Number] > NewMs)) Look(node);
     }
 
-    /// <summary>An absence counts once, however many believe in it and however long.</summary>
+    /// <summary>Counts each false absence once, however many nodes believe it and for however long.</summary>
     private void Look(SimNode node)
     {
         var isMissed = world.Live.Any(other => other.Number != node.Number && !starved.Contains(other.Number) &&

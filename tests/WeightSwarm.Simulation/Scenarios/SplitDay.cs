@@ -2,11 +2,11 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Scenarios;
 
-/// <summary>Two halves for a day, then whole again.</summary>
+/// <summary>The network splits into two halves for a day, then heals.</summary>
 internal sealed class SplitDay : RealScenario
 {
     public override string Name => "split-day";
-    public override string Story => "two halves for 24 h, pace real; each keeps what it had, views equal in 5 min";
+    public override string Story => "two halves for 24 h, real timings; each keeps its copies, views converge in 5 min";
     public override int DefaultNodes => 24;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -26,7 +26,7 @@ internal sealed class SplitDay : RealScenario
         HalvesKeep(before, [CopiesOn(world, n => !half.Contains(n)), CopiesOn(world, half.Contains)]);
         var most = CopiesOn(world, _ => true).Values.Max();
         figures["most copies"] = most;
-        // Each half makes at most what it lacks.
+        // Each half creates only the replicas it lacks.
         if (most > 2 * Copies) throw new ScenarioFailedException($"a slice has {most} copies: {world.CopiesInWords()}");
         NothingIsReleased(world);
     }
@@ -39,6 +39,6 @@ internal sealed class SplitDay : RealScenario
             foreach (var (key, copies) in before[side])
                 if (now[side][key] < copies)
                     throw new ScenarioFailedException(
-                        $"side {side} had {copies} copies of slice {key.Item2} and has {now[side][key]}");
+                        $"side {side} had {copies} copies of slice {key.Item2} and now has {now[side][key]}");
     }
 }

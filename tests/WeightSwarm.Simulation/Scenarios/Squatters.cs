@@ -5,24 +5,23 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Twenty members of a private network claim every slice that wants copies, before
-/// everybody else, say again and again that they are getting on, and never fetch anything. The first new model waits
-/// for the patience that claims are given; the second one for nobody. Or they say that they get on, and what they have
-/// by now, and answer nothing, or no, or that they are busy, or with other bytes when they are asked to show it: then
-/// nobody waits for longer than if they had not said so.
+/// Twenty members of a private network are first to claim every under-replicated slice, keep renewing their claims, and
+/// never fetch. The first new model is delayed by the claim timeout, the second not at all. In the lying variant they
+/// also report progress, and respond to challenges with silence, a denial, "busy" or wrong data. That must not delay
+/// anyone longer than reporting no progress would.
 /// </summary>
 internal sealed class Squatters(string name, bool lies) : RealScenario
 {
     private const int Grinders = 20, NewSlices = 16;
 
-    // How those who lie answer when they are asked to show what they say they have.
+    // How the liars respond to a progress challenge.
     private static readonly ChallengeOutcome[] _answers =
         [ChallengeOutcome.Offline, ChallengeOutcome.Failed, ChallengeOutcome.NotHeld, ChallengeOutcome.Unknown];
 
     public override string Name => name;
     public override string Story => lies
-        ? "20 members claim all that is wanted and say that they get on; asked to show it they cannot"
-        : "20 members claim all that is wanted and fetch nothing; soon nobody waits for them";
+        ? "20 members claim every needed slice and report progress that they cannot prove"
+        : "20 members claim every needed slice and fetch nothing; their claims are soon ignored";
     public override int DefaultNodes => 12;
 
     public override SimWorld Build(ulong seed, int nodes, TextWriter? trace) =>
@@ -60,15 +59,15 @@ internal sealed class Squatters(string name, bool lies) : RealScenario
         }
         MayTake("the first", first, alone + Crowd.SquatMs + timeout + steps);
         MayTake("the second", second, alone + steps);
-        // Everybody gets another chance after a day, and takes it.
-        MayTake("the one a day later", later, alone + Crowd.SquatMs + timeout + steps);
+        // Squatters get another chance after a day, and use it.
+        MayTake("the next day's", later, alone + Crowd.SquatMs + timeout + steps);
     }
 
     private static void MayTake(string which, long tookMs, long mostMs)
     {
         if (tookMs > mostMs)
             throw new ScenarioFailedException(
-                $"{which} new model had its second copies after {tookMs / Second} s; {mostMs / Second} s are allowed");
+                $"{which} new model reached two copies after {tookMs / Second} s; the limit is {mostMs / Second} s");
     }
 
     private long ToTwoCopies(SimWorld world, int honest, int number)

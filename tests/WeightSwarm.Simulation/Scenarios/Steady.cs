@@ -5,8 +5,8 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Ordinary life: models are added on the first day, and every day a few nodes are switched off for some hours or have
-/// their daemon restarted. It is the measure of how fast the simulator is, and of what a quiet network costs.
+/// Normal operation: models are added on the first day, and each day a few nodes are switched off for some hours or
+/// restart their daemon. Measures the simulator's speed and the cost of a quiet network.
 /// </summary>
 internal sealed class Steady(string name, int nodes, int days, int models) : Scenario
 {
@@ -14,7 +14,7 @@ internal sealed class Steady(string name, int nodes, int days, int models) : Sce
 
     public override string Name => name;
     public override string Story => string.Create(CultureInfo.InvariantCulture,
-        $"{days} days of ordinary life, pace real, {models} models: leases, nights off, restarts");
+        $"{days} days of normal operation, real timings, {models} models: leases, nights off, restarts");
     public override int DefaultNodes => nodes;
     protected override Policy Policy => new(5, Timings.Real, DomainRule.Node, 128 * MiB);
 
@@ -42,10 +42,10 @@ internal sealed class Steady(string name, int nodes, int days, int models) : Sce
         foreach (var node in world.Live)
             foreach (var other in world.Live)
                 if (node.Misses(other.Id))
-                    throw new ScenarioFailedException($"n{node.Number} misses n{other.Number}, which runs");
+                    throw new ScenarioFailedException($"n{node.Number} considers running node n{other.Number} absent");
     }
 
-    /// <summary>Three nodes in a hundred are off for one to ten hours, two are restarted.</summary>
+    /// <summary>Switches off about 3% of the nodes for one to ten hours, and restarts about 1%.</summary>
     private static void LiveADay(SimWorld world, long dayMs)
     {
         foreach (var node in world.Random.Pick(world.Nodes.Length, 1 + world.Nodes.Length * 3 / 100))

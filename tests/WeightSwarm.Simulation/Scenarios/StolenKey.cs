@@ -5,8 +5,8 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// A thief has a curator's key. He adds far more than its budget, delists
-/// and belittles what it had added and what others had, and a node dies at the same time. Then the key is revoked.
+/// An attacker with a curator's key adds models far beyond its budget, and delists or lowers the replica target of its
+/// own and others' models. A node dies at the same time. Then the key is revoked.
 /// </summary>
 internal sealed class StolenKey : Scenario
 {
@@ -14,7 +14,7 @@ internal sealed class StolenKey : Scenario
     private const long SliceBytes = 64 * MiB, Budget = 2048 * MiB;
 
     public override string Name => "stolen-key";
-    public override string Story => "nine nodes, pace drill, 3 copies; a curator's key is stolen, and taken back";
+    public override string Story => "nine nodes, drill timings, 3 copies; a curator's key is stolen, then revoked";
     public override int DefaultNodes => 9;
     protected override Policy Policy => new(3, Timings.Drill, DomainRule.Node, SliceBytes);
 
@@ -36,18 +36,18 @@ internal sealed class StolenKey : Scenario
         world.RunFor(15 * Second);
         figures["junk models cared for"] = world.Nodes[0].Core.View!.Models.Count(m => junk.Contains(m.Entry.ModelId));
         if (figures["junk models cared for"] * Slices * SliceBytes > Budget)
-            throw new ScenarioFailedException("the thief's models are cared for beyond the budget");
+            throw new ScenarioFailedException("the attacker's models are preserved beyond the budget");
 
-        // What `network curator remove KEY --since THEFT` does.
+        // Equivalent to `network curator remove KEY --since THEFT`.
         world.Catalogue(0, world.Founder, curators);
         world.PublishCharter(0);
         figures["ms to be rid of the junk"] = world.RunUntil("no junk in any view", Minute, world.TickMs,
             () => world.Live.All(n => n.Core.View!.Models.All(m => !junk.Contains(m.Entry.ModelId))));
-        figures["ms to 3 copies after that"] = world.RunUntil("3 copies of what is not junk", 5 * Minute, Second,
+        figures["ms to 3 copies after that"] = world.RunUntil("3 copies of the legitimate models", 5 * Minute, Second,
             () => Fewest(world, founders) >= 3 && Fewest(world, curators) >= 3, world.CopiesInWords);
         world.RunFor(3 * Minute);
         if (world.Releases.Given != (0, 0))
-            throw new ScenarioFailedException($"slices were given up for the thief: {world.Releases.Given}");
+            throw new ScenarioFailedException($"slices were released because of the attacker: {world.Releases.Given}");
     }
 
     private static SortedSet<Core.Common.Values.Hash256> Steal(

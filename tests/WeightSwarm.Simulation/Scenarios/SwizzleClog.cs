@@ -3,13 +3,14 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// After a test of FoundationDB: the links of a random subset of nodes are stopped one by one and
-/// restored in another order, while one frame in a hundred is lost and streams break.
+/// Based on FoundationDB's swizzle-clogging test: a random subset of nodes is disconnected one by one and reconnected
+/// in a different order, while 1% of frames are lost and streams break.
 /// </summary>
 internal sealed class SwizzleClog : RealScenario
 {
     public override string Name => "swizzle-clog";
-    public override string Story => "random nodes are cut off one by one and let back in another order, with loss";
+    public override string Story =>
+        "random nodes are cut off one by one and reconnected in a different order, with loss";
     public override int DefaultNodes => 20;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -20,7 +21,7 @@ internal sealed class SwizzleClog : RealScenario
         world.Net.LostPerThousand = 0;
         NothingIsReleased(world);
         ConvergesAgain(world, figures, 5 * Minute);
-        if (world.Releases.Given is not (0, 0)) throw new ScenarioFailedException("something was given up");
+        if (world.Releases.Given is not (0, 0)) throw new ScenarioFailedException("slices were released");
     }
 
     private static void Swizzle(SimWorld world)

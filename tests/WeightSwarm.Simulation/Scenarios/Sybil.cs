@@ -4,8 +4,8 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Ten hostile nodes come for each honest one, take all that is new before anybody else
-/// can, really hold it and prove it, and slander whom they monitor. An honest node dies. Then all of them vanish.
+/// Sybil attack: ten hostile nodes join per honest node. They fetch every new slice first, really hold and prove it,
+/// and falsely accuse the nodes they monitor. An honest node dies, then all hostile nodes vanish.
 /// </summary>
 internal sealed class Sybil(string name, int networks) : Besieged(PerHonest)
 {
@@ -14,7 +14,7 @@ internal sealed class Sybil(string name, int networks) : Besieged(PerHonest)
 
     public override string Name => name;
     public override string Story =>
-        $"ten hostile nodes for each honest one, in {networks} /24s, take everything new, and vanish";
+        $"ten hostile nodes per honest one, in {networks} /24s, fetch everything new, then vanish";
     public override int DefaultNodes => 12;
 
     public override void Run(SimWorld world, SortedDictionary<string, long> figures)
@@ -24,7 +24,7 @@ internal sealed class Sybil(string name, int networks) : Besieged(PerHonest)
         SettleDown(world, honest, figures);
         crowd.Come(Hour, streams: 2);
         world.RunFor(2 * Hour);
-        // Not the one that dies: what nobody else has fetched yet would be gone with it.
+        // Add models on other nodes: slices not yet replicated would be lost with the node that dies.
         var dead = 1 + (int)world.Random.NextBelow(honest - 1);
         for (var model = 0; model < NewModels; model++)
         {
@@ -42,7 +42,7 @@ internal sealed class Sybil(string name, int networks) : Besieged(PerHonest)
         figures["fewest honest copies when they vanish"] = world.FewestCopies();
         if (world.FewestCopies() < FromOthers)
             throw new ScenarioFailedException(
-                $"when they vanish some slices have fewer than {FromOthers} copies: {world.CopiesInWords()}");
+                $"without the hostile nodes some slices have fewer than {FromOthers} copies: {world.CopiesInWords()}");
         figures["h to target copies again"] = CopiesReach(world, Copies, 12 * Day) / Hour;
         NothingIsReleased(world);
     }
@@ -67,7 +67,7 @@ internal sealed class Sybil(string name, int networks) : Besieged(PerHonest)
             figures["most nodes of one /24 in a view"] =
                 Math.Max(figures.GetValueOrDefault("most nodes of one /24 in a view"), crowd);
             if (crowd > Of24)
-                throw new ScenarioFailedException($"n{node.Number} counts {crowd} nodes of one /24");
+                throw new ScenarioFailedException($"n{node.Number} counts {crowd} nodes in one /24");
         }
     }
 }

@@ -6,12 +6,13 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// The catalogue wants fewer copies from one moment on: everybody may trim, and nobody trims too much.
+/// The catalogue lowers a replica target. Every holder may trim, but together they must not trim too much.
 /// </summary>
 internal sealed class Trimming : Scenario
 {
     public override string Name => "trim";
-    public override string Story => "ten nodes, pace drill, 7 copies of 12 slices; the entry then wants 2, and 4 stay";
+    public override string Story =>
+        "ten nodes, drill timings, 7 copies of 12 slices; the target drops to 2 and 4 remain";
     public override int DefaultNodes => 10;
     protected override Policy Policy => new(2, Timings.Drill, DomainRule.Node, 64 * MiB);
 
@@ -37,7 +38,7 @@ internal sealed class Trimming : Scenario
     {
         var fewest = world.FewestCopies();
         return fewest >= floor ? fewest
-            : throw new ScenarioFailedException($"a trim left fewer than {floor}: {world.CopiesInWords()}");
+            : throw new ScenarioFailedException($"a trim left fewer than {floor} copies: {world.CopiesInWords()}");
     }
 
     private static int Most(SimWorld world, Entry entry) =>

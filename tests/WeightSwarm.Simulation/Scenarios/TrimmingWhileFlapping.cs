@@ -5,8 +5,8 @@ using WeightSwarm.Simulation.World;
 namespace WeightSwarm.Simulation.Scenarios;
 
 /// <summary>
-/// Everybody may trim while the network falls apart and comes together every few seconds, another way each time, with
-/// clocks as far apart as they may be. The oracle looks at every slice that is given up.
+/// Every holder may trim while the network is partitioned differently every few seconds, with the maximum allowed clock
+/// skew. The oracle checks every release.
 /// </summary>
 internal sealed class TrimmingWhileFlapping : Scenario
 {
@@ -14,7 +14,7 @@ internal sealed class TrimmingWhileFlapping : Scenario
 
     public override string Name => "trim-flap";
     public override string Story =>
-        "eleven nodes, pace drill, 8 copies of 12 slices; the entry then wants 2, and partitions come and go";
+        "eleven nodes, drill timings, 8 copies of 12 slices; the target drops to 2 while partitions flap";
     public override int DefaultNodes => 11;
     protected override Policy Policy => new(2, Timings.Drill, DomainRule.Node, 64 * MiB);
 
@@ -37,7 +37,8 @@ internal sealed class TrimmingWhileFlapping : Scenario
             world.RunFor(world.Random.NextBelow(6 * Second));
             var fewest = world.FewestCopies();
             if (fewest < 2 + ReleaseRule.TrimMargin)
-                throw new ScenarioFailedException($"round {round}: trims left {fewest}: {world.CopiesInWords()}");
+                throw new ScenarioFailedException(
+                    $"round {round}: trims left {fewest} copies: {world.CopiesInWords()}");
         }
         figures["slices given up"] = world.Releases.Given.Proven;
     }

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Replication.Holdings;
 
 namespace WeightSwarm.Simulation.Trims;
 
-/// <summary>One holder of the slice in a trial, with what only it and the referee know.</summary>
+/// <summary>A holder of the slice in a trial, including state that the other holders cannot see.</summary>
 internal sealed class TrimHolder
 {
     public required int Number { get; init; }
@@ -13,13 +13,13 @@ internal sealed class TrimHolder
     public required ReleaseRule Rule { get; init; }
     public required ReleaseReason Reason { get; init; }
     public required bool Alive { get; init; }
-    /// <summary>Which side of a partition it is on.</summary>
+    /// <summary>The holder's side of a partition.</summary>
     public required int Side { get; init; }
     public required long ClockMs { get; init; }
     public required Release Release { get; set; }
     public bool Holds { get; set; } = true;
     public long GoneAtMs { get; set; } = long.MaxValue;
-    /// <summary>Its newest intent: when it was published, its ticket, and when it was withdrawn.</summary>
+    /// <summary>The latest intent: publication time, ticket and withdrawal time.</summary>
     public (long AtMs, ReleaseTicket Ticket, long WithdrawnMs)? Intent { get; set; }
 
     public bool Pending => Holds && Release.IsPending;

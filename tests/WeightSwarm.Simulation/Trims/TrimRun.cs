@@ -3,7 +3,7 @@ using WeightSwarm.Simulation.Reports;
 
 namespace WeightSwarm.Simulation.Trims;
 
-/// <summary>What many trials of one setting came to.</summary>
+/// <summary>Totals over many trials of one setting.</summary>
 internal sealed class TrimTally
 {
     public long Trials { get; private set; }
@@ -12,7 +12,7 @@ internal sealed class TrimTally
     public long Released { get; private set; }
     public long Left { get; private set; }
     public int Fewest { get; private set; } = int.MaxValue;
-    /// <summary>The seed of the first trial that went below its floor.</summary>
+    /// <summary>Seed of the first trial that fell below its floor.</summary>
     public ulong? FirstBelow { get; private set; }
 
     public void Add(TrimOutcome outcome, int copies, ulong seed)
@@ -27,7 +27,7 @@ internal sealed class TrimTally
         FirstBelow ??= seed;
     }
 
-    /// <summary>Runs trials with seeds from the first on.</summary>
+    /// <summary>Runs trials with consecutive seeds.</summary>
     public static TrimTally Of(TrimSetting setting, long trials, ulong firstSeed)
     {
         var tally = new TrimTally();
@@ -37,7 +37,7 @@ internal sealed class TrimTally
     }
 }
 
-/// <summary>trims [--trials N] [--seed S]: the release rule beside what one would write without it.</summary>
+/// <summary>trims [--trials N] [--seed S]: compares the release rule with naive alternatives.</summary>
 internal static class TrimRun
 {
     private static readonly (string Name, TrimSetting Setting)[] _cells =
@@ -59,7 +59,7 @@ internal static class TrimRun
         ("ticketed, with drains", new TrimSetting { DrainPercent = 30 }),
     ];
 
-    /// <summary>0: no trial of the product's rule went below its floor; 1: one did; 2: wrong arguments.</summary>
+    /// <summary>Returns 0 on success, 1 if the product's rule fell below its floor, 2 for invalid arguments.</summary>
     public static int Run(string[] options, TextWriter output, TextWriter errors)
     {
         long trials = 20_000;
@@ -73,7 +73,7 @@ internal static class TrimRun
         var broken = false;
         foreach (var (name, setting) in _cells)
         {
-            // What only shows that the trial can fail needs no long run.
+            // The other rules only show that a trial can fail, so a short run is enough.
             var proven = setting.Rule == TrimRule.Ticketed;
             var tally = TrimTally.Of(setting, proven ? trials : Math.Min(trials, 100_000), seed);
             output.WriteLine(Line(name, tally));
@@ -94,7 +94,7 @@ internal static class TrimRun
 
     private static int Complain(TextWriter errors, string option)
     {
-        errors.WriteLine($"cannot read \"{option}\"\n{Help.Of("trims")}");
+        errors.WriteLine($"invalid option \"{option}\"\n{Help.Of("trims")}");
         return 2;
     }
 }

@@ -2,45 +2,47 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Simulation.Trims;
 
-/// <summary>How the holders of a trial decide.</summary>
+/// <summary>The rule by which holders decide to release.</summary>
 internal enum TrimRule
 {
-    /// <summary>Whoever sees more copies than are wanted deletes its own, after a random hour.</summary>
+    /// <summary>A holder that sees surplus replicas deletes its own after a random delay of up to an hour.</summary>
     Naive,
-    /// <summary>The release rule of the product.</summary>
+    /// <summary>The product's release rule.</summary>
     Ticketed,
-    /// <summary>The same, but answers do not name the holder's own ticket: what the theorem alone assumes.</summary>
+    /// <summary>
+    /// The product's rule without the holder's own ticket in responses: only what the theorem assumes.
+    /// </summary>
     TicketedByGossipAlone,
 }
 
-/// <summary>What a trial draws its hazards from; times in milliseconds.</summary>
+/// <summary>Parameters of a trial's random faults. Times are in milliseconds.</summary>
 internal sealed record TrimSetting
 {
     public TrimRule Rule { get; init; } = TrimRule.Ticketed;
     public Timings Timings { get; init; } = Timings.Real;
-    /// <summary>Copies wanted (N).</summary>
+    /// <summary>Replica target (N).</summary>
     public int Copies { get; init; } = 5;
-    /// <summary>At most so many copies above N + h at the start.</summary>
+    /// <summary>Maximum number of initial replicas above N + h.</summary>
     public int MaxSurplus { get; init; } = 8;
-    /// <summary>Longest way of a record from one holder to another (tau).</summary>
+    /// <summary>Maximum propagation delay of a record between holders (tau).</summary>
     public long DelayMs { get; init; } = 5 * 60_000;
     /// <summary>Largest difference between two clocks (sigma).</summary>
     public long SkewMs { get; init; } = 20 * 60_000;
-    /// <summary>All begin within this time.</summary>
+    /// <summary>All holders start within this time.</summary>
     public long StartMs { get; init; } = 60_000;
-    /// <summary>Of a hundred holders, how many are dead and believed present.</summary>
+    /// <summary>Percentage of holders that are dead but believed present.</summary>
     public int DeadPercent { get; init; } = 10;
-    /// <summary>Of a hundred trials, how many have a partition at some time.</summary>
+    /// <summary>Percentage of trials with a partition.</summary>
     public int PartitionPercent { get; init; } = 30;
-    /// <summary>Of a hundred holders, how many release for their owner rather than trim.</summary>
+    /// <summary>Percentage of holders that release at their owner's request instead of trimming.</summary>
     public int DrainPercent { get; init; }
-    /// <summary>A trial ends here.</summary>
+    /// <summary>Duration of a trial.</summary>
     public long HorizonMs { get; init; } = 30L * 3_600_000;
 }
 
-/// <summary>How one trial ended.</summary>
-/// <param name="Floor">Copies that had to remain.</param>
-/// <param name="Fewest">The fewest intact copies at any time.</param>
-/// <param name="Left">Intact copies at the end.</param>
-/// <param name="Released">How many were given up.</param>
+/// <summary>The result of one trial.</summary>
+/// <param name="Floor">Replicas that had to remain.</param>
+/// <param name="Fewest">Minimum number of intact replicas at any time.</param>
+/// <param name="Left">Intact replicas at the end.</param>
+/// <param name="Released">Replicas released.</param>
 internal readonly record struct TrimOutcome(int Floor, int Fewest, int Left, int Released);
