@@ -45,7 +45,7 @@ public sealed class BackgroundLoopTests
         using var host = HostWith(_ => Task.CompletedTask, new LogLines());
         var failure = FailureOf(host);
         await host.RunAsync().WaitAsync(_deadline);
-        Assert.Contains("it ended", failure.Reason, StringComparison.Ordinal);
+        Assert.Contains("it exited unexpectedly", failure.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class BackgroundLoopTests
         var loop = host.Services.GetServices<IHostedService>().OfType<Loop>().Single();
         await host.StartAsync();
         await started.Task.WaitAsync(_deadline);
-        // Whether a host without patience throws is its own affair.
+        // Whether StopAsync throws on a cancelled token does not matter here.
         await host.StopAsync(new CancellationToken(canceled: true)).WaitAsync(_deadline)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
@@ -125,7 +125,7 @@ public sealed class BackgroundLoopTests
         Assert.Equal(0, failure.ExitCode);
     }
 
-    /// <summary>Taken before the run: a host that ran is disposed.</summary>
+    /// <summary>Call this before running the host, which disposes it.</summary>
     private static HostFailure FailureOf(IHost host) => host.Services.GetRequiredService<HostFailure>();
 
     private static IHost HostWith(Func<CancellationToken, Task> work, LogLines log)

@@ -35,7 +35,7 @@ public sealed class BirthDeathChainTests
             AssertNear(1 - Kept(days), chain.ComputeLossWithin(2, days), 1e-9);
     }
 
-    /// <summary>Slices lost in a year per million, with flat repair in 3 days and by urgency.</summary>
+    /// <summary>Slices lost per million per year, with a flat 3-day repair time and with repair by urgency.</summary>
     [Theory]
     [InlineData(90, 3, 23_600, 368)]
     [InlineData(180, 3, 3_160, 46)]
@@ -58,7 +58,9 @@ public sealed class BirthDeathChainTests
         AssertNear(urgent, 1e6 * urgently.ComputeLossWithin(copies, Year), 0.2);
     }
 
-    /// <summary>Here the reference has the order of magnitude only: what is nearest to that power of ten.</summary>
+    /// <summary>
+    /// The reference gives only the order of magnitude for these, so the result is rounded to a power of ten.
+    /// </summary>
     [Theory]
     [InlineData(730, 5, 1e-4)]
     [InlineData(365, 6, 1e-4)]
@@ -70,7 +72,7 @@ public sealed class BirthDeathChainTests
         Assert.Equal(Math.Log10(urgent), Math.Round(found), 1e-9);
     }
 
-    /// <summary>Days until a repair, by how urgent it is.</summary>
+    /// <summary>Returns the repair time in days, which is shorter when fewer copies remain.</summary>
     private static double RepairDays(int target, int copies) =>
         copies >= target ? double.PositiveInfinity
         : copies == 1 ? 0.25
@@ -79,7 +81,9 @@ public sealed class BirthDeathChainTests
         : copies == target - 1 ? 3
         : 2;
 
-    /// <summary>Every copy dies by a lot of its own, and every repair takes one: nothing here is the chain's.</summary>
+    /// <summary>
+    /// A Monte Carlo simulation, independent of the chain, that samples each copy's lifetime and each repair time.
+    /// </summary>
     [Theory]
     [InlineData(1, 3, 30, 3)]
     [InlineData(2, 3, 20, 2)]
@@ -95,7 +99,8 @@ public sealed class BirthDeathChainTests
         var expected = chain.ComputeLossWithin(start, days);
         var deviation = Math.Sqrt(expected * (1 - expected) / trials);
         Assert.True(Math.Abs(((double)lost / trials) - expected) <= 4 * deviation,
-            $"seed {seed}: {lost} of {trials} were lost; the chain says {expected:0.00000}, sigma {deviation:0.00000}");
+            $"seed {seed}: {lost} of {trials} were lost; the chain gives {expected:0.00000}, sigma " +
+            $"{deviation:0.00000}");
     }
 
     private static bool IsLost(Random random, int target, double lifetime, int start, double days)
@@ -109,7 +114,7 @@ public sealed class BirthDeathChainTests
             var (first, at) = ends.Select((end, i) => (end, i)).Min();
             now = Math.Min(first, repaired);
             if (now > days) return false;
-            // A repair that a loss comes before is begun anew: its lot has no memory.
+            // A repair interrupted by a loss restarts, since the exponential distribution is memoryless.
             if (first <= repaired) ends.RemoveAt(at);
             else ends.Add(now + Lot(random, lifetime));
             if (ends.Count == 0) return true;
@@ -118,7 +123,7 @@ public sealed class BirthDeathChainTests
 
     private static double Lot(Random random, double mean) => -mean * Math.Log(1 - random.NextDouble());
 
-    /// <summary>e^x - 1 without losing what is small.</summary>
+    /// <summary>Computes e^x - 1 accurately for small x.</summary>
     private static double Expm1(double x) => Math.Abs(x) < 1e-5 ? x + (x * x / 2) + (x * x * x / 6) : Math.Exp(x) - 1;
 
     private static void AssertNear(double expected, double actual, double part) => Assert.True(

@@ -23,7 +23,7 @@ public sealed class LifetimeEstimateTests
     public void Words_SayWhetherItIsMeasured()
     {
         Assert.Equal(
-            "a node stays 180 days on average (assumed: too little was seen yet to measure it)",
+            "a node stays 180 days on average (assumed: not enough data yet to measure it)",
             LifetimeEstimate.FromRecord(LifetimeRecord.Empty).Describe());
         Assert.Equal(
             "a node stays 1000 days on average (measured from 40 nodes over 300 days, of which 9 left)",

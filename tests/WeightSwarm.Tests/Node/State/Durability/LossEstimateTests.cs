@@ -34,7 +34,7 @@ public sealed class LossEstimateTests
     public void Of_OneGroup_IsTheChainFromItsCopies(int copies) =>
         Assert.Equal(Chain(copies, repaired: true), Of(Copies(copies, 1, 1)), 1e-12);
 
-    /// <summary>Slices that lie together are lost together: eight of them are one, and sixteen two.</summary>
+    /// <summary>Slices stored together are lost together: eight slices form one group, and sixteen form two.</summary>
     [Fact]
     public void Of_SeveralGroups_IsThatAnyOfThemIsLost()
     {

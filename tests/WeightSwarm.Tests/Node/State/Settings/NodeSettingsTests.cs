@@ -96,33 +96,33 @@ public sealed class NodeSettingsTests : IDisposable
             new() { ["WEIGHTSWARM_LISTEN"] = "here" }, ("--http-port", "65536")));
         Assert.Equal(
             [
-                "WEIGHTSWARM_LISTEN: 'here' is not an IP address: write one such as 0.0.0.0, 127.0.0.1 or ::",
+                "WEIGHTSWARM_LISTEN: 'here' is not an IP address: write an address such as 0.0.0.0, 127.0.0.1 or ::",
                 "--http-port: '65536' is not a port: write a number from 0 to 65535",
-                $"{Path}:2: a text needs quotes: write upload = \"fast\"",
-                $"{Path}:3: limits.downlaod: there is no such setting; did you mean download below [limits]?",
-                $"{Path}:4: limits.download: '5 kB/s' is not a rate: write a size per second from 10.0 kB to 2.1 GB, "
-                    + "such as 5 MB/s, or unlimited",
-                $"{Path}:6: network.gossip_port: there is no such setting; did you mean gossip-port below [network]?",
-                $"{Path}:7: network.upload: there is no such setting; did you mean upload below [limits]?",
-                $"{Path}:8: limits.schedule.when: it is missing: write when = \"mon-fri 08:00-18:00\" below "
-                    + "[[limits.schedule]]",
+                $"{Path}:2: text must be quoted: write upload = \"fast\"",
+                $"{Path}:3: limits.downlaod: there is no such setting; did you mean download under [limits]?",
+                $"{Path}:4: limits.download: '5 kB/s' is not a rate: write a rate from 10.0 kB to 2.1 GB per second, " +
+                $"such as 5 MB/s, or unlimited",
+                $"{Path}:6: network.gossip_port: there is no such setting; did you mean gossip-port under [network]?",
+                $"{Path}:7: network.upload: there is no such setting; did you mean upload under [limits]?",
+                $"{Path}:8: limits.schedule.when: it is missing: write when = \"mon-fri 08:00-18:00\" under " +
+                $"[[limits.schedule]]",
             ],
             settings.Faults.Select(fault => $"{fault}"));
     }
 
     [Theory]
-    [InlineData("upload = 5 MB/s # fast", "a text needs quotes: write upload = \"5 MB/s\"")]
-    [InlineData("upload = “5 MB/s”", "a text needs quotes: write upload = \"5 MB/s\"")]
+    [InlineData("upload = 5 MB/s # fast", "text must be quoted: write upload = \"5 MB/s\"")]
+    [InlineData("upload = “5 MB/s”", "text must be quoted: write upload = \"5 MB/s\"")]
     [InlineData("upload: 5 MB/s", "write upload = \"5 MB/s\"")]
-    [InlineData("upload\u00A0= \"5 MB/s\"", "a space in it is not a plain one")]
+    [InlineData("upload\u00A0= \"5 MB/s\"", "non-standard space")]
     [InlineData("upload =", "upload has no value")]
     [InlineData("upload", "write NAME = VALUE")]
-    [InlineData("upload = \"1 MB\"\nupload = \"2 MB\"", "upload stands above already")]
+    [InlineData("upload = \"1 MB\"\nupload = \"2 MB\"", "upload is already defined above")]
     [InlineData("upload = \"C:\\Users\"", "write upload = 'C:\\Users'")]
-    [InlineData("[network", "a section is written as [name]")]
+    [InlineData("[network", "write a section as [name]")]
     [InlineData("upload = [\"1 MB\", \"2 MB\"]", "it takes one value")]
     [InlineData("schedule = 3", "there is no such setting")]
-    [InlineData("schedule.when = \"sat\"", "it belongs below [[limits.schedule]]")]
+    [InlineData("schedule.when = \"sat\"", "it belongs under [[limits.schedule]]")]
     public void Line_ThatIsNone_IsExplained(string line, string problem)
     {
         Write($"[limits]\n{line}\n");
@@ -151,7 +151,7 @@ public sealed class NodeSettingsTests : IDisposable
         File.WriteAllText(Path, "# für zu Hause\n[limits]\nupload = '5 MB/s'\n", Encoding.Latin1);
         Assert.Equal(5_000_000, Valid().Get<int>(SettingTable.Upload));
         File.WriteAllText(Path, "[limits]\nupload = '5 MB/s' # für zu Hause\n", Encoding.Latin1);
-        Assert.Contains("not in UTF-8", Assert.Single(NodeSettings.Read(Input([])).Faults).Problem,
+        Assert.Contains("not valid UTF-8", Assert.Single(NodeSettings.Read(Input([])).Faults).Problem,
             StringComparison.Ordinal);
     }
 
@@ -183,7 +183,8 @@ public sealed class NodeSettingsTests : IDisposable
         {
             if (setting.Default.Length > 0) Assert.NotNull(setting.Kind.Read(setting.Default));
             if (setting.Example.Length > 0) Assert.NotNull(setting.Kind.Read(setting.Example));
-            Assert.True((setting.Default + setting.Example).Length > 0, $"{setting.Name} has nothing to show");
+            Assert.True(
+                (setting.Default + setting.Example).Length > 0, $"{setting.Name} has neither a default nor an example");
         }
         Assert.Equal(SettingTable.All.Length, SettingTable.All.Select(setting => setting.Name).Distinct().Count());
         Assert.Equal(IPAddress.IPv6Any, NodeSettings.Read(SettingInput.Empty).Get<IPAddress>(SettingTable.Listen));

@@ -6,7 +6,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.State.Store;
 
-/// <summary>A damaged database does not keep a node down, and what it loses is as little as can be.</summary>
+/// <summary>A node starts despite a damaged database, and loses as little as possible.</summary>
 public sealed class DatabaseRescueTests : IDisposable
 {
     private const long Now = 1_800_000_000_000;
@@ -25,8 +25,7 @@ public sealed class DatabaseRescueTests : IDisposable
 
     private string DatabasePath => StoreFiles.DatabaseIn(_folder);
 
-    /// <summary>The last 1 to 32 pages cut off or read as zeros, and odd lengths as sectors and files have
-    /// them.</summary>
+    /// <summary>The last 2 to 32 pages truncated or zeroed, plus lengths that are not page-aligned.</summary>
     public static TheoryData<bool, int> Damages()
     {
         var damages = new TheoryData<bool, int>();
@@ -50,14 +49,14 @@ public sealed class DatabaseRescueTests : IDisposable
 
         if (store.Rescue is not { } rescue)
         {
-            Assert.True(bytes < Page, $"the last {bytes} bytes matter");
+            Assert.True(bytes < Page, $"losing the last {bytes} bytes should have triggered a rescue");
             return;
         }
         Assert.NotNull(rescue.CopyMs);
         Assert.Equal(damaged, File.ReadAllBytes(rescue.Aside));
         AssertOwnersThings(store);
         Assert.Equal(500, store.Records.Count());
-        Assert.True(store.Sequence.Next(0) > last, "a number was given a second time");
+        Assert.True(store.Sequence.Next(0) > last, "a sequence number was reused");
     }
 
     [Theory]
@@ -69,15 +68,15 @@ public sealed class DatabaseRescueTests : IDisposable
 
         using var store = StoreFiles.Open(_folder);
 
-        Assert.True(store.Sequence.Next(0) > last, "a number was given a second time");
-        // Of a file that is lost whole nothing can be read; else the small tables at its begin can.
+        Assert.True(store.Sequence.Next(0) > last, "a sequence number was reused");
+        // Unless the entire file is lost, the small tables at its start are still readable.
         if (bytes != int.MaxValue) AssertOwnersThings(store);
         if (store.Rescue is null) return;
         Assert.True(store.WasRebuilt);
         Assert.Empty(store.Models.List());
     }
 
-    /// <summary>In a small file the list of tables itself lies near the end.</summary>
+    /// <summary>In a small file, the schema table itself is near the end.</summary>
     [Theory]
     [InlineData(true, 1)]
     [InlineData(true, 10)]
@@ -91,7 +90,7 @@ public sealed class DatabaseRescueTests : IDisposable
         Assert.NotNull(store.Rescue);
         Assert.Equal(_network, store.Membership.Get()?.Network);
         Assert.Equal(_donation, Assert.Single(store.Donations.List()));
-        Assert.True(store.Sequence.Next(0) > last, "a number was given a second time");
+        Assert.True(store.Sequence.Next(0) > last, "a sequence number was reused");
     }
 
     [Theory]
@@ -129,7 +128,7 @@ public sealed class DatabaseRescueTests : IDisposable
         using var store = StoreFiles.Open(_folder);
         Assert.True(store.Models.Find(_inPlace)!.Verified.IsEmpty);
         Assert.Equal([0, 1], store.Scrubs.ListSuspect(_inPlace));
-        // The folder's own number is higher, and says that the store is an old one: then all of it is read.
+        // The folder's generation is higher, which marks the store as stale and forces a full re-verification.
         Assert.Equal(0, store.Donations.GetGeneration(_donation.Id));
     }
 
@@ -172,7 +171,7 @@ public sealed class DatabaseRescueTests : IDisposable
     {
         Fill(withCopy: true);
         LoseEnd(isCut: true, 10 * Page);
-        // Something that cannot be replaced by a file has the copy's name.
+        // Put a non-empty folder at the backup's path, so that a file cannot replace it.
         File.Delete(DatabasePath + ".copy");
         Directory.CreateDirectory(DatabasePath + ".copy/in-the-way");
         var before = StoreFiles.Fingerprint(_folder);
@@ -244,7 +243,7 @@ public sealed class DatabaseRescueTests : IDisposable
     public async Task OwnersChange_IsToldOfWhatOnlyThisMachineKnows()
     {
         using var store = StoreFiles.Open(_folder);
-        Assert.True(await HasChangedAsync(store), "a start makes a copy");
+        Assert.True(await HasChangedAsync(store), "startup must trigger a backup");
         store.Records.Upsert(Records(10));
         Assert.False(await HasChangedAsync(store));
         store.Limits.Save([new LimitRule([], 5, 5)]);
@@ -279,7 +278,7 @@ public sealed class DatabaseRescueTests : IDisposable
         }
         store.Donations.SaveGeneration(_donation.Id, 4);
         if (withCopy) store.SaveBackup(CancellationToken.None);
-        // After the copy, by a clock that stands.
+        // Advance the sequence past the backup, with the clock frozen.
         for (var n = 0; n < 5_000; n++) store.Sequence.Next(Now);
         return store.Sequence.Next(Now);
     }

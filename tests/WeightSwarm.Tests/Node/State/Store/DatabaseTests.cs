@@ -118,7 +118,7 @@ public sealed partial class DatabaseTests : IDisposable
     {
         using (var store = StoreFiles.Open(_folder))
         {
-            Assert.True(store.ClosedCleanly, "a fresh store has no crash behind it");
+            Assert.True(store.ClosedCleanly, "a new store must count as closed cleanly");
             using var crashed = StoreFiles.CopyOf(_folder);
             using var after = StoreFiles.Open(crashed);
             Assert.False(after.ClosedCleanly);

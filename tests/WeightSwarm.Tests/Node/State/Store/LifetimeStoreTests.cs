@@ -5,7 +5,9 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.State.Store;
 
-/// <summary>Times are days after the first; what is known of everybody ends 30 days before the last word.</summary>
+/// <summary>
+/// Times are in days from the start. The observation period ends 30 days before the most recent contact.
+/// </summary>
 public sealed class LifetimeStoreTests : IDisposable
 {
     private const long Day = 86_400_000, Start = 1_800_000_000_000;
@@ -38,14 +40,14 @@ public sealed class LifetimeStoreTests : IDisposable
     public void Load_CountsNodeDaysAndThoseWhoLeft()
     {
         using var store = StoreFiles.Open(_folder);
-        Seen(store, 1, 0, 130);   // to day 100: 99 days after its first
-        Seen(store, 2, 50, 125);  // it may be away only: 49
-        Seen(store, 3, 10, 61);   // gone for good: 50
-        Seen(store, 4, 20, 20.5); // had a look
+        Seen(store, 1, 0, 130);   // counted to day 100, minus its first day: 99
+        Seen(store, 2, 50, 125);  // may only be offline: 49
+        Seen(store, 3, 10, 61);   // departed: 50
+        Seen(store, 4, 20, 20.5); // stayed less than a day: not counted
         Assert.Equal(new LifetimeRecord(3, 1, 198, 100), Load(store, 0, 130));
     }
 
-    /// <summary>Nobody has left because this node was off, nor because others speak first when it is back.</summary>
+    /// <summary>Peers do not count as departed because this node was off, or because others reconnect first.</summary>
     [Fact]
     public void Load_AfterALongTimeOff_TakesNobodyForGone()
     {
@@ -80,7 +82,7 @@ public sealed class LifetimeStoreTests : IDisposable
             var before = Load(store, 0, 130);
             store.Reputation.Load([], new Instant(0, At(131)));
             Assert.Equal(before, Load(store, 0, 130));
-            // And once more, when there is nobody to forget.
+            // Prune again, with nothing left to delete.
             store.Reputation.Load([], new Instant(0, At(131)));
             Assert.Equal(new LifetimeRecord(2, 1, 149, 100), Load(store, 0, 130));
         }

@@ -1,6 +1,8 @@
 namespace WeightSwarm.Tests.Node.State.Store;
 
-/// <summary>A wall clock that can be set without moving the monotonic clock, which FakeTimeProvider cannot.</summary>
+/// <summary>
+/// A time provider whose wall clock can be set without moving the monotonic clock, unlike FakeTimeProvider.
+/// </summary>
 internal sealed class ManualTime(long unixMs) : TimeProvider
 {
     private long _monotonicMs;
