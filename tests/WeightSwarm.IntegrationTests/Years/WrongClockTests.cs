@@ -21,7 +21,8 @@ public sealed class WrongClockTests
 
         await founder.StopAsync();
         await founder.StartAgainAsync(calendar.Start);
-        await swarm.UntilAsync(async () => (await swarm.DiagnosticsAsync(0)).Contains("clock-wrong"), "the diagnosis");
+        await swarm.UntilAsync(
+            async () => (await swarm.DiagnosticsAsync(0)).Contains("clock-wrong"), "the clock-wrong problem");
         await swarm.AddAsync(0, during, "org/during");
         Assert.Equal(["org/before active", "org/during active"], await founder.ListAsync("state"));
 

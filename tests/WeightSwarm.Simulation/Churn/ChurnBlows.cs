@@ -2,15 +2,17 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Simulation.Churn;
 
-/// <summary>Whose absence is part of a blow, by the rule of Core (<see cref="CorrelatedFailures"/>).</summary>
+/// <summary>
+/// Marks the nodes whose absence is part of a correlated failure, using <see cref="CorrelatedFailures"/>.
+/// </summary>
 internal sealed class ChurnBlows(ChurnWorld world)
 {
-    // Those who are missed and recent, by the time at which they went; beside it room to look at them.
+    // Recently silent nodes, ordered by when they went offline. The arrays are scratch space.
     private readonly SortedSet<(long OffMs, int Node)> _silent = [];
     private long[] _sinceMs = [];
     private bool[] _struck = [];
 
-    /// <summary>Somebody went, came back or has been away for longer than before.</summary>
+    /// <summary>Updates the marks after a node's presence has changed.</summary>
     public void Look(ChurnNode changed)
     {
         if (changed.Standing is Presence.Online or Presence.Recent) _silent.Add((changed.OffSinceMs, changed.Number));

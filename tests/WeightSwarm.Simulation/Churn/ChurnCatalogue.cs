@@ -5,7 +5,7 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Simulation.Churn;
 
-/// <summary>The models of a run, and what the order of takers needs of each slice.</summary>
+/// <summary>The models of a run, with each slice's digest for rendezvous ordering.</summary>
 internal sealed class ChurnCatalogue
 {
     public static Hash256 Salt { get; } = Hash256.Compute("weightswarm epoch 0"u8);
@@ -57,8 +57,8 @@ internal sealed class ChurnCatalogue
 }
 
 /// <summary>
-/// The copies that a run begins with: placed one layer after the other by the order of takers among those who are on at
-/// some moment of the first day, as a catalogue that grew is.
+/// Places the initial replicas as in a catalogue that grew over time: in rendezvous order, among the nodes that are
+/// online at a random moment of the first day.
 /// </summary>
 internal static class ChurnPlacement
 {
@@ -68,7 +68,7 @@ internal static class ChurnPlacement
         for (var slice = 0; slice < world.Slices.Length; slice++)
         {
             var digest = world.Catalogue.OrderDigest(slice);
-            // The slices of a group are placed in one moment, while the same nodes are on.
+            // The slices of a group are placed together, so the same nodes are online for all of them.
             var moment = new SplitMix64(digest);
             first.Clear();
             foreach (var node in world.Nodes)

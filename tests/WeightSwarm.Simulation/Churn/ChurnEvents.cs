@@ -5,11 +5,12 @@ internal enum ChurnEvent : byte
     On, Off, Death, Notice, Border, Lease, Chunk, Pass, Look, Trim, Release, Hour, Story, StoryEnds,
 }
 
-/// <summary>What happens at a moment, and to which node, slice or transfer.</summary>
+/// <summary>A scheduled event and the node, slice or transfer that it concerns.</summary>
 internal readonly record struct ChurnHappening(ChurnEvent What, int Which, int Spell, object? Thing);
 
-/// <summary>Everything that is to happen, in order; what falls together happens in the order in which it was
-/// planned.</summary>
+/// <summary>
+/// Queue of future events by time. Simultaneous events run in the order in which they were scheduled.
+/// </summary>
 internal sealed class ChurnQueue
 {
     private readonly PriorityQueue<ChurnHappening, (long AtMs, long Number)> _queue = new();

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Simulation.Churn;
 
-/// <summary>What one run came to. Durations in milliseconds.</summary>
+/// <summary>The results of one run. Durations are in milliseconds.</summary>
 internal sealed class ChurnFigures
 {
     private readonly long[] _copies = new long[64];
@@ -9,7 +9,7 @@ internal sealed class ChurnFigures
 
     public ChurnStays Stays { get; } = new();
     public long Lost { get; set; }
-    /// <summary>Of the lost ones, those of which every holder was hit in the same moment.</summary>
+    /// <summary>Lost slices whose holders all failed at the same moment.</summary>
     public long LostAtOnce { get; set; }
     public long DestroyedBytes { get; set; }
     public long RepairedBytes { get; set; }
@@ -23,7 +23,7 @@ internal sealed class ChurnFigures
     public List<long> ClaimDelays0 { get; } = [];
     public List<long>[] Repairs { get; } = [[], [], [], []];
     public List<(long AtMs, int Share)> Fill { get; } = [];
-    /// <summary>When every slice had its copies again after the story; null: not yet.</summary>
+    /// <summary>When every slice was fully replicated again after the incident; null if not yet.</summary>
     public long? HealedMs { get; set; }
     public long? SurplusAfterStory { get; set; }
 
@@ -35,7 +35,7 @@ internal sealed class ChurnFigures
         _started[day]++;
     }
 
-    /// <summary>Copies that exist, over all slices, once a day.</summary>
+    /// <summary>Samples the number of existing replicas of every slice. Called once a day.</summary>
     public void Count(IEnumerable<ChurnSlice> slices)
     {
         foreach (var slice in slices)
@@ -57,7 +57,7 @@ internal sealed class ChurnFigures
         return _copies.Length;
     }
 
-    /// <summary>The busiest day, and an ordinary one: the fetches that began in them.</summary>
+    /// <summary>Returns the peak and median number of fetches started per day.</summary>
     public (long Peak, long Median) PerDay()
     {
         var days = _started.Order().ToList();

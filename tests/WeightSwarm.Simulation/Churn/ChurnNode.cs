@@ -7,7 +7,7 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 
 namespace WeightSwarm.Simulation.Churn;
 
-/// <summary>One machine: what it is, and what the others believe of it.</summary>
+/// <summary>A simulated machine: its true state, and how other nodes see it.</summary>
 internal sealed class ChurnNode
 {
     public ChurnNode(int number, ulong seed, Habit habit, long donatedBytes)
@@ -27,56 +27,56 @@ internal sealed class ChurnNode
     public Habit Habit { get; }
     public long DonatedBytes { get; }
 
-    /// <summary>It is on.</summary>
+    /// <summary>Whether the machine is running.</summary>
     public bool On { get; set; }
-    /// <summary>On by its habit, whatever the story has done to it.</summary>
+    /// <summary>Whether its uptime pattern has it running, regardless of the incident.</summary>
     public bool WouldBeOn { get; set; }
     public bool Dead { get; set; }
-    /// <summary>The story keeps it off.</summary>
+    /// <summary>Whether the incident keeps it offline.</summary>
     public bool IsKeptOff { get; set; }
     public long OnSinceMs { get; set; }
     public long OffSinceMs { get; set; }
-    /// <summary>Grows when it goes or comes: timers of an earlier absence are void.</summary>
+    /// <summary>Incremented whenever the node goes offline or returns, which invalidates earlier timers.</summary>
     public int Spell { get; set; }
-    /// <summary>As the others have it; <see cref="Presence.Lost"/> once its lease is over.</summary>
+    /// <summary>Presence as seen by other nodes; <see cref="Presence.Lost"/> once its lease has expired.</summary>
     public Presence Standing { get; set; } = Presence.Lost;
-    /// <summary>It fell silent with many others, no longer online and still recent.</summary>
+    /// <summary>Whether it is part of a correlated failure: no longer online, but still recent.</summary>
     public bool IsStruck { get; set; }
     public bool IsForgotten { get; set; } = true;
 
-    /// <summary>Room for more; what is being fetched is taken off.</summary>
+    /// <summary>Free space, less the slices being fetched.</summary>
     public long FreeBytes { get; set; }
-    /// <summary>As it said with its last lease.</summary>
+    /// <summary>Free space reported with its last lease.</summary>
     public long SaidFreeBytes { get; set; }
-    /// <summary>What lies on its disk.</summary>
+    /// <summary>The slices on its disk.</summary>
     public List<int> Held { get; } = [];
     public List<Transfer> Fetching { get; } = [];
     public int Uploads { get; set; }
 
-    /// <summary>Its planner runs each minute at this moment of it.</summary>
+    /// <summary>Offset within each minute at which its planner runs.</summary>
     public long PassPhaseMs { get; }
     public long NextPassMs { get; set; } = long.MaxValue;
     public long LastPassMs { get; set; } = long.MinValue / 2;
-    /// <summary>Open deficits in whose order it stands near the front, and when it is to look at each again.</summary>
+    /// <summary>Open deficits for which it ranks near the front, with the time to re-evaluate each.</summary>
     public Dictionary<int, long> Near { get; } = [];
-    /// <summary>It may open no further claim now, unless on a last copy.</summary>
+    /// <summary>Whether it has reached its claim limit, except for last replicas.</summary>
     public bool IsBusy { get; set; }
-    /// <summary>Nor on a last copy.</summary>
+    /// <summary>Whether it has reached the claim limit for last replicas too.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>The room that its record shows.</summary>
+    /// <summary>Free space as published in its node record.</summary>
     public long ShownBytes => SizeQuantiser.Quantise(Math.Max(0, FreeBytes));
 
     public bool IsPresent => Standing == Presence.Present;
 }
 
-/// <summary>One slice on its way to a node.</summary>
+/// <summary>A slice being fetched by a node.</summary>
 internal sealed class Transfer
 {
     public required int Slice { get; init; }
     public required int Taker { get; init; }
     public ulong Score { get; init; }
-    /// <summary>Since when the copy was wanted so much, and could be had.</summary>
+    /// <summary>Since when the replica has been needed at this urgency and could be fetched.</summary>
     public long WantedSinceMs { get; init; }
     public Urgency Urgency { get; init; }
     public int Source { get; set; } = -1;
@@ -85,22 +85,22 @@ internal sealed class Transfer
     public bool Ended { get; set; }
 }
 
-/// <summary>One slice: who is believed to hold it, counted, and how it really is.</summary>
+/// <summary>A slice's replicas, both as the nodes count them and as they really exist.</summary>
 internal sealed class ChurnSlice
 {
-    /// <summary>Nodes whose statement that they hold it is in force.</summary>
+    /// <summary>Nodes with an unexpired holding.</summary>
     public List<int> Holders { get; } = [];
     public List<Transfer> Claims { get; } = [];
     public int Durable { get; set; }
     public int Recent { get; set; }
     public int Online { get; set; }
-    /// <summary>Of the recent ones those that fell silent with many others.</summary>
+    /// <summary>Number of recent holders that are part of a correlated failure.</summary>
     public int Struck { get; set; }
-    /// <summary>Holders that nobody misses.</summary>
+    /// <summary>Number of holders that are not suspected of being offline.</summary>
     public int Present { get; set; }
-    /// <summary>Copies on machines that are really on.</summary>
+    /// <summary>Number of replicas on machines that are really running.</summary>
     public int ReallyOn { get; set; }
-    /// <summary>Copies that still exist.</summary>
+    /// <summary>Number of replicas that still exist.</summary>
     public int Alive { get; set; }
     public long AliveSinceMs { get; set; }
     public long UnreachableSinceMs { get; set; } = -1;

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Simulation.Churn;
 
-/// <summary>Who keeps the copies, and by what rules.</summary>
+/// <summary>A replication policy: decides which nodes keep which replicas.</summary>
 internal abstract class ChurnPolicy(ChurnWorld world)
 {
     protected ChurnWorld World { get; } = world;
@@ -8,39 +8,39 @@ internal abstract class ChurnPolicy(ChurnWorld world)
 
     public abstract string Name { get; }
 
-    /// <summary>A fetch goes in steps of so many percent.</summary>
+    /// <summary>Size of each step of a fetch, in percent.</summary>
     public virtual int StepPercent => 10;
 
-    /// <summary>For how long the copies of a node that is away count.</summary>
+    /// <summary>Returns how long an offline node's replicas still count.</summary>
     public virtual long GraceMs(ChurnNode node) => World.Timings.GraceMs;
 
-    /// <summary>The count of a slice may be another one.</summary>
+    /// <summary>Called when a slice's replica count may have changed.</summary>
     public abstract void SliceChanged(int slice);
 
-    /// <summary>A node is there again; its records are known, some of them anew.</summary>
+    /// <summary>Called when a node comes online and its records are known.</summary>
     public virtual void NodeCame(ChurnNode node, bool isNew)
     {
     }
 
-    /// <summary>A node is missed.</summary>
+    /// <summary>Called when a node is noticed to be offline.</summary>
     public virtual void NodeMissed(ChurnNode node)
     {
     }
 
-    /// <summary>Whether the taker goes on with a fetch.</summary>
+    /// <summary>Whether a fetch should continue.</summary>
     public virtual bool StillWanted(Transfer transfer) => true;
 
-    /// <summary>A fetch has ended, well or not, while its taker was on.</summary>
+    /// <summary>Called when a fetch succeeds or fails while the fetching node is running.</summary>
     public virtual void Fetched(Transfer transfer)
     {
     }
 
-    /// <summary>The storm breaker has opened or closed.</summary>
+    /// <summary>Called when the circuit breaker opens or closes.</summary>
     public virtual void StormChanged()
     {
     }
 
-    /// <summary>Something that the policy has put into the queue.</summary>
+    /// <summary>Handles an event that the policy scheduled.</summary>
     public virtual void Happen(ChurnHappening happening)
     {
     }

@@ -2,10 +2,12 @@ using WeightSwarm.Core.Common.Policies;
 
 namespace WeightSwarm.Simulation.Churn;
 
-/// <summary>The figures of a run by name, in whole numbers; the unit stands in the name.</summary>
+/// <summary>Builds the named integer figures of a run. Each name includes its unit.</summary>
 internal static class ChurnReport
 {
-    /// <summary>Held slices per node that was there from the start: mean, and spread in per mille of it.</summary>
+    /// <summary>
+    /// Returns the mean number of slices per living node, and the standard deviation in per mille of it.
+    /// </summary>
     public static (long MeanHundredths, long SpreadPerMille) FillOf(ChurnWorld world)
     {
         var held = world.Nodes.Where(n => !n.Dead).Select(n => (long)n.Held.Count).ToList();

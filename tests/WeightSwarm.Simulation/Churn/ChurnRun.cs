@@ -5,7 +5,7 @@ using WeightSwarm.Simulation.Reports;
 namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
-/// churn [options]: how a catalogue fares among machines that come, go and die, under the rules of the daemon and under
+/// The churn command: simulates a catalogue on machines that come, go and die, under the daemon's policy and under
 /// simple ones, with the same machines for each.
 /// </summary>
 internal static class ChurnRun
@@ -17,7 +17,10 @@ internal static class ChurnRun
         ("by-free-space", world => new FreeSpacePolicy(world)),
     ];
 
-    /// <summary>0: no slice lost by our rules but at one blow; 1: one was; 2: wrong arguments.</summary>
+    /// <summary>
+    /// Returns 1 if the daemon's policy lost a slice other than by simultaneous failure of all its holders, 2 for
+    /// invalid arguments, and otherwise 0.
+    /// </summary>
     public static int Run(string[] args, TextWriter output, TextWriter errors)
     {
         if (ChurnOptions.Parse(args) is not { } options)
@@ -51,7 +54,7 @@ internal static class ChurnRun
         return result;
     }
 
-    /// <summary>One policy, one seed.</summary>
+    /// <summary>Runs one policy with one seed.</summary>
     public static RunResult Measure(
         ChurnSetting setting, ulong seed, string policy, Func<ChurnWorld, ChurnPolicy> make)
     {
@@ -69,7 +72,7 @@ internal static class ChurnRun
     }
 }
 
-/// <summary>The options of churn.</summary>
+/// <summary>Options of the churn command.</summary>
 internal sealed record ChurnOptions(
     ulong FirstSeed, ulong LastSeed, ChurnSetting Setting, string Policy, int Jobs, string? JsonFile)
 {

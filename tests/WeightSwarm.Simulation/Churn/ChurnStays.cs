@@ -1,14 +1,14 @@
 namespace WeightSwarm.Simulation.Churn;
 
-/// <summary>How long slices had so many copies that exist, and how that ended.</summary>
+/// <summary>Time that slices spent at each replica count, and how often that ended in a repair.</summary>
 internal sealed class ChurnStays
 {
-    /// <summary>More copies than that count as so many.</summary>
+    /// <summary>Higher replica counts are recorded as this value.</summary>
     public const int Most = 15;
 
     private readonly long[] _ms = new long[Most + 1], _made = new long[Most + 1];
 
-    /// <summary>A stay at so many copies ends after so long, with one more or one less.</summary>
+    /// <summary>Records a period at a replica count that ended with the count changing by one.</summary>
     public void Add(int copies, long ms, int by)
     {
         var at = Math.Min(copies, Most);
@@ -25,10 +25,12 @@ internal sealed class ChurnStays
         }
     }
 
-    /// <summary>Hours at so many copies, over all slices.</summary>
+    /// <summary>Returns the total hours at a replica count, over all slices.</summary>
     public long Hours(int copies) => _ms[Math.Min(copies, Most)] / ChurnSetting.Hour;
 
-    /// <summary>Days until one more was made, on average: all days at so many copies by the copies made then.</summary>
+    /// <summary>
+    /// Returns the mean days to gain a replica: total time at the count divided by the replicas made.
+    /// </summary>
     public double MeanDays(int copies) => _made[Math.Min(copies, Most)] is > 0 and var made
         ? (double)_ms[Math.Min(copies, Most)] / ChurnSetting.Day / made : double.PositiveInfinity;
 }

@@ -2,7 +2,7 @@ using WeightSwarm.Simulation.Reports;
 
 namespace WeightSwarm.Simulation.Churn;
 
-/// <summary>One column for each policy: the median over the seeds, and the most where it differs.</summary>
+/// <summary>Prints one column per policy: the median over the seeds, and the maximum if it differs.</summary>
 internal static class ChurnTable
 {
     public static void Write(List<RunResult> results, TextWriter output)

@@ -3,12 +3,12 @@ using WeightSwarm.Core.Common.Policies;
 namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
-/// Slices on their way. A transfer goes in steps; each step comes from the holder with the fewest uploads among those
-/// who are on, at its uplink shared among them.
+/// Simulates slice transfers. Each step of a transfer comes from the running holder with the fewest uploads, whose
+/// uplink is shared between them.
 /// </summary>
 internal sealed class ChurnTransfers(ChurnWorld world)
 {
-    /// <summary>A node begins to fetch a slice, and claims it.</summary>
+    /// <summary>Starts a fetch and claims the slice.</summary>
     public void Fetch(ChurnNode taker, int slice, ulong score, Urgency urgency, long wantedSinceMs)
     {
         var transfer = new Transfer
@@ -28,7 +28,7 @@ internal sealed class ChurnTransfers(ChurnWorld world)
         world.Policy.SliceChanged(slice);
     }
 
-    /// <summary>A step is over, or it is time to look for a source again.</summary>
+    /// <summary>Handles the end of a step, or a retry to find a source.</summary>
     public void Chunk(Transfer transfer)
     {
         if (transfer.Ended) return;
@@ -53,7 +53,7 @@ internal sealed class ChurnTransfers(ChurnWorld world)
         source.Uploads--;
         transfer.Source = -1;
         transfer.ProgressAtMs = world.NowMs;
-        // Who went in the middle of a step may not have sent it.
+        // A source that went offline during the step may not have sent it.
         if (!source.On || !source.Held.Contains(transfer.Slice)) return;
         transfer.Percent += world.Policy.StepPercent;
         world.Figures.RepairedBytes += ChurnSetting.SliceBytes * world.Policy.StepPercent / 100;
@@ -77,7 +77,7 @@ internal sealed class ChurnTransfers(ChurnWorld world)
         world.At(world.NowMs + took, ChurnEvent.Chunk, transfer.Slice, 0, transfer);
     }
 
-    /// <summary>Nobody who has it is on. The others lose their patience at a moment of their own.</summary>
+    /// <summary>Waits for a holder to come online, also waking up when other nodes time out the claim.</summary>
     private void Wait(Transfer transfer)
     {
         world.Policy.SliceChanged(transfer.Slice);
@@ -108,7 +108,7 @@ internal sealed class ChurnTransfers(ChurnWorld world)
         world.Policy.Fetched(transfer);
     }
 
-    /// <summary>It stops; the claim stands until the taker takes it back, or is missed.</summary>
+    /// <summary>Stops a transfer. Its claim remains until the node withdraws it or is noticed to be offline.</summary>
     public void Break(Transfer transfer)
     {
         if (transfer.Ended) return;
@@ -118,7 +118,7 @@ internal sealed class ChurnTransfers(ChurnWorld world)
         world.Nodes[transfer.Taker].FreeBytes += ChurnSetting.SliceBytes;
     }
 
-    /// <summary>The taker takes its claim back.</summary>
+    /// <summary>Withdraws a transfer's claim.</summary>
     public void Drop(Transfer transfer)
     {
         world.Nodes[transfer.Taker].Fetching.Remove(transfer);

@@ -6,14 +6,13 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
-/// A network of machines that come, go and die without a word, and a policy that keeps its copies. All share one view,
-/// which knows every record at once: what gossip costs and misses stands in the other simulations. What one knows of
-/// the silent is as it is there: they are missed after a few minutes, they count by the rules of Core for the length of
-/// their absence, and their records end with their lease. Bytes take their time, by the uplink of who has them.
+/// A network of machines that come, go and die without notice, and a policy that maintains its replicas. All nodes
+/// share one view that has every record immediately; other simulations cover the cost and gaps of gossip. Silent nodes
+/// are treated as in the daemon: they are noticed after a few minutes, count according to Core's rules for the length
+/// of their absence, and their records expire with their lease. Transfers are limited by the source's uplink.
 /// </summary>
 /// <remarks>
-/// Event by event: a node that comes or goes touches its own slices and nothing else, so that a year of 2,000 nodes
-/// takes a minute or so.
+/// Event-driven: a node that comes or goes touches only its own slices, so a year of 2,000 nodes takes about a minute.
 /// </remarks>
 internal sealed class ChurnWorld
 {
@@ -52,7 +51,7 @@ internal sealed class ChurnWorld
     public long NowMs { get; private set; }
     public long Events => _queue.Count;
     public Instant Now => new(NowMs, NowMs);
-    /// <summary>Nodes that nobody misses.</summary>
+    /// <summary>Nodes that are not suspected of being offline.</summary>
     public List<int> Present { get; } = [];
 
     public void At(long ms, ChurnEvent what, int which, int spell = 0, object? thing = null) =>
@@ -98,7 +97,7 @@ internal sealed class ChurnWorld
 
     private ChurnNode Join(int slot)
     {
-        // A slot and its generations: the same machines whatever the policy does.
+        // Seeded by slot and generation, so that every policy gets the same machines.
         var seed = SplitMix64.Mix(_seed ^ SplitMix64.Mix((ulong)slot + (_born++ << 32)));
         var node = new ChurnNode(Nodes.Count, _seed, new Habit(seed, Setting, NowMs), Setting.DonatedBytes);
         Nodes.Add(node);
@@ -108,7 +107,7 @@ internal sealed class ChurnWorld
     private void Begin(ChurnNode node)
     {
         var (on, off) = node.Habit.Next(NowMs);
-        // At the beginning the catalogue has been placed already; whoever is off then went within the hours before.
+        // The initial replicas are already placed. A node that starts offline went offline in the preceding hours.
         if (node.Held.Count > 0 || on <= NowMs) TurnOn(node);
         if (on > NowMs)
         {
@@ -141,7 +140,7 @@ internal sealed class ChurnWorld
     {
         if (NowMs - Setting.StoryMs == 16 * ChurnSetting.Day + 15 * ChurnSetting.Hour)
             Figures.SurplusAfterStory = Slices.Max(s => s.Alive);
-        // As the rule counts: durable copies, and nothing wanted. Those who are gone count for their grace.
+        // Uses the rule's count of durable replicas, in which departed nodes count during their grace period.
         if (Figures.HealedMs is null && NowMs - Setting.StoryMs > Timings.LeaseTtlMs &&
             Slices.All(s => s.IsLost || s.Durable >= Setting.Policy.Copies))
             Figures.HealedMs = NowMs - Setting.StoryMs;
@@ -196,7 +195,7 @@ internal sealed class ChurnWorld
         if (was > Presence.Present) Present.Add(node.Number);
         var wasForgotten = node.IsForgotten;
         (node.Standing, node.IsForgotten) = (Presence.Present, false);
-        // It was away for so short a time that nobody missed it; what it fetched before, it takes up anew.
+        // After an absence too short to be noticed, interrupted fetches still have claims; they start afresh.
         foreach (var transfer in node.Fetching.ToList()) Transfers.Drop(transfer);
         foreach (var number in node.Held)
         {
@@ -245,7 +244,9 @@ internal sealed class ChurnWorld
         if (replaced) Begin(Join(node.Number % Setting.Nodes));
     }
 
-    /// <summary>The monitors have agreed; those who fetch from it, or waited for its claim, know.</summary>
+    /// <summary>
+    /// Marks a node as offline once its monitors agree. Nodes that depend on it or its claims now know.
+    /// </summary>
     private void Miss(ChurnNode node)
     {
         Present.Remove(node.Number);
@@ -277,7 +278,7 @@ internal sealed class ChurnWorld
         _blows.Look(node);
     }
 
-    /// <summary>Its lease is over: what it said is no longer known.</summary>
+    /// <summary>Drops a node's records when its lease expires.</summary>
     private void Forget(ChurnNode node)
     {
         SetStanding(node, Presence.Lost);
@@ -290,7 +291,7 @@ internal sealed class ChurnWorld
         if (node.Dead) node.Held.Clear();
     }
 
-    /// <summary>Moves one copy of a slice from one standing to another in the counts.</summary>
+    /// <summary>Moves one replica from one presence level to another in the slice's counts.</summary>
     private static void Shift(ChurnSlice slice, Presence from, Presence to)
     {
         slice.Present += Step(from, to, Presence.Present);
@@ -322,7 +323,7 @@ internal sealed class ChurnWorld
         (slice.Alive, slice.AliveSinceMs) = (slice.Alive + by, NowMs);
     }
 
-    /// <summary>A copy more, on a node that is there.</summary>
+    /// <summary>Adds a replica to a node.</summary>
     public void AddCopy(ChurnNode node, int number)
     {
         var slice = Slices[number];
@@ -334,7 +335,7 @@ internal sealed class ChurnWorld
         Shift(slice, Presence.Lost, node.Standing);
     }
 
-    /// <summary>A copy less, given up by a node that is there.</summary>
+    /// <summary>Removes a replica that an online node has released.</summary>
     public void RemoveCopy(ChurnNode node, int number)
     {
         var slice = Slices[number];

@@ -4,10 +4,10 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
-/// When one machine is on. It depends on the seed and the machine alone, so that every policy of a run meets the same
-/// comings and goings. A home computer is on for 8 to 15 hours a day, an hour more or less, and stays off for a holiday
-/// of 4 to 14 days twice a year; one that is always on has an outage a month, nine in ten of them under four hours.
-/// Lives are exponential.
+/// The uptime pattern of one machine. It depends only on the seed and the machine, so every policy of a run sees the
+/// same churn. A home computer runs 8 to 15 hours a day, give or take an hour, and is off for a holiday of 4 to 14 days
+/// twice a year. An always-on machine has one outage a month, nine in ten of them under four hours. Lifetimes are
+/// exponentially distributed.
 /// </summary>
 internal sealed class Habit
 {
@@ -16,9 +16,6 @@ internal sealed class Habit
     private readonly long _hoursMs, _firstMs, _diesMs;
     private long _day;
 
-    /// <param name="seed">Of this machine.</param>
-    /// <param name="setting">Of the run.</param>
-    /// <param name="bornMs">When it joins.</param>
     public Habit(ulong seed, ChurnSetting setting, long bornMs)
     {
         _random = new SplitMix64(seed);
@@ -31,10 +28,10 @@ internal sealed class Habit
 
     public bool IsAlwaysOn { get; }
 
-    /// <summary>When it goes for good, whether or not it is on then.</summary>
+    /// <summary>When the machine leaves permanently, whether or not it is running then.</summary>
     public long DiesMs => _diesMs;
 
-    /// <summary>The next time on, from a moment on: beginning and end.</summary>
+    /// <summary>Returns the start and end of the next period of uptime from the given time.</summary>
     public (long OnMs, long OffMs) Next(long fromMs)
     {
         if (IsAlwaysOn)
