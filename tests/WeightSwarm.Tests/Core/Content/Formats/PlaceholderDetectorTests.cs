@@ -35,13 +35,14 @@ public class PlaceholderDetectorTests
     [Theory]
     [InlineData("\uFEFF\n <!DOCTYPE html><html>", "a web page")]
     [InlineData("<html lang=\"en\">", "a web page")]
-    [InlineData("<?xml version=\"1.0\"?>\n<Error><Code>AccessDenied</Code></Error>", "a server's error in XML")]
-    [InlineData("{\"error\":\"Repository not found\"}", "a server's error in JSON")]
-    [InlineData("{ \"message\" : \"Bad credentials\" }", "a server's error in JSON")]
-    [InlineData("Entry not found", "a server's error")]
-    [InlineData("Access to model org/m is restricted. You must be authenticated to access it.", "a server's error")]
-    [InlineData("Invalid username or password.", "a server's error")]
-    [InlineData("404: Not Found", "a server's error")]
+    [InlineData("<?xml version=\"1.0\"?>\n<Error><Code>AccessDenied</Code></Error>", "an XML error response")]
+    [InlineData("{\"error\":\"Repository not found\"}", "a JSON error response")]
+    [InlineData("{ \"message\" : \"Bad credentials\" }", "a JSON error response")]
+    [InlineData("Entry not found", "a server error message")]
+    [InlineData(
+        "Access to model org/m is restricted. You must be authenticated to access it.", "a server error message")]
+    [InlineData("Invalid username or password.", "a server error message")]
+    [InlineData("404: Not Found", "a server error message")]
     public void Answer_OfServers_SaysWhatItIs(string text, string expected) => Assert.Equal(expected, Answer(text));
 
     [Theory]

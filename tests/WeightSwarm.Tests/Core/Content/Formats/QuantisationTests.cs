@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Formats;
 
 namespace WeightSwarm.Tests.Core.Content.Formats;
 
-/// <summary>Parameters of packed weights, as the hub shows them.</summary>
+/// <summary>Parameter counts of packed weights must match those shown by Hugging Face.</summary>
 public class QuantisationTests
 {
     [Theory]

@@ -45,7 +45,7 @@ public class SafetensorsParserTests
     {
         var fault = FaultOf(WeightBytes.Safetensors(("the.tensor", dtype, [elements], bytes)));
         Assert.Contains(
-            $"'the.tensor' has {elements} elements of {dtype} and {bytes} bytes", fault!.Message,
+            $"'the.tensor' has {elements} elements of {dtype}, which does not match its {bytes} bytes", fault!.Message,
             StringComparison.Ordinal);
     }
 
@@ -56,7 +56,7 @@ public class SafetensorsParserTests
         var fault = FaultOf(file);
         Assert.Equal(("f.safetensors", (long)file.Length), (fault!.File, fault.Offset));
         Assert.Contains(
-            $"truncated: it ends here, and its tensors reach to {file.Length + 5}", fault.Message,
+            $"truncated: it ends here, but its tensors extend to {file.Length + 5}", fault.Message,
             StringComparison.Ordinal);
     }
 
@@ -82,35 +82,35 @@ public class SafetensorsParserTests
     [Theory]
     [InlineData("""
         {"a":{"dtype":"U8","shape":[1],"data_offsets":[0,1]},"a":{"dtype":"U8","shape":[1],"data_offsets":[1,2]}}
-        """, 2, "has the name of another one, at 9")]
+        """, 2, "has the same name as the one at 9")]
     [InlineData("""
         {"a":{"dtype":"U8","shape":[1],"data_offsets":[0,1]},"\u0061":{"dtype":"U8","shape":[1],"data_offsets":[1,2]}}
-        """, 2, "has the name of another one")]
-    [InlineData("""{"a":{"dtype":"U8","shape":[1],"data_offsets":[1,2]}}""", 2, "no tensor covers the bytes 0 to 1")]
+        """, 2, "has the same name as the one")]
+    [InlineData("""{"a":{"dtype":"U8","shape":[1],"data_offsets":[1,2]}}""", 2, "no tensor covers data bytes 0 to 1")]
     [InlineData("""
         {"a":{"dtype":"U8","shape":[2],"data_offsets":[0,2]},"b":{"dtype":"U8","shape":[1],"data_offsets":[1,2]}}
-        """, 2, "within another one that ends at 2")]
+        """, 2, "inside one that ends at 2")]
     [InlineData("""{"a":{"dtype":"U8","shape":[9223372036854775807,3],"data_offsets":[0,2]}}""",
         2, "more than 2^63-1 elements")]
     [InlineData("""{"a":{"dtype":"U8","shape":[4611686018427387904,4611686018427387904],"data_offsets":[0,2]}}""",
         2, "more than 2^63-1 elements")]
-    [InlineData("""{"a":{"dtype":"U8","shape":[-1],"data_offsets":[0,2]}}""", 2, "is not one of 0 to 2^63-1")]
-    [InlineData("""{"a":{"dtype":"U8","shape":[1.5],"data_offsets":[0,2]}}""", 2, "is not one of 0 to 2^63-1")]
-    [InlineData("""{"a":{"dtype":"U8","shape":["2"],"data_offsets":[0,2]}}""", 2, "is not one of 0 to 2^63-1")]
+    [InlineData("""{"a":{"dtype":"U8","shape":[-1],"data_offsets":[0,2]}}""", 2, "not an integer from 0 to 2^63-1")]
+    [InlineData("""{"a":{"dtype":"U8","shape":[1.5],"data_offsets":[0,2]}}""", 2, "not an integer from 0 to 2^63-1")]
+    [InlineData("""{"a":{"dtype":"U8","shape":["2"],"data_offsets":[0,2]}}""", 2, "not an integer from 0 to 2^63-1")]
     [InlineData("""{"a":{"dtype":"U8","shape":2,"data_offsets":[0,2]}}""", 2, "'Shape' of 'a' is not an array")]
     [InlineData("""{"a":{"dtype":"U8","shape":[2],"data_offsets":[2,0]}}""", 2, "before its start")]
     [InlineData("""{"a":{"dtype":"U8","shape":[2],"data_offsets":[0,1,2]}}""", 2, "more than two offsets")]
-    [InlineData("""{"a":{"dtype":"U8","shape":[2],"data_offsets":[0]}}""", 2, "lacks its dtype, its shape or")]
-    [InlineData("""{"a":{"shape":[2],"data_offsets":[0,2]}}""", 2, "lacks its dtype")]
-    [InlineData("""{"a":{"dtype":"U8","shape":[2],"shape":[2],"data_offsets":[0,2]}}""", 2, "has a field twice")]
-    [InlineData("""{"a":{"dtype":"u 8","shape":[2],"data_offsets":[0,2]}}""", 2, "not the name of one")]
+    [InlineData("""{"a":{"dtype":"U8","shape":[2],"data_offsets":[0]}}""", 2, "is missing its dtype, its shape or")]
+    [InlineData("""{"a":{"shape":[2],"data_offsets":[0,2]}}""", 2, "is missing its dtype")]
+    [InlineData("""{"a":{"dtype":"U8","shape":[2],"shape":[2],"data_offsets":[0,2]}}""", 2, "duplicate field")]
+    [InlineData("""{"a":{"dtype":"u 8","shape":[2],"data_offsets":[0,2]}}""", 2, "not a valid dtype name")]
     [InlineData("""{"a":[]}""", 0, "the value of 'a' is not an object")]
     [InlineData("""{"__metadata__":{"x":1}}""", 0, "is not a string")]
-    [InlineData("""{"__metadata__":{},"__metadata__":{}}""", 0, "stands there twice")]
-    [InlineData("""{"\ud800":{}}""", 0, "half a character")]
-    [InlineData("""{"a":}""", 0, "it is not JSON")]
-    [InlineData("""{} {}""", 0, "it is not JSON")]
-    [InlineData("""{"a":{"dtype":"U8","shape":[2],"data_offsets":[0,2]}""", 2, "it is not JSON")]
+    [InlineData("""{"__metadata__":{},"__metadata__":{}}""", 0, "appears twice")]
+    [InlineData("""{"\ud800":{}}""", 0, "unpaired surrogate")]
+    [InlineData("""{"a":}""", 0, "it is not valid JSON")]
+    [InlineData("""{} {}""", 0, "it is not valid JSON")]
+    [InlineData("""{"a":{"dtype":"U8","shape":[2],"data_offsets":[0,2]}""", 2, "it is not valid JSON")]
     [InlineData(" {}", 0, "does not start with '{'")]
     public void Run_BrokenHeader_SaysWhatIsWrong(string header, int data, string what) =>
         Assert.Contains(what, FaultOf(WeightBytes.Safetensors(header, data))!.Message, StringComparison.Ordinal);

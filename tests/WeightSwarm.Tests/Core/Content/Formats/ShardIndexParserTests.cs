@@ -20,7 +20,9 @@ public class ShardIndexParserTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>The size of Kimi-K3's: 60 MB, 500,000 tensors. It may take 200 MB; what it takes is far less.</summary>
+    /// <summary>
+    /// An index the size of Kimi-K3's (60 MB, 500,000 tensors). The budget is 200 MB; the parser needs far less.
+    /// </summary>
     [Fact]
     public void Run_LargestIndexInUse_KeepsLittle()
     {
@@ -31,8 +33,8 @@ public class ShardIndexParserTests(ITestOutputHelper output)
         var before = GC.GetAllocatedBytesForCurrentThread();
         var watch = Stopwatch.StartNew();
         Feeder.Run(parser, file, 256 << 10);
-        output.WriteLine($"{file.Length} bytes in {watch.ElapsedMilliseconds} ms; allocated in all "
-            + $"{GC.GetAllocatedBytesForCurrentThread() - before} bytes");
+        output.WriteLine($"{file.Length} bytes in {watch.ElapsedMilliseconds} ms; " +
+            $"{GC.GetAllocatedBytesForCurrentThread() - before} bytes allocated");
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 4 << 20);
         Assert.Null(parser.Error);
         Assert.Equal((163, 500_000), (parser.Shards.Length, parser.Shards.Sum(s => s.Tensors)));
@@ -42,12 +44,12 @@ public class ShardIndexParserTests(ITestOutputHelper output)
     [InlineData("[]", "is not a JSON object")]
     [InlineData("{}", "has no 'weight_map'")]
     [InlineData("{\"weight_map\":[]}", "is not an object")]
-    [InlineData("{\"weight_map\":{\"a\":1}}", "is not the name of a file")]
+    [InlineData("{\"weight_map\":{\"a\":1}}", "is not a file name")]
     [InlineData("{\"weight_map\":{\"a\":\"../x\"}}", "has the segment '..'")]
     [InlineData("{\"weight_map\":{\"a\":\"/x\"}}", "is absolute")]
-    [InlineData("{\"weight_map\":{},\"weight_map\":{}}", "stands there twice")]
-    [InlineData("{\"weight_map\":{\"a\":\"x\"}", "it is not JSON")]
-    [InlineData("", "it is not JSON")]
+    [InlineData("{\"weight_map\":{},\"weight_map\":{}}", "appears twice")]
+    [InlineData("{\"weight_map\":{\"a\":\"x\"}", "it is not valid JSON")]
+    [InlineData("", "it is not valid JSON")]
     public void Run_BrokenIndex_SaysWhatIsWrong(string text, string what)
     {
         var fault = Feeder.FaultOf(() => new ShardIndexParser("i"), Encoding.UTF8.GetBytes(text));

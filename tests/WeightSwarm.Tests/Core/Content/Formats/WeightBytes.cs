@@ -4,10 +4,10 @@ using System.Text;
 
 namespace WeightSwarm.Tests.Core.Content.Formats;
 
-/// <summary>Weight files as their formats describe them, put together without any code of the product.</summary>
+/// <summary>Builds weight files from their format specifications, without using product code.</summary>
 internal static class WeightBytes
 {
-    /// <summary>A safetensors file of these tensors, in this order; data is zeros.</summary>
+    /// <summary>Builds a safetensors file with the given tensors, in order, and zeros as data.</summary>
     public static byte[] Safetensors(params (string Name, string Dtype, long[] Shape, int Bytes)[] tensors)
     {
         var entries = new List<string> { """ "__metadata__":{"format":"pt"}""" };
@@ -22,7 +22,6 @@ internal static class WeightBytes
         return Safetensors("{" + string.Join(',', entries) + "}", at);
     }
 
-    /// <summary>A safetensors file with this header.</summary>
     public static byte[] Safetensors(string header, int dataBytes)
     {
         var json = Encoding.UTF8.GetBytes(header);
@@ -32,11 +31,11 @@ internal static class WeightBytes
         return file;
     }
 
-    /// <summary>Two tensors, one of them a scalar, 10 parameters, 26 bytes of data.</summary>
+    /// <summary>Two tensors (one a scalar) with 10 parameters and 26 bytes of data in total.</summary>
     public static byte[] SmallSafetensors() =>
         Safetensors(("a.weight", "F16", [3, 3], 18), ("b", "F64", [], 8));
 
-    /// <summary>An index of so many tensors in turn in so many shards.</summary>
+    /// <summary>Builds a shard index that assigns the tensors to the shards round-robin.</summary>
     public static byte[] Index(int tensors, int shards, string prefix = "model.layers.")
     {
         var text = new StringBuilder("{\"metadata\": {\"total_size\": 123}, \"weight_map\": {\n");
@@ -47,14 +46,14 @@ internal static class WeightBytes
         return Encoding.UTF8.GetBytes(text.Append("}}\n").ToString());
     }
 
-    /// <summary>A pickle's opcodes: texts as ASCII, numbers as bytes.</summary>
+    /// <summary>Assembles a pickle: strings become Latin-1 bytes, and numbers single bytes.</summary>
     public static byte[] Pickle(params object[] parts) =>
         [.. parts.SelectMany(p => p is string text ? Encoding.Latin1.GetBytes(text) : [(byte)(int)p])];
 
     /// <summary>torch.serialization.MAGIC_NUMBER as LONG1.</summary>
     public static object[] TorchMagic => [0x8A, 10, 0x6C, 0xFC, 0x9C, 0x46, 0xF9, 0x20, 0x6A, 0xA8, 0x50, 0x19];
 
-    /// <summary>What torch.save wrote before 1.6: five pickles, then a tensor of four 32-bit numbers.</summary>
+    /// <summary>The output of torch.save before 1.6: five pickles, then a tensor of four 32-bit numbers.</summary>
     public static byte[] OldTorch() =>
     [
         .. Pickle([0x80, 2, .. TorchMagic, "."]), .. Pickle(0x80, 2, "M", 0xE9, 3, "."), .. Pickle(0x80, 2, "}."),
@@ -62,7 +61,7 @@ internal static class WeightBytes
         .. Pickle(4, 0, 0, 0, 0, 0, 0, 0), .. new byte[16],
     ];
 
-    /// <summary>What torch.save writes for {"w": tensor}, protocol 2.</summary>
+    /// <summary>The output of torch.save for {"w": tensor}, protocol 2.</summary>
     public static byte[] TorchPickle() => Pickle(
         0x80, 2, "ccollections\nOrderedDict\n", "q", 0, ")Rq", 1, "X", 1, 0, 0, 0, "w", "q", 2,
         "ctorch._utils\n_rebuild_tensor_v2\n", "q", 3, "((", "X", 7, 0, 0, 0, "storage", "q", 4,
@@ -116,7 +115,7 @@ internal sealed class GgufWriter(uint version, bool bigEndian)
         return this;
     }
 
-    /// <summary>Pads, and appends so many zeros.</summary>
+    /// <summary>Pads to the alignment, appends zero bytes as data, and returns the file.</summary>
     public byte[] Data(int alignment, int bytes)
     {
         while (_bytes.Count % alignment != 0) _bytes.Add(0);

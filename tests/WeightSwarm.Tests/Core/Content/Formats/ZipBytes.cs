@@ -2,16 +2,15 @@ using System.IO.Compression;
 
 namespace WeightSwarm.Tests.Core.Content.Formats;
 
-/// <summary>Archives such as torch.save writes.</summary>
+/// <summary>Builds ZIP archives like those written by torch.save.</summary>
 internal static class ZipBytes
 {
-    /// <summary>An archive with a pickle of tensors, deflated or not.</summary>
+    /// <summary>Builds an archive that contains a pickle of tensors.</summary>
     public static byte[] Archive(bool deflated) =>
         Archive(
             deflated, ("m/data.pkl", WeightBytes.TorchPickle()), ("m/data/0", new byte[100]),
             ("m/version", [(byte)'3']));
 
-    /// <summary>An archive of these members.</summary>
     public static byte[] Archive(bool deflated, params (string Name, byte[] Content)[] members)
     {
         var level = deflated ? CompressionLevel.Optimal : CompressionLevel.NoCompression;

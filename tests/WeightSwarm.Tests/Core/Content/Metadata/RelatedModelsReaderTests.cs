@@ -5,7 +5,7 @@ using WeightSwarm.Tests.Core.Content.Formats;
 
 namespace WeightSwarm.Tests.Core.Content.Metadata;
 
-/// <summary>What the cards and settings of real kinds of models say of others.</summary>
+/// <summary>References to other models in the cards and configuration files of real kinds of models.</summary>
 public class RelatedModelsReaderTests
 {
     private const string Self = "org/model", Weights = "model.safetensors", Adapter = "adapter_model.safetensors";

@@ -2,7 +2,7 @@ using WeightSwarm.Core.Content.Metadata;
 
 namespace WeightSwarm.Tests.Core.Content.Metadata;
 
-/// <summary>Programs write names and local paths into the same fields.</summary>
+/// <summary>Tools write both repository names and local paths into the same fields.</summary>
 public class RepositoryNameTests
 {
     [Theory]

@@ -5,7 +5,7 @@ namespace WeightSwarm.Tests.Core.Content.Metadata;
 
 public sealed class SecretScannerTests
 {
-    // Put together here, so that no file of the repository has the form of a token itself.
+    // Assembled at run time, so that no file in the repository contains something that looks like a token.
     private static readonly string _token = "hf_" + new string('a', 17) + "Zz0123456789ABCDE";
 
     [Theory]
@@ -14,7 +14,7 @@ public sealed class SecretScannerTests
     [InlineData("login(token=\"{0}\")")]
     [InlineData("hf_ and then\thf_short and {0}")]
     public void Find_TokenOfAHub_IsFound(string text) =>
-        Assert.Contains("hub", Find(string.Format(null, text, _token)), StringComparison.Ordinal);
+        Assert.Contains("Hugging Face", Find(string.Format(null, text, _token)), StringComparison.Ordinal);
 
     [Fact]
     public void Find_TokenInUtf16_IsFound()

@@ -63,7 +63,7 @@ public sealed class BencodeTests
     {
         var deep = new string('l', 10_000_000);
         Assert.Null(Read(deep, out var reason));
-        Assert.Contains("deeper than 32 levels", reason, StringComparison.Ordinal);
+        Assert.Contains("nested more than 32 levels deep", reason, StringComparison.Ordinal);
         Assert.NotNull(Read(new string('l', 32) + new string('e', 32), out _));
         Assert.Null(Read(new string('l', 33) + new string('e', 33), out _));
     }
@@ -92,7 +92,7 @@ public sealed class BencodeTests
         Assert.Empty(text.Pairs);
     }
 
-    /// <summary>What is accepted has one spelling: writing it again gives the same bytes.</summary>
+    /// <summary>Accepted input is canonical: re-encoding it gives the same bytes.</summary>
     [Property(MaxTest = 20_000)]
     public bool Parse_AnyBytes_AcceptsOnlyWhatItWouldWrite(byte[] draws)
     {

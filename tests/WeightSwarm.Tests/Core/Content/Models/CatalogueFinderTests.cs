@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Models;
 
 namespace WeightSwarm.Tests.Core.Content.Models;
 
-/// <summary>What is left of a model of which somebody knows only a name, a commit or an address.</summary>
+/// <summary>Finding a model from only a name, a commit or a URL.</summary>
 public sealed class CatalogueFinderTests
 {
     private const string Old = "5fa94bdc1dc1f1b2c0e8d1c8e4a0e5a7d8b1c2d3";

@@ -13,7 +13,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Content.Models;
 
-/// <summary>Which entry speaks for a model, and what a curator's key is worth to a thief.</summary>
+/// <summary>Which entry applies to a model, and the limits on what a stolen curator key can do.</summary>
 public sealed class CurationTests
 {
     private const long GiB = 1L << 30;
@@ -65,19 +65,19 @@ public sealed class CurationTests
         foreach (var record in entries.Append(charter)) other.OnAccepted(record, Now);
         foreach (var record in Enumerable.Reverse(entries).Prepend(charter)) Take(record);
 
-        // 4 and 5 fit, 3 does not, 1 does.
+        // The 4 and 5 GiB models fit, the 3 GiB one does not, and the 1 GiB one does.
         Assert.Equal(["org/model-0", "org/model-1", "org/model-3"], Names(View()));
         Assert.Equal(Names(View()), Names(other.Build(_ => null, [])!));
         Assert.Equal(new CuratorAccount(3, 10 * GiB, 1), _views.Curation.Accounts[Alice.Id]);
 
-        // A larger budget lets it in.
+        // A larger budget admits the remaining model.
         Take(Charter(Founder, 2, Policy.Default, Curator(Alice, "", budget: 13 * GiB)));
         Assert.Equal(4, View().Models.Length);
         Take(EntryOf(Alice, 0, 9, e => e with { Bytes = 4 * GiB, Active = false }));
         Assert.Equal(new CuratorAccount(3, 9 * GiB, 0), _views.Curation.Accounts[Alice.Id]);
     }
 
-    /// <summary>What the thief of a curator's key adds waits its turn.</summary>
+    /// <summary>Models added with a stolen curator key cannot take priority over existing ones.</summary>
     [Fact]
     public void Additions_ComeAfterEveryOlderDeficit_HoweverUrgentTheyAre()
     {
@@ -92,8 +92,8 @@ public sealed class CurationTests
                 AddedMs = m.Entry.ModelId == added.ModelId ? SwarmFixture.Now.UnixMs - 1000 : 1,
             })],
         };
-        // The old one has two copies of three and the new one a single copy: by urgency alone it would be first. There
-        // is room for one.
+        // The old model has two of three replicas and the new one only one, so by urgency alone the new one would come
+        // first. There is space for only one of them.
         var own = SwarmFixture.Own(room: old.GetSliceBytes(0));
         var planner = new Planner();
         var now = SwarmFixture.Now;

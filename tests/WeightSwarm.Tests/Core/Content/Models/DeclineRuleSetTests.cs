@@ -56,7 +56,7 @@ public sealed class DeclineRuleSetTests
     [InlineData("GPL-2.0-only WITH Classpath-exception-2.0", "gpl-2.0-only", true)]
     [InlineData("GPL-2.0-only WITH Classpath-exception-2.0", "*classpath*", true)]
     [InlineData("LicenseRef-research", "LicenseRef-*", true)]
-    // What is no expression is taken at its words: a volunteer who declines a licence is not to be tricked.
+    // An invalid expression is matched word by word, so that it cannot be used to bypass a rule.
     [InlineData("MIT OR OR CC-BY-NC-4.0", "cc-by-nc-*", true)]
     [InlineData("(MIT OR CC-BY-NC-4.0", "cc-by-nc-*", true)]
     [InlineData("MIT CC-BY-NC-4.0)", "cc-by-nc-*", true)]
@@ -76,7 +76,7 @@ public sealed class DeclineRuleSetTests
         Assert.Equal("licence CC-BY-NC-* and larger than 1.1 GB and name acme/*", rule.Describe());
     }
 
-    /// <summary>As a rule of a later version reads that knows a criterion which this one does not.</summary>
+    /// <summary>A rule from a later version looks like this if all its criteria are unknown to this one.</summary>
     [Fact]
     public void Rule_WithoutCriteria_DeclinesNothing() => Assert.False(IsDeclined(new DeclineRule { Reason = "x" }));
 

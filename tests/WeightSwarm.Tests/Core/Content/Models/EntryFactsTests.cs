@@ -9,7 +9,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Content.Models;
 
-/// <summary>What an entry says of its weights travels whole, and only within its limits.</summary>
+/// <summary>An entry's weight facts survive serialisation and are checked against their limits.</summary>
 public sealed class EntryFactsTests : IDisposable
 {
     private readonly NodeKey _key = NodeKey.Generate();

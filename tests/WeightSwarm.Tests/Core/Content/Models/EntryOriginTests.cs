@@ -8,7 +8,7 @@ using Record = WeightSwarm.Core.Protocol.Records.Record;
 
 namespace WeightSwarm.Tests.Core.Content.Models;
 
-/// <summary>The origin of an entry is signed with it, and bounded.</summary>
+/// <summary>An entry's origin is signed with the entry and limited in length.</summary>
 public sealed class EntryOriginTests
 {
     private const string Url = "https://hub.example/org/model/resolve/1/";

@@ -62,7 +62,7 @@ public sealed class EntryValidatorTests
         var other = MetainfoTests.Good(NaiveTorrent.Build("n", K, ("a", new byte[(3 * K) + 1]), ("b", [2])));
         var manifest = Manifest.Create(other, [Hash256.Compute([1]), Hash256.Compute([2])]);
         var fault = EntryValidator.Validate(_entry with { ManifestHash = manifest.Hash }, _metainfo, manifest);
-        Assert.Contains("'b' has another pieces root", fault, StringComparison.Ordinal);
+        Assert.Contains("'b' has different pieces roots", fault, StringComparison.Ordinal);
     }
 
     private void Differs(string what, Entry entry) =>

@@ -4,7 +4,7 @@ namespace WeightSwarm.Tests.Core.Content.Models;
 
 public sealed class LicenceNameParserTests
 {
-    // What the Hugging Face hub offers in its list, November 2026.
+    // The licence identifiers that Hugging Face offers, as of November 2026.
     private const string OfTheHub =
         """
         apache-2.0 mit openrail bigscience-openrail-m creativeml-openrail-m bigscience-bloom-rail-1.0 bigcode-openrail-m
@@ -24,7 +24,7 @@ public sealed class LicenceNameParserTests
         var taken = OfTheHub.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)
             .ToDictionary(id => id, id => LicenceNameParser.Parse(id).Licence);
         Assert.DoesNotContain(null, taken.Values);
-        // No two of them become one.
+        // No two identifiers map to the same licence.
         Assert.Equal(taken.Count, taken.Values.Distinct(StringComparer.OrdinalIgnoreCase).Count());
         Assert.All(taken.Values, licence => Assert.Equal(licence, Licences.Check(licence!).Licence));
     }
