@@ -4,7 +4,9 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.State.Store;
 
-/// <summary>What is in doubt after the power failed, and after what else it is not.</summary>
+/// <summary>
+/// Tests which slices become suspect after a power cut, and that other kinds of shutdown leave them alone.
+/// </summary>
 public sealed class PowerCutRecoveryTests : IDisposable
 {
     private const long Start = 1_800_000_000_000, Minute = 60_000;
@@ -27,7 +29,7 @@ public sealed class PowerCutRecoveryTests : IDisposable
         Assert.Equal(2, store.SuspectSliceCount);
         Assert.Equal(SliceSet.Create([0]), store.Models.Find(_donated)!.Verified);
         Assert.Equal([1, 2], store.Scrubs.ListSuspect(_donated));
-        // An owner's files stay; they are read before all others.
+        // In-place slices stay verified, but are scrubbed first.
         Assert.Equal(SliceSet.Create([7]), store.Models.Find(_inPlace)!.Verified);
         Assert.Empty(store.Scrubs.ListSuspect(_inPlace));
         Assert.Equal(
@@ -68,7 +70,7 @@ public sealed class PowerCutRecoveryTests : IDisposable
         Assert.Equal(SliceSet.Create([0]), third.Models.Find(_donated)!.Verified);
     }
 
-    /// <summary>A system that does not say which run of it this is may have been started anew.</summary>
+    /// <summary>Without a boot id, a reboot cannot be ruled out.</summary>
     [Fact]
     public void Open_OfASystemWithoutAName_TakesEachCrashForAPowerCut()
     {
@@ -103,7 +105,9 @@ public sealed class PowerCutRecoveryTests : IDisposable
         Assert.Equal([1, 2, 3], again.Scrubs.ListSuspect(_donated));
     }
 
-    /// <summary>Slice 0 long before the end; 1 just within ten minutes of the last one; in place as late.</summary>
+    /// <summary>
+    /// Verifies slice 0 early, slice 1 exactly ten minutes before slice 2, and an in-place slice together with slice 2.
+    /// </summary>
     private void Run(NodeStore store)
     {
         store.Donations.Save(_donation);

@@ -25,7 +25,7 @@ public sealed class ReputationStoreTests : IDisposable
         }
         Assert.Equal<(NodeId, long)[]>(
             [(_nodeA, UnixMs - 3 * Day), (_nodeB, UnixMs - 3 * Day)], [.. Load(_before).Known.Sort(ByNode)]);
-        // A month after it was last heard of, a node is a stranger.
+        // A node is forgotten a month after its last contact.
         var later = Load(_before with { UnixMs = UnixMs + 28 * Day });
         Assert.Equal((_nodeB, UnixMs - 3 * Day), Assert.Single(later.Known));
     }
@@ -86,7 +86,9 @@ public sealed class ReputationStoreTests : IDisposable
         Assert.Empty(Load(_before.Plus(31 * Day)).Known);
     }
 
-    /// <summary>The core of a new run refuses whom the old one banned, and tells its driver so.</summary>
+    /// <summary>
+    /// After a restart, the core reinstates saved bans and scores, and reports the bans to its driver.
+    /// </summary>
     [Fact]
     public void Remembered_OfABanAndAScore_IsInForceAgain()
     {

@@ -4,7 +4,7 @@ using WeightSwarm.Node.State.Store;
 
 namespace WeightSwarm.Tests.Node.State.Store;
 
-/// <summary>What tests do to the files behind a store.</summary>
+/// <summary>Test helpers for a store's database files.</summary>
 internal static class StoreFiles
 {
     internal static readonly ManualTime Time = new(1_800_000_000_000);
@@ -15,7 +15,7 @@ internal static class StoreFiles
 
     internal static string DatabaseIn(TempFolder folder) => folder.At(NodeStore.DatabaseName);
 
-    /// <summary>The files as a crash of the process leaves them, in a folder of their own.</summary>
+    /// <summary>Copies the database files to a new folder, as a process crash would leave them.</summary>
     internal static TempFolder CopyOf(TempFolder folder)
     {
         var copy = new TempFolder();
@@ -25,16 +25,16 @@ internal static class StoreFiles
         return copy;
     }
 
-    /// <summary>
-    /// The bytes of the database and its log. An empty log is none, and the -shm file is scratch: neither is data.
-    /// </summary>
+    /// <summary>Hashes the database and its log. An empty log and the -shm file hold no data and are ignored.</summary>
     internal static string Fingerprint(TempFolder folder) =>
         string.Join(' ', _suffixes.Select(suffix => HashOf(DatabaseIn(folder) + suffix)));
 
     private static string HashOf(string path) =>
         File.Exists(path) && new FileInfo(path).Length > 0 ? $"{Hash256.Compute(File.ReadAllBytes(path))}" : "-";
 
-    /// <summary>Runs SQL on the file from outside; a store opened first has set up the provider.</summary>
+    /// <summary>
+    /// Runs SQL directly on the file. Opens a temporary store first, to initialise the SQLite provider.
+    /// </summary>
     internal static List<string> Sql(string path, params string[] statements)
     {
         using (var folder = new TempFolder())

@@ -1,6 +1,6 @@
 namespace WeightSwarm.Tests.Node.State.Store;
 
-/// <summary>A folder that goes with the test.</summary>
+/// <summary>A temporary folder that is deleted on disposal.</summary>
 internal sealed class TempFolder : IDisposable
 {
     internal string Root { get; } = Directory.CreateTempSubdirectory("weightswarm-test-").FullName;

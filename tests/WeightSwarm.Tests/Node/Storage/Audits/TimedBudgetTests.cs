@@ -32,7 +32,7 @@ public sealed class TimedBudgetTests
         Assert.Equal(TimedBudget.TotalBurst, Enumerable.Range(0, 100).Count(n => budget.TryTake(Peer(n))));
         _time.Advance(TimeSpan.FromMinutes(10));
         Assert.Equal(2, Enumerable.Range(0, 100).Count(n => budget.TryTake(Peer(n))));
-        // Ten days of asking all the time: one in five minutes.
+        // Ten days of constant requests: one is granted every five minutes.
         var made = 0;
         for (var minute = 0; minute < 14_400; minute++)
         {

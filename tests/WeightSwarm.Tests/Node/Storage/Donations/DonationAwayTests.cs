@@ -51,7 +51,7 @@ public sealed class DonationAwayTests : IDisposable
     public void Look_MissingFolder_IsAwayUntilItIsBack()
     {
         Directory.Move(_disk.At("a"), _disk.At("elsewhere"));
-        AssertAway(_disk.At("a"), "is not there");
+        AssertAway(_disk.At("a"), $"the folder {_disk.At("a")} is missing");
         Directory.Move(_disk.At("elsewhere"), _disk.At("a"));
         AssertPresent();
     }
@@ -96,7 +96,9 @@ public sealed class DonationAwayTests : IDisposable
         AssertPresent();
     }
 
-    /// <summary>btrfs, NFS and overlays get a new number at every mount: the marker says whose a folder is.</summary>
+    /// <summary>
+    /// btrfs, NFS and overlays get a new device number at every mount, so the marker identifies the folder.
+    /// </summary>
     [Fact]
     public void Look_AnotherDeviceNumberWhileRunning_IsPresent_AndCountedAgain()
     {

@@ -100,7 +100,7 @@ public sealed class DonationLedgerTests : IDisposable
     {
         var result = _ledger.Donate(80 * Giga, _disk.At("a"));
         Assert.Equal(DonateOutcome.Created, result.Outcome);
-        Assert.Contains("48.0 GB fit", result.Warning, StringComparison.Ordinal);
+        Assert.Contains("48.0 GB fits", result.Warning, StringComparison.Ordinal);
         Assert.Contains("50.0 GB free", result.Warning, StringComparison.Ordinal);
     }
 
@@ -153,7 +153,7 @@ public sealed class DonationLedgerTests : IDisposable
         var donation = Donate(10 * Giga, _disk.At("a"));
         _ledger.AddUsed(donation.Id, 5 * Giga);
         var result = _ledger.Donate(Giga, _disk.At("a"));
-        Assert.Contains("more than is given now", result.Warning, StringComparison.Ordinal);
+        Assert.Contains("more than the new quota", result.Warning, StringComparison.Ordinal);
         Assert.Equal(0, _ledger.GetMaxAvailableBytes());
     }
 

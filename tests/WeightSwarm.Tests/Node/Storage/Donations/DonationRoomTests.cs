@@ -36,11 +36,11 @@ public sealed class DonationRoomTests : IDisposable
     }
 
     private Donation Donate(long quota, string path) =>
-        _ledger.Donate(quota, path).Donation ?? throw new InvalidOperationException($"{path} was refused");
+        _ledger.Donate(quota, path).Donation ?? throw new InvalidOperationException($"{path} was rejected");
 
     private long Room(Donation donation) => _ledger.GetStatus(donation.Id)!.AvailableBytes;
 
-    /// <summary>What the empty folders of a new donation take.</summary>
+    /// <summary>Returns the used bytes, which for a new donation is the size of its empty folders.</summary>
     private long Base(Donation donation) => _ledger.GetStatus(donation.Id)!.UsedBytes;
 
     [Fact]
@@ -67,13 +67,13 @@ public sealed class DonationRoomTests : IDisposable
         foreach (var (end, seconds) in new[] { (5, 5), (15, 10), (30, 15), (45, 15) })
         {
             ledger.OnWriteFailed(donation.Id, TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
-            // What fails meanwhile was begun before.
+            // A failure during the backoff comes from a write that started earlier, and does not extend it.
             ledger.OnWriteFailed(donation.Id, TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15));
             time.Take(1000 * (seconds - 1));
             var rests = ledger.GetStatus(donation.Id)!;
             Assert.True(rests.IsSuspended, $"{end - 1} s");
             Assert.Equal((0, DonationState.Present), (rests.AvailableBytes, rests.State));
-            Assert.Contains("refused a write", rests.Reason, StringComparison.Ordinal);
+            Assert.Contains("a write to its volume failed", rests.Reason, StringComparison.Ordinal);
             Assert.Null(ledger.TryReserve(donation.Id, 1));
             Assert.Null(ledger.Choose(1));
             time.Take(1000);

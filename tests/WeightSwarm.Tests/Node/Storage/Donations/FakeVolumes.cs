@@ -2,7 +2,9 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Tests.Node.Storage.Donations;
 
-/// <summary>Volumes of any size over real folders: the longest mounted path above a folder is its volume.</summary>
+/// <summary>
+/// Simulates volumes of any size over real folders. A folder belongs to the longest mount path that contains it.
+/// </summary>
 internal sealed class FakeVolumes : IVolumes
 {
     private readonly SortedDictionary<string, VolumeInfo> _mounts = new(StringComparer.Ordinal)

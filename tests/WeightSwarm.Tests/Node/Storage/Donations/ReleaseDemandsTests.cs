@@ -24,7 +24,7 @@ public sealed class ReleaseDemandsTests
 
     [Fact]
     public void Of_RoomToSpare_AsksForNothingAndLooksAtNothing() => Assert.Null(ReleaseDemands.Compute(
-        Status(), 0, null, _ => throw new InvalidOperationException("nobody asked for it")));
+        Status(), 0, null, _ => throw new InvalidOperationException("the held slices must not be queried")));
 
     [Fact]
     public void Of_MoreUsedThanTheQuota_AsksForWhatTheTrashDoesNotFree()

@@ -6,9 +6,9 @@ using WeightSwarm.Node.Platform.Linux;
 namespace WeightSwarm.Tests.Node.State.Store.Released;
 
 /// <summary>
-/// Fixtures that released programs wrote: <c>state</c> is a founder's state folder with a donation in it, and
-/// <c>own</c> a model that its owner added. The constants describe the fixture of 61c4e93, which has org/theirs in the
-/// donation and org/own in place, each of one slice, and limits, labels and a decline rule.
+/// Fixtures written by released versions: <c>state</c> is a founder's state folder containing a donation, and
+/// <c>own</c> is a model that its owner added. The constants describe the fixture of 61c4e93, which has org/theirs in
+/// the donation and org/own in place, with one slice each, plus limits, labels and a decline rule.
 /// </summary>
 internal static class ReleasedState
 {
@@ -26,11 +26,11 @@ internal static class ReleasedState
     /// <summary>The same node after d34b1fd ran through day 400 and deleted its entries.</summary>
     internal const string Schema16Lapsed = "d34b1fd-lapsed";
 
-    /// <summary>Where it lay when it was written: the database has absolute paths.</summary>
+    /// <summary>The fixture's original location, which appears in the database's absolute paths.</summary>
     private const string WrittenIn = "/tmp/weightswarm-released";
 
     /// <summary>
-    /// Unpacks both folders into an empty one, and leads the database's paths there; answers the state folder.
+    /// Unpacks a fixture into an empty folder, rewrites the database's paths, and returns the state folder.
     /// </summary>
     internal static string UnpackInto(string folder, string fixture = "61c4e93")
     {
@@ -39,7 +39,7 @@ internal static class ReleasedState
             TarFile.ExtractToDirectory(packed, folder, overwriteFiles: false);
         var state = Path.Combine(folder, "state");
         var own = Path.Combine(folder, "own");
-        // An archive must not have a link that leads out of it.
+        // Recreate the link, because an archive must not contain links that point outside it.
         var links = Directory.GetDirectories(Path.Combine(state, "in-place")).Single();
         File.CreateSymbolicLink(Path.Combine(links, "org--own"), own);
         using var connection = new SqliteConnection($"Data Source={state}/weightswarm.db;Pooling=False");
@@ -47,7 +47,7 @@ internal static class ReleasedState
         Run(connection, "UPDATE donation SET path = replace(path, $old, $new)", ("$old", WrittenIn), ("$new", folder));
         Run(connection, "UPDATE local_model SET folder = replace(folder, $old, $new)",
             ("$old", WrittenIn), ("$new", folder));
-        // Unpacked files are new ones to the file system; the owner's were not replaced.
+        // Unpacking changes inodes and times. Update the stamps so that the files do not appear replaced.
         foreach (var path in Directory.EnumerateFiles(own, "*", SearchOption.AllDirectories))
             if (FileStamp.Read(path) is { } stamp)
                 Run(connection, "UPDATE local_file SET mtime_ns = $ns, inode = $inode WHERE path = $path",
@@ -56,7 +56,7 @@ internal static class ReleasedState
         return state;
     }
 
-    /// <summary>Erases deleted rows, as running on for long enough does; optionally the charter too.</summary>
+    /// <summary>Erases deleted rows, as prolonged use would, and optionally drops the charter.</summary>
     internal static void OverwriteDeletedRows(string state, bool dropCharter)
     {
         File.Delete($"{state}/weightswarm.db.copy");

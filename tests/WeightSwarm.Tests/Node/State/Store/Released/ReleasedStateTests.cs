@@ -4,7 +4,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.Tests.Node.State.Store.Released;
 
-/// <summary>What users stored with the released program opens whole.</summary>
+/// <summary>State written by a released version opens without loss.</summary>
 public sealed class ReleasedStateTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -23,7 +23,7 @@ public sealed class ReleasedStateTests : IDisposable
         using var store = NodeStore.Open(_state, StoreFiles.Time);
         var network = store.Membership.Get()!.Network;
         Assert.Equal(ReleasedState.Network, $"{network}");
-        Assert.True(File.Exists(state.GetFounderKeyPath(network)), "the founder's key is found");
+        Assert.True(File.Exists(state.GetFounderKeyPath(network)), "the founder's key is missing");
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class ReleasedStateTests : IDisposable
         Assert.Equal(
             (Path.Combine(_state, "donation"), 50_000_000L, false),
             (donation.Donation.Path, donation.Donation.QuotaBytes, donation.Donation.Returning));
-        Assert.False(ledger.IncrementGeneration(donation.Donation.Id), "the store is as new as the folder");
+        Assert.False(ledger.IncrementGeneration(donation.Donation.Id), "the store must not be older than the folder");
     }
 
     [Fact]
