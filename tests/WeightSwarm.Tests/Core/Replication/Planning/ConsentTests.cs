@@ -6,13 +6,13 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
-/// <summary>Volunteers decline models, and planning goes round them.</summary>
+/// <summary>Planning works around nodes whose owners decline a model.</summary>
 public sealed class ConsentTests
 {
     private static readonly DeclineRule _noMit = new() { Licence = "MIT", Reason = "not here" };
     private static readonly DeclineRule _noLarge = new() { LargerThan = 1_000_000 };
 
-    /// <summary>One slice of licence MIT on node 9, which has no room for more; two copies are wanted.</summary>
+    /// <summary>One MIT-licensed slice, held by node 9, which is full.</summary>
     private static SwarmFixture OneSlice(int copies = 2) =>
         new SwarmFixture().Wanting(copies).With(SwarmFixture.Model(0, 1)).Node(9, free: 0).Holds(9, 0);
 
@@ -25,13 +25,14 @@ public sealed class ConsentTests
     public void Plan_OfANodeThatDeclines_IsBlockedWithItsReason()
     {
         var step = StepOf(OneSlice().Node(1).Declining(1, _noMit), 1, _noMit);
-        Assert.Equal((PlanAction.Blocked, "declined by its owner: licence MIT: not here"), (step.Action, step.Reason));
+        Assert.Equal(
+            (PlanAction.Blocked, "declined by this node's owner: licence MIT: not here"), (step.Action, step.Reason));
     }
 
     [Fact]
     public void Plan_OfOthers_DoesNotWaitForThoseWhoDecline()
     {
-        // Of five that could take it the one in the last place acts at once when all the others decline.
+        // The last of five candidates starts immediately when all the others decline.
         var swarm = OneSlice().Nodes(1, 5);
         var last = Enumerable.Range(1, 5).MaxBy(n => StepOf(swarm, n).DueInMs);
         Assert.InRange(StepOf(swarm, last).DueInMs, 4 * Timings.Drill.U0.StepMs, long.MaxValue);
@@ -70,7 +71,9 @@ public sealed class ConsentTests
         Assert.Equal((PlanAction.Keep, "held; 2 copies of 2"), (step.Action, step.Reason));
     }
 
-    /// <summary>Those on probation may hold more where established nodes cannot; nor can those who decline.</summary>
+    /// <summary>
+    /// Nodes on probation may hold more when established nodes cannot take a slice, including when they decline it.
+    /// </summary>
     [Fact]
     public void Count_WhenEstablishedNodesDecline_LetsMoreOfTheYoungCount()
     {
@@ -97,16 +100,16 @@ public sealed class ConsentTests
         var swarm = OneSlice(copies: 3).Nodes(1, 3).Declining(1, _noMit).Declining(2, _noMit).Declining(3, _noLarge)
             .Node(4, free: 1000).Node(5, absentMs: 10_000).Node(6, draining: true).Node(7, closed: true);
         Assert.Equal(
-            "of 7 other nodes 3 decline it (2 by licence MIT: not here; 1 by larger than 1.0 MB), 1 has no room, "
-                + "2 take nothing new, 1 is away",
+            "of 7 other nodes, 3 decline it (2 by licence MIT: not here; 1 by larger than 1.0 MB), 1 is full, 2 " +
+            "accept no new parts, 1 is offline",
             WhyNobody(swarm));
     }
 
     [Fact]
     public void WhyNobody_WhereAllHoldIt_OrNobodyCanGiveIt_SaysThat()
     {
-        Assert.Equal("every node that is known holds it or fetches it", WhyNobody(OneSlice()));
-        // Nobody has it: that is another trouble.
+        Assert.Equal("every known node already holds it or is fetching it", WhyNobody(OneSlice()));
+        // A slice with no holder is a different problem.
         Assert.Null(
             WhyNobody(new SwarmFixture().Wanting(2).With(SwarmFixture.Model(0, 1)).Node(1).Declining(1, _noMit)));
     }
@@ -117,8 +120,8 @@ public sealed class ConsentTests
         var swarm = OneSlice().Nodes(10, 19);
         for (var n = 0; n < 10; n++) swarm.Declining(10 + n, _noMit with { Reason = n < 5 ? "all" : $"reason {n}" });
         Assert.Equal(
-            "of 10 other nodes 10 decline it (5 by licence MIT: all; 1 by licence MIT: reason 5; "
-                + "1 by licence MIT: reason 6; 1 by licence MIT: reason 7; 2 by other rules)",
+            "of 10 other nodes, 10 decline it (5 by licence MIT: all; 1 by licence MIT: reason 5; 1 by licence MIT: " +
+            "reason 6; 1 by licence MIT: reason 7; 2 by other rules)",
             WhyNobody(swarm));
     }
 

@@ -3,10 +3,9 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
-/// <summary>Views of an auditor that found something.</summary>
 internal static class FailedCopies
 {
-    /// <summary>The view in which these copies of the first model failed an audit 90 s ago.</summary>
+    /// <summary>Returns a view in which these copies of the first model failed an audit 90 s ago.</summary>
     public static SwarmView Failing(this SwarmView view, params IEnumerable<(int Node, int Slice)> failed) => view with
     {
         FailedAudits = view.FailedAudits.AddRange(failed.Select(f => KeyValuePair.Create(

@@ -34,7 +34,7 @@ public sealed class OutageBreakerTests
 
     [Fact]
     public void Observe_Open_SaysWhy() =>
-        Assert.Equal("70 nodes were seen lately, 99 are usual: many vanished together",
+        Assert.Equal("70 nodes seen recently, usually 99: many went offline together",
             After(Settled(100), 70, hours: 24).Reason);
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class OutageBreakerTests
         Assert.True(After(breaker, 70).Open);
         var hour = 25;
         while (After(breaker, 70, hour).Open) hour++;
-        // 70 is 85 % of the average once that has come down to 82.3: exp(-t / 3 d) = 0.41, t = 2.7 days.
+        // 70 is 85 % of the average once the average has fallen to 82.3: exp(-t / 3 d) = 0.41, t = 2.7 days.
         Assert.InRange(hour - 24, 60, 70);
     }
 
@@ -55,7 +55,7 @@ public sealed class OutageBreakerTests
         var at = 24 * Hour;
         for (var second = 0; second < 60; second++)
             breaker.Observe(500, 8, 8, SwarmFixture.Now.Plus(at + second * 1000));
-        // One window later 1/e of the difference is left, and the first step was an hour.
+        // After one window, 1/e of the difference remains. The first step lasted an hour.
         Assert.InRange(breaker.AverageSeen, 500, 700);
     }
 

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
-/// <summary>When the next pass is due.</summary>
+/// <summary>Scheduling of the next planning pass.</summary>
 public sealed class PlanValidityTests
 {
     [Theory]

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
-/// <summary>Planners that see each other late: do they agree?</summary>
+/// <summary>Checks that planners converge when they see each other's actions after a delay.</summary>
 public sealed class PlannerLoopTests(ITestOutputHelper output)
 {
     [Fact]
@@ -19,11 +19,11 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
                 Assert.True(loop.CopiesBySlice.All(c => c == Math.Min(copies, nodes)),
                     $"seed {seed}: {copies} wanted on {nodes} nodes gave {string.Join(' ', loop.CopiesBySlice)}");
                 loop.Run(30_000);
-                Assert.True(loop.ClaimsMade == made && loop.OpenClaims == 0, $"seed {seed}: does not stop");
+                Assert.True(loop.ClaimsMade == made && loop.OpenClaims == 0, $"seed {seed}: the nodes keep claiming");
             }
     }
 
-    // Enough copies in time, no surplus copy in one connected network.
+    // A connected network makes enough copies in time, and no surplus ones.
     [Theory]
     [InlineData(1, 5, 10)]
     [InlineData(5, 5, 10)]
@@ -44,8 +44,8 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
             last.Add(loop.ClaimTimes.Order().ElementAt(need - 1) / 1000);
         }
         last.Sort();
-        output.WriteLine($"need {need}, views miss {missing} %, dead {dead} %: surplus claims mean "
-            + $"{surplus.Average():F3}, most {surplus.Max()}; need-th claim after p50 {last[12]} s, p99 {last[^1]} s");
+        output.WriteLine($"need {need}, views miss {missing} %, dead {dead} %: surplus claims mean " +
+            $"{surplus.Average():F3}, max {surplus.Max()}; need-th claim after p50 {last[12]} s, p99 {last[^1]} s");
         Assert.True(surplus.Average() <= need * missing / (100.0 - missing) + 1, $"{surplus.Average()} surplus claims");
     }
 
@@ -85,7 +85,7 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
         }
     }
 
-    // What is heard late may cost a copy that is one too many, and never a slice its second one.
+    // Delayed gossip may cause a surplus copy, but never deprives a slice of its second copy.
     [Theory]
     [InlineData(600, 200, 3)]
     [InlineData(1_500, 1_000, 4)]
@@ -95,7 +95,7 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
         var ends = new List<long>();
         for (ulong seed = 1; seed <= 40; seed++)
         {
-            // One full seeder and five donations of 350 MB: 25 places for the 32 copies that are wanted.
+            // One full seeder and five donations of 350 MB: space for 25 of the 32 copies needed.
             var loop = new ClosedLoop(new LoopSetting
             {
                 Seed = seed,
@@ -110,10 +110,10 @@ public sealed class PlannerLoopTests(ITestOutputHelper output)
             while (loop.CopiesBySlice.Sum() < 16 + 25 && loop.ElapsedMs < 120_000) loop.Run(50);
             ends.Add(loop.ElapsedMs);
             var copies = string.Join(' ', loop.CopiesBySlice);
-            Assert.True(loop.CopiesBySlice.Sum() == 41, $"seed {seed}: room is left over: {copies}");
+            Assert.True(loop.CopiesBySlice.Sum() == 41, $"seed {seed}: space is left unused: {copies}");
             Assert.True(loop.CopiesBySlice.Min() == 2 && loop.CopiesBySlice.Max() <= most, $"seed {seed}: {copies}");
         }
-        output.WriteLine($"full after {ends.Order().ElementAt(20)} ms (median), {ends.Max()} ms (most)");
+        output.WriteLine($"full after {ends.Order().ElementAt(20)} ms (median), {ends.Max()} ms (max)");
     }
 
     [Fact]

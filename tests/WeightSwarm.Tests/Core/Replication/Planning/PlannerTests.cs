@@ -7,7 +7,7 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning;
 
-/// <summary>Node 1 is the one that plans, unless a test says otherwise; node 9 is the one that holds.</summary>
+/// <summary>Unless a test specifies otherwise, node 1 plans and node 9 holds the data.</summary>
 public sealed class PlannerTests
 {
     private const long Slice = 64 << 20;
@@ -20,7 +20,7 @@ public sealed class PlannerTests
         Assert.Single((planner ?? new Planner())
             .Plan(swarm.SeenBy(1), own ?? SwarmFixture.Own(), SwarmFixture.Now.Plus(afterMs)).Steps);
 
-    /// <summary>What the same planner says once every wait of its turn is over.</summary>
+    /// <summary>Returns the step that the same planner gives once its wait is over.</summary>
     private static PlanStep StepWhenDue(SwarmFixture swarm, LocalSituation? own = null)
     {
         var planner = new Planner();
@@ -33,7 +33,7 @@ public sealed class PlannerTests
     {
         var step = StepWhenDue(OneSlice());
         Assert.Equal((PlanAction.Take, Urgency.U0, Slice), (step.Action, step.Urgency, step.Bytes));
-        Assert.Equal("1 copy of 2, 1 seen lately, 1 online, 0 on the way: 1 more wanted", step.Reason);
+        Assert.Equal("1 copy of 2, 1 seen recently, 1 online, 0 in progress: 1 more needed", step.Reason);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class PlannerTests
     [Fact]
     public void Plan_PlacesInTheOrder_AreTakenOneStepApart()
     {
-        // Five nodes that could help, one copy wanted: their waits are the places 0 to 4, whoever looks.
+        // Five candidates and one copy needed: each plans independently, and they get ranks 0 to 4.
         var swarm = OneSlice().Nodes(2, 5);
         var slots = Enumerable.Range(1, 5).Select(viewer =>
             Assert.Single(new Planner().Plan(swarm.SeenBy(viewer), SwarmFixture.Own(), SwarmFixture.Now).Steps)
@@ -85,7 +85,7 @@ public sealed class PlannerTests
             var before = Assert.Single(
                 new Planner().Plan(swarm.SeenBy(viewer), SwarmFixture.Own(), SwarmFixture.Now).Steps);
             if (before.DueInMs < 1000) continue;
-            // Once one of the first two has claimed, one copy is wanted of one candidate fewer.
+            // Once one of the first two has claimed, there is one less copy needed and one less candidate.
             var first = Enumerable.Range(1, 5).First(n => n != viewer && IsFirst(swarm, n));
             var after = Assert.Single(new Planner().Plan(
                 OneSlice(3).Nodes(2, 5).Claims(first, 0).SeenBy(viewer), SwarmFixture.Own(), SwarmFixture.Now).Steps);
@@ -104,7 +104,8 @@ public sealed class PlannerTests
         var planner = new Planner();
         var step = Step(swarm, planner: planner);
         Assert.Equal(
-            (PlanAction.Wait, Urgency.U2, "waits 1 s to be sure of it"), (step.Action, step.Urgency, step.Reason));
+            (PlanAction.Wait, Urgency.U2, "waiting 1 s to confirm that a copy is needed"),
+            (step.Action, step.Urgency, step.Reason));
         Assert.Equal(PlanAction.Wait, Step(swarm, null, 999, planner).Action);
         Assert.Equal(PlanAction.Take, Step(swarm, null, 1_400, planner).Action);
     }
@@ -129,7 +130,7 @@ public sealed class PlannerTests
             .Holds(9, 0);
         var step = Step(swarm, planner: planner);
         Assert.Equal(PlanAction.Blocked, step.Action);
-        Assert.Equal("no source: no holder is present, the last was seen 12 s ago", step.Reason);
+        Assert.Equal("no source: no holder is online; one was last seen 12 s ago", step.Reason);
         Assert.Equal(0, planner.Waiting);
     }
 
@@ -147,14 +148,14 @@ public sealed class PlannerTests
         var swarm = new SwarmFixture().Wanting(2).With(SwarmFixture.Model(0, 1)).Node(1).Node(9);
         var step = StepWhenDue(swarm, own);
         Assert.Equal((PlanAction.Take, Urgency.U0), (step.Action, step.Urgency));
-        Assert.StartsWith("0 copies of 2, 0 seen lately, 0 online", step.Reason, StringComparison.Ordinal);
+        Assert.StartsWith("0 copies of 2, 0 seen recently, 0 online", step.Reason, StringComparison.Ordinal);
         Assert.Equal(
             PlanAction.Blocked, StepWhenDue(swarm, own with { Origins = [SwarmFixture.Model(1, 1).ModelId] }).Action);
     }
 
     [Fact]
     public void Plan_HoldersWithoutRecords_IsNoSource() =>
-        Assert.Equal("no source: no holder was heard of lately",
+        Assert.Equal("no source: no holder has been seen recently",
             Step(new SwarmFixture().Wanting(2).With(SwarmFixture.Model(0, 1)).Node(1).Holds(9, 0)).Reason);
 
     [Fact]
@@ -162,10 +163,10 @@ public sealed class PlannerTests
     {
         var step = Step(OneSlice().Node(2), SwarmFixture.Own(room: 14_200_000));
         Assert.Equal(
-            (PlanAction.Blocked, "no room: the part takes 67.1 MB, 14.2 MB are free"), (step.Action, step.Reason));
+            (PlanAction.Blocked, "no space: the part needs 67.1 MB, 14.2 MB free"), (step.Action, step.Reason));
     }
 
-    /// <summary>A model that lies in a full donation grows there alone, whatever room another donation has.</summary>
+    /// <summary>A model can grow only in the donation that holds it, even if another donation has space.</summary>
     [Fact]
     public void Plan_NoRoomWhereTheModelLies_IsBlockedAndOthersAreNot()
     {
@@ -173,7 +174,8 @@ public sealed class PlannerTests
         var model = SwarmFixture.Model(0, 1).ModelId;
         var rooms = ImmutableSortedDictionary<Hash256, long>.Empty.Add(model, 14_200_000);
         var step = Step(swarm, SwarmFixture.Own() with { FreeBytesByModel = rooms });
-        const string reason = "no room where the model lies already: the part takes 67.1 MB, 14.2 MB are free there";
+        const string reason =
+            "no space in the donation that holds this model: the part needs 67.1 MB, 14.2 MB free there";
         Assert.Equal((PlanAction.Blocked, reason), (step.Action, step.Reason));
         var other = rooms.Remove(model).Add(SwarmFixture.Model(1, 1).ModelId, 0);
         Assert.NotEqual(PlanAction.Blocked, Step(swarm, SwarmFixture.Own() with { FreeBytesByModel = other }).Action);
@@ -189,21 +191,21 @@ public sealed class PlannerTests
     {
         var swarm = new SwarmFixture().Wanting(2).With(SwarmFixture.Model(0, 1, 1L << 40))
             .Nodes(1, 2, free: 1L << 41).Node(9).Holds(9, 0);
-        Assert.Equal($"no room: the part takes 1.0 TB, {words} are free", Step(swarm, SwarmFixture.Own(room)).Reason);
+        Assert.Equal($"no space: the part needs 1.0 TB, {words} free", Step(swarm, SwarmFixture.Own(room)).Reason);
     }
 
     [Fact]
     public void Plan_NoRoomAnywhere_SaysThatNobodyHas()
     {
         var step = Step(OneSlice().Nodes(2, 5, free: 1_000_000), SwarmFixture.Own(room: 1_000_000));
-        Assert.Equal("nobody has room: all 5 nodes that could take it are full", step.Reason);
+        Assert.Equal("no node has space: all 5 nodes that could take it are full", step.Reason);
     }
 
     [Fact]
     public void Plan_HeldButThin_SaysThatItHoldsIt()
     {
         var step = Step(OneSlice(3).Holds(1, 0), SwarmFixture.Own(held: SliceSet.All(1)));
-        Assert.Equal((PlanAction.Blocked, "holds it already"), (step.Action, step.Reason));
+        Assert.Equal((PlanAction.Blocked, "already held by this node"), (step.Action, step.Reason));
     }
 
     [Fact]
@@ -243,8 +245,8 @@ public sealed class PlannerTests
     }
 
     [Theory]
-    [InlineData("health", "this machine is busy, or its network slow: copying is paused")]
-    [InlineData("quiet", "just started: first looks who is there")]
+    [InlineData("health", "this machine is busy or its network is slow: copying is paused")]
+    [InlineData("quiet", "just started: still discovering peers")]
     public void Plan_NodeThatDoubtsItself_Waits(string gate, string reason)
     {
         var own = gate == "health" ? SwarmFixture.Own() with { Health = 3 }
@@ -261,7 +263,8 @@ public sealed class PlannerTests
         Assert.Equal(PlanAction.Take, StepWhenDue(OneSlice(4).Node(8).Holds(8, 0), own).Action);
         var step = StepWhenDue(OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0), own);
         Assert.Equal(
-            (PlanAction.Wait, "many nodes vanished together: only urgent copies are made"), (step.Action, step.Reason));
+            (PlanAction.Wait, "many nodes went offline together: only urgent copies are made"),
+            (step.Action, step.Reason));
     }
 
     [Fact]
@@ -271,14 +274,14 @@ public sealed class PlannerTests
         var swarm = OneSlice(4).Node(8).Holds(8, 0).Node(7).Holds(7, 0);
         Step(swarm, null, 0, planner);
         Step(swarm, SwarmFixture.Own() with { CircuitBreakerOpen = true }, 5_000, planner);
-        Assert.Equal("waits 1 s to be sure of it", Step(swarm, null, 9_000, planner).Reason);
+        Assert.Equal("waiting 1 s to confirm that a copy is needed", Step(swarm, null, 9_000, planner).Reason);
     }
 
     [Fact]
     public void Plan_Draining_TakesNothingAndCancels()
     {
         var own = SwarmFixture.Own() with { Draining = true };
-        Assert.Equal((PlanAction.Blocked, "draining: takes nothing new"),
+        Assert.Equal((PlanAction.Blocked, "draining: not accepting new parts"),
             (Step(OneSlice(), own).Action, Step(OneSlice(), own).Reason));
         Assert.Equal(PlanAction.Cancel,
             Step(OneSlice(), SwarmFixture.Own(fetching: SliceSet.All(1)) with { Draining = true }).Action);
@@ -286,7 +289,8 @@ public sealed class PlannerTests
 
     [Fact]
     public void Plan_OwnerClosedTheNode_IsBlocked() =>
-        Assert.Equal("takes nothing new, as its owner set it", Step(OneSlice().Node(1, closed: true)).Reason);
+        Assert.Equal(
+            "not accepting new parts, as set by this node's owner", Step(OneSlice().Node(1, closed: true)).Reason);
 
     [Fact]
     public void Plan_UrgentFirst_ThenFewestCopies()
@@ -311,7 +315,8 @@ public sealed class PlannerTests
     [Fact]
     public void Plan_RoomScarce_IsKeptForTheSliceWithFewerCopies()
     {
-        // Slice 0 has one copy and others come first for it; slice 1 has two, and it is this node's turn at once.
+        // Looks for a case where others rank higher for the slice with one copy, and this node ranks first for the
+        // slice with two.
         for (var pair = 0; pair < 60; pair++)
         {
             var (single, second) = (SwarmFixture.Model(2 * pair, 1), SwarmFixture.Model(2 * pair + 1, 1));
@@ -323,7 +328,7 @@ public sealed class PlannerTests
             Assert.True(steps[0].Model == single.ModelId, "the slice with one copy comes first");
             if (steps[0].Action == PlanAction.Take) continue;
             Assert.DoesNotContain(steps, s => s.Action == PlanAction.Take);
-            if (steps[1].Reason == "its room is kept for parts with fewer copies") return;
+            if (steps[1].Reason == "free space is reserved for parts with fewer copies") return;
         }
         Assert.Fail("no arrangement had this node later for the first slice and first for the second");
     }
@@ -376,7 +381,7 @@ public sealed class PlannerTests
     {
         var swarm = OneSlice().Claims(1, 0, score: 5, progress: 30);
         var step = Step(swarm, SwarmFixture.Own(fetching: SliceSet.All(1)));
-        Assert.Equal((PlanAction.Fetch, "being fetched, 30 % done", 5UL), (step.Action, step.Reason, step.Score));
+        Assert.Equal((PlanAction.Fetch, "fetching, 30 % done", 5UL), (step.Action, step.Reason, step.Score));
     }
 
     [Theory]
@@ -409,7 +414,7 @@ public sealed class PlannerTests
     {
         var swarm = OneSlice().Node(2).Holds(2, 0).Claims(1, 0, score: 5, progress: 30);
         var step = Step(swarm, SwarmFixture.Own(fetching: SliceSet.All(1)));
-        Assert.Equal((PlanAction.Cancel, "no longer wanted: there are enough copies"), (step.Action, step.Reason));
+        Assert.Equal((PlanAction.Cancel, "no longer needed: there are enough copies"), (step.Action, step.Reason));
         var quiet = SwarmFixture.Own(fetching: SliceSet.All(1)) with { InStartupQuiet = true };
         Assert.Equal(PlanAction.Fetch, Step(swarm, quiet).Action);
     }
@@ -421,7 +426,7 @@ public sealed class PlannerTests
             .Claims(1, 0, score: 5).Claims(2, 0, score: 4);
         var step = Step(swarm, SwarmFixture.Own(fetching: SliceSet.All(1)));
         Assert.Equal(
-            (PlanAction.Cancel, "another node makes a copy in the same site attic"), (step.Action, step.Reason));
+            (PlanAction.Cancel, "another node is making a copy in the same site attic"), (step.Action, step.Reason));
         var worse = OneSlice(5, DomainRule.Subnet).Node(1, site: "attic").Node(2, site: "attic")
             .Claims(1, 0, score: 5).Claims(2, 0, score: 6);
         Assert.Equal(PlanAction.Fetch, Step(worse, SwarmFixture.Own(fetching: SliceSet.All(1))).Action);

@@ -42,12 +42,12 @@ public sealed class CorrelatedFailuresTests
     [Fact]
     public void Mark_AnEveningInWhichMachinesGoOut_IsNoBlow()
     {
-        // 1,200 of 2,000 within four hours, in seconds, and a window of a quarter of an hour.
+        // 1,200 of 2,000 nodes go offline over four hours. Times are in seconds; the window is 15 minutes.
         var sinceMs = Enumerable.Range(0, 1_200).Select(i => i * 12L).ToArray();
         Assert.DoesNotContain('x', StruckWithin(900, 800, sinceMs));
     }
 
-    /// <summary>Against the definition, read literally.</summary>
+    /// <summary>Compares with a literal implementation of the definition.</summary>
     [Fact]
     public void Mark_AnyAbsences_AreThoseOfSomeWindowThatIsFullEnough()
     {
@@ -92,17 +92,17 @@ public sealed class CorrelatedFailuresTests
         Assert.Equal((5, 5, 1, 1, Urgency.U0),
             (count.Durable, count.Recent, count.Online, count.Need, count.Urgency));
         Assert.Equal(4, count.Copies.Count(c =>
-            c.Reason == "counted: absent 4 s, less than 20 s; it fell silent with many others"));
+            c.Reason == "counted: offline for 4 s, less than 20 s; went offline together with many other nodes"));
     }
 
     [Theory]
-    [InlineData(3_500, 4, 6)] // too few
-    [InlineData(3_500, 5, 36)] // too few of so many
-    [InlineData(2_500, 5, 6)] // they may be back in a moment: still online
+    [InlineData(3_500, 4, 6)] // too few nodes
+    [InlineData(3_500, 5, 36)] // too small a fraction
+    [InlineData(2_500, 5, 6)] // absent so briefly that they still count as online
     public void Count_OneHolderLeft_ButNotByABlow_WaitsForTheOthers(long absentMs, int struck, int present)
     {
         var count = Count(Blow(absentMs, struck, present));
         Assert.Equal((5, 0), (count.Recent, count.Need));
-        Assert.DoesNotContain(count.Copies, c => c.Reason.Contains("many others", StringComparison.Ordinal));
+        Assert.DoesNotContain(count.Copies, c => c.Reason.Contains("many other nodes", StringComparison.Ordinal));
     }
 }

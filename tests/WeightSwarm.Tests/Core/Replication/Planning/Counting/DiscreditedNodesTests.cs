@@ -4,14 +4,16 @@ using WeightSwarm.Core.Replication.Planning.Counting;
 
 namespace WeightSwarm.Tests.Core.Replication.Planning.Counting;
 
-/// <summary>Two failed slices of a node, and its other copies count like those of nodes on probation.</summary>
+/// <summary>
+/// Once two of a node's slices fail audits, its other copies count like those of a node on probation.
+/// </summary>
 public sealed class DiscreditedNodesTests
 {
     // Slice 4 is held by five nodes, two of which (1 and 2) fail audits of other slices.
     private const int Slice = 4;
 
     [Theory]
-    // Slices of node 1 and of node 2 that failed: copies of slice 4 that count, and are wanted.
+    // Failed slices on node 1, failed slices on node 2, counted copies of slice 4, copies needed.
     [InlineData(0, 0, 5, 0)]
     [InlineData(1, 1, 5, 0)]
     [InlineData(2, 0, 5, 0)]
@@ -25,7 +27,7 @@ public sealed class DiscreditedNodesTests
         Assert.Equal((counted, need), (count.Durable, count.Need));
     }
 
-    /// <summary>Nobody could take their place: then they are better than nothing.</summary>
+    /// <summary>When no other node can replace them, discredited copies are better than none.</summary>
     [Fact]
     public void Count_WhereNobodyElseHasRoom_CountsThemAll()
     {
@@ -41,8 +43,8 @@ public sealed class DiscreditedNodesTests
         var copies = SliceCounter.Explain(view.Models[0], Slice, view, SwarmFixture.Now).Copies;
         var left = Assert.Single(copies, copy => !copy.Counted);
         Assert.Equal(
-            "not counted: not relied on, since other parts on this node failed checks, and of copies on such nodes "
-                + "only 1 of 5 may count", left.Reason);
+            "not counted: on probation because other parts on this node failed audits; at most 1 of 5 copies may be " +
+            "on such nodes", left.Reason);
     }
 
     [Fact]
@@ -56,7 +58,7 @@ public sealed class DiscreditedNodesTests
                 .Read(view.Models[0].Entry.ModelId, Slice)!);
     }
 
-    /// <summary>It is asked to audit as before: what its disk does says nothing of its word.</summary>
+    /// <summary>A discredited node is still assigned audits: a bad disk does not make its reports unreliable.</summary>
     [Fact]
     public void NodeIndex_OfADiscreditedNode_IsOnProbationAndNotYoung()
     {

@@ -6,16 +6,16 @@ namespace WeightSwarm.Tests.Core.Replication.Planning.Counting;
 public sealed class NeedRuleTests
 {
     [Theory]
-    // N, D, R, O, P, need
-    [InlineData(1, 1, 1, 1, 0, 0)] // one of one, online: nothing, for ever
+    // Target, durable, recent, online, claims, need
+    [InlineData(1, 1, 1, 1, 0, 0)] // one of one, online: nothing needed
     [InlineData(1, 1, 1, 0, 0, 1)] // one of one, offline
     [InlineData(2, 2, 2, 2, 0, 0)]
-    [InlineData(2, 2, 2, 1, 0, 1)] // two of two, one offline: hardly anything is reachable
-    [InlineData(2, 2, 2, 1, 1, 0)] // and somebody is at it
+    [InlineData(2, 2, 2, 1, 0, 1)] // two of two, one offline: too few are reachable
+    [InlineData(2, 2, 2, 1, 1, 0)] // the same, with a fetch in progress
     [InlineData(3, 3, 3, 3, 0, 0)]
-    [InlineData(3, 3, 3, 1, 0, 0)] // three seen today: they will be back
+    [InlineData(3, 3, 3, 1, 0, 0)] // three seen today, so they are expected back
     [InlineData(3, 3, 2, 2, 0, 0)]
-    [InlineData(3, 3, 1, 1, 0, 1)] // half of three and one were not seen today
+    [InlineData(3, 3, 1, 1, 0, 1)] // only one of three seen today
     [InlineData(5, 5, 5, 1, 0, 0)]
     [InlineData(5, 5, 3, 3, 0, 0)]
     [InlineData(5, 5, 2, 2, 0, 1)]
@@ -36,12 +36,12 @@ public sealed class NeedRuleTests
     }
 
     [Theory]
-    // O, R, struck, P, need, class
-    [InlineData(1, 5, 4, 0, 1, Urgency.U0)] // the last one within reach, and the others went in one moment
+    // Online, recent, correlated, claims, need, urgency class
+    [InlineData(1, 5, 4, 0, 1, Urgency.U0)] // one left online; the others failed together
     [InlineData(1, 5, 3, 0, 1, Urgency.U1)]
-    [InlineData(1, 5, 2, 0, 0, Urgency.U2)] // two more sleep as they do every day
-    [InlineData(2, 5, 3, 0, 0, Urgency.U1)] // two are within reach
-    [InlineData(1, 5, 4, 1, 0, Urgency.U0)] // somebody is at it
+    [InlineData(1, 5, 2, 0, 0, Urgency.U2)] // two others are only offline for the night
+    [InlineData(2, 5, 3, 0, 0, Urgency.U1)] // two are online
+    [InlineData(1, 5, 4, 1, 0, Urgency.U0)] // a fetch is in progress
     public void Need_AfterABlow_IsOneMore_WhereOneIsWithinReach(
         int online, int recent, int struck, int claims, int need, Urgency urgency)
     {

@@ -12,7 +12,7 @@ public sealed class SliceCounterTests
     {
         var view = swarm.SeenBy(viewer);
         var explained = SliceCounter.Explain(view.Models[0], slice, view, SwarmFixture.Now);
-        // The fast path must say the same without the words.
+        // The fast path must give the same result, without the explanations.
         Assert.Equal(explained with { Copies = [] }, SliceCounter.Count(view.Models[0], slice, view, SwarmFixture.Now));
         return explained;
     }
@@ -27,10 +27,10 @@ public sealed class SliceCounterTests
         Assert.Equal(
             [
                 "counted: present",
-                "counted: absent 3 s, less than 20 s",
-                "counted: absent 7 s, less than 20 s",
-                "counted: absent 12 s, less than 20 s",
-                "not counted: absent 31 s, longer than 20 s",
+                "counted: offline for 3 s, less than 20 s",
+                "counted: offline for 7 s, less than 20 s",
+                "counted: offline for 12 s, less than 20 s",
+                "not counted: offline for 31 s, longer than 20 s",
             ],
             count.Copies.Select(c => c.Reason));
         Assert.Equal([true, true, false, false, false], count.Copies.Select(c => c.Online));
@@ -70,7 +70,7 @@ public sealed class SliceCounterTests
     {
         var count = Explain(OneModel().Node(1).Node(2, absentMs: 400_000).Holds(2, 0));
         Assert.Equal(0, count.Durable);
-        Assert.Equal("not counted: absent 7 min, given up as lost after 5 min", Assert.Single(count.Copies).Reason);
+        Assert.Equal("not counted: offline for 7 min, considered lost after 5 min", Assert.Single(count.Copies).Reason);
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class SliceCounterTests
     {
         var count = Explain(OneModel().Node(1).Holds(2, 0));
         Assert.Equal(0, count.Durable);
-        Assert.Equal("not counted: not heard of lately", Assert.Single(count.Copies).Reason);
+        Assert.Equal("not counted: not seen recently", Assert.Single(count.Copies).Reason);
     }
 
     [Fact]
@@ -119,11 +119,11 @@ public sealed class SliceCounterTests
         Assert.Equal(
             [
                 "counted: present",
-                "counted: on a volume that is away for 3 s, less than 20 s",
-                "counted: on a volume that is away for 7 s, less than 20 s",
-                "counted: on a volume that is away for 12 s, less than 20 s",
-                "not counted: on a volume that is away for 31 s, longer than 20 s",
-                "counted: absent 15 s, less than 20 s",
+                "counted: volume unavailable for 3 s, less than 20 s",
+                "counted: volume unavailable for 7 s, less than 20 s",
+                "counted: volume unavailable for 12 s, less than 20 s",
+                "not counted: volume unavailable for 31 s, longer than 20 s",
+                "counted: offline for 15 s, less than 20 s",
             ],
             count.Copies.Select(c => c.Reason));
         Assert.Equal([true, true, false, false, false, false], count.Copies.Select(c => c.Online));
@@ -204,18 +204,18 @@ public sealed class SliceCounterTests
     {
         var count = Explain(OneModel().Node(1).Holds(1, 0).Node(2).Claims(2, 0, progress: 40, quietMs: 9_000));
         Assert.Equal((1, 1), (count.Claims, count.Need));
-        Assert.Equal("on its way: fetching, 40 % done", count.Copies[1].Reason);
+        Assert.Equal("in progress: fetching, 40 % done", count.Copies[1].Reason);
         Assert.False(count.Copies[1].Counted);
     }
 
     [Fact]
     public void Count_ClaimWithoutProgress_EndsAfterTheTimeOfItsClass()
     {
-        // One recent copy is U0: 10 s in drill pace.
+        // One recent copy means urgency U0, whose timeout is 10 s with drill timings.
         var count = Explain(OneModel().Node(1).Holds(1, 0).Node(2).Claims(2, 0, progress: 40, quietMs: 10_001));
         Assert.Equal((0, 2), (count.Claims, count.Need));
         Assert.Equal(
-            "not relied on: fetching, 40 % done, no progress for longer than 10 s", count.Copies[1].Reason);
+            "download ignored: fetching, 40 % done, no progress for more than 10 s", count.Copies[1].Reason);
     }
 
     [Fact]
@@ -224,7 +224,7 @@ public sealed class SliceCounterTests
         var count = Explain(OneModel().Node(1).Node(2, absentMs: 2_000).Claims(2, 0).Claims(3, 0));
         Assert.Equal(0, count.Claims);
         Assert.Equal(
-            ["not relied on: absent 2 s", "not relied on: not heard of lately"],
+            ["download ignored: offline for 2 s", "download ignored: not seen recently"],
             count.Copies.Select(c => c.Reason));
     }
 
@@ -242,7 +242,7 @@ public sealed class SliceCounterTests
         var count = Explain(OneModel(5, DomainRule.Subnet).Node(1)
             .Node(2, site: "attic").Claims(2, 0, score: 9).Node(3, site: "attic").Claims(3, 0, score: 4));
         Assert.Equal(1, count.Claims);
-        Assert.Equal($"not relied on: same site attic as {SwarmFixture.Id(3).ShortId}…", count.Copies[0].Reason);
+        Assert.Equal($"download ignored: same site attic as {SwarmFixture.Id(3).ShortId}…", count.Copies[0].Reason);
     }
 
     [Fact]

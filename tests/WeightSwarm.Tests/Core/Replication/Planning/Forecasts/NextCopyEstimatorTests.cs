@@ -15,7 +15,7 @@ public sealed class NextCopyEstimatorTests
     [Fact]
     public void Copy_ThatIsFetched_EndsAsItWentOn()
     {
-        // Half of one slice of two in a minute: three minutes more.
+        // Half of one of the two slices took a minute, so three minutes remain.
         var next = Of(TwoSlices.Claims(2, 0, progress: 50, quietMs: 60_000).SeenBy(1));
         Assert.Equal((128 * Mebibyte, 32 * Mebibyte), (next!.Bytes, next.BytesDone));
         Assert.Equal((0, 180_000L, "", true), (next.StartsInMs, next.EndsInMs, next.WaitReason, next.IsExpected));

@@ -60,7 +60,7 @@ public sealed class WhatIfTests
     [Fact]
     public void Leave_WithoutRoomElsewhere_SaysWhatIsNotPlaced()
     {
-        // One other node, with room for one of the two slices.
+        // One other node, with space for one of the two slices.
         var swarm = Held(3, 3, free: 0).Node(4, free: Slice);
         var report = WhatIfReport.ForLeaving(swarm.SeenBy(2), SwarmFixture.Id(1), SwarmFixture.Now);
         Assert.Equal((3, 2, 2, Risk.Thin, Slice, Slice), Figures(Assert.Single(report.Models)));
@@ -88,11 +88,13 @@ public sealed class WhatIfTests
         Assert.Equal(first.ToArray(), WhatIf.DrawLostNodes(view, 25, 7, 0, SwarmFixture.Now).ToArray());
         var drawn = Enumerable.Range(0, 100).SelectMany(d => WhatIf.DrawLostNodes(view, 25, 7, d, SwarmFixture.Now))
             .ToList();
-        // Everybody's turn comes, the viewer's too: 30 of 100 on average, sigma 4.6.
+        // Every node is drawn, including the viewer: 30 times in 100 on average, sigma 4.6.
         Assert.All(view.Nodes.Keys, id => Assert.InRange(drawn.Count(d => d == id), 10, 50));
     }
 
-    /// <summary>Three of ten nodes hold it and three go: all of them in 1 draw of 120, two or more in 22.</summary>
+    /// <summary>
+    /// Three of ten nodes hold the model and three are lost. All holders are lost in 1 of 120 draws, two or more in 22.
+    /// </summary>
     [Fact]
     public void Lose_ReportsTheMedianAndTheWorstDraw()
     {
@@ -106,7 +108,7 @@ public sealed class WhatIfTests
             report.Median.Lost));
     }
 
-    /// <summary>The planners of all nodes, left to themselves in one loop, come to what the outlook says.</summary>
+    /// <summary>Running every node's planner in a closed loop gives the forecast result.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -126,7 +128,7 @@ public sealed class WhatIfTests
     [Fact]
     public void Outlook_ShortOfRoom_PlacesEverySlicesSecondCopyBeforeAnyThird()
     {
-        // Room for five slices, and six copies wanted of three: each gets its second, and two a third.
+        // Three slices need six more copies, and five fit: each slice gets a second copy, and two get a third.
         var swarm = new SwarmFixture().Wanting(3).With(SwarmFixture.Model(0, 3)).Node(9, free: 0).Holds(9, 0, 1, 2)
             .Node(1, free: 3 * Slice).Node(2, free: 2 * Slice);
         var outlook = Assert.Single(RepairForecast.Compute(swarm.SeenBy(9), SwarmFixture.Now));
