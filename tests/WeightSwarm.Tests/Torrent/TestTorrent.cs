@@ -4,7 +4,7 @@ using WeightSwarm.Torrent;
 
 namespace WeightSwarm.Tests.Torrent;
 
-/// <summary>A small hybrid torrent with content drawn from a seed.</summary>
+/// <summary>A small hybrid torrent with content generated from a seed.</summary>
 internal sealed class TestTorrent
 {
     private const int LeafLength = 16 * 1024;
@@ -43,7 +43,7 @@ internal sealed class TestTorrent
         return new TestTorrent(name, pieceLength, contents);
     }
 
-    /// <summary>Writes the files below folder/name.</summary>
+    /// <summary>Writes the files under folder/name.</summary>
     public void WriteTo(string folder)
     {
         foreach (var (path, content) in Files)
@@ -55,7 +55,7 @@ internal sealed class TestTorrent
 
     public string PathOf(string folder, string file) => Path.Combine(folder, Name, file);
 
-    /// <summary>The file, and the offset in it, where a piece begins.</summary>
+    /// <summary>Returns the file and offset at which a piece starts.</summary>
     public (string File, int Offset) Locate(int piece)
     {
         foreach (var (path, content) in Files)
@@ -104,7 +104,7 @@ internal sealed class TestTorrent
         return [.. hashes];
     }
 
-    // BEP 52: leaves of 16 KiB, padded with zero hashes to a piece; a file of one piece only to a power of two.
+    // BEP 52: 16 KiB leaves, padded with zero hashes to a full piece, or to a power of two for a one-piece file.
     private byte[] PieceLayer(byte[] content)
     {
         var layer = new List<byte>();

@@ -1,8 +1,8 @@
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
 /// <summary>
-/// Tests that measure times, rates or the processor run one after the other when all others are done. How many of the
-/// others share the machine says xunit.runner.json.
+/// Tests that measure time, rates or CPU use. They run serially after all other tests, whose parallelism is set in
+/// xunit.runner.json.
 /// </summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
 public sealed class Alone

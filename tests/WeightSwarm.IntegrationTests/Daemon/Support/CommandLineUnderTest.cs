@@ -5,17 +5,17 @@ using WeightSwarm.Node.Hosting;
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
 /// <summary>
-/// The program's command line inside this process, against real daemons: the same words and exit codes, without the
-/// processor time of starting a process, which tests that ask over and over would spend most of theirs on.
+/// Runs the CLI in-process against real daemons. Output and exit codes are the same, without the process startup cost
+/// that would dominate tests that poll.
 /// </summary>
 internal static class CommandLineUnderTest
 {
     private static readonly TimeSpan _deadline = TimeSpan.FromMinutes(2);
 
-    /// <summary>Runs a verb to its end; the test fails when it does not end.</summary>
-    /// <param name="arguments">Of the program.</param>
-    /// <param name="environment">Reads an environment variable; null: there are none.</param>
-    /// <param name="interrupt">Ctrl-C.</param>
+    /// <summary>Runs a command to completion, and fails the test if it times out.</summary>
+    /// <param name="arguments">The command-line arguments.</param>
+    /// <param name="environment">Reads an environment variable; null for an empty environment.</param>
+    /// <param name="interrupt">Simulates Ctrl-C.</param>
     public static async Task<RunResult> RunAsync(
         string[] arguments, Func<string, string?>? environment = null, CancellationToken interrupt = default)
     {
@@ -36,7 +36,8 @@ internal static class CommandLineUnderTest
             () => new CommandLine(terminal, Machine.Current, DaemonHost.RunAsync).RunAsync(arguments, either.Token));
         var result = new RunResult(
             $"weightswarm {string.Join(' ', arguments)}", code, output.ToString(), error.ToString());
-        Assert.False(late.IsCancellationRequested, $"it has not ended after {_deadline.TotalSeconds:0} s: {result}");
+        Assert.False(
+            late.IsCancellationRequested, $"the command did not finish within {_deadline.TotalSeconds:0} s: {result}");
         return result;
     }
 }

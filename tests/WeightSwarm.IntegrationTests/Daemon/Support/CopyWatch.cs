@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>Reads `health` over and over, and remembers whether a slice ever had too few copies that count.</summary>
+/// <summary>Polls `health` and records whether a slice ever had too few counted copies.</summary>
 internal sealed class CopyWatch : IAsyncDisposable
 {
     private readonly CancellationTokenSource _end = new();
@@ -12,7 +12,7 @@ internal sealed class CopyWatch : IAsyncDisposable
     public CopyWatch(DaemonProcess node, string model, int least) => _watching = Task.Run(
         () => LookAsync(node, model, least));
 
-    /// <summary>Stops looking; fails when there were too few at any time, or when nobody looked.</summary>
+    /// <summary>Stops polling. Fails if there were ever too few copies, or too few polls.</summary>
     public async Task EndAsync()
     {
         await _end.CancelAsync();
@@ -36,7 +36,7 @@ internal sealed class CopyWatch : IAsyncDisposable
             var copies = result.Json.GetProperty("models")[0].GetProperty("copies");
             var counted = copies.GetProperty("counted").GetInt32();
             if (counted < least)
-                return string.Create(CultureInfo.InvariantCulture, $"look {_looks}: {counted} copies of {least}");
+                return string.Create(CultureInfo.InvariantCulture, $"poll {_looks}: {counted} copies of {least}");
             _looks++;
         }
         return null;

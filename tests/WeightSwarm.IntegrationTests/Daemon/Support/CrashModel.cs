@@ -3,7 +3,7 @@ using WeightSwarm.Core.Content.Torrents;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>One slice of one model, by name.</summary>
+/// <summary>Identifies a slice by model name and index.</summary>
 internal readonly record struct SliceName(string Model, int Slice) : IComparable<SliceName>
 {
     public int CompareTo(SliceName other)
@@ -15,7 +15,7 @@ internal readonly record struct SliceName(string Model, int Slice) : IComparable
     public override string ToString() => $"{Model}/{Slice}";
 }
 
-/// <summary>A model whose right bytes are known, because they lie in a folder that nothing damages.</summary>
+/// <summary>A model whose correct bytes are known from a source folder that tests never damage.</summary>
 internal sealed class CrashModel
 {
     private readonly string _folder;
@@ -31,7 +31,7 @@ internal sealed class CrashModel
     public long PieceLength => _metainfo.PieceLength;
     public IEnumerable<SliceName> All => Enumerable.Range(0, Slices).Select(slice => new SliceName(Name, slice));
 
-    /// <summary>Adds a folder on a node, and reads the .torrent that it made.</summary>
+    /// <summary>Adds a folder on a node and reads the resulting .torrent.</summary>
     public static async Task<CrashModel> AddAsync(DaemonProcess node, string folder, string name)
     {
         var added = await node.AskAsync("add", folder, "--name", name, "--licence", "MIT");
@@ -44,18 +44,18 @@ internal sealed class CrashModel
         return model;
     }
 
-    /// <summary>File bytes of one slice.</summary>
+    /// <summary>Returns the number of file bytes in a slice.</summary>
     public long BytesOf(int slice) => PiecesOf(slice).Sum(_metainfo.GetPieceBytes);
 
-    /// <summary>Bytes of those of a slice's pieces that are right in the save folder.</summary>
+    /// <summary>Returns the total size of a slice's intact pieces in the save folder.</summary>
     public long RightBytes(string saveFolder, int slice) =>
         PiecesOf(slice).Where(piece => IsRight(saveFolder, piece)).Sum(_metainfo.GetPieceBytes);
 
-    /// <summary>Whether every byte of a slice is right in the save folder.</summary>
+    /// <summary>Whether a slice is intact in the save folder.</summary>
     public bool IsSliceRight(string saveFolder, int slice) =>
         PiecesOf(slice).All(piece => IsRight(saveFolder, piece));
 
-    /// <summary>Changes one bit of a random piece of a slice.</summary>
+    /// <summary>Flips one bit in a random piece of a slice.</summary>
     public void Flip(string saveFolder, int slice, Random random)
     {
         var pieces = PiecesOf(slice).ToList();
@@ -64,10 +64,10 @@ internal sealed class CrashModel
         Damage.Flip(Path.Combine(saveFolder, _metainfo.Name, path), at + random.Next(bytes));
     }
 
-    /// <summary>The slices of which a node says that a node holds them.</summary>
-    /// <param name="asked">Whose word it is.</param>
-    /// <param name="holder">Of whom it is said.</param>
-    /// <param name="claims">Those that the holder only fetches, instead.</param>
+    /// <summary>Returns the slices that one node reports for a holder.</summary>
+    /// <param name="asked">The node to query.</param>
+    /// <param name="holder">The node whose slices are returned.</param>
+    /// <param name="claims">Whether to return the slices being fetched instead of those held.</param>
     public async Task<IEnumerable<SliceName>> HeldAsync(
         DaemonProcess asked, DaemonProcess holder, bool claims = false) =>
         (await HeldSlices.OfAsync(asked, Name, holder, claims)).Select(slice => new SliceName(Name, slice));

@@ -4,8 +4,8 @@ using Xunit.Abstractions;
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
 /// <summary>
-/// One swarm whose second node is killed over and over: a seeder with the originals, the victim, another donor. After
-/// every kill the victim's disk is read while it is down, and its word is compared with that when it is up again.
+/// A swarm of three nodes: a seeder with the originals, a victim that is killed repeatedly, and another donor. After
+/// each kill, the victim's disk is read and compared with what it reports after restarting.
 /// </summary>
 internal sealed class CrashRound : IAsyncDisposable
 {
@@ -17,10 +17,10 @@ internal sealed class CrashRound : IAsyncDisposable
     private readonly ITestOutputHelper _output;
     private readonly SortedDictionary<string, CrashModel> _models = new(StringComparer.Ordinal);
 
-    /// <summary>What the victim or the other donor once held: one of the two has it for ever.</summary>
+    /// <summary>Slices that either donor has held. At least one of the two must always have each of them.</summary>
     private readonly SortedSet<SliceName> _kept = [];
 
-    /// <summary>What the test has spoiled and the victim has not mended.</summary>
+    /// <summary>Slices that the test has corrupted and the victim has not yet repaired.</summary>
     private readonly SortedSet<SliceName> _spoiled = [];
 
     private CrashRound(Swarm swarm, int seed, ITestOutputHelper output) =>
@@ -34,10 +34,12 @@ internal sealed class CrashRound : IAsyncDisposable
     /// <summary>Kills by operation.</summary>
     public SortedDictionary<CrashOperation, int> Kills { get; } = [];
 
-    /// <summary>Most bytes of slices that were not whole yet at a kill, and that are not fetched again.</summary>
+    /// <summary>
+    /// Largest amount of intact data in incomplete slices at a kill, in bytes. It must not be fetched again.
+    /// </summary>
     public long MaxUnrecorded { get; private set; }
 
-    /// <summary>Most bytes over what was missing that were received after one kill.</summary>
+    /// <summary>Largest number of bytes received after a kill beyond those that were missing.</summary>
     public long MaxAgain { get; private set; }
 
     public static async Task<CrashRound> StartAsync(int seed, ITestOutputHelper output)
@@ -57,7 +59,7 @@ internal sealed class CrashRound : IAsyncDisposable
         }
     }
 
-    /// <summary>One kill at a random moment of a random operation, and what must hold after it.</summary>
+    /// <summary>Kills the victim at a random point in a random operation, then checks the invariants.</summary>
     public async Task KillAsync(int number)
     {
         var held = await HeldAsync(Victim);
@@ -77,11 +79,11 @@ internal sealed class CrashRound : IAsyncDisposable
         MaxAgain = Math.Max(MaxAgain, again);
         _output.WriteLine(
             $"kill {number}: {operation}, {moment}; verified {down.Verified.Count}, trash {down.Trash.Count}, " +
-            $"in doubt {down.Doubted.Count}; {unrecorded} bytes of unfinished slices, {again} bytes too many");
+            $"suspect {down.Doubted.Count}; {unrecorded} bytes in incomplete slices, {again} excess bytes");
         await RepairAsync();
     }
 
-    /// <summary>The seeder goes for good, and the originals come out of what the two donors have.</summary>
+    /// <summary>Kills the seeder and checks that the originals can be restored from the two donors.</summary>
     public async Task EndAsync()
     {
         await GiveAsync();
@@ -98,7 +100,7 @@ internal sealed class CrashRound : IAsyncDisposable
 
     public ValueTask DisposeAsync() => Swarm.DisposeAsync();
 
-    /// <summary>Another model of a few slices, on the seeder.</summary>
+    /// <summary>Adds another model with a few slices on the seeder.</summary>
     public async Task AddModelAsync()
     {
         var name = $"org/model{_models.Count}";
@@ -109,7 +111,7 @@ internal sealed class CrashRound : IAsyncDisposable
         _models[name] = await CrashModel.AddAsync(Seeder, folder, name);
     }
 
-    /// <summary>Spoils a slice that the victim holds.</summary>
+    /// <summary>Corrupts a slice that the victim holds.</summary>
     public void Spoil(SliceName slice)
     {
         var model = _models[slice.Model];
@@ -118,20 +120,20 @@ internal sealed class CrashRound : IAsyncDisposable
             Node.Storage.Donations.DonationFolder.GetModelFolder(Swarm.DonationOf(1), model.Id), slice.Slice, _random);
     }
 
-    /// <summary>The victim takes slices again, whatever it was told before.</summary>
+    /// <summary>Cancels any drain and restores the victim's donation, so that it accepts slices again.</summary>
     public async Task GiveAsync()
     {
         await Victim.AskAsync("drain", "cancel");
         await Swarm.DonateAsync(1, "400MB");
     }
 
-    /// <summary>Bytes of what the victim does not hold.</summary>
+    /// <summary>Returns the total size of the slices that the victim does not hold.</summary>
     public long MissingBytes(IReadOnlySet<SliceName> held) => _models.Values.SelectMany(model => model.All)
         .Where(slice => !held.Contains(slice)).Sum(BytesOf);
 
     public bool MayAddModel => _models.Count < MaxModels;
 
-    /// <summary>What the victim itself says that it holds.</summary>
+    /// <summary>Returns the slices that a node reports for itself.</summary>
     public Task<SortedSet<SliceName>> HeldAsync(DaemonProcess node) => HeldAsync(node, node);
 
     private static Task<string> RunAsync(CrashSteps steps, CrashOperation operation, SortedSet<SliceName> held) =>
@@ -154,12 +156,11 @@ internal sealed class CrashRound : IAsyncDisposable
         return possible[_random.Next(possible.Length)];
     }
 
-    /// <summary>While the victim is down: its store against its bytes, and against what it has told the
-    /// network.</summary>
+    /// <summary>Checks the stopped victim's database against its files and against what it advertised.</summary>
     private async Task CheckDownAsync(NodeOnDisk down)
     {
         var wrong = down.Whole.Where(slice => !_spoiled.Contains(slice) && !down.IsRight(slice)).ToList();
-        Assert.True(wrong.Count == 0, $"the store vouches for what is not right on the disk: {wrong.Text()}");
+        Assert.True(wrong.Count == 0, $"recorded as complete but corrupt on disk: {wrong.Text()}");
 
         var advertised = await HeldAsync(Seeder, Victim);
         var unbacked = advertised.Except(down.Whole).Except(_spoiled).ToList();
@@ -168,7 +169,7 @@ internal sealed class CrashRound : IAsyncDisposable
         var donor = await HeldAsync(Donor);
         var bad = donor.Where(slice => !NodeOnDisk.IsRight(
             Swarm.DonationOf(2), _models[slice.Model], slice.Slice)).ToList();
-        Assert.True(bad.Count == 0, $"the other donor holds what is not right on its disk: {bad.Text()}");
+        Assert.True(bad.Count == 0, $"held by the other donor but corrupt on its disk: {bad.Text()}");
         var gone = _kept.Except(down.Verified).Except(_spoiled).Except(donor).ToList();
         Assert.True(
             gone.Count == 0, $"neither donor has {gone.Text()} any more; in the victim's trash {down.Trash.Text()}");
@@ -176,19 +177,22 @@ internal sealed class CrashRound : IAsyncDisposable
         _kept.UnionWith(donor);
     }
 
-    /// <summary>The victim is up: it holds what it held, and has fetched nothing of it. Answers the bytes that it
-    /// received beyond what it lacked.</summary>
+    /// <summary>
+    /// Checks that the restarted victim still holds its slices and did not fetch them again. Returns the number of
+    /// bytes received beyond those that were missing.
+    /// </summary>
     private async Task<long> CheckUpAsync(NodeOnDisk down, IReadOnlyDictionary<SliceName, long> here)
     {
         var before = Victim.Log.LastIndexOf("-- start", StringComparison.Ordinal);
-        // A node that was down for longer than its word lasts says it again with its first turn.
+        // A node whose leases expired while it was down republishes them on its first tick.
         await Swarm.UntilAsync(
             async () =>
             {
                 var held = await HeldAsync(Victim);
                 return down.Verified.Except(held).Except(_spoiled).All(slice => IsGivenUp(slice, before));
             },
-            $"what was held before the kill to be held ({down.Verified.Text()})", _models.Keys.First(), _backWithin);
+            $"the victim to hold its slices from before the kill ({down.Verified.Text()})", _models.Keys.First(),
+            _backWithin);
         await Swarm.SeesAsync(Victim, 2);
 
         var received = await Victim.ReceivedAsync();
@@ -199,7 +203,7 @@ internal sealed class CrashRound : IAsyncDisposable
         var again = Math.Max(0, received - missing);
         Assert.True(
             again <= 2 * _models.Values.First().PieceLength,
-            $"{received} bytes were received and {missing} were missing of {now.Text()}");
+            $"received {received} bytes, but only {missing} were missing from {now.Text()}");
         return again;
     }
 
@@ -207,9 +211,9 @@ internal sealed class CrashRound : IAsyncDisposable
         NodeOnDisk.IsRight(Swarm.DonationOf(1), _models[slice.Model], slice.Slice);
 
     private bool IsGivenUp(SliceName slice, int from) => Victim.Log.IndexOf(
-        $"{slice.Model}: slice {slice.Slice} is given up", from, StringComparison.Ordinal) >= 0;
+        $"{slice.Model}: released slice {slice.Slice} ", from, StringComparison.Ordinal) >= 0;
 
-    /// <summary>What the test has spoiled is found and mended before the next kill but one of two.</summary>
+    /// <summary>Two times in three, waits for corrupted slices to be found and repaired before the next kill.</summary>
     private async Task RepairAsync()
     {
         if (_spoiled.Count == 0 || _random.Next(3) == 0) return;
@@ -218,13 +222,13 @@ internal sealed class CrashRound : IAsyncDisposable
             {
                 var verified = await Victim.RunAsync("verify");
                 Assert.True(verified.ExitCode is 0 or 6, verified.ToString());
-                // What was handed over before it was found stays as it is until it is deleted.
+                // A slice that was handed over before the corruption was found stays corrupt until it is deleted.
                 var elsewhere = await HeldAsync(Donor);
                 return _spoiled.All(slice => elsewhere.Contains(slice) || IsRepaired(slice));
             },
-            $"{_spoiled.Text()} to be mended", _spoiled.First().Model);
+            $"{_spoiled.Text()} to be repaired", _spoiled.First().Model);
         _spoiled.RemoveWhere(IsRepaired);
-        // Three bad pieces in a day have drained the donation.
+        // Three bad pieces in one day drain the donation, so donate again.
         await Swarm.DonateAsync(1, "400MB");
     }
 

@@ -4,27 +4,29 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>What the victim does when it is killed.</summary>
+/// <summary>The operation in progress when the victim is killed.</summary>
 internal enum CrashOperation
 {
-    /// <summary>Pieces arrive.</summary>
+    /// <summary>Receiving pieces.</summary>
     Download,
-    /// <summary>It reads what it holds, because it was asked to.</summary>
+    /// <summary>Running a requested verification.</summary>
     Verify,
-    /// <summary>The last piece of all has arrived: it is synced, recorded and advertised.</summary>
+    /// <summary>Flushing, recording and advertising after the last piece has arrived.</summary>
     Publish,
-    /// <summary>It hands slices over, or empties the trash.</summary>
+    /// <summary>Handing over slices or emptying the trash.</summary>
     Release,
-    /// <summary>A bad piece was found, and is withdrawn, put aside, fetched.</summary>
+    /// <summary>Withdrawing, quarantining and fetching a corrupt piece again.</summary>
     Heal,
 }
 
-/// <summary>Brings the victim to a random moment of an operation, and returns; each answers which moment.</summary>
+/// <summary>
+/// Drives the victim to a random point in an operation. Each step returns a description of that point.
+/// </summary>
 internal sealed class CrashSteps(CrashRound round, Random random)
 {
     private readonly List<Task<RunResult>> _verbs = [];
 
-    /// <summary>What was asked of the victim, and ended with it or before it.</summary>
+    /// <summary>Waits for the commands that were started on the victim.</summary>
     public async Task EndAsync()
     {
         foreach (var verb in _verbs) await verb;
@@ -33,7 +35,7 @@ internal sealed class CrashSteps(CrashRound round, Random random)
     public async Task<string> DownloadAsync(IReadOnlySet<SliceName> held, bool toTheEnd)
     {
         await round.GiveAsync();
-        // While the other donor takes nothing, everything comes to the victim.
+        // While the other donor is draining, every slice goes to the victim.
         if (toTheEnd || random.Next(2) == 0) await round.Donor.AskAsync("drain");
         if (round.MayAddModel && (random.Next(3) == 0 || round.MissingBytes(held) == 0)) await round.AddModelAsync();
         var begun = await round.Victim.ReceivedAsync();
@@ -48,7 +50,7 @@ internal sealed class CrashSteps(CrashRound round, Random random)
     public async Task<string> VerifyAsync()
     {
         _verbs.Add(round.Victim.RunAsync("verify"));
-        return $"{await RestAsync(700)} ms after it was asked";
+        return $"{await RestAsync(700)} ms after the request";
     }
 
     public async Task<string> ReleaseAsync()
@@ -61,14 +63,14 @@ internal sealed class CrashSteps(CrashRound round, Random random)
             1 => "donate 0",
             _ => $"donate {random.Next(1, 20).ToString(CultureInfo.InvariantCulture)}MiB",
         };
-        // A folder that is given back already cannot be given back again.
+        // The result is ignored, because the command fails if the donation was already withdrawn.
         await round.Victim.RunAsync(
             [.. asked.Split(' '), .. how == 0 ? Array.Empty<string>() : [round.Swarm.DonationOf(1)]]);
         var words = random.Next(4) switch
         {
             0 => "",
-            1 => "deleted from the trash",
-            _ => "is given up",
+            1 => "slices from the trash",
+            _ => "released slice",
         };
         var from = round.Victim.Log.Length;
         var times = random.Next(1, 5);
@@ -80,9 +82,9 @@ internal sealed class CrashSteps(CrashRound round, Random random)
     public async Task<string> HealAsync()
     {
         await round.GiveAsync();
-        // What it was giving up until now may have gone since the round looked.
+        // Slices that were being released may have gone since the round last checked.
         var held = await round.HeldAsync(round.Victim);
-        if (held.Count == 0) return $"nothing left to spoil, {await RestAsync(40)} ms later";
+        if (held.Count == 0) return $"nothing left to corrupt, {await RestAsync(40)} ms later";
         var slice = held.ElementAt(random.Next(held.Count));
         round.Spoil(slice);
         var from = round.Victim.Log.Length;
@@ -90,10 +92,10 @@ internal sealed class CrashSteps(CrashRound round, Random random)
         string[] all = ["", "is withdrawn", "fetched again", "held again"];
         var words = all[random.Next(all.Length)];
         if (words.Length > 0) await MomentAsync(() => Task.FromResult(Times(words, from) > 0), seconds: 12);
-        return $"{slice} spoiled: '{words}', {await RestAsync(words.Length > 0 ? 40 : 900)} ms later";
+        return $"{slice} corrupted: '{words}', {await RestAsync(words.Length > 0 ? 40 : 900)} ms later";
     }
 
-    /// <summary>Returns at the moment, or when it does not come: then this is the moment.</summary>
+    /// <summary>Waits for a condition, and returns normally if it times out.</summary>
     private static Task MomentAsync(Func<Task<bool>> moment, int seconds)
     {
         var begun = Stopwatch.GetTimestamp();

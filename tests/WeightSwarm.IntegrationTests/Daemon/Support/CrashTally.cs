@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>What several rounds of kills came to.</summary>
+/// <summary>Totals over several rounds of kills.</summary>
 internal sealed class CrashTally
 {
     private readonly SortedDictionary<CrashOperation, int> _kills = [];

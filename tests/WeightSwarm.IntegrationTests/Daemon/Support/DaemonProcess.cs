@@ -7,10 +7,10 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>What a daemon is started with, beside its state folder.</summary>
+/// <summary>Options for starting a daemon, other than its state folder.</summary>
 internal sealed record DaemonStart
 {
-    /// <summary>0: any free one.</summary>
+    /// <summary>The port to listen on; 0 picks a free one.</summary>
     public int GossipPort { get; init; }
 
     /// <inheritdoc cref="GossipPort"/>
@@ -19,26 +19,30 @@ internal sealed record DaemonStart
     /// <inheritdoc cref="GossipPort"/>
     public int HttpPort { get; init; }
 
-    /// <summary>The address that it listens on; empty: none is said.</summary>
+    /// <summary>The address to listen on; empty omits the option.</summary>
     public string Listen { get; init; } = "127.0.0.1";
 
-    /// <summary>HOST:PORT of each entrance of the DHT; empty: the daemon's own, which no test must look for.</summary>
+    /// <summary>
+    /// HOST:PORT of each DHT bootstrap node. Empty means the daemon's defaults, which tests must never contact.
+    /// </summary>
     public string[] DhtNodes { get; init; } = [];
 
-    /// <summary>Its configuration file; empty: none.</summary>
+    /// <summary>Path of the configuration file; empty for none.</summary>
     public string Config { get; init; } = "";
 
-    /// <summary>More options of <c>daemon</c>.</summary>
+    /// <summary>Additional options for <c>daemon</c>.</summary>
     public string[] Options { get; init; } = [];
 
-    /// <summary>A program that starts it, and its arguments; empty: none.</summary>
+    /// <summary>A wrapper program and its arguments; empty to start the daemon directly.</summary>
     public string[] Through { get; init; } = [];
 
     /// <summary>The executable to run.</summary>
     public string Program { get; init; } = ProgramUnderTest.Path;
 }
 
-/// <summary>One real daemon on loopback, and the CLI that talks to it. Always ended by its pid.</summary>
+/// <summary>
+/// A real daemon on loopback, with helpers to run CLI commands against it. Always stopped by its PID.
+/// </summary>
 internal sealed partial class DaemonProcess : IAsyncDisposable
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
@@ -53,29 +57,25 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         _process = Launch();
     }
 
-    /// <summary>The state folder.</summary>
     public string State { get; }
 
-    /// <summary>The node's id.</summary>
     public string Id { get; private set; } = "";
 
-    /// <summary>TCP port of gossip.</summary>
     public int GossipPort { get; private set; }
 
-    /// <summary>Port of BitTorrent.</summary>
     public int TorrentPort { get; private set; }
 
-    /// <summary>Port of the local web.</summary>
+    /// <summary>Port of the local HTTP server.</summary>
     public int HttpPort { get; private set; }
 
     public int Pid => _process.Id;
     public bool IsRunning => !_process.HasExited;
     public int ExitCode => _process.ExitCode;
 
-    /// <summary>The last lines that it printed, over all its runs.</summary>
+    /// <summary>The last lines of output, across restarts.</summary>
     public string LogTail => string.Join('\n', _log.TakeLast(25));
 
-    /// <summary>Everything that it printed.</summary>
+    /// <summary>All output, across restarts.</summary>
     public string Log => string.Join('\n', _log);
 
     /// <summary>Starts a daemon and returns when it is ready.</summary>
@@ -86,41 +86,45 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         return daemon;
     }
 
-    /// <summary>Starts a daemon that is expected not to come up; returns how it ended.</summary>
+    /// <summary>Runs a daemon that is expected to fail at startup, and returns its result.</summary>
     public static Task<RunResult> RunToEndAsync(string state, DaemonStart? start = null) =>
         RunResult.OfAsync(ProgramUnderTest.Path, Arguments(state, start ?? new DaemonStart()));
 
-    /// <summary>Starts it again after its end, with the same options unless others are given.</summary>
+    /// <summary>Restarts a stopped daemon, with the same options unless others are given.</summary>
     public async Task StartAgainAsync(DaemonStart? start = null)
     {
-        Assert.False(IsRunning, "it runs already");
+        Assert.False(IsRunning, "the daemon is already running");
         _start = start ?? _start;
         _process.Dispose();
         _process = Launch();
         await ReadyAsync();
     }
 
-    /// <summary>Runs a verb against it, with --json.</summary>
+    /// <summary>Runs a command against this daemon with --json.</summary>
     public Task<RunResult> RunAsync(params string[] verb) =>
         CommandLineUnderTest.RunAsync(["--state", State, "--json", .. verb]);
 
-    /// <summary>Runs a verb that must succeed; answers its JSON.</summary>
+    /// <summary>Runs a command that must succeed, and returns its JSON output.</summary>
     public async Task<JsonElement> AskAsync(params string[] verb) => (await RunAsync(verb)).Succeeded().Json;
 
-    /// <summary>Returns when it has logged the words: a line is read some time after what it tells of.</summary>
+    /// <summary>
+    /// Waits until the log contains the text. Log lines arrive some time after the event they describe.
+    /// </summary>
     public Task LogsAsync(string words) => Eventually.True(
         () => Log.Contains(words, StringComparison.Ordinal), _timeout, () => $"no '{words}' in\n{LogTail}");
 
-    /// <summary>Returns when it has heard that it is a curator: until then, what it adds is only proposed.</summary>
+    /// <summary>
+    /// Waits until the node knows that it is a curator. Before that, its additions are only proposals.
+    /// </summary>
     public Task CuratesAsync() => Eventually.True(
         async () => await RunAsync("network", "curator", "list") is { ExitCode: 0 } listed
             && listed.Json.GetProperty("curators").EnumerateArray().Any(one => one.GetProperty("self").GetBoolean()),
-        _timeout, () => $"{Id} is no curator\n{LogTail}");
+        _timeout, () => $"{Id} is not a curator\n{LogTail}");
 
-    /// <summary>Payload over BitTorrent since its start, bytes.</summary>
+    /// <summary>Returns the BitTorrent payload bytes received since startup.</summary>
     public Task<long> ReceivedAsync() => CounterAsync("torrent_received_bytes_total");
 
-    /// <summary>Read from the disk since its start to prove to other nodes what it holds, bytes.</summary>
+    /// <summary>Returns the bytes read from disk for proofs of possession since startup.</summary>
     public Task<long> ProvedAsync() => CounterAsync("proof_read_bytes_total");
 
     private async Task<long> CounterAsync(string counter)
@@ -132,20 +136,20 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
         return long.Parse(line.AsSpan(name.Length), CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Ends it with SIGKILL.</summary>
+    /// <summary>Kills the daemon with SIGKILL.</summary>
     public async Task KillAsync()
     {
         _process.Kill();
         await _process.WaitForExitAsync();
     }
 
-    /// <summary>Ends it with SIGTERM; answers how long it took. Fails when it took too long or ended badly.</summary>
+    /// <summary>Sends SIGTERM and returns the time taken to exit. Fails on a timeout or a non-zero exit code.</summary>
     public async Task<TimeSpan> TerminateAsync(TimeSpan within)
     {
         var started = Stopwatch.GetTimestamp();
         await SignalAsync("TERM");
-        await Eventually.True(() => _process.HasExited, within, () => $"{Id} still runs\n{LogTail}");
-        Assert.True(_process.ExitCode == 0, $"SIGTERM ended {Id} with {_process.ExitCode}\n{LogTail}");
+        await Eventually.True(() => _process.HasExited, within, () => $"{Id} is still running\n{LogTail}");
+        Assert.True(_process.ExitCode == 0, $"{Id} exited with {_process.ExitCode} after SIGTERM\n{LogTail}");
         return Stopwatch.GetElapsedTime(started);
     }
 
@@ -204,7 +208,7 @@ internal sealed partial class DaemonProcess : IAsyncDisposable
                 $"the daemon on {State} is not ready\n{LogTail}");
         if (HttpPort > 0) return;
         await _process.WaitForExitAsync();
-        Assert.Fail($"the daemon on {State} ended with {_process.ExitCode}\n{LogTail}");
+        Assert.Fail($"the daemon on {State} exited with {_process.ExitCode}\n{LogTail}");
     }
 
     [GeneratedRegex(@"^weightswarm \S+: node (\S+) in ")]

@@ -1,9 +1,9 @@
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>What disks, accidents and other programs do to files.</summary>
+/// <summary>Damages files the way disks, accidents and other programs do.</summary>
 internal static class Damage
 {
-    /// <summary>Changes one bit, and leaves the file's time as it was, as a disk does.</summary>
+    /// <summary>Flips one bit and preserves the modification time, like bit rot.</summary>
     public static void Flip(string file, long at)
     {
         var stamp = File.GetLastWriteTimeUtc(file);
@@ -17,7 +17,7 @@ internal static class Damage
         File.SetLastWriteTimeUtc(file, stamp);
     }
 
-    /// <summary>Changes every byte, and leaves the file's time as it was.</summary>
+    /// <summary>Inverts every byte and preserves the modification time.</summary>
     public static void Spoil(string file)
     {
         var stamp = File.GetLastWriteTimeUtc(file);
@@ -28,11 +28,11 @@ internal static class Damage
         File.SetLastWriteTimeUtc(file, stamp);
     }
 
-    /// <summary>Takes bytes out of the middle, so that zeros are read there.</summary>
+    /// <summary>Punches a hole, so that the range reads as zeros.</summary>
     public static async Task PunchAsync(string file, long at, long bytes) => (await RunResult.OfAsync(
         "fallocate", ["--punch-hole", "--offset", $"{at}", "--length", $"{bytes}", file])).Succeeded();
 
-    /// <summary>Cuts the end off.</summary>
+    /// <summary>Truncates the file to the given length.</summary>
     public static void Cut(string file, long bytes)
     {
         using var stream = new FileStream(file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);

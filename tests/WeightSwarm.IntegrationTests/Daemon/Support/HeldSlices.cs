@@ -2,15 +2,14 @@ using System.Text.Json;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>What a node says of who holds what, as `why` prints it.</summary>
+/// <summary>Reads from `why` which slices a node holds.</summary>
 internal static class HeldSlices
 {
-    /// <summary>Indexes of the slices of which a node says that a node holds them; none of a model that it does not
-    /// know.</summary>
-    /// <param name="asked">Whose word it is.</param>
+    /// <summary>Returns the slices that one node reports for a holder; empty if it does not know the model.</summary>
+    /// <param name="asked">The node to query.</param>
     /// <param name="model">The model's name.</param>
-    /// <param name="holder">Of whom it is said.</param>
-    /// <param name="claims">Those that the holder only fetches, instead.</param>
+    /// <param name="holder">The node whose slices are returned.</param>
+    /// <param name="claims">Whether to return the slices being fetched instead of those held.</param>
     public static async Task<SortedSet<int>> OfAsync(
         DaemonProcess asked, string model, DaemonProcess holder, bool claims = false)
     {

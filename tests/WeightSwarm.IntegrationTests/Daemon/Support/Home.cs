@@ -5,12 +5,12 @@ using System.Runtime.CompilerServices;
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
 /// <summary>
-/// Two machines behind the router of a home, which has one public IPv4 address for both, and a machine outside. Each is
-/// a network namespace; none has a cable to ours or a way to any other network.
+/// Two machines behind a home router with one public IPv4 address, and one machine outside. Each is a network namespace
+/// with no link to the host or to any other network.
 /// </summary>
 internal sealed class Home : IAsyncDisposable
 {
-    /// <summary>The router's public address, and that of the machine outside.</summary>
+    /// <summary>The router's public address and the outside machine's address.</summary>
     public const string Public = "45.7.1.1", Outside = "45.7.1.2";
 
     private static int _made;
@@ -43,13 +43,13 @@ internal sealed class Home : IAsyncDisposable
         }
     }
 
-    /// <summary>How a daemon is started outside, with the usual ports.</summary>
+    /// <summary>Options for a daemon on the outside machine, with the default ports.</summary>
     public DaemonStart OutsideDaemon => Daemon("outside");
 
-    /// <summary>How a daemon is started on a machine of the home, with the usual ports.</summary>
+    /// <summary>Options for a daemon on a home machine, with the default ports.</summary>
     public DaemonStart HomeDaemon(int machine) => Daemon(Text($"m{machine}"));
 
-    /// <summary>The router starts anew, and gives other ports than before.</summary>
+    /// <summary>Restarts the router, which then assigns different external ports.</summary>
     public async Task RestartRouterAsync()
     {
         await _router!.StandardInput.WriteLineAsync("restart");
@@ -85,10 +85,10 @@ internal sealed class Home : IAsyncDisposable
         _router = Process.Start(ProgramUnderTest.Start(
             "ip", ["netns", "exec", Of("router"), "python3", Script(), "outside", Public]))!;
         if (await _router.StandardOutput.ReadLineAsync() != "ready")
-            Assert.Fail($"the router does not start: {await _router.StandardError.ReadToEndAsync()}");
+            Assert.Fail($"the router failed to start: {await _router.StandardError.ReadToEndAsync()}");
     }
 
-    /// <summary>Makes a machine; with a cable to the router where it has an address.</summary>
+    /// <summary>Creates a machine, and links it to the router if it has an address.</summary>
     private async Task AddAsync(string machine, string? address = null, string? router = null)
     {
         await IpAsync("netns", "add", Of(machine));
@@ -100,7 +100,7 @@ internal sealed class Home : IAsyncDisposable
         await IpAsync("-n", Of("router"), "link", "set", machine, "up");
         await IpAsync("-n", Of(machine), "addr", "add", $"{address}/24", "dev", "wan");
         await IpAsync("-n", Of(machine), "link", "set", "wan", "up");
-        // The one outside knows no way to the home's own addresses.
+        // The outside machine has no route to the home's private addresses.
         if (machine != "outside") await IpAsync("-n", Of(machine), "route", "add", "default", "via", router!);
     }
 

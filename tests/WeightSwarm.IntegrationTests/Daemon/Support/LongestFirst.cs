@@ -5,8 +5,10 @@ using Xunit.Abstractions;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>The tests of one class run one after the other. Classes that take minutes begin first, so that no single
-/// one is left at the end while the processors rest; those that mostly wait stand between the busy ones.</summary>
+/// <summary>
+/// Starts the slowest test classes first, because a class runs serially and would otherwise be left running alone at
+/// the end. Classes that mostly wait are interleaved with CPU-heavy ones.
+/// </summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly Type[] _long =
@@ -25,7 +27,7 @@ public sealed class LongestFirst : ITestCollectionOrderer
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
         testCollections.OrderBy(PlaceOf);
 
-    // A class that names no collection has one of its own, called "Test collection for" and the class.
+    // A class without a named collection gets its own, called "Test collection for" plus the class name.
     private static int PlaceOf(ITestCollection collection)
     {
         var place = Array.FindIndex(

@@ -2,13 +2,12 @@ using System.Security.Cryptography;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>Makes folders of files with seeded content, and compares them.</summary>
+/// <summary>Creates and compares folders of files with seeded content.</summary>
 internal static class ModelFolder
 {
     public const int MiB = 1 << 20;
 
-    /// <summary>The usual shape of a small model: shards, an index, notes in a folder of their own, an empty
-    /// file.</summary>
+    /// <summary>Creates a typical small model: shards, a config file, a subfolder of notes and an empty file.</summary>
     public static string Make(string folder, int seed, int shards, int shardBytes)
     {
         for (var shard = 1; shard <= shards; shard++)
@@ -19,7 +18,7 @@ internal static class ModelFolder
         return folder;
     }
 
-    /// <summary>One file of random bytes; the same seed gives the same bytes.</summary>
+    /// <summary>Writes a file of random bytes determined by the seed.</summary>
     public static string Write(string folder, string path, int bytes, int seed)
     {
         var full = Path.Combine(folder, path);
@@ -36,7 +35,7 @@ internal static class ModelFolder
         return full;
     }
 
-    /// <summary>Relative path and SHA-256 of every file below a folder, in one order for all.</summary>
+    /// <summary>Returns the relative path and SHA-256 of every file under a folder, sorted.</summary>
     public static IReadOnlyList<string> Fingerprint(string folder) =>
     [
         .. Directory.EnumerateFiles(folder, "*", new EnumerationOptions

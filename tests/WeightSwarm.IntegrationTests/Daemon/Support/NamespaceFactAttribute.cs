@@ -1,11 +1,11 @@
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>A test that makes network namespaces, which only root may; for anybody else it is skipped.</summary>
+/// <summary>A test that creates network namespaces. Skipped unless run as root.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal class NamespaceFactAttribute : FactAttribute
 {
     public NamespaceFactAttribute()
     {
-        if (!Environment.IsPrivilegedProcess) Skip = "only root may make network namespaces: run the tests as root";
+        if (!Environment.IsPrivilegedProcess) Skip = "creating network namespaces requires root: run the tests as root";
     }
 }

@@ -3,7 +3,7 @@ using WeightSwarm.Node.Storage.Donations;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>What a node that does not run has on its disk, by its own store and by the bytes themselves.</summary>
+/// <summary>The on-disk state of a stopped node, read from its database and its files.</summary>
 internal sealed class NodeOnDisk
 {
     private readonly string _donation;
@@ -12,26 +12,26 @@ internal sealed class NodeOnDisk
     private NodeOnDisk(string donation, IReadOnlyDictionary<string, CrashModel> models) =>
         (_donation, _models) = (donation, models);
 
-    /// <summary>What the store calls verified.</summary>
+    /// <summary>Slices that the database records as verified.</summary>
     public required IReadOnlySet<SliceName> Verified { get; init; }
 
-    /// <summary>What lies in the trash and is not being deleted.</summary>
+    /// <summary>Slices in the trash that are not being deleted.</summary>
     public required IReadOnlySet<SliceName> Trash { get; init; }
 
-    /// <summary>What was withdrawn and waits to be read or mended.</summary>
+    /// <summary>Withdrawn slices awaiting verification or repair.</summary>
     public required IReadOnlySet<SliceName> Doubted { get; init; }
 
-    /// <summary>What may be said to be here: no byte of it need be fetched.</summary>
+    /// <summary>Slices that are complete on disk and need no fetch.</summary>
     public IReadOnlySet<SliceName> Whole => Verified.Concat(Trash).ToSortedSet();
 
-    /// <summary>Reads a copy of the store, so that the store itself is as the crash left it.</summary>
+    /// <summary>Reads a copy of the database, so that the original stays as the crash left it.</summary>
     public static NodeOnDisk Read(string state, string donation, IReadOnlyDictionary<string, CrashModel> models)
     {
         using var copy = new WorkFolder();
         foreach (var file in new[] { NodeStore.DatabaseName, $"{NodeStore.DatabaseName}-wal" })
             if (File.Exists(Path.Combine(state, file))) File.Copy(Path.Combine(state, file), copy.At(file));
         using var store = NodeStore.Open(copy.Path, TimeProvider.System);
-        Assert.False(store.ClosedCleanly, "a killed daemon has left the mark of a clean end");
+        Assert.False(store.ClosedCleanly, "the killed daemon recorded a clean shutdown");
         var names = models.Values.ToDictionary(model => model.Id, model => model.Name);
         var locals = store.Models.List();
         return new NodeOnDisk(donation, models)
@@ -46,14 +46,14 @@ internal sealed class NodeOnDisk
             .ToSortedSet();
     }
 
-    /// <summary>Whether every byte of a slice is right.</summary>
+    /// <summary>Whether a slice is intact on disk.</summary>
     public bool IsRight(SliceName slice) => IsRight(_donation, _models[slice.Model], slice.Slice);
 
     /// <inheritdoc cref="IsRight(SliceName)"/>
     public static bool IsRight(string donation, CrashModel model, int slice) =>
         model.IsSliceRight(DonationFolder.GetModelFolder(donation, model.Id), slice);
 
-    /// <summary>Right bytes of slices that are not known to be whole: fetches that the crash has cut short.</summary>
+    /// <summary>Returns the intact bytes of each slice not recorded as complete, such as interrupted fetches.</summary>
     public IReadOnlyDictionary<SliceName, long> RightBytesOfOthers()
     {
         var whole = Whole;
@@ -63,7 +63,7 @@ internal sealed class NodeOnDisk
     }
 }
 
-/// <summary>Sets in an order of their own, so that failures read the same each time.</summary>
+/// <summary>Sorts and formats slice names, so that failure messages are deterministic.</summary>
 internal static class SliceNames
 {
     public static SortedSet<SliceName> ToSortedSet(this IEnumerable<SliceName> slices) => [.. slices];

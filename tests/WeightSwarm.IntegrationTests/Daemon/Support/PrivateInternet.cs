@@ -3,8 +3,8 @@ using System.Globalization;
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
 /// <summary>
-/// Machines that reach each other through one router, over IPv4 and IPv6, each in a subnet of its own; every one is a
-/// network namespace, and none has a cable to ours, so nothing that runs in them can send a packet to anywhere else.
+/// Machines connected through one router over IPv4 and IPv6, each in its own subnet. Each is a network namespace with
+/// no link to the host, so no packet can leave.
 /// </summary>
 internal sealed class PrivateInternet : IAsyncDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class PrivateInternet : IAsyncDisposable
     {
     }
 
-    /// <summary>Makes so many machines.</summary>
+    /// <summary>Creates a network with the given number of machines.</summary>
     public static async Task<PrivateInternet> MakeAsync(int machines)
     {
         var made = new PrivateInternet();
@@ -37,16 +37,19 @@ internal sealed class PrivateInternet : IAsyncDisposable
     /// <summary>A machine's IPv4 address.</summary>
     public static string V4(int machine) => Text($"10.77.{machine + 1}.2");
 
-    /// <summary>A machine's IPv6 address, public by its look; each is in another domain of failure by the rule
-    /// subnet.</summary>
+    /// <summary>
+    /// A machine's IPv6 address. It looks public, and each is a separate failure domain under the subnet rule.
+    /// </summary>
     public static string V6(int machine) => Text($"2a77:{machine + 1}::2");
 
-    /// <summary>What to put before a command for it to run on a machine.</summary>
+    /// <summary>Returns the prefix that runs a command on a machine.</summary>
     public string[] Through(int machine) => ["ip", "netns", "exec", _machines[machine]];
 
-    /// <summary>How a daemon is started on a machine, with the usual ports; the DHT is entered on the first.</summary>
-    /// <param name="machine">Which.</param>
-    /// <param name="listen">The address to listen on; empty: none is said.</param>
+    /// <summary>
+    /// Options for a daemon on a machine: default ports, with the first machine as DHT bootstrap node.
+    /// </summary>
+    /// <param name="machine">The machine's index.</param>
+    /// <param name="listen">The address to listen on; empty omits the option.</param>
     public DaemonStart Daemon(int machine, string listen = "0.0.0.0") => new()
     {
         Listen = listen,
@@ -57,34 +60,35 @@ internal sealed class PrivateInternet : IAsyncDisposable
         DhtNodes = [$"{V4(0)}:6891"],
     };
 
-    /// <summary>From now on nobody can open a TCP connection to the usual ports of a machine, as behind a router that
-    /// maps none; what the machine opens works. UDP, which routers let through in both directions once the machine has
-    /// sent some, comes in.</summary>
+    /// <summary>
+    /// Blocks inbound TCP to a machine's default ports, as a NAT router without port forwarding does. Outbound
+    /// connections still work. So does inbound UDP, which such routers allow once the machine has sent some.
+    /// </summary>
     public async Task HideAsync(int machine)
     {
         foreach (var port in new[] { "6890", "6891" }) await BlockAsync(machine, "tcp", port);
     }
 
-    /// <summary>A machine has no IPv6 any more, not even on loopback.</summary>
+    /// <summary>Disables IPv6 on a machine, including loopback.</summary>
     public async Task TakeIPv6Async(int machine) => (await RunResult.OfAsync("ip", [
         "netns", "exec", _machines[machine], "sh", "-c",
         "for all in /proc/sys/net/ipv6/conf/*/disable_ipv6; do echo 1 > $all; done"])).Succeeded();
 
-    /// <summary>Gives a machine another IPv6 address in place of its own; nobody else learns the way there.</summary>
+    /// <summary>Replaces a machine's IPv6 address without adding a route to the new one.</summary>
     public async Task ReplaceIPv6Async(int machine, string address)
     {
         await IpAsync("-n", _machines[machine], "addr", "del", $"{V6(machine)}/64", "dev", "wan");
         await IpAsync("-n", _machines[machine], "addr", "add", $"{address}/64", "dev", "wan", "nodad");
     }
 
-    /// <summary>From now on no UDP comes in at a machine's BitTorrent port.</summary>
+    /// <summary>Blocks inbound UDP to a machine's BitTorrent port.</summary>
     public Task BlockUdpAsync(int machine) => BlockAsync(machine, "udp", "6891");
 
     private Task<RunResult> BlockAsync(int machine, string protocol, string port) =>
         IpAsync("-n", _machines[machine], "xfrm", "policy", "add", "src", "0.0.0.0/0", "dst", "0.0.0.0/0",
             "proto", protocol, "dport", port, "dir", "in", "action", "block");
 
-    /// <summary>Gives a machine another address, in a subnet that nobody had yet, in place of its own.</summary>
+    /// <summary>Moves a machine to a new address in an unused subnet.</summary>
     /// <returns>The new IPv4 address.</returns>
     public async Task<string> MoveAsync(int machine)
     {
@@ -94,13 +98,13 @@ internal sealed class PrivateInternet : IAsyncDisposable
         return V4(machine + 100);
     }
 
-    /// <summary>Fails when anything in here could reach another network than these.</summary>
+    /// <summary>Fails if the router has a route or link to any other network.</summary>
     public async Task AssertClosedAsync()
     {
         var routes = await IpAsync("-n", _router, "route", "show");
         Assert.DoesNotContain("default", routes.Output, StringComparison.Ordinal);
         var links = await IpAsync("-n", _router, "-o", "link", "show");
-        // Loopback, one cable for each machine, and no other.
+        // Only loopback and one link per machine.
         Assert.Equal(_machines.Count, links.Output.Split('\n').Count(l => l.Contains(": n", StringComparison.Ordinal)));
         Assert.Equal(_machines.Count + 1, links.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
     }
@@ -138,7 +142,7 @@ internal sealed class PrivateInternet : IAsyncDisposable
     {
         var (v4, v6) = (Text($"10.77.{subnet + 1}.1"), Text($"2a77:{subnet + 1}::1"));
         await IpAsync("-n", _router, "addr", "add", $"{v4}/24", "dev", Cable(machine));
-        // Without the check for duplicates the address can be used at once.
+        // Skip duplicate address detection, so that the address is usable immediately.
         await IpAsync("-n", _router, "addr", "add", $"{v6}/64", "dev", Cable(machine), "nodad");
         await IpAsync("-n", _machines[machine], "addr", "add", $"{V4(subnet)}/24", "dev", "wan");
         await IpAsync("-n", _machines[machine], "addr", "add", $"{V6(subnet)}/64", "dev", "wan", "nodad");

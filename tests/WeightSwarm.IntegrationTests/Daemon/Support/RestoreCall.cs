@@ -4,7 +4,9 @@ using WeightSwarm.V1;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>A restore asked for over the control socket, so that a test sees its progress and its counters.</summary>
+/// <summary>
+/// A restore requested over the control socket, so that a test can observe its progress and counters.
+/// </summary>
 internal sealed class RestoreCall : IDisposable
 {
     private readonly DaemonConnection _connection;
@@ -17,7 +19,7 @@ internal sealed class RestoreCall : IDisposable
         Ended = RunAsync(request);
     }
 
-    /// <summary>Bytes of the phase "fetching" that were reported last.</summary>
+    /// <summary>The byte count last reported in the "fetching" phase.</summary>
     public long Fetched => Interlocked.Read(ref _bytes);
 
     /// <summary>The result; faulted when the call failed.</summary>
@@ -28,7 +30,7 @@ internal sealed class RestoreCall : IDisposable
         await DaemonConnection.OpenAsync(node.State, TimeProvider.System, default),
         new RestoreRequest { Model = model, Folder = folder, Files = { files } });
 
-    /// <summary>As Ctrl-C does.</summary>
+    /// <summary>Cancels the restore, like Ctrl-C.</summary>
     public Task CancelAsync() => _cancel.CancelAsync();
 
     public void Dispose()

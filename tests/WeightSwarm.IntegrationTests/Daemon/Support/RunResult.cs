@@ -3,11 +3,7 @@ using System.Text.Json;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>How a program ended, and what it printed.</summary>
-/// <param name="Command">What was run, for messages.</param>
-/// <param name="ExitCode">0 is success.</param>
-/// <param name="Output">stdout.</param>
-/// <param name="Error">stderr.</param>
+/// <summary>A program's exit code and output. The command line is kept for failure messages.</summary>
 internal sealed record RunResult(string Command, int ExitCode, string Output, string Error)
 {
     private static readonly TimeSpan _deadline = TimeSpan.FromMinutes(2);
@@ -15,35 +11,37 @@ internal sealed record RunResult(string Command, int ExitCode, string Output, st
     /// <summary>stdout as JSON.</summary>
     public JsonElement Json => Parse(Output);
 
-    /// <summary>The error object on stderr: its code.</summary>
+    /// <summary>The code of the JSON error on stderr.</summary>
     public string ErrorCode => Parse(Error).GetProperty("error").GetProperty("code").GetString()!;
 
-    /// <summary>The error object on stderr: its message.</summary>
+    /// <summary>The message of the JSON error on stderr.</summary>
     public string ErrorMessage => Parse(Error).GetProperty("error").GetProperty("message").GetString()!;
 
-    /// <summary>Fails unless it succeeded.</summary>
+    /// <summary>Asserts that the exit code is 0.</summary>
     public RunResult Succeeded()
     {
         Assert.True(ExitCode == 0, ToString());
         return this;
     }
 
-    /// <summary>Fails unless it ended so, with one JSON error whose message has every word.</summary>
+    /// <summary>
+    /// Asserts the exit code, empty stdout and a JSON error with the given code that contains every fragment.
+    /// </summary>
     public RunResult Failed(int exitCode, string code, params string[] words)
     {
-        Assert.True(exitCode == ExitCode, $"exit code {exitCode} was expected: {this}");
+        Assert.True(exitCode == ExitCode, $"expected exit code {exitCode}: {this}");
         Assert.Empty(Output);
-        Assert.True(code == ErrorCode, $"the code '{code}' was expected: {this}");
+        Assert.True(code == ErrorCode, $"expected error code '{code}': {this}");
         foreach (var word in words)
             Assert.True(ErrorMessage.Contains(word, StringComparison.Ordinal), $"'{word}' is not in: {ErrorMessage}");
         return this;
     }
 
-    /// <summary>Runs a program to its end; one that does not end is killed, and the test fails.</summary>
-    /// <param name="program">Its path or name.</param>
-    /// <param name="arguments">One by one.</param>
-    /// <param name="folder">It runs there; null: where the tests do.</param>
-    /// <param name="within">How long it may take; null: two minutes.</param>
+    /// <summary>Runs a program to completion. If it times out, kills it and fails the test.</summary>
+    /// <param name="program">The program's path or name.</param>
+    /// <param name="arguments">The arguments, unquoted.</param>
+    /// <param name="folder">The working directory; null for the current one.</param>
+    /// <param name="within">The timeout; null for two minutes.</param>
     public static async Task<RunResult> OfAsync(
         string program, IEnumerable<string> arguments, string? folder = null, TimeSpan? within = null)
     {
@@ -63,13 +61,13 @@ internal sealed record RunResult(string Command, int ExitCode, string Output, st
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            Assert.Fail($"'{command}' has not ended after {deadline.TotalSeconds:0} s: {await output} {await error}");
+            Assert.Fail($"'{command}' did not exit within {deadline.TotalSeconds:0} s: {await output} {await error}");
         }
         return new RunResult(command, process.ExitCode, await output, await error);
     }
 
     /// <inheritdoc/>
-    public override string ToString() => $"'{Command}' ended with {ExitCode}\nstdout: {Output}\nstderr: {Error}";
+    public override string ToString() => $"'{Command}' exited with {ExitCode}\nstdout: {Output}\nstderr: {Error}";
 
     private JsonElement Parse(string text)
     {
@@ -79,7 +77,7 @@ internal sealed record RunResult(string Command, int ExitCode, string Output, st
         }
         catch (JsonException e)
         {
-            Assert.Fail($"no JSON ({e.Message}): {this}");
+            Assert.Fail($"invalid JSON ({e.Message}): {this}");
             throw;
         }
     }

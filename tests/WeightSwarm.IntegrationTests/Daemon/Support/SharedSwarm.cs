@@ -1,13 +1,13 @@
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
 /// <summary>
-/// A network that the tests of one class have one after the other, so that they start its daemons once. Each takes a
-/// model, files and folders of its own, and leaves every node as well as it found it.
+/// A network shared by the tests of one class, so that its daemons start only once. Each test uses its own model, files
+/// and folders, and must leave every node healthy.
 /// </summary>
-/// <param name="nodes">How many.</param>
-/// <param name="copies">That it wants of each model.</param>
-/// <param name="donor">The node that has room for them.</param>
-/// <param name="slice">The size of its slices.</param>
+/// <param name="nodes">The number of nodes.</param>
+/// <param name="copies">The target number of copies of each model.</param>
+/// <param name="donor">The index of the node that donates space.</param>
+/// <param name="slice">The slice size.</param>
 public abstract class SharedSwarm(int nodes, int copies, int donor, string slice = "1MiB") : IAsyncLifetime
 {
     private Swarm? _swarm;
@@ -28,11 +28,11 @@ public abstract class SharedSwarm(int nodes, int copies, int donor, string slice
     }
 }
 
-/// <summary>One node, which has room.</summary>
+/// <summary>A single node that donates space.</summary>
 public sealed class LoneDonor() : SharedSwarm(nodes: 1, copies: 1, donor: 0);
 
-/// <summary>The first node is for the owner's files, the second has room, the third has nothing.</summary>
+/// <summary>Three nodes: the first has the owner's files, the second donates space, the third has nothing.</summary>
 public sealed class OwnerDonorAndReader() : SharedSwarm(nodes: 3, copies: 2, donor: 1);
 
-/// <summary>As <see cref="OwnerDonorAndReader"/>, with slices that hold a file and more.</summary>
+/// <summary>Like <see cref="OwnerDonorAndReader"/>, with slices larger than a file.</summary>
 public sealed class OwnerDonorAndReaderOfLargeSlices() : SharedSwarm(nodes: 3, copies: 2, donor: 1, slice: "8MiB");

@@ -4,7 +4,7 @@ using WeightSwarm.Tests.Support;
 
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
-/// <summary>Several daemons of one network, by default with pace drill, on loopback in a temporary folder.</summary>
+/// <summary>A network of daemons on loopback, in a temporary folder. Uses drill timings by default.</summary>
 internal sealed class Swarm : IAsyncDisposable
 {
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(90);
@@ -22,8 +22,9 @@ internal sealed class Swarm : IAsyncDisposable
     /// <summary>The folder that a node donates.</summary>
     public string DonationOf(int node) => At($"donation{node}");
 
-    /// <summary>Starts daemons; the first founds the network, the others join it and see each other on
-    /// return.</summary>
+    /// <summary>
+    /// Starts daemons. The first creates the network and the others join it. Returns when they see each other.
+    /// </summary>
     public static async Task<Swarm> StartAsync(
         int nodes, int copies = 3, string slice = "1MiB", string domains = "node", DaemonStart? start = null,
         string timings = "drill")
@@ -45,7 +46,7 @@ internal sealed class Swarm : IAsyncDisposable
         }
     }
 
-    /// <summary>More daemons, without a network.</summary>
+    /// <summary>Starts more daemons that do not join a network.</summary>
     public async Task AddNodesAsync(int count, DaemonStart? start = null)
     {
         var first = _nodes.Count;
@@ -53,7 +54,9 @@ internal sealed class Swarm : IAsyncDisposable
             Enumerable.Range(first, count).Select(n => DaemonProcess.StartAsync(At($"n{n}"), start))));
     }
 
-    /// <summary>Nodes join the network of the first; all know the first on return, and it knows them.</summary>
+    /// <summary>
+    /// Joins nodes to the first node's network, and waits until they and the first node see each other.
+    /// </summary>
     public async Task JoinAsync(IEnumerable<DaemonProcess> nodes)
     {
         var invite = await InviteAsync();
@@ -64,7 +67,9 @@ internal sealed class Swarm : IAsyncDisposable
 
     public async Task<string> InviteAsync() => (await this[0].AskAsync("invite")).GetProperty("invite").GetString()!;
 
-    /// <summary>Returns when the node knows the rules and sees so many others online.</summary>
+    /// <summary>
+    /// Waits until the node has the charter and sees at least the given number of other nodes online.
+    /// </summary>
     public Task SeesAsync(DaemonProcess node, int others) => UntilAsync(
         async () =>
         {
@@ -76,22 +81,22 @@ internal sealed class Swarm : IAsyncDisposable
 
     public async Task DonateAsync(int node, string size) => await this[node].AskAsync("donate", size, DonationOf(node));
 
-    /// <summary>Adds a folder on a node; answers what `add` printed.</summary>
+    /// <summary>Adds a folder on a node and returns the output of `add`.</summary>
     public Task<JsonElement> AddAsync(int node, string folder, string name, params string[] more) =>
         this[node].AskAsync(["add", folder, "--name", name, "--licence", "MIT", .. more]);
 
-    /// <summary>`health` of one model as a node sees it.</summary>
+    /// <summary>Returns a node's `health` output for one model.</summary>
     public static async Task<JsonElement> HealthAsync(DaemonProcess node, string model) =>
         HealthOf(await node.RunAsync("health", model));
 
-    /// <summary>Returns when every slice has so many counted copies whose holders are online.</summary>
+    /// <summary>Waits until every slice has at least the given number of counted and of online copies.</summary>
     public async Task HasCopiesAsync(DaemonProcess node, string model, int copies)
     {
         await UntilAsync(
             async () =>
             {
                 var health = await node.RunAsync("health", model);
-                // Not heard of yet.
+                // The node does not know the model yet.
                 if (health.ExitCode == 3) return false;
                 var found = HealthOf(health).GetProperty("copies");
                 return found.GetProperty("counted").GetInt32() >= copies
@@ -100,18 +105,18 @@ internal sealed class Swarm : IAsyncDisposable
             $"{copies} copies of {model}", model);
     }
 
-    /// <summary>How many slices a node holds, by its own word.</summary>
+    /// <summary>Returns the number of slices that a node reports holding.</summary>
     public static async Task<int> SlicesHeldAsync(DaemonProcess node) =>
         (await node.AskAsync("status")).GetProperty("slices_held").GetInt32();
 
-    /// <summary>The names of what is wrong with a node, by its own word.</summary>
+    /// <summary>Returns the names of the problems that a node reports.</summary>
     public async Task<IReadOnlyList<string>> DiagnosticsAsync(int node) =>
     [
         .. (await this[node].AskAsync("status")).GetProperty("troubles").EnumerateArray()
             .Select(diagnostic => diagnostic.GetProperty("name").GetString()!),
     ];
 
-    /// <summary>Waits; a failure prints what every node thinks and logged.</summary>
+    /// <summary>Waits for a condition. On failure, prints every node's status and log.</summary>
     public async Task UntilAsync(
         Func<Task<bool>> condition, string what, string? model = null, TimeSpan? timeout = null)
     {
@@ -143,7 +148,8 @@ internal sealed class Swarm : IAsyncDisposable
         var report = new System.Text.StringBuilder();
         foreach (var node in _nodes)
         {
-            report.Append(CultureInfo.InvariantCulture, $"\n== {node.Id} ({(node.IsRunning ? "runs" : "ended")})\n");
+            report.Append(
+                CultureInfo.InvariantCulture, $"\n== {node.Id} ({(node.IsRunning ? "running" : "exited")})\n");
             if (node.IsRunning)
                 foreach (var verb in Verbs(model))
                 {

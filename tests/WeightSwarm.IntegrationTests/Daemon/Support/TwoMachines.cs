@@ -3,10 +3,9 @@ using System.Globalization;
 namespace WeightSwarm.IntegrationTests.Daemon.Support;
 
 /// <summary>
-/// Two machines apart, each a network namespace, with a cable between them: a daemon on the first, and on the second a
-/// program that talks to nobody on loopback. The second has a cable to us as well, for a tracker, and passes nothing
-/// on: whatever the daemon sends ends there. Names and addresses go by the process, so that what a run left that was
-/// killed does not stand in the way of the next.
+/// Two linked network namespaces: the first for a daemon, the second for a program that ignores loopback peers. The
+/// second is also linked to the host, for a tracker, but forwards nothing, so the daemon's traffic ends there. Names
+/// and addresses derive from the process id, so leftovers of a killed run do not block the next one.
 /// </summary>
 internal sealed class TwoMachines : IAsyncDisposable
 {
@@ -19,21 +18,21 @@ internal sealed class TwoMachines : IAsyncDisposable
     {
     }
 
-    /// <summary>Our end of the cable.</summary>
+    /// <summary>The address of the host's end of the link.</summary>
     public static string Ours => Address(1);
 
     /// <summary>The address of the daemon's machine.</summary>
     public static string First => Address(9);
 
-    /// <summary>That of the other.</summary>
+    /// <summary>The address of the second machine.</summary>
     public static string Second => Address(2);
 
     private static string Between => Address(10);
 
-    /// <summary>What to put before a command for it to run on the daemon's machine.</summary>
+    /// <summary>The prefix that runs a command on the daemon's machine.</summary>
     public string[] ThroughFirst => ["ip", "netns", "exec", _first];
 
-    /// <summary>What to put before a command for it to run on the other.</summary>
+    /// <summary>The prefix that runs a command on the second machine.</summary>
     public string[] ThroughSecond => ["ip", "netns", "exec", _second];
 
     public static async Task<TwoMachines> MakeAsync()
@@ -64,13 +63,15 @@ internal sealed class TwoMachines : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        // The cable has two ends and goes with either; the namespaces themselves stay while a process is in them.
+        // Deleting either end removes the veth pair. A namespace persists while a process is in it.
         await RunResult.OfAsync("ip", ["link", "del", _cable]);
         await RunResult.OfAsync("ip", ["netns", "del", _first]);
         await IpAsync("netns", "del", _second);
     }
 
-    /// <summary>One of sixteen addresses; 198.18.0.0/15 is set apart for tests (RFC 2544).</summary>
+    /// <summary>
+    /// Returns one of this process's 16 addresses in 198.18.0.0/15, which is reserved for tests (RFC 2544).
+    /// </summary>
     private static string Address(int host)
     {
         var address = (Environment.ProcessId % 0x2000 * 16) + host;
