@@ -11,34 +11,34 @@ using WeightSwarm.Core.Replication.Planning.Selection;
 
 namespace WeightSwarm.Simulation.Churn;
 
-/// <summary>A slice that wants copies, and who stands near the front for it.</summary>
+/// <summary>An under-replicated slice and the leading candidates to fetch it.</summary>
 internal sealed class OpenDeficit
 {
     public required SliceTally Tally { get; set; }
     public List<int> Order { get; } = [];
-    /// <summary>Of these, those who could act.</summary>
+    /// <summary>Number of those candidates that may open a claim.</summary>
     public int Able { get; set; }
-    /// <summary>What each of them remembers of it.</summary>
+    /// <summary>When each candidate first saw the deficit.</summary>
     public Dictionary<int, FirstSeen> Memory { get; } = [];
-    /// <summary>So far along the order of all nodes it has been looked for them.</summary>
+    /// <summary>How far the rendezvous order has been scanned for candidates.</summary>
     public int Scanned { get; set; }
-    /// <summary>Since when it has been wanted so much while somebody could give it; null while nobody can.</summary>
+    /// <summary>Since when the slice has had this urgency and a source; null while it has no source.</summary>
     public long? SinceMs { get; set; }
-    /// <summary>Since when it has been a last copy that somebody could give and nobody has claimed.</summary>
+    /// <summary>Since when the slice has been an unclaimed last replica with a source.</summary>
     public long? UnclaimedSinceMs { get; set; }
 }
 
 /// <summary>
-/// The rules of the daemon, from Core: <see cref="NeedRule"/> says what is wanted and how much, <see
-/// cref="Rendezvous"/> who stands where, <see cref="TakeLoop"/> with its memory and <see cref="ClaimBudget"/> who acts
-/// when, <see cref="ReleaseRule"/> what is given up. Each node decides at its own passes, once a minute.
+/// The daemon's policy, built from Core's rules: <see cref="NeedRule"/> for need and urgency, <see cref="Rendezvous"/>
+/// for ranking, <see cref="TakeLoop"/> and <see cref="ClaimBudget"/> for who fetches when, and
+/// <see cref="ReleaseRule"/> for releases. Each node runs its own planner pass once a minute.
 /// </summary>
 internal sealed class OwnPolicy : ChurnPolicy
 {
-    /// <summary>So many of an order are looked at; whoever comes later waits for more than an hour.</summary>
+    /// <summary>Maximum number of candidates per deficit. Lower-ranked nodes would wait more than an hour.</summary>
     private const int Front = 64;
 
-    /// <summary>And of these as many as could act, besides as many as are wanted.</summary>
+    /// <summary>Number of able candidates to keep beyond the number of replicas needed.</summary>
     private const int InReserve = 4;
 
     private readonly SortedDictionary<int, OpenDeficit> _open = [];
@@ -57,10 +57,10 @@ internal sealed class OwnPolicy : ChurnPolicy
 
     public override string Name => "ours";
 
-    /// <summary>Deficits that stand open.</summary>
+    /// <summary>The open deficits, by slice.</summary>
     public IReadOnlyDictionary<int, OpenDeficit> Open => _open;
 
-    /// <summary>The count of a slice as Core has it, but for the claim of one node.</summary>
+    /// <summary>Tallies a slice as Core does, optionally ignoring one node's claim.</summary>
     public SliceTally TallyOf(int number, int without = -1)
     {
         var slice = World.Slices[number];
@@ -87,7 +87,7 @@ internal sealed class OwnPolicy : ChurnPolicy
         return World.Timings.GetAcquireDelays(NeedRule.GetClass(Target, slice.Recent - slice.Struck)).ClaimTtlMs;
     }
 
-    /// <summary>While its bytes flow, a claim makes progress, however slowly.</summary>
+    /// <summary>A claim makes progress as long as bytes flow, however slowly.</summary>
     private bool IsValid(Transfer claim, long timeoutMs) => World.Nodes[claim.Taker].IsPresent &&
         (claim.Source >= 0 || World.NowMs - claim.ProgressAtMs <= timeoutMs);
 
@@ -142,7 +142,7 @@ internal sealed class OwnPolicy : ChurnPolicy
         deficit.Able = 0;
     }
 
-    /// <summary>Who stands near the front now; all of them look at it at their next pass.</summary>
+    /// <summary>Rebuilds a deficit's candidate list. Each candidate evaluates it in its next pass.</summary>
     private void Rank(int number, OpenDeficit deficit)
     {
         Leave(number, deficit);
@@ -150,7 +150,7 @@ internal sealed class OwnPolicy : ChurnPolicy
         Extend(number, deficit);
     }
 
-    /// <summary>Goes on along the order until enough of those that it has passed could act.</summary>
+    /// <summary>Adds candidates in rendezvous order until enough of them may open a claim.</summary>
     private void Extend(int number, OpenDeficit deficit)
     {
         if (deficit.Able >= deficit.Tally.Need + InReserve || deficit.Order.Count >= Front) return;
@@ -171,7 +171,7 @@ internal sealed class OwnPolicy : ChurnPolicy
     private static bool MayClaim(ChurnNode node, OpenDeficit deficit) =>
         !(deficit.Tally.Urgency == Urgency.U0 ? node.IsFull : node.IsBusy);
 
-    /// <summary>Whether a node may open another claim may have changed: others take its place in the reserve.</summary>
+    /// <summary>Updates whether a node may open another claim, and tops up the candidates of its deficits.</summary>
     private void MindBusy(ChurnNode node)
     {
         var (busy, full) = (IsShut(node, Urgency.U2), IsShut(node, Urgency.U0));
@@ -241,7 +241,7 @@ internal sealed class OwnPolicy : ChurnPolicy
         else _releases.Happen(happening);
     }
 
-    /// <summary>The first pass of a node from a moment on.</summary>
+    /// <summary>Schedules a node's first regular pass at or after the given time.</summary>
     private void Wake(ChurnNode node, long fromMs)
     {
         if (fromMs == long.MaxValue) return;
@@ -251,11 +251,11 @@ internal sealed class OwnPolicy : ChurnPolicy
         WakeAt(node, pass);
     }
 
-    /// <summary>When a copy is the last, the next pass does not wait for its minute either.</summary>
+    /// <summary>Earliest time for an extra pass. A last replica does not wait for the regular one.</summary>
     private long SoonestMs(ChurnNode node) =>
         Math.Max(World.NowMs + World.Timings.TickMs, node.LastPassMs + World.Timings.U0.StepMs / 2);
 
-    /// <summary>What is urgent is looked at when its time has come; what is not waits for the minute.</summary>
+    /// <summary>Schedules a pass at an exact time, unless an earlier one is scheduled.</summary>
     private void WakeAt(ChurnNode node, long pass)
     {
         if (pass >= node.NextPassMs) return;
@@ -290,8 +290,7 @@ internal sealed class OwnPolicy : ChurnPolicy
         node.Near.Where(n => MayClaim(node, _open[n.Key])).Select(n => (long?)n.Value).Min();
 
     /// <summary>
-    /// What the storm holds back would be looked at every minute, and be found as it was: it is looked at again when
-    /// the breaker closes.
+    /// Deficits held back by the circuit breaker are re-evaluated when it closes, since nothing would change before.
     /// </summary>
     private long LookAgainMs(PlanStep step) =>
         World.StormBreakerOpen && step.Urgency > Urgency.U1 ? long.MaxValue
@@ -344,13 +343,15 @@ internal sealed class OwnPolicy : ChurnPolicy
         foreach (var deficit in deficits)
             if (_open[NumberOf(deficit)].Memory.TryGetValue(node.Number, out var seen))
                 memory[(deficit.Model.ModelId, deficit.Slice)] = seen;
-        // The others' room is not short in this world: each gives several times what it holds.
+        // Other nodes are never short of space here: each donates several times what it holds.
         var nodes = new NodeIndex(EmptyView(node), World.Now);
         return new TakeLoop(
             nodes, own, BudgetOf(node), memory, othersUsableBytes: Int128.MaxValue / 2, allocation: null);
     }
 
-    /// <summary>Copies are counted by this world: the rules see deficits, and no nodes.</summary>
+    /// <summary>
+    /// Creates a view without nodes. The simulation counts replicas itself, and the rules see only deficits.
+    /// </summary>
     private SwarmView EmptyView(ChurnNode node) => new()
     {
         Version = 0,

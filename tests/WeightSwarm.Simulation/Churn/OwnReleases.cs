@@ -7,8 +7,8 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
-/// Trims as the daemon does them: a surplus that a node has seen for a week of its own running makes a wish, the
-/// wishes take turns, and <see cref="ReleaseRule"/> moves each on through intent, wait and receipts.
+/// Trims as the daemon does. A surplus that a node has seen for a week of uptime becomes a release candidate.
+/// Candidates take turns, and <see cref="ReleaseRule"/> advances each through intent, wait and proofs of possession.
 /// </summary>
 internal sealed class OwnReleases(ChurnWorld world)
 {
@@ -20,7 +20,7 @@ internal sealed class OwnReleases(ChurnWorld world)
 
     public void SliceChanged(int number)
     {
-        // Each of those present sees all the others.
+        // Every present holder sees all the others.
         if (world.Slices[number].Present <= Enough)
         {
             if (_surplusSince.Count > 0) _surplusSince.Remove(number);
@@ -72,7 +72,7 @@ internal sealed class OwnReleases(ChurnWorld world)
     {
         if (!_releases.TryGetValue(key, out var release)) return;
         var node = world.Nodes[key.Node];
-        // Whoever was off begins anew, a week later.
+        // A node that was offline starts again a week later.
         if (!node.On || world.NowMs - node.OnSinceMs < world.Timings.SurplusMs)
         {
             _releases.Remove(key);
@@ -99,7 +99,7 @@ internal sealed class OwnReleases(ChurnWorld world)
             .OrderBy(n => n.Id).Select(n => new ReleaseHolder(n.Id, [], n.IsPresent))],
         Intents = [.. IntentsOn(key.Slice).Where(i => i.Ticket.Node != world.Nodes[key.Node].Id)],
         Wanted = _surplusSince.ContainsKey(key.Slice),
-        BlockedReason = world.StormBreakerOpen ? "storm breaker is open" : null,
+        BlockedReason = world.StormBreakerOpen ? "circuit breaker is open" : null,
         Neighbours = Neighbours,
     };
 
@@ -107,7 +107,7 @@ internal sealed class OwnReleases(ChurnWorld world)
         .Where(h => _releases.TryGetValue((slice, h), out var r) && r.IsPending)
         .Select(h => new SliceIntent(slice, _releases[(slice, h)].Ticket));
 
-    /// <summary>Everybody who is on has answered, with proof.</summary>
+    /// <summary>Records a proof of possession from every running holder.</summary>
     private Release Answered(Release release, int slice)
     {
         foreach (var holder in world.Slices[slice].Holders)

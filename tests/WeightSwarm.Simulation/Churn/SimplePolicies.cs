@@ -5,9 +5,8 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
-/// What one would write first: as many copies online as are wanted. A copy is replaced as soon as it is missed, and
-/// one too many is deleted at once. A coordinator who sees everything does it, so that it suffers from nothing but its
-/// rule.
+/// The naive policy: keep the target number of replicas online. A replica is replaced as soon as it goes offline, and a
+/// surplus is deleted immediately. An all-seeing coordinator applies it, so only the rule itself is measured.
 /// </summary>
 internal sealed class EagerPolicy(ChurnWorld world) : ChurnPolicy(world)
 {
@@ -40,7 +39,7 @@ internal sealed class EagerPolicy(ChurnWorld world) : ChurnPolicy(world)
 
     private void DeleteOne(ChurnSlice slice, int number)
     {
-        // The one that came back last is the one too many.
+        // Delete the replica on the node that came back last.
         var last = slice.Holders.Where(h => World.Nodes[h].On).MaxBy(h => World.Nodes[h].OnSinceMs);
         _looking.Add(number);
         World.RemoveCopy(World.Nodes[last], number);
@@ -67,13 +66,13 @@ internal sealed class EagerPolicy(ChurnWorld world) : ChurnPolicy(world)
 }
 
 /// <summary>
-/// Who has most free space takes. Copies count for the same grace as ours, and nothing is deleted. But the order is
-/// that of the space as each node knows it: its own as it is, of the others by turns what they said last and what they
-/// have now. So the views differ, several think that they are first, and without claims none sees the other begin.
+/// The node with the most free space fetches. The grace period is the daemon's, and nothing is deleted. Each node knows
+/// its own free space, but for some others only the last reported value. Views therefore differ: several nodes may rank
+/// themselves first, and without claims none sees the others start.
 /// </summary>
 internal sealed class FreeSpacePolicy(ChurnWorld world) : ChurnPolicy(world)
 {
-    /// <summary>Those with most space; nobody else can think that it is first.</summary>
+    /// <summary>Number of nodes with the most free space to consider; no other node can rank itself first.</summary>
     private const int Front = 64;
     private readonly SortedSet<int> _looking = [];
 
@@ -100,7 +99,7 @@ internal sealed class FreeSpacePolicy(ChurnWorld world) : ChurnPolicy(world)
         foreach (var taker in takers.ToList())
             if (taker.Fetching.Count < 4 && !slice.Claims.Exists(c => c.Taker == taker.Number))
                 World.Transfers.Fetch(taker, number, 0, Urgency.U2, World.NowMs);
-        // Level-triggered as ours is: whoever fails is followed by others in time.
+        // Level-triggered like the daemon's policy: if a fetch fails, another node eventually takes over.
         if (_looking.Add(number)) World.At(World.NowMs + ChurnSetting.Hour, ChurnEvent.Look, number);
     }
 

@@ -3,8 +3,8 @@ using WeightSwarm.Core.Replication.Planning.Ranking;
 namespace WeightSwarm.Simulation.Churn;
 
 /// <summary>
-/// The first nodes in the order of takers, for each group of slices. An order is made when it is asked for and serves
-/// for some hours: in that time a node's room changes by a few slices, and its weight hardly.
+/// Caches the start of the rendezvous order for each group of slices. An order stays valid for a few hours, in which a
+/// node's free space changes by a few slices and its weight hardly at all.
 /// </summary>
 internal sealed class TakerOrders(ChurnWorld world)
 {

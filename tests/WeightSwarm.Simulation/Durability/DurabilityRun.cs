@@ -3,13 +3,12 @@ using WeightSwarm.Simulation.Reports;
 
 namespace WeightSwarm.Simulation.Durability;
 
-/// <summary>durability [--seeds A..B] [--jobs N]: the chance of loss as health tells it, beside losses that are
-/// counted.</summary>
+/// <summary>The durability command: compares the loss probability that health reports with simulated losses.</summary>
 internal static class DurabilityRun
 {
     /// <summary>
-    /// What was counted may be so many times, or one part in so many, of what the chain says with the days that repairs
-    /// took; docs/internals/durability.md says why.
+    /// Maximum factor between counted losses and the Markov chain's prediction from measured repair times. See
+    /// docs/internals/durability.md.
     /// </summary>
     public const double MaxOff = 2;
 
@@ -19,7 +18,7 @@ internal static class DurabilityRun
         new(3, 20, 120, 4_000, 300), new(4, 10, 60, 4_000, 300), new(5, 10, 60, 4_000, 300),
     ];
 
-    /// <summary>0: the chain is right with the days measured; 1: once it is not; 2: wrong arguments.</summary>
+    /// <summary>Returns 0 if the prediction holds for every setting, 1 if not, and 2 for invalid arguments.</summary>
     public static int Run(string[] args, TextWriter output, TextWriter errors)
     {
         if (RunOptions.Parse(args, out _) is not { } options)

@@ -3,12 +3,12 @@ using WeightSwarm.Simulation.Churn;
 
 namespace WeightSwarm.Simulation.Durability;
 
-/// <summary>A network in which enough is lost to be counted.</summary>
-/// <param name="Copies">Wanted of each slice.</param>
-/// <param name="LifeDays">Mean days that a node lives.</param>
-/// <param name="Days">Length of a run.</param>
-/// <param name="Slices">Each placed by itself, so that none shares its nodes with another by design.</param>
-/// <param name="Nodes">At each moment.</param>
+/// <summary>Settings for a network that loses enough slices to measure.</summary>
+/// <param name="Copies">Replica target.</param>
+/// <param name="LifeDays">Mean node lifetime in days.</param>
+/// <param name="Days">Length of a run in days.</param>
+/// <param name="Slices">Number of slices, each placed independently.</param>
+/// <param name="Nodes">Number of nodes at any time.</param>
 internal sealed record DurabilitySetting(int Copies, int LifeDays, int Days, int Slices, int Nodes)
 {
     public ChurnSetting Churn => new()
@@ -22,25 +22,25 @@ internal sealed record DurabilitySetting(int Copies, int LifeDays, int Days, int
     };
 }
 
-/// <summary>Slices lost, as counted and as the chain has it.</summary>
-/// <param name="Counted">Mean of the seeds.</param>
-/// <param name="PlusMinus">Half of the 95 % interval of that mean, from how the seeds differ.</param>
-/// <param name="ByTable">What health would say: with the days of <see cref="RepairTimes"/>.</param>
-/// <param name="ByStays">With the days that repairs took in these runs, and the copies beyond what is wanted.</param>
-/// <param name="Stays">These days.</param>
+/// <summary>Counted and predicted slice losses.</summary>
+/// <param name="Counted">Mean over the seeds.</param>
+/// <param name="PlusMinus">Half-width of the 95 % confidence interval of that mean.</param>
+/// <param name="ByTable">The prediction that health reports, based on <see cref="RepairTimes"/>.</param>
+/// <param name="ByStays">The prediction based on measured repair times, including surplus replicas.</param>
+/// <param name="Stays">The measured repair times.</param>
 internal sealed record DurabilityResult(
     double Counted, double PlusMinus, double ByTable, double ByStays, ChurnStays Stays)
 {
     /// <summary>
-    /// What was counted is what the chain says, within the factor that docs/internals/durability.md argues.
+    /// Whether the count matches the prediction within the factor given in docs/internals/durability.md.
     /// </summary>
     public bool IsNear => Counted / ByStays is >= 1 / DurabilityRun.MaxOff and <= DurabilityRun.MaxOff;
 }
 
 /// <summary>
-/// Runs the rules of the daemon among machines that die soon, and holds the losses against the birth-death chain that
-/// health tells people. A machine takes all its slices with it, so that losses of one run hang together: the interval
-/// is that of whole runs, by Student's t.
+/// Runs the daemon's policy on short-lived machines and compares the losses with the birth-death chain behind health.
+/// Losses within a run are correlated, because a machine takes all its slices with it, so the confidence interval is
+/// computed over whole runs with Student's t.
 /// </summary>
 internal static class DurabilityTrial
 {

@@ -8,7 +8,7 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Fuzz;
 
-/// <summary>A whole core that gets mutated frames, from peers that come again when thrown out.</summary>
+/// <summary>Feeds mutated frames to a complete core, reconnecting whenever the peer is dropped.</summary>
 internal sealed class FuzzCore(FuzzRecords records)
 {
     private const int InputsOfACore = 5_000, InputsOfATick = 50;
@@ -18,7 +18,7 @@ internal sealed class FuzzCore(FuzzRecords records)
     private long _session;
     private int _peer, _inputs;
 
-    /// <summary>Frames of every kind.</summary>
+    /// <summary>Creates a sample frame of every kind.</summary>
     public List<byte[]> Frames()
     {
         var envelopes = records.Envelopes();
@@ -43,7 +43,7 @@ internal sealed class FuzzCore(FuzzRecords records)
         return [.. frames.Select(f => f.ToByteArray())];
     }
 
-    /// <summary>Parses a frame and lets the core handle it; false when it is no frame.</summary>
+    /// <summary>Parses a frame and passes it to the core. Returns false if it is malformed.</summary>
     public bool Read(byte[] bytes)
     {
         if (_inputs++ % InputsOfACore == 0) Begin();

@@ -5,7 +5,7 @@ using WeightSwarm.Core.Protocol.Proofs;
 
 namespace WeightSwarm.Simulation.Fuzz;
 
-/// <summary>A model of two small files, with all that is said of one: .torrent, manifest, entry and a proof.</summary>
+/// <summary>A model of two small files, with its .torrent, manifest, entry and a proof of possession.</summary>
 internal sealed class FuzzModel
 {
     private const int PieceBytes = 16 * 1024;

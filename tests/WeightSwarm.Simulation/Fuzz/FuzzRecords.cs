@@ -7,14 +7,14 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Fuzz;
 
-/// <summary>A record of every kind, and the parsers of their bodies.</summary>
+/// <summary>Sample records of every kind, and the parsers for their bodies.</summary>
 internal sealed class FuzzRecords(FuzzModel model)
 {
     public static SimKey Founder { get; } = new(77, 0);
     public static NetworkId Network { get; } = new(Founder.Id.Hash);
     public static Instant Now { get; } = new(86_400_000, SimWorld.EpochUnixMs);
 
-    /// <summary>The kinds with their subjects and bodies.</summary>
+    /// <summary>Creates a sample subject and body for each kind.</summary>
     public IEnumerable<(RecordKind Kind, byte[] Subject, IMessage Body)> Bodies()
     {
         var about = model.Entry.ModelId.ToArray();
@@ -44,11 +44,13 @@ internal sealed class FuzzRecords(FuzzModel model)
         yield return ((RecordKind)99, about, new V1.Observation { Down = true, SinceMs = 1 });
     }
 
-    /// <summary>The envelopes of all kinds, signed by the founder.</summary>
+    /// <summary>Creates an envelope of each kind, signed by the founder.</summary>
     public List<byte[]> Envelopes() => [.. Bodies().Select(b => EnvelopeCodec.Write(
         Founder, Network, b.Kind, b.Subject, b.Body, 1, Now.UnixMs, 20_000).Bytes.ToArray())];
 
-    /// <summary>Reads an envelope and, where its body is sound, all that is ever read of it.</summary>
+    /// <summary>
+    /// Parses an envelope and, if its body is well-formed, everything that the product reads from it.
+    /// </summary>
     public static bool Read(byte[] bytes)
     {
         if (EnvelopeCodec.Read(bytes, Network) is not { } record) return false;
@@ -71,7 +73,9 @@ internal sealed class FuzzRecords(FuzzModel model)
         }
     }
 
-    /// <summary>Reads a body of a kind inside a whole envelope, so that mutations are spent on it alone.</summary>
+    /// <summary>
+    /// Creates a parser that wraps a body in a valid envelope, so that mutations affect only the body.
+    /// </summary>
     public static Func<byte[], bool> BodyOf(RecordKind kind, byte[] subject) => body => Read(new V1.Envelope
     {
         Author = ByteString.CopyFrom(Founder.PublicKey),

@@ -4,18 +4,20 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Simulation.Fuzz;
 
-/// <summary>What many inputs of one target came to.</summary>
+/// <summary>The result of fuzzing one target.</summary>
 internal sealed record FuzzResult(
     string Target, long Inputs, long Accepted, long Milliseconds, long WorstBytes, long WorstMilliseconds,
     string? Crash);
 
-/// <summary>fuzz [--inputs N] [--seed S] [--only TARGET]: mutated input against every parser.</summary>
+/// <summary>The fuzz command: feeds mutated input to every parser.</summary>
 internal static class FuzzRun
 {
-    /// <summary>No input may take so long.</summary>
+    /// <summary>Time limit for one input.</summary>
     public const long MaxMilliseconds = 5_000;
 
-    /// <summary>0: every input was read or refused; 1: one was not; 2: wrong arguments.</summary>
+    /// <summary>
+    /// Returns 0 if every input was accepted or rejected cleanly, 1 if not, and 2 for invalid arguments.
+    /// </summary>
     public static int Run(string[] options, TextWriter output, TextWriter errors)
     {
         long inputs = 1_000_000;
@@ -32,21 +34,20 @@ internal static class FuzzRun
                 _ => false,
             };
             if (read) continue;
-            errors.WriteLine($"cannot read \"{options[i]} {value}\"");
+            errors.WriteLine($"invalid option \"{options[i]} {value}\"");
             return 2;
         }
         var targets = FuzzTargets.Make().Where(t => only.Length == 0 || t.Name == only).ToList();
         if (targets.Count > 0) return RunAll(targets, inputs, seed, output);
         var names = string.Join(", ", FuzzTargets.Make().Select(t => t.Name));
-        errors.WriteLine($"there is no target \"{only}\"; they are {names}");
+        errors.WriteLine($"unknown target \"{only}\"; the targets are {names}");
         return 2;
     }
 
-    /// <summary>Runs one target; ends at the first exception, hang or excessive allocation.</summary>
-    /// <param name="target">What to feed.</param>
-    /// <param name="inputs">How many inputs.</param>
-    /// <param name="seed">Of the mutations.</param>
-    /// <param name="hangTimeout">An input that has not returned by then is reported; null: one minute.</param>
+    /// <summary>
+    /// Fuzzes one target until the first exception, hang or excessive allocation. An input counts as a hang after the
+    /// given timeout, by default one minute.
+    /// </summary>
     public static FuzzResult Of(FuzzTarget target, long inputs, ulong seed, TimeSpan? hangTimeout = null)
     {
         FuzzResult? result = null;

@@ -11,10 +11,10 @@ using WeightSwarm.Simulation.World;
 
 namespace WeightSwarm.Simulation.Fuzz;
 
-/// <summary>Every parser of what comes from outside.</summary>
+/// <summary>Fuzz targets for all parsers of untrusted input.</summary>
 internal static class FuzzTargets
 {
-    /// <summary>New ones, with the state that they share among their inputs.</summary>
+    /// <summary>Creates fresh targets. A target may keep state between inputs.</summary>
     public static IReadOnlyList<FuzzTarget> Make()
     {
         var model = new FuzzModel();
@@ -49,11 +49,11 @@ internal static class FuzzTargets
 
     private static bool InviteText(byte[] bytes) => Invite.Parse(Encoding.Latin1.GetString(bytes), out _) is not null;
 
-    /// <summary>What stands behind "wsw1", without its checksum.</summary>
+    /// <summary>Returns an invite's payload: the bytes after "wsw1", without the checksum.</summary>
     private static byte[] InviteBytes(byte[] text)
     {
         if (!Base32.TryDecode(Encoding.ASCII.GetString(text).AsSpan(4), out var bytes))
-            throw new InvalidOperationException("no invite");
+            throw new InvalidOperationException("not an invite");
         return bytes[..^4];
     }
 

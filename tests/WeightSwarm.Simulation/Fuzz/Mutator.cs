@@ -3,12 +3,12 @@ using WeightSwarm.Core.Common.Values;
 
 namespace WeightSwarm.Simulation.Fuzz;
 
-/// <summary>Changes samples in a few places, the way damage and enemies do; the same for the same draws.</summary>
+/// <summary>Mutates samples as corruption or an attacker might. Deterministic for a given random source.</summary>
 internal sealed class Mutator(SplitMix64 random)
 {
     private const int MaxBytes = 64 * 1024;
 
-    /// <summary>One of the samples, changed in one to four places.</summary>
+    /// <summary>Returns a random sample with one to four mutations.</summary>
     public byte[] Mutate(IReadOnlyList<byte[]> samples, IReadOnlyList<string> tokens)
     {
         List<byte> bytes = [.. Pick(samples)];
@@ -61,7 +61,7 @@ internal sealed class Mutator(SplitMix64 random)
         for (var i = at; i < Math.Min(at + (1 << Below(5)), bytes.Count); i++) bytes[i] = value;
     }
 
-    /// <summary>A number as protobuf writes it, near a power of two: lengths and tags become enormous.</summary>
+    /// <summary>Returns a protobuf varint near a power of two, which produces huge lengths and tags.</summary>
     private byte[] Varint()
     {
         var value = (1UL << Below(64)) + (ulong)random.NextBelow(3) - 1;
